@@ -16,10 +16,10 @@
 #include "node/node.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/event_loop.h"
-#include "runtime/leveldb_index.h"
-#include "runtime/posix_files.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/worker_pool.h"
 #include "testnet/network.h"
 
 namespace grapevine::bench {

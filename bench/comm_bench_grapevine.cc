@@ -6,8 +6,8 @@
 #include "comm_bench_loop.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/event_loop.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::bench {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/transport.h"
 #include "comm_bench.h"
-#include "runtime/event_loop.h"
+#include "runtime/platform/event_loop.h"
 
 namespace grapevine::bench {
 

@@ -32,10 +32,10 @@
 #include <vector>
 
 #include "follower/follower.h"
-#include "runtime/data_folder.h"
-#include "runtime/event_loop.h"
-#include "runtime/posix_files.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/worker_pool.h"
+#include "runtime/storage/data_folder.h"
 #include "state/state_keys.h"
 #include "testnet/block_maker.h"
 #include "validation/chain_judge.h"

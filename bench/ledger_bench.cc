@@ -8,8 +8,8 @@
 
 #include "ledger/block.h"
 #include "ledger/block_store.h"
-#include "runtime/leveldb_index.h"
-#include "runtime/posix_files.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/posix_files.h"
 
 namespace grapevine::ledger {
 namespace {

@@ -19,10 +19,10 @@
 #include "node_bench_meter.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/event_loop.h"
-#include "runtime/leveldb_index.h"
-#include "runtime/leveldb_state_folder.h"
-#include "runtime/posix_files.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/leveldb_state_folder.h"
+#include "runtime/platform/posix_files.h"
 #include "testnet/network.h"
 
 namespace grapevine::bench {

@@ -1,3 +1,21 @@
+# grapevine_sources(NAME VARIABLE): the sources of a component, in its folder and its subfolders.
+function(grapevine_sources name variable)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc)
+  list(FILTER sources EXCLUDE REGEX "/main/main\\.cc$")
+  set(${variable} ${sources} PARENT_SCOPE)
+endfunction()
+
+# grapevine_short_names(NAME FOLDER): makes "NAME/header.h" below FOLDER for each "NAME/subfolder/header.h". Released
+# programs include headers by these names.
+function(grapevine_short_names name folder)
+  file(GLOB headers CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*/*.h)
+  file(MAKE_DIRECTORY ${folder}/${name})
+  foreach(header ${headers})
+    get_filename_component(short ${header} NAME)
+    file(CONFIGURE OUTPUT ${folder}/${name}/${short} CONTENT "#include \"${header}\"\n")
+  endforeach()
+endfunction()
+
 # grapevine_component(NAME DEPENDS ... LIBRARIES ... PRIVATE_LIBRARIES ...)
 #
 # One folder below src/ = one static library grapevine_NAME. DEPENDS names other components: a component can only
@@ -6,10 +24,12 @@
 # The public include root is generated per component: build/include/NAME -> src/NAME.
 function(grapevine_component name)
   cmake_parse_arguments(ARG "" "" "DEPENDS;LIBRARIES;PRIVATE_LIBRARIES" ${ARGN})
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc)
+  grapevine_sources(${name} sources)
   set(include_root ${PROJECT_BINARY_DIR}/include/${name}-room)
   file(MAKE_DIRECTORY ${include_root})
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${name} ${include_root}/${name} SYMBOLIC)
+  set(short_names ${PROJECT_BINARY_DIR}/include/${name}-short)
+  grapevine_short_names(${name} ${short_names})
 
   set(kind PUBLIC)
   if(sources OR name STREQUAL "wire")
@@ -25,6 +45,9 @@ function(grapevine_component name)
   add_library(Grapevine::${name} ALIAS grapevine_${name})
   target_compile_features(grapevine_${name} ${kind} cxx_std_23)
   target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${include_root}>)
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    target_include_directories(grapevine_${name} INTERFACE $<BUILD_INTERFACE:${short_names}>)
+  endif()
   foreach(dependency ${ARG_DEPENDS})
     target_link_libraries(grapevine_${name} ${kind} grapevine_${dependency})
   endforeach()
@@ -38,7 +61,7 @@ endfunction()
 function(grapevine_join program)
   set(unit "")
   foreach(name ${ARGN})
-    file(GLOB sources ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc)
+    grapevine_sources(${name} sources)
     list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
     string(APPEND unit ${sources})
   endforeach()
@@ -58,8 +81,8 @@ function(grapevine_install)
     target_include_directories(grapevine_${name} INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/grapevine>)
     install(TARGETS grapevine_${name} EXPORT GrapevineTargets
             ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
-    install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${name} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine
-            COMPONENT development FILES_MATCHING PATTERN "*.h")
+    install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${name} ${PROJECT_BINARY_DIR}/include/${name}-short/${name}
+            DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development FILES_MATCHING PATTERN "*.h")
     list(PREPEND libraries -lgrapevine_${name})
   endforeach()
   # What headers include of Fabric's messages.

@@ -6,8 +6,8 @@
 
 #include "ledger/block.h"
 #include "peer/events.pb.h"
-#include "services/filtered_block.h"
-#include "services/proposal.h"
+#include "services/events/filtered_block.h"
+#include "services/queries/proposal.h"
 
 namespace {
 

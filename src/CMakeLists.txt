@@ -35,10 +35,17 @@ include(${PROJECT_SOURCE_DIR}/cmake/GrapevineScenarios.cmake)
 if(PROJECT_IS_TOP_LEVEL)
   grapevine_component(app DEPENDS runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
   # Commands share CLI11, which takes longest to compile, and reports share JSON: two units take half the time of four.
-  file(GLOB reports CONFIGURE_DEPENDS app/*.cc)
-  file(GLOB commands CONFIGURE_DEPENDS app/*command*.cc)
-  set_source_files_properties(${reports} PROPERTIES UNITY_GROUP reports)
-  set_source_files_properties(${commands} PROPERTIES UNITY_GROUP commands)
+  # Each subfolder is a unit of its own.
+  grapevine_sources(app app_sources)
+  foreach(source ${app_sources})
+    set(group reports)
+    if(source MATCHES "/app/([a-z]+)/[^/]+$")
+      set(group ${CMAKE_MATCH_1})
+    elseif(source MATCHES "command[^/]*$")
+      set(group commands)
+    endif()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+  endforeach()
   set_target_properties(grapevine_app PROPERTIES UNITY_BUILD_MODE GROUP)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit

@@ -3,12 +3,12 @@
 #include <cstdlib>
 
 #include "runtime/configuration_file.h"
-#include "runtime/event_loop.h"
-#include "runtime/log_output.h"
+#include "runtime/operations/log_output.h"
 #include "runtime/peer.h"
-#include "runtime/posix_files.h"
-#include "runtime/read_file.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/read_file.h"
+#include "runtime/platform/worker_pool.h"
 
 using namespace grapevine;
 

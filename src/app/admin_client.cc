@@ -9,8 +9,8 @@
 #include "app/admin_protocol.h"
 #include "base/transport.h"
 #include "rpc/client.h"
-#include "runtime/event_loop.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::app {
 

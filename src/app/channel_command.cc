@@ -12,7 +12,7 @@
 #include "app/admin_protocol.h"
 #include "app/printable.h"
 #include "app/tail_command.h"
-#include "runtime/read_file.h"
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 

@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "runtime/configuration_file.h"
-#include "runtime/event_loop.h"
 #include "runtime/peer_check.h"
+#include "runtime/platform/event_loop.h"
 
 namespace grapevine::app {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "app/printable.h"
 #include "base/text.h"
-#include "runtime/posix_files.h"
-#include "runtime/read_file.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 

@@ -16,7 +16,7 @@
 #include "app/temporary_folder.h"
 #include "ledger/transaction_id.h"
 #include "msp/block_verifier.h"
-#include "runtime/leveldb_index.h"
+#include "runtime/platform/leveldb_index.h"
 #include "state/memory_state.h"
 #include "state/state_store.h"
 #include "validation/chain_judge.h"

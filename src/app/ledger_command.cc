@@ -13,8 +13,8 @@
 #include "app/output_end.h"
 #include "base/bytes.h"
 #include "ledger/chain_verifier.h"
-#include "runtime/posix_files.h"
-#include "runtime/read_file.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 namespace {

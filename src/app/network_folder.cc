@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "runtime/read_file.h"
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "runtime/configuration_file.h"
-#include "runtime/fabric_import.h"
-#include "runtime/posix_files.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/storage/fabric_import.h"
 
 namespace grapevine::app {
 namespace {

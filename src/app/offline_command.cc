@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "runtime/configuration_file.h"
-#include "runtime/data_folder.h"
-#include "runtime/posix_files.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/storage/data_folder.h"
 
 namespace grapevine::app {
 

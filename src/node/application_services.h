@@ -14,13 +14,13 @@
 #include "node/followed_channel.h"
 #include "node/held_private_blocks.h"
 #include "node/snapshot_queue.h"
-#include "services/block_events.h"
-#include "services/channel_control.h"
-#include "services/discovery.h"
-#include "services/endorser.h"
-#include "services/gateway.h"
+#include "services/discovery/discovery.h"
+#include "services/events/block_events.h"
+#include "services/gateway/gateway.h"
 #include "services/members.h"
-#include "services/snapshot_service.h"
+#include "services/queries/channel_control.h"
+#include "services/queries/endorser.h"
+#include "services/queries/snapshot_service.h"
 
 namespace grapevine::node {
 

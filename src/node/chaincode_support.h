@@ -18,7 +18,7 @@
 #include "node/endorsed_channel.h"
 #include "node/private_set_distributor.h"
 #include "privatedata/private_data.h"
-#include "services/endorser.h"
+#include "services/queries/endorser.h"
 #include "wire/message.h"
 
 namespace grapevine::node {

@@ -8,7 +8,7 @@
 #include "follower/follower.h"
 #include "privatedata/committed_chain.h"
 #include "privatedata/private_data.h"
-#include "services/private_blocks.h"
+#include "services/events/private_blocks.h"
 
 namespace grapevine::node {
 

@@ -9,7 +9,7 @@
 #include "base/environment.h"
 #include "ledger/ledger.h"
 #include "node/supply_monitor.h"
-#include "services/ordered_channel.h"
+#include "services/relay/ordered_channel.h"
 
 namespace grapevine::node {
 

@@ -8,8 +8,8 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
-#include "services/orderer_blocks.h"
-#include "services/orderer_broadcast.h"
+#include "services/relay/orderer_blocks.h"
+#include "services/relay/orderer_broadcast.h"
 
 namespace grapevine::node {
 

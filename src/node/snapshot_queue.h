@@ -13,7 +13,7 @@
 #include "base/job_sequence.h"
 #include "follower/follower.h"
 #include "node/snapshot_folder.h"
-#include "services/snapshot_requests.h"
+#include "services/queries/snapshot_requests.h"
 
 namespace grapevine::node {
 

@@ -10,8 +10,8 @@
 #include "base/executor.h"
 #include "base/handle.h"
 #include "base/log.h"
-#include "runtime/reset_watch.h"
-#include "services/channel_control.h"
+#include "runtime/storage/reset_watch.h"
+#include "services/queries/channel_control.h"
 
 namespace grapevine::follower {
 class Follower;

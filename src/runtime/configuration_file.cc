@@ -19,9 +19,9 @@
 #include "config/source.h"
 #include "config/value.h"
 #include "rpc/proxy.h"
-#include "runtime/log_output.h"
-#include "runtime/log_spec.h"
-#include "runtime/read_file.h"
+#include "runtime/operations/log_output.h"
+#include "runtime/operations/log_spec.h"
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -24,14 +24,14 @@
 #include "rpc/client.h"
 #include "rpc/server.h"
 #include "runtime/certificate_watch.h"
-#include "runtime/chaincode_host.h"
 #include "runtime/client_joins.h"
-#include "runtime/data_folder.h"
+#include "runtime/launching/chaincode_host.h"
 #include "runtime/orderer_dialer.h"
 #include "runtime/peer_files.h"
 #include "runtime/peer_tls.h"
-#include "runtime/snapshot_maker.h"
-#include "runtime/tracked_workers.h"
+#include "runtime/platform/tracked_workers.h"
+#include "runtime/storage/data_folder.h"
+#include "runtime/storage/snapshot_maker.h"
 
 namespace grapevine::runtime {
 

@@ -12,7 +12,7 @@
 #include "node/config_channel.h"
 #include "node/join_message.h"
 #include "rpc/tls.h"
-#include "runtime/snapshot_ledger.h"
+#include "runtime/storage/snapshot_ledger.h"
 
 namespace grapevine::runtime {
 

@@ -18,10 +18,10 @@
 #include "msp/msp_message_crypto.h"
 #include "node/application_services.h"
 #include "node/node.h"
-#include "runtime/data_folder.h"
 #include "runtime/peer.h"
 #include "runtime/peer_tls.h"
-#include "runtime/stored_channel.h"
+#include "runtime/storage/data_folder.h"
+#include "runtime/storage/stored_channel.h"
 
 namespace grapevine::runtime {
 

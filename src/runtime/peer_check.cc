@@ -26,9 +26,9 @@
 #include "rpc/proxy.h"
 #include "rpc/socket.h"
 #include "rpc/unix_socket.h"
-#include "runtime/chaincode_host.h"
-#include "runtime/data_folder_check.h"
+#include "runtime/launching/chaincode_host.h"
 #include "runtime/peer_files.h"
+#include "runtime/storage/data_folder_check.h"
 #include "runtime/tls_check.h"
 
 namespace grapevine::runtime {

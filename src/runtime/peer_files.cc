@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 #include "msp/pem_problem.h"
-#include "runtime/read_file.h"
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::runtime {
 namespace {

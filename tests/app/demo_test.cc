@@ -1,5 +1,5 @@
 // `grapevine demo` end to end: real sockets, TLS, disks and the recorded chain.
-#include "app/demo.h"
+#include "app/demo/demo.h"
 
 #include <gtest/gtest.h>
 
@@ -16,8 +16,8 @@
 
 #include "app/commands.h"
 #include "privatedata/committed_store.h"
-#include "runtime/data_folder.h"
-#include "runtime/posix_files.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/storage/data_folder.h"
 
 namespace grapevine::app {
 namespace {

@@ -13,7 +13,7 @@
 #include "app/commands.h"
 #include "app/ledger_command.h"
 #include "ledger/block.h"
-#include "runtime/posix_files.h"
+#include "runtime/platform/posix_files.h"
 
 namespace grapevine::app {
 namespace {

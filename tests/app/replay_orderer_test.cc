@@ -1,6 +1,6 @@
 // The replayed ordering service over real sockets and TLS, read by the real deliver client. Every wait has one generous
 // deadline.
-#include "app/replay_orderer.h"
+#include "app/demo/replay_orderer.h"
 
 #include <gtest/gtest.h>
 
@@ -16,10 +16,10 @@
 #include "msp/block.h"
 #include "msp/msp_message_crypto.h"
 #include "msp/pem.h"
-#include "runtime/event_loop.h"
 #include "runtime/orderer_dialer.h"
-#include "runtime/posix_files.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/worker_pool.h"
 #include "support/fixtures.h"
 #include "testnet/network.h"
 

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "app/judging_peer.h"
-#include "runtime/folder_draft.h"
-#include "runtime/posix_files.h"
-#include "runtime/snapshot_maker.h"
+#include "runtime/platform/folder_draft.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/storage/snapshot_maker.h"
 
 namespace grapevine::app {
 namespace {

@@ -15,7 +15,7 @@
 #include "endorsement/recorded_channel.h"
 #include "endorsement/recorded_family.h"
 #include "msp/msp_message_crypto.h"
-#include "services/channel_queries.h"
+#include "services/queries/channel_queries.h"
 
 namespace grapevine::endorsement::testing {
 

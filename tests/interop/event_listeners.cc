@@ -21,9 +21,9 @@
 #include "msp/msp_folder.h"
 #include "peer/events.pb.h"
 #include "rpc/client.h"
-#include "runtime/event_loop.h"
-#include "runtime/read_file.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/read_file.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::interop {
 namespace {

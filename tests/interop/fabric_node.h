@@ -18,9 +18,9 @@
 #include "msp/msp_message_crypto.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/event_loop.h"
-#include "runtime/log_output.h"
-#include "runtime/worker_pool.h"
+#include "runtime/operations/log_output.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::interop {
 

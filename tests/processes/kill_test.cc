@@ -22,15 +22,15 @@
 
 #include "app/admin_client.h"
 #include "app/admin_protocol.h"
-#include "app/replay_orderer.h"
+#include "app/demo/replay_orderer.h"
 #include "base/random.h"
 #include "runtime/configuration_file.h"
-#include "runtime/event_loop.h"
-#include "runtime/log_output.h"
+#include "runtime/operations/log_output.h"
 #include "runtime/peer.h"
-#include "runtime/posix_files.h"
-#include "runtime/read_file.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/read_file.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine {
 namespace {

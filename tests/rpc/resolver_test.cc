@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "runtime/event_loop.h"
+#include "runtime/platform/event_loop.h"
 
 namespace grapevine::rpc {
 namespace {

@@ -15,8 +15,8 @@
 #include "rpc/server.h"
 #include "rpc/stream_probe.h"
 #include "rpc/test_service.h"
-#include "runtime/event_loop.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::rpc {
 

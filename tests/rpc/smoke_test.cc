@@ -11,8 +11,8 @@
 #include "base/transport.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/event_loop.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/worker_pool.h"
 #include "support/listener.h"
 #include "support/paths.h"
 

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "runtime/worker_pool.h"
+#include "runtime/platform/worker_pool.h"
 #include "support/real_comm_node.h"
 
 namespace grapevine::comm {

@@ -1,5 +1,5 @@
 // base::Executor and base::IoLoop as the real loop keeps them.
-#include "runtime/event_loop.h"
+#include "runtime/platform/event_loop.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 // A node goes on with what a Fabric peer has left: tests/data/fabric-folder is the data folder of one.
-#include "runtime/fabric_import.h"
+#include "runtime/storage/fabric_import.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // Changes of real files are reported once, when they are over.
-#include "runtime/file_watch.h"
+#include "runtime/platform/file_watch.h"
 
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 
-#include "runtime/event_loop.h"
-#include "runtime/signal_watch.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/signal_watch.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::runtime {
 namespace {

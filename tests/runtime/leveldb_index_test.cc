@@ -1,4 +1,4 @@
-#include "runtime/leveldb_index.h"
+#include "runtime/platform/leveldb_index.h"
 
 #include <gtest/gtest.h>
 

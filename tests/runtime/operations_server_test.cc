@@ -1,5 +1,5 @@
 // The operations endpoint on loopback, with raw sockets and curl as clients.
-#include "runtime/operations_server.h"
+#include "runtime/operations/operations_server.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "rpc/socket.h"
-#include "runtime/event_loop.h"
+#include "runtime/platform/event_loop.h"
 #include "support/fixtures.h"
 
 namespace grapevine::runtime {

@@ -1,5 +1,5 @@
 // Prometheus' text format 0.0.4.
-#include "runtime/operations_text.h"
+#include "runtime/operations/operations_text.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Chaincodes that run as services, reached over real sockets.
-#include "runtime/package_launcher.h"
+#include "runtime/launching/package_launcher.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -12,10 +12,10 @@
 #include "msp/certificate_maker.h"
 #include "rpc/server.h"
 #include "rpc/stream_probe.h"
-#include "runtime/event_loop.h"
-#include "runtime/posix_files.h"
-#include "runtime/posix_processes.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/posix_processes.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::runtime {
 namespace {

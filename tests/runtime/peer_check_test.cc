@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "msp/certificate_maker.h"
-#include "runtime/data_folder.h"
-#include "runtime/posix_files.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/storage/data_folder.h"
 #include "support/listener.h"
 #include "support/peer_folder.h"
 

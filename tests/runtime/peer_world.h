@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/event_loop.h"
 #include "runtime/peer.h"
-#include "runtime/posix_files.h"
-#include "runtime/worker_pool.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/worker_pool.h"
 #include "testnet/block_maker.h"
 #include "testnet/network.h"
 

@@ -1,5 +1,5 @@
 // Real programs: shells that say something, stay, and leave others behind.
-#include "runtime/posix_processes.h"
+#include "runtime/platform/posix_processes.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -12,7 +12,7 @@
 #include <functional>
 #include <optional>
 
-#include "runtime/event_loop.h"
+#include "runtime/platform/event_loop.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -1,4 +1,4 @@
-#include "runtime/remove_folder.h"
+#include "runtime/platform/remove_folder.h"
 
 #include <gtest/gtest.h>
 

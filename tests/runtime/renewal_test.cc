@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "runtime/certificate_watch.h"
-#include "runtime/operations_peer.h"
+#include "runtime/operations/operations_peer.h"
 #include "runtime/peer_world.h"
 #include "simulation/scheduler.h"
 #include "simulation/workers.h"

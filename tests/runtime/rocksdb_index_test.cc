@@ -1,4 +1,4 @@
-#include "runtime/rocksdb_index.h"
+#include "runtime/platform/rocksdb_index.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 
 #include "base/damage_mark.h"
 #include "crypto/hash.h"
-#include "runtime/leveldb_index.h"
-#include "runtime/leveldb_migration.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/leveldb_migration.h"
 
 namespace grapevine::runtime {
 namespace {

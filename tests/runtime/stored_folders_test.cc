@@ -6,8 +6,8 @@
 #include <filesystem>
 
 #include "base/bytes.h"
-#include "runtime/data_folder.h"
 #include "runtime/peer_world.h"
+#include "runtime/storage/data_folder.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {

@@ -1,12 +1,12 @@
 // The peer's Deliver services: what they serve, to whom, and how they end.
-#include "services/block_events.h"
+#include "services/events/block_events.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "peer/configuration.pb.h"
-#include "services/block_responses.h"
 #include "services/event_world.h"
+#include "services/events/block_responses.h"
 #include "testnet/certificate.h"
 
 namespace grapevine::services {

@@ -1,10 +1,10 @@
 // What a gateway remembers of a channel and its peers, and for how long that is true.
 #include <gtest/gtest.h>
 
+#include "services/discovery/member_identities.h"
 #include "services/event_world.h"
-#include "services/member_identities.h"
-#include "services/peer_progress.h"
-#include "services/settled_height.h"
+#include "services/gateway/peer_progress.h"
+#include "services/gateway/settled_height.h"
 
 namespace grapevine::services {
 namespace {

@@ -1,4 +1,4 @@
-#include "services/commit_watch.h"
+#include "services/gateway/commit_watch.h"
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@
 #include "discovery/protocol.pb.h"
 #include "msp/msp_folder.h"
 #include "services/defined_chaincodes.h"
-#include "services/discovery.h"
+#include "services/discovery/discovery.h"
 #include "services/event_world.h"
 #include "services/given_members.h"
 

@@ -1,5 +1,5 @@
 // Ways to satisfy endorsement policies: against trying every set of endorsers, and the bounds.
-#include "services/endorsement_layouts.h"
+#include "services/discovery/endorsement_layouts.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Who is asked for endorsements, and who then.
-#include "services/endorsement_plan.h"
+#include "services/gateway/endorsement_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

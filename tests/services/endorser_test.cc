@@ -1,5 +1,5 @@
 // Queries of clients: what is answered, endorsed and refused.
-#include "services/endorser.h"
+#include "services/queries/endorser.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "services/block_events.h"
+#include "services/events/block_events.h"
 #include "services/judged_chain.h"
 #include "services/listener.h"
 #include "simulation/world.h"

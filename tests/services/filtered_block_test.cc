@@ -1,5 +1,5 @@
 // What the filtered form says of every kind of transaction, judged by Fabric's peers or made by hand.
-#include "services/filtered_block.h"
+#include "services/events/filtered_block.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

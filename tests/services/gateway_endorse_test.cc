@@ -4,7 +4,7 @@
 
 #include "peer/collection.pb.h"
 #include "services/endorse_world.h"
-#include "services/proposal.h"
+#include "services/queries/proposal.h"
 
 namespace grapevine::services {
 namespace {

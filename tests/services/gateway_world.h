@@ -17,7 +17,7 @@
 #include "msp/msp_message_crypto.h"
 #include "peer/proposal.pb.h"
 #include "services/event_world.h"
-#include "services/gateway.h"
+#include "services/gateway/gateway.h"
 #include "services/given_members.h"
 #include "simulation/orderer_dialer.h"
 #include "testnet/transactions.h"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "services/channel_control.h"
+#include "services/queries/channel_control.h"
 
 namespace grapevine::services {
 

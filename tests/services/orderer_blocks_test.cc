@@ -1,12 +1,12 @@
 // What other peers get who take a node for an orderer.
-#include "services/orderer_blocks.h"
+#include "services/relay/orderer_blocks.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "ledger/block.h"
 #include "orderer/configuration.pb.h"
-#include "services/ordered_block.h"
+#include "services/relay/ordered_block.h"
 #include "services/relay_world.h"
 
 namespace grapevine::services {

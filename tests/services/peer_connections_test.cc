@@ -1,5 +1,5 @@
 // Connections to other peers: whose they are.
-#include "services/peer_connections.h"
+#include "services/gateway/peer_connections.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Transactions as clients of Fabric's peers have signed them, made anew from their proposals.
-#include "services/prepared_transaction.h"
+#include "services/gateway/prepared_transaction.h"
 
 #include <gtest/gtest.h>
 

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "services/block_events.h"
 #include "services/event_world.h"
+#include "services/events/block_events.h"
 
 namespace grapevine::services {
 namespace {

@@ -12,8 +12,8 @@
 #include "msp/msp_message_crypto.h"
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
-#include "services/endorser.h"
 #include "services/event_world.h"
+#include "services/queries/endorser.h"
 #include "testnet/transactions.h"
 
 namespace grapevine::services {

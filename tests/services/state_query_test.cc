@@ -1,5 +1,5 @@
 // Queries that the world state answers.
-#include "services/state_query.h"
+#include "services/queries/state_query.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -12,7 +12,7 @@
 #include "msp/msp_message_crypto.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/event_loop.h"
+#include "runtime/platform/event_loop.h"
 #include "testnet/network.h"
 
 namespace grapevine::testing {

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "app/command_line.h"
-#include "runtime/simulation_memory.h"
+#include "runtime/platform/simulation_memory.h"
 
 int main(int argc, char** argv) {
   if (argc > 1 && std::string_view(argv[1]) == "simulate") grapevine::runtime::TuneForSimulation(argv);

@@ -1,0 +1,165 @@
+#include "runtime/launching/chaincode_host.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "config/value.h"
+#include "rpc/proxy.h"
+#include "rpc/tls.h"
+#include "runtime/launching/build_folder.h"
+#include "runtime/launching/package_build.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Result;
+using config::Configuration;
+
+namespace {
+
+constexpr char kDefaultPort[] = ":7052";
+// Nobody else notices that an idle chaincode is gone, or keeps its connection open on the way.
+constexpr base::Duration kLookAfterChaincodes = std::chrono::minutes(1);
+
+std::string HostPart(const base::Endpoint& endpoint) { return endpoint.substr(0, endpoint.rfind(':')); }
+std::string PortPart(const base::Endpoint& endpoint) { return endpoint.substr(endpoint.rfind(':')); }
+
+// Where a chaincode finds a peer that listens at `listening` for it.
+Result<base::Endpoint> AddressFor(const Configuration& configuration, const base::Endpoint& listening) {
+  base::Endpoint address = configuration.chaincode.address;
+  if (address.empty()) address = listening;
+  if (config::IsUnspecified(address)) address = HostPart(configuration.address) + PortPart(address);
+  if (!config::IsUnspecified(address)) return address;
+  if (configuration.chaincode.mode == config::kDevelopmentMode) return "127.0.0.1" + PortPart(address);
+  return base::Fail(ErrorCode::kInvalid, "peer.chaincodeAddress: chaincodes cannot connect to '{}'; name a host",
+                    address);
+}
+
+// Without the brackets of an IPv6 address.
+std::string CertifiedHost(const base::Endpoint& endpoint) {
+  const std::string host = HostPart(endpoint);
+  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
+Result<rpc::TlsServerConfig> TlsFor(const LaunchAuthority& authority, const std::string& host) {
+  const auto issued = authority.IssueForServer(host);
+  if (!issued) return std::unexpected(issued.error());
+  auto identity = rpc::TlsIdentity::FromPem(issued->certificate, issued->key);
+  if (!identity) return std::unexpected(identity.error());
+  auto trust = rpc::TlsTrust::FromPem({authority.certificate()});
+  if (!trust) return std::unexpected(trust.error());
+  return rpc::TlsServerConfig{.identity = [identity = std::move(*identity)] { return identity; },
+                              .client_trust = [trust = std::move(*trust)] { return trust; },
+                              .require_client_certificate = true};
+}
+
+}  // namespace
+
+base::Endpoint ChaincodeListenAddress(const Configuration& configuration) {
+  const config::ChaincodeConfig& chaincode = configuration.chaincode;
+  const bool is_needed =
+      chaincode.mode == config::kDevelopmentMode || std::ranges::any_of(chaincode.builders, [](const auto& builder) {
+        return HasProgram(builder, "detect") && HasProgram(builder, "run");
+      });
+  if (!is_needed) return {};
+  return chaincode.listen_address.empty() ? HostPart(configuration.listen_address) + kDefaultPort
+                                          : chaincode.listen_address;
+}
+
+Result<std::unique_ptr<ChaincodeHost>> ChaincodeHost::Open(const base::Environment& environment,
+                                                           const ChaincodeHostParts& parts,
+                                                           const Configuration& configuration) {
+  auto installed = chaincode::InstalledPackages::List(parts.files, configuration.data_folder + "/lifecycle/chaincodes");
+  if (!installed) return base::Wrap(installed.error(), "the installed chaincode packages");
+  if (configuration.chaincode.mode == config::kDevelopmentMode) *installed = installed->InDevelopment();
+  return std::unique_ptr<ChaincodeHost>(new ChaincodeHost(environment, parts, configuration, std::move(*installed)));
+}
+
+ChaincodeHost::ChaincodeHost(const base::Environment& environment, const ChaincodeHostParts& parts,
+                             const Configuration& configuration, chaincode::PackageList installed)
+    : environment_(environment),
+      parts_(parts),
+      configuration_(configuration),
+      processes_(parts.loop),
+      builders_(environment, processes_, configuration.chaincode.builders,
+                configuration.data_folder + "/externalbuilder"),
+      packages_(
+          environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
+          BuildWith(builders_, chaincode::BuildServices(environment.workers, configuration.chaincode.service_values))) {
+}
+
+Result<void> ChaincodeHost::Start() {
+  std::unique_ptr<ProcessLauncher> processes;
+  base::Endpoint address;
+  if (const base::Endpoint wanted = ChaincodeListenAddress(configuration_); !wanted.empty()) {
+    auto setup = Listen(wanted);
+    if (!setup) return std::unexpected(setup.error());
+    address = setup->address;
+    processes = std::make_unique<ProcessLauncher>(environment_, processes_, *registrations_, std::move(*setup));
+  }
+  auto proxies = rpc::ProxyRules::Parse(configuration_.proxy.https_proxy, configuration_.proxy.no_proxy)
+                     .value_or(rpc::ProxyRules());  // what cannot be used was told when it was read
+  launcher_ = std::make_unique<PackageLauncher>(
+      environment_, PackageLauncher::Parts{.packages = packages_,
+                                           .builders = builders_,
+                                           .services = ServiceDialer(parts_.loop, parts_.resolvers, std::move(proxies),
+                                                                     &environment_.metrics),
+                                           .processes = std::move(processes),
+                                           .values = configuration_.chaincode.service_values});
+  if (is_development()) {
+    environment_.log.Warn(
+        "development mode: whoever reaches {} can register as any chaincode that is not installed, without TLS",
+        address);
+    development_ = std::make_unique<chaincode::DevelopmentLauncher>(
+        environment_,
+        chaincode::DevelopmentLauncher::Parts{
+            .registrations = *registrations_, .packages = packages_, .installed = *launcher_, .address = address});
+  }
+  return {};
+}
+
+chaincode::Launcher& ChaincodeHost::launcher() {
+  if (development_ != nullptr) return *development_;
+  return *launcher_;
+}
+
+Result<ProcessSetup> ChaincodeHost::Listen(const base::Endpoint& wanted) {
+  rpc::ServerOptions options;
+  if (!is_development()) {  // else a debugger may hold it
+    const base::Duration patience = std::max(options.keepalive.timeout, configuration_.chaincode.execute_timeout);
+    options.keepalive = {.interval = kLookAfterChaincodes, .timeout = patience};  // one that computes answers no ping
+  }
+  options.listen_address = wanted;
+  const auto named = AddressFor(configuration_, wanted);
+  if (!named) return std::unexpected(named.error());
+  ProcessSetup setup{.address = {},
+                     .organization = configuration_.organization,
+                     .authority = {},
+                     .folder = configuration_.data_folder + "/externalbuilder"};
+  if (configuration_.tls.enabled && !is_development()) {
+    auto authority = LaunchAuthority::Make(environment_.executor.WallNow());
+    if (!authority) return std::unexpected(authority.error());
+    setup.authority = std::move(*authority);
+    auto tls = TlsFor(*setup.authority, CertifiedHost(*named));
+    if (!tls) return std::unexpected(tls.error());
+    options.tls = std::move(*tls);
+  }
+  auto server = rpc::GrpcServer::Listen(parts_.loop, std::move(options), &environment_.metrics);
+  if (!server) return base::Wrap(server.error(), "peer.chaincodeListenAddress '{}'", wanted);
+  server_ = std::move(*server);
+  setup.address = named->ends_with(":0") ? HostPart(*named) + PortPart(server_->address()) : *named;
+  registrations_ = std::make_unique<chaincode::Registrations>(environment_, *server_);
+  environment_.log.Info("chaincodes that builders start connect to {}", setup.address);
+  return setup;
+}
+
+void ChaincodeHost::Stop() {
+  development_.reset();
+  launcher_.reset();
+  registrations_.reset();
+  server_.reset();
+  RemoveRunFolders(configuration_.data_folder + "/externalbuilder");
+}
+
+}  // namespace grapevine::runtime

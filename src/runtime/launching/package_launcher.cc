@@ -1,0 +1,117 @@
+#include "runtime/launching/package_launcher.h"
+
+#include <optional>
+#include <utility>
+
+#include "chaincode/package.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Result;
+using chaincode::Connection;
+using chaincode::Package;
+
+namespace {
+
+struct ParsedPackage {
+  std::shared_ptr<const Package> package;
+  Result<Connection> connection;  // of a service
+};
+
+Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values) {
+  auto package = chaincode::ParsePackage(bytes);
+  if (!package) return std::unexpected(package.error());
+  auto connection = chaincode::ConnectionOf(*package, values);
+  return ParsedPackage{.package = std::make_shared<const Package>(std::move(*package)),
+                       .connection = std::move(connection)};
+}
+
+}  // namespace
+
+chaincode::Build BuildWith(ExternalBuilders& builders, chaincode::Build others) {
+  return
+      [&builders, others = std::move(others)](const std::shared_ptr<const Package>& package, chaincode::Built built) {
+        auto step = std::make_unique<base::Handle>();
+        *step = builders.Build(
+            package, [others, package, step = step.get(), built = std::move(built)](const Result<bool>& taken) mutable {
+              if (!taken) return built(std::unexpected(taken.error()));
+              if (*taken) return built({});
+              *step = others(package, std::move(built));
+            });
+        return base::Handle([step = std::move(step)]() mutable { step.reset(); });
+      };
+}
+
+struct PackageLauncher::Attempt {
+  // The last step: whoever waits may destroy this object.
+  void End(Result<std::unique_ptr<base::Stream>> stream) {
+    auto told = std::move(launched);
+    told(std::move(stream));
+  }
+
+  std::string id;
+  Launched launched;
+  base::Handle pending{};
+};
+
+base::Handle PackageLauncher::Launch(const std::string& package_id, Launched launched) {
+  auto attempt = std::make_unique<Attempt>(package_id, std::move(launched));
+  attempt->pending = parts_.builders.Find(package_id, [this, &attempt = *attempt](Result<BuiltPackage> built) {
+    built ? Start(attempt, std::move(*built)) : Read(attempt, std::move(built.error()));
+  });
+  return base::Handle([attempt = std::move(attempt)]() mutable { attempt.reset(); });
+}
+
+void PackageLauncher::Start(Attempt& attempt, BuiltPackage built) {
+  if (built.build.connection) return Dial(attempt, chaincode::ParseConnection(*built.build.connection, parts_.values));
+  if (parts_.processes == nullptr) {
+    return attempt.End(base::Fail(ErrorCode::kUnavailable, "builder '{}' had no program 'run' when the peer started",
+                                  built.builder.name));
+  }
+  attempt.pending = parts_.processes->Launch(
+      std::move(built), [&attempt](Result<std::unique_ptr<base::Stream>> stream) { attempt.End(std::move(stream)); });
+}
+
+void PackageLauncher::Dial(Attempt& attempt, const Result<Connection>& connection) {
+  if (!connection) return attempt.End(std::unexpected(connection.error()));
+  attempt.pending = parts_.services.Dial(
+      *connection, [&attempt](Result<std::unique_ptr<base::Stream>> stream) { attempt.End(std::move(stream)); });
+}
+
+void PackageLauncher::Read(Attempt& attempt, base::Error reason) {
+  attempt.pending = parts_.packages.Read(attempt.id, [this, &attempt,
+                                                      reason = std::move(reason)](Result<std::string> bytes) {
+    if (!bytes) return attempt.End(std::unexpected(bytes.error()));
+    attempt.pending = environment_.workers.Run(
+        base::WorkKind::kVerify, [bytes = std::move(*bytes), values = parts_.values] { return Parse(bytes, values); },
+        [this, &attempt, reason](Result<ParsedPackage> parsed) {
+          if (!parsed) return attempt.End(std::unexpected(parsed.error()));
+          if (parsed->connection) return Dial(attempt, parsed->connection);
+          const bool is_known = reason.code != ErrorCode::kNotFound;  // who has built it, and is gone
+          Build(attempt, std::move(parsed->package), is_known ? reason : parsed->connection.error());
+        });
+  });
+}
+
+void PackageLauncher::Build(Attempt& attempt, std::shared_ptr<const Package> package, base::Error reason) {
+  const auto [building, is_new] = buildings_.try_emplace(attempt.id);
+  building->second.wanted = [this, &attempt, reason = std::move(reason)](const Result<bool>& taken) {
+    if (!taken) return attempt.End(std::unexpected(taken.error()));
+    if (!*taken) return attempt.End(std::unexpected(reason));
+    attempt.pending = parts_.builders.Find(attempt.id, [this, &attempt](Result<BuiltPackage> built) {
+      built ? Start(attempt, std::move(*built)) : attempt.End(std::unexpected(built.error()));
+    });
+  };
+  attempt.pending = base::Handle([this, id = attempt.id] {
+    const auto found = buildings_.find(id);
+    if (found != buildings_.end()) found->second.wanted = nullptr;
+  });
+  if (!is_new) return;
+  building->second.step = parts_.builders.Build(std::move(package), [this, id = attempt.id](const Result<bool>& taken) {
+    const auto ended = buildings_.extract(id);
+    if (ended.mapped().wanted) ended.mapped().wanted(taken);
+  });
+}
+
+}  // namespace grapevine::runtime

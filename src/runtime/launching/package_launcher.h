@@ -1,0 +1,60 @@
+// How installed packages become running chaincodes: built by an administrator's programs and started by them, or
+// services that run somewhere.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "base/environment.h"
+#include "base/result.h"
+#include "chaincode/connection.h"
+#include "chaincode/installed_packages.h"
+#include "chaincode/launcher.h"
+#include "runtime/launching/external_builders.h"
+#include "runtime/launching/process_launcher.h"
+#include "runtime/launching/service_dialer.h"
+
+namespace grapevine::runtime {
+
+// Asks the builders first; `others` gets what none of them takes. `builders` must outlive it.
+chaincode::Build BuildWith(ExternalBuilders& builders, chaincode::Build others);
+
+// One executor.
+class PackageLauncher final : public chaincode::Launcher {
+ public:
+  struct Parts {
+    chaincode::InstalledPackages& packages;
+    ExternalBuilders& builders;
+    ServiceDialer services;
+    std::unique_ptr<ProcessLauncher> processes;  // null: no builder starts any
+    std::string values;                          // for places in connection.json
+  };
+
+  // What `parts` borrows must outlive it and the streams.
+  PackageLauncher(const base::Environment& environment, Parts parts)
+      : environment_(environment), parts_(std::move(parts)) {}
+
+  base::Handle Launch(const std::string& package_id, Launched launched) override;
+
+ private:
+  struct Attempt;
+  // Goes on when the attempt is given up: a later one finds what was built.
+  struct Building {
+    base::Handle step{};
+    std::move_only_function<void(const base::Result<bool>&)> wanted{};  // null: nobody waits
+  };
+
+  void Start(Attempt& attempt, BuiltPackage built);
+  void Dial(Attempt& attempt, const base::Result<chaincode::Connection>& connection);
+  // Of one that nobody has built here: a service, or what was built is lost.
+  void Read(Attempt& attempt, base::Error reason);
+  void Build(Attempt& attempt, std::shared_ptr<const chaincode::Package> package, base::Error reason);
+
+  base::Environment environment_;
+  Parts parts_;
+  std::map<std::string, Building> buildings_;  // by package id
+};
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,94 @@
+#include "runtime/launching/process_launcher.h"
+
+#include <nlohmann/json.hpp>
+#include <string_view>
+#include <utility>
+
+#include "rpc/tls.h"
+#include "runtime/launching/build_folder.h"
+#include "runtime/launching/package_build.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Result;
+
+// Owned by whoever waits for the chaincode, who may destroy it in End.
+struct ProcessLauncher::Attempt {
+  void End(Result<std::unique_ptr<base::Stream>> stream) {
+    registration.Reset();
+    auto told = std::exchange(launched, nullptr);
+    told(std::move(stream));
+  }
+
+  BuiltPackage package;
+  chaincode::Launcher::Launched launched;  // null: it has been told
+  base::Bytes certificate{};               // which the chaincode has to show
+  base::Handle pending{};
+  base::Handle registration{};
+  base::Handle process{};
+};
+
+ProcessLauncher::ProcessLauncher(const base::Environment& environment, base::Processes& processes,
+                                 chaincode::Registrations& registrations, ProcessSetup setup)
+    : environment_(environment),
+      processes_(processes),
+      registrations_(registrations),
+      setup_(std::move(setup)),
+      farewells_(environment.executor) {}
+
+base::Handle ProcessLauncher::Launch(BuiltPackage package, chaincode::Launcher::Launched launched) {
+  auto attempt = std::make_shared<Attempt>(std::move(package), std::move(launched));
+  LaunchCredentials credentials;
+  if (setup_.authority != nullptr) {
+    auto issued = setup_.authority->IssueForClient();
+    const auto identity = issued ? rpc::TlsIdentity::FromPem(issued->certificate, issued->key)
+                                 : Result<std::shared_ptr<const rpc::TlsIdentity>>(std::unexpected(issued.error()));
+    if (!identity) {
+      attempt->pending = environment_.executor.After(
+          {}, [attempt = attempt.get(), error = identity.error()] { attempt->End(std::unexpected(error)); });
+      return base::Handle([attempt = std::move(attempt)]() mutable { attempt.reset(); });
+    }
+    attempt->certificate = (*identity)->certificate();
+    credentials = std::move(*issued);
+  }
+  const nlohmann::json chaincode = {{"chaincode_id", attempt->package.id},
+                                    {"peer_address", setup_.address},
+                                    {"client_cert", credentials.certificate},
+                                    {"client_key", credentials.key},
+                                    {"root_cert", setup_.authority == nullptr ? "" : setup_.authority->certificate()},
+                                    {"mspid", setup_.organization}};
+  attempt->pending = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [folder = setup_.folder, id = attempt->package.id, text = chaincode.dump()] {
+        return WriteRunFolder(folder, id, text);
+      },
+      [this, weak = std::weak_ptr(attempt)](const Result<std::string>& folder) {
+        const auto waiting = weak.lock();
+        folder ? Start(waiting, *folder) : waiting->End(std::unexpected(folder.error()));
+      });
+  return base::Handle([attempt = std::move(attempt)]() mutable { attempt.reset(); });
+}
+
+void ProcessLauncher::Start(const std::shared_ptr<Attempt>& attempt, const std::string& run_folder) {
+  const BuiltPackage& package = attempt->package;
+  attempt->registration = registrations_.Expect(
+      package.id, attempt->certificate, [this, attempt = attempt.get()](std::unique_ptr<chaincode::HeldStream> stream) {
+        stream->Hold(std::move(attempt->process));
+        stream->LeaveTo(
+            lifetime_.Guard([this](std::unique_ptr<base::Stream> left) { farewells_.Await(std::move(left)); }));
+        attempt->End(std::move(stream));
+      });
+  attempt->process = processes_.Start(
+      ProgramOf(package.builder, "run", {package.build.folder + "/bld", run_folder}),
+      [log = environment_.log.Named(package.builder.name)](std::string_view line) { log.Info("{}", line); },
+      [weak = std::weak_ptr(attempt), builder = package.builder.name](const Result<void>& ended) {
+        const auto waiting = weak.lock();
+        if (waiting == nullptr || waiting->launched == nullptr) return;  // its stream counts
+        waiting->End(base::Fail(ErrorCode::kUnavailable,
+                                "what builder '{}' runs has ended before the chaincode registered: {}", builder,
+                                ended ? "exit status 0" : ended.error().message));
+      });
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,74 @@
+// What the operations endpoint answers, apart from how requests arrive (operations_server.h). Paths, bodies and codes
+// are those of Fabric's operations service; a wrong method is answered with 405.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/executor.h"
+#include "base/metrics.h"
+#include "runtime/operations/log_output.h"
+#include "runtime/operations/process_metrics.h"
+
+namespace grapevine::runtime {
+
+struct FailedCheck {
+  std::string component;
+  std::string reason;
+};
+
+// What is shown. The references must outlive the handler; everything is used on its executor.
+struct OperationsSources {
+  base::Metrics& metrics;
+  bool show_metrics = false;  // metrics.provider is prometheus
+  LogOutput& log;
+  std::function<std::vector<FailedCheck>()> check_health;  // nothing failed: healthy. Must not block.
+  std::string version;
+  std::string commit;
+  // What the page shows, as JSON: everything, or what is new since an earlier answer. Empty: there is no page.
+  std::function<std::string(std::string_view since)> network = {};
+};
+
+struct OperationsRequest {
+  std::string_view method;
+  std::string_view path;
+  std::string_view body;
+  // Neither logs nor metrics nor the network are for everybody who reaches a port with TLS: only for clients with a
+  // certificate.
+  bool trusted = true;
+  std::string_view since = {};  // the argument of that name
+};
+
+struct OperationsResponse {
+  unsigned status = 200;
+  std::string content_type = "application/json";
+  std::string body;
+  std::string allow;                                              // of 405
+  std::vector<std::pair<std::string, std::string>> headers = {};  // further ones
+};
+
+// /metrics, /healthz, /version and /logspec; the page of the network at /, and its data at /network.json.
+class OperationsHandler {
+ public:
+  OperationsHandler(const base::Executor& executor, OperationsSources sources);
+  // Counts what is refused: operations_refused{reason}.
+  OperationsResponse Handle(const OperationsRequest& request);
+  void CountRefused(const std::string& reason);
+
+ private:
+  OperationsResponse Metrics();
+  OperationsResponse Health() const;
+  OperationsResponse Version() const;
+  OperationsResponse Network(const OperationsRequest& request) const;
+  OperationsResponse LogSpec(const OperationsRequest& request);
+  OperationsResponse WrongMethod(std::string allow);
+
+  const base::Executor& executor_;
+  OperationsSources sources_;
+  ProcessMetrics process_;
+};
+
+}  // namespace grapevine::runtime

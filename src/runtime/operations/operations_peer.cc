@@ -1,0 +1,65 @@
+#include "runtime/operations/operations_peer.h"
+
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "runtime/operations/network_watch.h"
+
+namespace grapevine::runtime {
+
+std::vector<FailedCheck> CheckHealth(Peer& peer) {
+  if (!peer.running()) return {{.component = "gossip", .reason = "the peer is not running"}};
+  std::vector<FailedCheck> failed;
+  for (const PeerCertificate& certificate : peer.certificates().certificates()) {
+    if (!peer.certificates().HasExpired(certificate)) continue;
+    failed.push_back({.component = "certificate", .reason = peer.certificates().Describe(certificate)});
+  }
+  for (const auto& name : peer.Channels()) {
+    const node::ChannelPeer* channel = peer.node()->FindChannel(name);
+    if (channel == nullptr) continue;
+    const node::ChannelStatus status = channel->status();
+    if (status.trouble) {
+      failed.push_back({.component = "ledger", .reason = "channel " + name + ": " + status.trouble->message});
+    }
+    if (!status.obstacle.empty()) {
+      failed.push_back({.component = "delivery", .reason = "channel " + name + " gets no blocks: " + status.obstacle});
+    }
+    if (status.judgement && status.judgement->is_trouble()) {
+      failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
+    }
+    if (!status.private_data_trouble.empty()) {
+      failed.push_back({.component = "privatedata", .reason = "channel " + name + ": " + status.private_data_trouble});
+    }
+  }
+  for (const auto& [name, reason] : peer.StoppedChannels()) {
+    failed.push_back({.component = "channel", .reason = "channel " + name + " is stopped: " + reason.message});
+  }
+  return failed;
+}
+
+OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program) {
+  const auto network = std::make_shared<NetworkWatch>(loop, peer, log, program.version);
+  return {.metrics = peer.metrics(),
+          .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
+          .log = log,
+          .check_health = [&peer] { return CheckHealth(peer); },
+          .version = std::move(program.version),
+          .commit = std::move(program.commit),
+          .network = [network](std::string_view since) { return network->Answer(since); }};
+}
+
+base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,
+                                                                    const TlsMaterial& tls, ProgramVersion program) {
+  const config::OperationsConfig& config = peer.configuration().operations;
+  if (config.listen_address.empty()) return nullptr;
+  OperationsOptions options{.listen_address = config.listen_address, .tls = {}, .limits = {}};
+  if (config.tls.enabled) {
+    options.tls = OperationsTls{.identity = tls.server,
+                                .client_cas = tls.client_authorities,
+                                .require_client_certificate = config.tls.client_auth_required};
+  }
+  return OperationsServer::Listen(loop, std::move(options), ShowPeer(loop, peer, log, std::move(program)));
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,33 @@
+// The operations endpoint of a peer, as its configuration wants it.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/io_loop.h"
+#include "base/result.h"
+#include "runtime/operations/log_output.h"
+#include "runtime/operations/operations_server.h"
+#include "runtime/peer.h"
+
+namespace grapevine::runtime {
+
+// What is wrong with the peer now: it does not run, a certificate has expired, a channel can get no blocks, its ledger
+// takes none, they cannot be judged, private data was lost or cannot be kept, or the channel is stopped.
+std::vector<FailedCheck> CheckHealth(Peer& peer);
+
+struct ProgramVersion {
+  std::string version;
+  std::string commit;
+};
+
+// What the endpoint shows of a peer. Loop, peer and log must outlive it.
+OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program);
+
+// Null if operations.listenAddress is empty. `tls` is PeerFiles::operations_tls; for renewed certificates destroy the
+// server and listen again. Loop, peer and log must outlive it. Errors as OperationsServer::Listen.
+base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,
+                                                                    const TlsMaterial& tls, ProgramVersion program);
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,212 @@
+#include "runtime/platform/leveldb_index.h"
+
+#include <leveldb/db.h>
+#include <leveldb/filter_policy.h>
+#include <leveldb/iterator.h>
+#include <leveldb/write_batch.h>
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+namespace grapevine::runtime {
+namespace {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+// Tells of most keys that a table does not have them, without reading it. Tables without filters are read as well.
+const leveldb::FilterPolicy* Filter() {
+  constexpr int kBitsPerKey = 10;
+  static const leveldb::FilterPolicy* const kFilter = leveldb::NewBloomFilterPolicy(kBitsPerKey);
+  return kFilter;
+}
+
+leveldb::Slice ToSlice(base::ByteView bytes) { return {bytes.data(), bytes.size()}; }
+base::ByteView ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
+
+std::unexpected<base::Error> Closed(const std::string& folder) {
+  return Fail(ErrorCode::kIo, "the index '{}' could not be opened again after a failed write", folder);
+}
+
+}  // namespace
+
+std::unexpected<base::Error> LevelDbIndex::Refused(const char* what, const leveldb::Status& status) const {
+  if (!status.IsCorruption()) {
+    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, status.ToString());
+  }
+  const char* const remedy =
+      damage_ == Damage::kDiscard
+          ? "; stop the node and delete this folder, the index is rebuilt from the block files at the next start"
+      : damage_ == Damage::kRepair ? "; restart the node, which keeps what can be read"
+                                   : "";
+  return Fail(ErrorCode::kCorrupt, "cannot {} the index '{}': {}{}", what, folder_, status.ToString(), remedy);
+}
+
+Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& folder, Damage damage) {
+  std::unique_ptr<LevelDbIndex> index(new LevelDbIndex(folder, damage));
+  auto opened = index->OpenDatabase();
+  if (!opened && opened.error().code == ErrorCode::kCorrupt && damage != Damage::kReport) {
+    index->discarded_ = opened.error().message;
+    const bool repairs = damage == Damage::kRepair;
+    const leveldb::Status cleared =
+        repairs ? leveldb::RepairDB(folder, leveldb::Options()) : leveldb::DestroyDB(folder, leveldb::Options());
+    if (!cleared.ok()) return index->Refused(repairs ? "repair" : "remove", cleared);
+    opened = index->OpenDatabase();
+  }
+  if (!opened) return std::unexpected(opened.error());
+  return index;
+}
+
+LevelDbIndex::LevelDbIndex(std::string folder, Damage damage) : folder_(std::move(folder)), damage_(damage) {}
+
+LevelDbIndex::~LevelDbIndex() = default;
+
+Result<void> LevelDbIndex::OpenDatabase() {
+  for (const leveldb::Snapshot* snapshot : snapshots_) database_->ReleaseSnapshot(snapshot);
+  snapshots_.clear();
+  ++openings_;
+  database_.reset();
+  leveldb::Options options;
+  options.create_if_missing = true;
+  // A damaged index must be noticed: silently skipping entries would make blocks disappear.
+  options.paranoid_checks = true;
+  options.filter_policy = Filter();
+  leveldb::DB* database = nullptr;
+  const leveldb::Status status = leveldb::DB::Open(options, folder_, &database);
+  if (!status.ok()) return Refused("open", status);
+  database_.reset(database);
+  return {};
+}
+
+Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key) const {
+  const std::shared_lock lock(mutex_);
+  return Get(key, nullptr);
+}
+
+Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key, const leveldb::Snapshot* snapshot) const {
+  if (database_ == nullptr) return Closed(folder_);
+  leveldb::ReadOptions options;
+  options.verify_checksums = true;
+  options.snapshot = snapshot;
+  std::string value;
+  const leveldb::Status status = database_->Get(options, ToSlice(key), &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) return Refused("read", status);
+  return std::optional<std::string>(std::move(value));
+}
+
+Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
+                                    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  const std::shared_lock lock(mutex_);
+  return ScanFrom(prefix, start, visit, nullptr);
+}
+
+Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
+                                    const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
+                                    const leveldb::Snapshot* snapshot) const {
+  if (database_ == nullptr) return Closed(folder_);
+  leveldb::ReadOptions options;
+  options.verify_checksums = true;
+  options.snapshot = snapshot;
+  const std::unique_ptr<leveldb::Iterator> iterator(database_->NewIterator(options));
+  for (iterator->Seek(ToSlice(std::max(prefix, start))); iterator->Valid(); iterator->Next()) {
+    const base::ByteView key = ToView(iterator->key());
+    if (!key.starts_with(prefix) || !visit(key, ToView(iterator->value()))) break;
+  }
+  if (!iterator->status().ok()) return Refused("scan", iterator->status());
+  return {};
+}
+
+Result<void> LevelDbIndex::OpenAfterFailure() {
+  const std::unique_lock lock(mutex_);
+  if (!write_failed_) return {};
+  auto opened = OpenDatabase();
+  write_failed_ = !opened;
+  return opened;
+}
+
+Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
+  leveldb::WriteBatch writes;
+  for (const auto& [key, value] : batch.changes) {
+    if (value) {
+      writes.Put(key, *value);
+    } else {
+      writes.Delete(key);
+    }
+  }
+  leveldb::WriteOptions options;
+  options.sync = sync;
+  std::shared_lock lock(mutex_);
+  if (write_failed_) {
+    lock.unlock();
+    if (auto opened = OpenAfterFailure(); !opened) return opened;
+    lock.lock();
+    if (database_ == nullptr) return Closed(folder_);
+  }
+  const leveldb::Status status = database_->Write(options, &writes);
+  if (status.ok()) return {};
+  lock.unlock();
+  const std::unique_lock exclusive(mutex_);
+  write_failed_ = true;
+  return Refused("write to", status);
+}
+
+// The index as it was at one moment.
+class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
+ public:
+  // The caller holds the index's lock.
+  SnapshotIndex(const LevelDbIndex& index, const leveldb::Snapshot* snapshot)
+      : index_(index), snapshot_(snapshot), opening_(index.openings_) {}
+  ~SnapshotIndex() override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return;
+    const std::scoped_lock snapshots_lock(index_.snapshots_mutex_);
+    index_.snapshots_.erase(snapshot_);
+    index_.database_->ReleaseSnapshot(snapshot_);
+  }
+  SnapshotIndex(const SnapshotIndex&) = delete;
+  SnapshotIndex& operator=(const SnapshotIndex&) = delete;
+
+  Result<std::optional<std::string>> Get(base::ByteView key) const override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return Lost();
+    return index_.Get(key, snapshot_);
+  }
+  Result<void> Scan(base::ByteView prefix,
+                    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
+    return ScanFrom(prefix, prefix, visit);
+  }
+  Result<void> ScanFrom(base::ByteView prefix, base::ByteView start,
+                        const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return Lost();
+    return index_.ScanFrom(prefix, start, visit, snapshot_);
+  }
+  Result<void> Write(const base::IndexBatch& /*batch*/, bool /*sync*/) override {
+    return Fail(ErrorCode::kInternal, "a snapshot of the index '{}' cannot be written to", index_.folder_);
+  }
+
+ private:
+  bool IsCurrent() const { return index_.openings_ == opening_; }
+  std::unexpected<base::Error> Lost() const {
+    return Fail(ErrorCode::kUnavailable, "the index '{}' was opened anew after a failed write: begin again",
+                index_.folder_);
+  }
+
+  const LevelDbIndex& index_;
+  const leveldb::Snapshot* const snapshot_;
+  const std::uint64_t opening_;
+};
+
+Result<std::unique_ptr<base::KeyValueIndex>> LevelDbIndex::TakeSnapshot() const {
+  const std::shared_lock lock(mutex_);
+  if (database_ == nullptr) return Closed(folder_);
+  const leveldb::Snapshot* const snapshot = database_->GetSnapshot();
+  const std::scoped_lock snapshots_lock(snapshots_mutex_);
+  snapshots_.insert(snapshot);
+  return std::make_unique<SnapshotIndex>(*this, snapshot);
+}
+
+}  // namespace grapevine::runtime

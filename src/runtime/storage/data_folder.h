@@ -1,0 +1,128 @@
+// A peer's data folder (peer.fileSystemPath): ledgers in Fabric's layout (docs/protocol/ledger.md), and in a folder of
+// its own what else must survive a restart.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/environment.h"
+#include "base/files.h"
+#include "follower/snapshot_source.h"
+#include "ledger/ledger.h"
+#include "runtime/platform/folder_draft.h"
+#include "runtime/platform/leveldb_state_folder.h"
+#include "runtime/platform/on_demand_index.h"
+
+namespace grapevine::runtime {
+
+// Fabric's rule for names of channels; what passes is the name of a folder too.
+bool IsChannelName(std::string_view name);
+
+// In a data folder: a file for each channel with the blocks of which snapshots are asked for.
+inline std::string SnapshotRequestsFolder(const std::string& data_folder) {
+  return data_folder + "/grapevine/snapshot_requests";
+}
+
+// Owns the folder against other processes. All methods but state() block on the disk: call them at start or as jobs, on
+// any thread, for each channel one at a time. `files` must outlive it; it must outlive its ledgers and their jobs on
+// the workers.
+class DataFolder {
+ public:
+  // Makes what is missing. Errors: kUnavailable if another process has it, kInvalid if it is a Fabric peer's, kIo.
+  static base::Result<std::unique_ptr<DataFolder>> Open(base::FileSystem& files, const std::string& folder);
+
+  // Why the index of blocks found at Open was thrown away; it is rebuilt from the block files. Empty if it was not.
+  const std::string& discarded_index() const { return discarded_index_; }
+
+  // Channels with a ledger that the peer has not left, sorted. One that was never begun has no block.
+  base::Result<std::vector<std::string>> Channels() const;
+  // Whether there is a ledger, left or not.
+  bool HasLedger(const std::string& channel) const;
+  // Where a channel's blocks are.
+  std::string LedgerFolder(const std::string& channel) const;
+  // Opens the ledger of a channel, or makes one that begins with `start`. kInvalid if the name is none of a channel.
+  base::Result<std::unique_ptr<ledger::Ledger>> OpenLedger(base::Environment environment, const std::string& channel,
+                                                           ledger::ChainStart start = {});
+  // The same for the executor to go on with. Takes minutes if many blocks are to be indexed.
+  base::Result<ledger::OpenedLedger> OpenLedger(const std::string& channel, ledger::ChainStart start = {},
+                                                const ledger::StopAsked& stop_asked = {});
+
+  // The folder of all ledgers.
+  std::string chains_folder() const { return folder_ + "/ledgersData/chains/chains"; }
+  // The snapshot with which the ledger of a channel begins; nothing if it begins with a block.
+  std::optional<follower::SnapshotSource> FindSnapshot(const std::string& channel) const;
+  // Makes a ledger, not open yet, of the folder with what it begins with. kInvalid if there is one already.
+  base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
+
+  // For pushed private data of all channels; on the disk from the first of it on.
+  OnDemandIndex& private_data() { return private_data_; }
+
+  // World states are judged by the rules of this name from now on: those that were judged by others are removed. Empty:
+  // there are none. Before any is used.
+  base::Result<void> UseRules(const std::string& name);
+  // For the world state of a channel. One executor.
+  follower::StateFolder& state(const std::string& channel);
+
+  // Durable: whether the peer takes part in a channel whose ledger is there. Any thread.
+  base::Result<void> MarkLeft(const std::string& channel);
+  base::Result<void> UnmarkLeft(const std::string& channel);
+
+  // Durable: a paused channel is no part of Channels until it is resumed. kNotFound if it has no ledger.
+  base::Result<void> Pause(const std::string& channel);
+  base::Result<void> Resume(const std::string& channel);
+  bool IsPaused(const std::string& channel) const;
+
+  // What changes the ledgers of a peer that does not run. A crash in between leaves what the next start can use, and
+  // the same call again finishes it; errors are in Fabric's words where it has the same.
+
+  // Blocks behind `last_block` are gone, to be fetched again. ResetHeight tells how many there were.
+  base::Result<void> RollBack(const std::string& channel, std::uint64_t last_block);
+  // The same for all ledgers, paused ones too, of which the genesis block is left.
+  base::Result<void> Reset();
+  // Everything of a channel, its private data too.
+  base::Result<void> Remove(const std::string& channel);
+  // World states and the index of blocks, which the next start makes anew from the blocks.
+  base::Result<void> RemoveDatabases();
+
+  // The height that a ledger had before it was rolled back; 0 if it was not, or has been there again.
+  base::Result<std::uint64_t> ResetHeight(const std::string& channel) const;
+  base::Result<void> ForgetResetHeight(const std::string& channel);
+
+  // The greatest incarnation that the peer has used; 0 if it never ran.
+  base::Result<std::uint64_t> ReadIncarnation() const;
+  base::Result<void> WriteIncarnation(std::uint64_t incarnation);
+
+ private:
+  DataFolder(base::FileSystem& files, std::string folder)
+      : files_(files), folder_(std::move(folder)), private_data_(own_folder() + "/private_data") {}
+  base::Result<void> Prepare();
+  base::Result<void> RemoveDrafts();
+  base::Result<void> ForgetIndex(const std::string& channel);
+  base::Result<std::vector<std::string>> Ledgers() const;
+  base::Result<void> CutBlocks(const std::string& channel, std::uint64_t last_block);
+  base::Result<void> RemovePrivateData(const std::string& channel);
+  base::Result<void> FinishRemovals();
+  std::string removals_folder() const { return own_folder() + "/removed_channels"; }
+  std::string own_folder() const { return folder_ + "/grapevine"; }
+  void MoveStates();
+  // Where administrators of Fabric's peers remove it to have the state made anew.
+  std::string states_folder() const { return folder_ + "/ledgersData/stateLeveldb"; }
+
+  base::FileSystem& files_;
+  std::string folder_;
+  std::string discarded_index_;
+  std::unique_ptr<base::FolderLock> lock_;
+  std::unique_ptr<base::KeyValueIndex> index_;
+  OnDemandIndex private_data_;
+  std::map<std::string, LevelDbStateFolder> states_;  // by channel
+  std::mutex marking_;      // of channels as left: a job and the executor may do it at the same time
+  std::mutex incarnation_;  // of writing its file
+};
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,226 @@
+// What administrators change in the data folder of a peer that does not run.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "ledger/block_files.h"
+#include "ledger/block_index.h"
+#include "runtime/platform/remove_folder.h"
+#include "runtime/storage/data_folder.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// In the folder of a channel's blocks.
+constexpr const char* kPausedMark = "grapevine_paused";
+constexpr const char* kPausedText =
+    "The peer does not open this channel until `grapevine node resume` is called for it.\n";
+constexpr const char* kResetHeightFile = "__preResetHeight";  // Fabric's name
+constexpr std::size_t kMaxNumberBytes = 20;
+constexpr std::size_t kDeletedTogether = 10'000;  // keys
+
+Result<void> RemoveIfThere(base::FileSystem& files, const std::string& folder, const std::string& name) {
+  auto removed = files.Remove(folder + "/" + name);
+  if (!removed && removed.error().code == ErrorCode::kNotFound) return {};
+  return removed ? files.SyncFolder(folder) : removed;
+}
+
+// A file that was imported may be a Fabric peer's, too (FabricFolder::CopyBlocks), which keeps it as it is.
+Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
+  std::error_code error;
+  const auto names = std::filesystem::hard_link_count(path, error);
+  if (!error && names == 1) return {};
+  const std::string copy = path + ".copy";
+  constexpr auto kReplace = std::filesystem::copy_options::overwrite_existing;  // what an interrupted call has left
+  if (!error) std::filesystem::copy_file(path, copy, kReplace, error);
+  if (error) return Fail(ErrorCode::kIo, "cannot copy '{}': {}", path, error.message());
+  const auto file = files.OpenForAppend(copy);
+  if (!file) return std::unexpected(file.error());
+  if (auto synced = (*file)->Sync(); !synced) return synced;
+  return files.Rename(copy, path);
+}
+
+// Blocks from `first` up to `end` are in a ledger.
+struct Extent {
+  std::uint64_t first = 0;
+  std::uint64_t end = 0;
+};
+
+Result<Extent> MeasureLedger(DataFolder& data, const std::string& channel) {
+  const auto opened = data.OpenLedger(channel);
+  if (!opened) return std::unexpected(opened.error());
+  return Extent{.first = opened->store->first_block(), .end = opened->store->height()};
+}
+
+}  // namespace
+
+// ---- Paused channels
+
+bool DataFolder::IsPaused(const std::string& channel) const {
+  return files_.OpenForRead(LedgerFolder(channel) + "/" + kPausedMark).has_value();
+}
+
+Result<void> DataFolder::Pause(const std::string& channel) {
+  if (!IsChannelName(channel) || !HasLedger(channel)) {
+    return Fail(ErrorCode::kNotFound, "cannot update ledger status, ledger [{}] does not exist", channel);
+  }
+  return ledger::WriteFileOnce(files_, LedgerFolder(channel), kPausedMark, kPausedText);
+}
+
+Result<void> DataFolder::Resume(const std::string& channel) {
+  if (!IsChannelName(channel) || !HasLedger(channel)) {
+    return Fail(ErrorCode::kNotFound, "cannot update ledger status, ledger [{}] does not exist", channel);
+  }
+  return RemoveIfThere(files_, LedgerFolder(channel), kPausedMark);
+}
+
+// ---- Blocks that are fetched again
+
+Result<std::uint64_t> DataFolder::ResetHeight(const std::string& channel) const {
+  const std::string path = LedgerFolder(channel) + "/" + kResetHeightFile;
+  auto file = files_.OpenForRead(path);
+  if (!file && file.error().code == ErrorCode::kNotFound) return 0;
+  if (!file) return std::unexpected(file.error());
+  const auto text = (*file)->ReadAt(0, kMaxNumberBytes);
+  if (!text) return std::unexpected(text.error());
+  std::uint64_t height = 0;
+  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), height);
+  if (error == std::errc() && end == text->data() + text->size()) return height;
+  return Fail(ErrorCode::kCorrupt, "'{}' holds no number: remove it", path);
+}
+
+Result<void> DataFolder::ForgetResetHeight(const std::string& channel) {
+  return RemoveIfThere(files_, LedgerFolder(channel), kResetHeightFile);
+}
+
+Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last_block) {
+  if (!IsChannelName(channel) || !HasLedger(channel)) {
+    return Fail(ErrorCode::kNotFound, "ledgerID [{}] does not exist", channel);
+  }
+  const auto blocks = MeasureLedger(*this, channel);
+  if (!blocks) return std::unexpected(blocks.error());
+  if (last_block < blocks->first) {
+    return Fail(ErrorCode::kInvalid, "block {} is not here: the ledger began with a snapshot, its first block is {}",
+                last_block, blocks->first);
+  }
+  if (last_block + 1 >= blocks->end) {
+    return Fail(ErrorCode::kInvalid, "target block number [{}] should be less than the biggest block number [{}]",
+                last_block, blocks->end - 1);
+  }
+  const auto before = ResetHeight(channel);
+  if (!before) return std::unexpected(before.error());
+  auto done = ledger::WriteFileOnce(files_, LedgerFolder(channel), kResetHeightFile,
+                                    fmt::format("{}", std::max(blocks->end, *before)));
+  if (done) done = state(channel).Remove();
+  return done ? CutBlocks(channel, last_block) : done;
+}
+
+// The index, which has the place of the first one that goes, is built anew from what is left.
+Result<void> DataFolder::CutBlocks(const std::string& channel, std::uint64_t last_block) {
+  const auto cut = ledger::BlockIndex(*index_, channel).FindBlock(last_block + 1);
+  if (!cut) return std::unexpected(cut.error());
+  if (!*cut) return Fail(ErrorCode::kCorrupt, "block {} of channel '{}' is not in the index", last_block + 1, channel);
+  const std::string folder = LedgerFolder(channel);
+  auto numbers = ledger::ListBlockFiles(files_, folder);
+  if (!numbers) return std::unexpected(numbers.error());
+  if (auto own = MakeOwn(files_, ledger::BlockFilePath(folder, (*cut)->file)); !own) return own;
+  if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
+  for (; !numbers->empty() && numbers->back() > (*cut)->file; numbers->pop_back()) {
+    if (auto removed = files_.Remove(ledger::BlockFilePath(folder, numbers->back())); !removed) return removed;
+  }
+  const auto file = files_.OpenForAppend(ledger::BlockFilePath(folder, (*cut)->file));
+  if (!file) return std::unexpected(file.error());
+  if (auto shortened = (*file)->Truncate((*cut)->offset); !shortened) return shortened;
+  if (auto synced = (*file)->Sync(); !synced) return synced;
+  return files_.SyncFolder(folder);
+}
+
+Result<void> DataFolder::Reset() {
+  const auto channels = Ledgers();
+  if (!channels) return std::unexpected(channels.error());
+  std::vector<std::string> begun_by_snapshot;
+  std::ranges::copy_if(*channels, std::back_inserter(begun_by_snapshot),
+                       [this](const std::string& channel) { return FindSnapshot(channel).has_value(); });
+  if (!begun_by_snapshot.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "cannot reset channels because the peer contains channel(s) [{}] that were bootstrapped from snapshot",
+                fmt::join(begun_by_snapshot, " "));
+  }
+  for (const std::string& channel : *channels) {
+    const auto blocks = MeasureLedger(*this, channel);
+    if (!blocks) return std::unexpected(blocks.error());
+    if (blocks->end <= blocks->first + 1) continue;
+    if (auto done = RollBack(channel, blocks->first); !done) return done;
+  }
+  return {};
+}
+
+// ---- Channels and databases that go
+
+Result<void> DataFolder::Remove(const std::string& channel) {
+  if (!IsChannelName(channel) || !HasLedger(channel)) {
+    return Fail(ErrorCode::kNotFound, "unjoin channel [{0}]: cannot update ledger status, ledger [{0}] does not exist",
+                channel);
+  }
+  if (auto made = files_.MakeFolder(removals_folder()); !made) return made;
+  if (auto marked = ledger::WriteFileOnce(files_, removals_folder(), channel, ""); !marked) return marked;
+  return FinishRemovals();
+}
+
+// Also of those that a crash or the disk has interrupted.
+Result<void> DataFolder::FinishRemovals() {
+  const auto channels = files_.List(removals_folder());
+  if (!channels && channels.error().code == ErrorCode::kNotFound) return {};
+  if (!channels) return std::unexpected(channels.error());
+  for (const std::string& channel : *channels) {
+    if (!IsChannelName(channel)) continue;
+    auto removed = RemovePrivateData(channel);
+    if (removed) removed = state(channel).Remove();
+    if (removed) removed = ForgetIndex(channel);
+    if (removed) removed = RemoveFolder(LedgerFolder(channel));
+    if (removed) removed = files_.SyncFolder(chains_folder());
+    if (removed) removed = RemoveIfThere(files_, SnapshotRequestsFolder(folder_), channel);
+    if (removed) removed = RemoveIfThere(files_, removals_folder(), channel);
+    if (!removed) return base::Wrap(removed.error(), "deleting ledger [{}]", channel);
+  }
+  return {};
+}
+
+Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
+  if (auto opened = private_data_.OpenExisting(); !opened) return std::unexpected(opened.error());
+  const std::string prefix = channel + '\0';
+  for (bool found = true; found;) {
+    base::IndexBatch batch;
+    const auto scanned = private_data_.Scan(prefix, [&](base::ByteView key, base::ByteView) {
+      batch.Delete(std::string(key));
+      return batch.changes.size() < kDeletedTogether;
+    });
+    if (!scanned) return scanned;
+    found = !batch.changes.empty();
+    if (!found) break;
+    if (auto written = private_data_.Write(batch, true); !written) return written;
+  }
+  return private_data_.Compact(prefix, channel + '\1');
+}
+
+Result<void> DataFolder::RemoveDatabases() {
+  const auto channels = Ledgers();
+  if (!channels) return std::unexpected(channels.error());
+  for (const std::string& channel : *channels) {
+    if (auto removed = state(channel).Remove(); !removed) return removed;
+    if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
+  }
+  return {};
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,113 @@
+#include "runtime/storage/snapshot_maker.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <string_view>
+#include <utility>
+
+#include "follower/snapshot_writer.h"
+#include "ledger/chain_start.h"
+#include "node/channel_peer.h"
+#include "node/config_channel.h"
+#include "runtime/platform/folder_draft.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/storage/data_folder.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+constexpr char kRequestedDraft[] = "requested";
+
+std::string DraftFolder(const std::string& root, const std::string& channel, const std::string& draft) {
+  return fmt::format("{}/completed/{}/{}{}", root, channel, draft, kDraftEnd);
+}
+
+std::string CompletedFolder(const std::string& root, const std::string& channel, std::uint64_t last_block) {
+  return fmt::format("{}/completed/{}/{}", root, channel, last_block);
+}
+
+}  // namespace
+
+Result<MadeSnapshot> MakeSnapshot(const follower::JudgedBlocks& blocks, const SnapshotOrder& order,
+                                  const std::stop_token& stop) {
+  const auto target = [&](std::uint64_t last_block) {
+    return order.folder.empty() ? CompletedFolder(order.root, order.channel, last_block) : order.folder;
+  };
+  if (const std::string folder = target(blocks.height() - 1); IsTaken(folder)) {
+    return Fail(ErrorCode::kInvalid, "'{}' exists already{}", folder,
+                order.folder.empty() ? ": there is no newer block" : ": name another folder");
+  }
+  PosixFileSystem files;
+  const auto draft = FolderDraft::Make(
+      files, order.folder.empty() ? DraftFolder(order.root, order.channel, order.draft) : order.folder + kDraftEnd);
+  if (!draft) return base::Wrap(draft.error(), "no snapshot is made");
+  auto info = follower::WriteSnapshot(files, (*draft)->path(), order.channel, order.database, blocks, stop);
+  if (!info) return base::Wrap(info.error(), "no snapshot is made");
+  std::string folder = target(info->last_block);
+  if (auto finished = (*draft)->Finish(folder); !finished) return base::Wrap(finished.error(), "no snapshot is made");
+  return MadeSnapshot{.folder = std::move(folder), .info = std::move(*info)};
+}
+
+SnapshotStore::SnapshotStore(base::FileSystem& files, const config::Configuration& configuration)
+    : files_(files),
+      root_(config::SnapshotsFolder(configuration)),
+      requests_(SnapshotRequestsFolder(configuration.data_folder)),
+      database_(node::ToChannelPeerConfig(configuration).follower.database) {}
+
+void SnapshotStore::RemoveDrafts(const std::string& channel) {
+  for (const char* draft : {"", kRequestedDraft}) {
+    const std::string folder = DraftFolder(root_, channel, draft);
+    // Taken up and dropped, unless somebody works on it.
+    if (IsTaken(folder)) static_cast<void>(FolderDraft::Make(files_, folder));
+  }
+}
+
+Result<std::set<std::uint64_t>> SnapshotStore::ReadRequests(const std::string& channel) {
+  RemoveDrafts(channel);
+  const std::string path = requests_ + "/" + channel;
+  auto file = files_.OpenForRead(path);
+  if (!file && file.error().code == ErrorCode::kNotFound) return std::set<std::uint64_t>();
+  if (!file) return std::unexpected(file.error());
+  const auto size = (*file)->Size();
+  if (!size) return std::unexpected(size.error());
+  const auto text = (*file)->ReadAt(0, *size);
+  if (!text) return std::unexpected(text.error());
+  std::set<std::uint64_t> blocks;
+  for (std::string_view rest = *text; !rest.empty();) {
+    std::uint64_t block = 0;
+    const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), block);
+    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
+    if (error != std::errc() || !rest.starts_with('\n')) {
+      return Fail(ErrorCode::kCorrupt, "'{}' is to have the number of a block in each line", path);
+    }
+    rest.remove_prefix(1);
+    blocks.insert(block);
+  }
+  return blocks;
+}
+
+Result<void> SnapshotStore::WriteRequests(const std::string& channel, const std::set<std::uint64_t>& blocks) {
+  if (auto made = files_.MakeFolder(requests_); !made) return made;
+  std::string text;
+  for (const std::uint64_t block : blocks) text += fmt::format("{}\n", block);
+  return ledger::WriteFileOnce(files_, requests_, channel, text);
+}
+
+bool SnapshotStore::Has(const std::string& channel, std::uint64_t block) {
+  return IsTaken(CompletedFolder(root_, channel, block));
+}
+
+Result<void> SnapshotStore::Make(const std::string& channel, const follower::JudgedBlocks& blocks) {
+  const auto made = MakeSnapshot(
+      blocks, {.channel = channel, .database = database_, .folder = {}, .root = root_, .draft = kRequestedDraft},
+      stop_.get_token());
+  return made ? Result<void>() : std::unexpected(made.error());
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,86 @@
+#include "services/discovery/discovery.h"
+
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "delivery/client_name.h"
+#include "services/discovery/discovery_call.h"
+#include "services/shared_limit.h"
+
+namespace grapevine::services {
+
+namespace {
+
+constexpr char kDiscover[] = "/discovery.Discovery/Discover";
+
+}  // namespace
+
+class Discovery::Impl {
+ public:
+  Impl(const base::Environment& environment, base::Server& server, msp::MspPtr own, const DiscoveryConfig& config,
+       DiscoverySources sources)
+      : context_{.environment = environment,
+                 .own = std::move(own),
+                 .config = config,
+                 .sources = std::move(sources),
+                 .channels = {}},
+        places_(config.max_calls),
+        method_(
+            server.ServeUnary(kDiscover, [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
+
+  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& state, const Members& members) {
+    context_.channels.erase(name);
+    context_.channels.emplace(name, DiscoveryChannel{.judged = channel, .state = state, .members = members});
+  }
+
+  void RemoveChannel(const std::string& name) {
+    std::vector<DiscoveryCall*> concerned;
+    for (const auto& [id, running] : calls_) {
+      if (running.call->Concerns(name)) concerned.push_back(running.call.get());
+    }
+    for (DiscoveryCall* call : concerned) call->Refuse(base::StatusCode::kUnavailable, "the peer leaves the channel");
+    context_.channels.erase(name);
+  }
+
+ private:
+  struct Running {
+    base::Handle place;
+    std::unique_ptr<DiscoveryCall> call;
+  };
+
+  void Serve(std::unique_ptr<base::UnaryCall> call) {
+    auto place = places_.Take(delivery::ClientOf(call->peer(), context_.config.mutual_tls));
+    if (!place) {
+      return call->Respond({.status = {.code = base::StatusCode::kResourceExhausted,
+                                       .message = "too many discovery requests are being answered: try again later",
+                                       .details = {}},
+                            .response = {}});
+    }
+    const std::uint64_t id = next_id_++;
+    Running& running = calls_[id];
+    running.place = std::move(*place);
+    running.call = std::make_unique<DiscoveryCall>(context_, std::move(call), [this, id] { calls_.erase(id); });
+    running.call->Start();
+  }
+
+  DiscoveryContext context_;
+  SharedLimit places_;
+  std::uint64_t next_id_ = 0;
+  std::map<std::uint64_t, Running> calls_;
+  base::Handle method_;
+};
+
+Discovery::Discovery(const base::Environment& environment, base::Server& server, msp::MspPtr own,
+                     DiscoveryConfig config, DiscoverySources sources)
+    : impl_(std::make_unique<Impl>(environment, server, std::move(own), config, std::move(sources))) {}
+Discovery::~Discovery() = default;
+
+void Discovery::AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& state,
+                           const Members& members) {
+  impl_->AddChannel(name, channel, state, members);
+}
+void Discovery::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
+
+}  // namespace grapevine::services

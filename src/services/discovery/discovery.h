@@ -1,0 +1,59 @@
+// Where applications find peers, orderers and endorsers: /discovery.Discovery/Discover.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/environment.h"
+#include "base/transport.h"
+#include "msp/msp.h"
+#include "services/discovery/endorsement_layouts.h"
+#include "services/judged_channel.h"
+#include "services/judged_state.h"
+#include "services/members.h"
+
+namespace grapevine::services {
+
+struct DiscoveryConfig {
+  bool enabled = true;  // for whoever owns the service
+  // Who may ask for peers whatever their channels: all members of the peer's organisation, or its administrators only.
+  bool members_see_peers = false;
+  // More are answered with gRPC's RESOURCE_EXHAUSTED, as are those of a client that has its share.
+  std::size_t max_calls = 2500;
+  bool mutual_tls = true;           // clients are told apart by their certificates, else by their hosts
+  std::size_t max_questions = 100;  // of one call: queries, and the interests in them
+  LayoutLimits layouts{};
+};
+
+struct DiscoverySources {
+  // For queries that concern no channel. Borrowed, and must outlive the service; null: they are answered while a
+  // channel is served.
+  const Members* everybody = nullptr;
+  // Whether channels are still to come, as while a peer starts: who asks for an unknown one is told to try again.
+  std::function<bool()> opens_channels = {};
+};
+
+// Serves the method from construction to destruction, from what this peer knows itself. It answers whoever may write to
+// the channel. Peers without an external endpoint are not mentioned. One executor.
+class Discovery {
+ public:
+  // `server` is borrowed and must outlive it. `own` is the MSP of the peer's organisation.
+  Discovery(const base::Environment& environment, base::Server& server, msp::MspPtr own, DiscoveryConfig config = {},
+            DiscoverySources sources = {});
+  ~Discovery();
+  Discovery(const Discovery&) = delete;
+  Discovery& operator=(const Discovery&) = delete;
+
+  // From now on; all are borrowed until RemoveChannel or destruction.
+  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& state, const Members& members);
+  // Calls that ask about it are answered with UNAVAILABLE.
+  void RemoveChannel(const std::string& name);
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace grapevine::services

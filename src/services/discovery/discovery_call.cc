@@ -1,0 +1,251 @@
+#include "services/discovery/discovery_call.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "services/discovery/discovery_access.h"
+#include "services/discovery/network_description.h"
+
+namespace grapevine::services {
+
+namespace {
+
+using base::Result;
+using base::StatusCode;
+using Terms = std::vector<EndorsementTerms>;
+
+constexpr char kAccessDenied[] = "access denied";  // nobody learns from it which channels exist
+
+discovery::QueryResult ErrorResult(std::string message) {
+  discovery::QueryResult result;
+  result.mutable_error()->set_content(std::move(message));
+  return result;
+}
+
+// fabric-sdk-go asks again after an error that begins like this: what is missing may come with the next state info.
+template <typename Chaincodes, typename Name>
+std::string DescribeFailure(const Chaincodes& chaincodes, Name name, const base::Error& error) {
+  std::string text = "failed constructing descriptor for";
+  for (const auto& chaincode : chaincodes)
+    text += fmt::format(" chaincodes:{{name:\"{}\"}}", std::invoke(name, chaincode));
+  return text + ": " + error.message;
+}
+
+// Peers that hide from applications are not mentioned.
+std::vector<Member> Listed(std::vector<Member> members) {
+  std::erase_if(members, [](const Member& member) { return member.external_endpoint.empty(); });
+  return members;
+}
+
+void AddPeer(const Member& member, discovery::QueryResult& result) {
+  auto& organizations = *result.mutable_members()->mutable_peers_by_org();
+  *organizations[member.organization].add_peers() = DescribePeer(member);
+}
+
+discovery::QueryResult DescribePeers(const std::vector<Member>& members) {
+  discovery::QueryResult result;
+  result.mutable_members();
+  for (const Member& member : members) AddPeer(member, result);
+  return result;
+}
+
+}  // namespace
+
+void DiscoveryCall::Start() {
+  discovery::SignedRequest request;
+  const base::Bytes& serialized = call_->request();
+  if (!request.ParseFromArray(serialized.data(), static_cast<int>(serialized.size())) ||
+      !request_.ParseFromString(request.payload())) {
+    return Refuse(StatusCode::kInvalidArgument, "the request is malformed");
+  }
+  if (request_.authentication().client_identity().empty()) {
+    return Refuse(StatusCode::kInvalidArgument, "access denied, the request names no client identity");
+  }
+  if (const std::size_t questions = CountQuestions(); questions > context_.config.max_questions) {
+    return Refuse(StatusCode::kInvalidArgument, fmt::format("{} queries and interests in one request; {} are allowed",
+                                                            questions, context_.config.max_questions));
+  }
+  signature_ = {.data = base::Bytes(std::move(*request.mutable_payload())),
+                .identity = base::Bytes::Copy(request_.authentication().client_identity()),
+                .signature = base::Bytes(std::move(*request.mutable_signature()))};
+  AnswerNext();
+}
+
+std::size_t DiscoveryCall::CountQuestions() const {
+  auto questions = static_cast<std::size_t>(request_.queries_size());
+  for (const discovery::Query& query : request_.queries()) {
+    questions += static_cast<std::size_t>(query.cc_query().interests_size());
+  }
+  return questions;
+}
+
+bool DiscoveryCall::Concerns(const std::string& channel) const {
+  return std::ranges::any_of(request_.queries(),
+                             [&](const discovery::Query& query) { return query.channel() == channel; });
+}
+
+void DiscoveryCall::AnswerNext() {
+  if (answered_ == request_.queries_size()) {
+    return End({.status = {}, .response = base::Bytes(response_.Take())});
+  }
+  const discovery::Query& query = request_.queries(answered_);
+  if (query.channel().empty()) return AnswerAboutPeer();
+  const auto found = context_.channels.find(query.channel());
+  if (found == context_.channels.end()) {
+    const bool may_come = context_.sources.opens_channels && context_.sources.opens_channels();
+    return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : AddError(kAccessDenied);
+  }
+  DiscoveryChannel& channel = found->second;
+  pending_ = context_.environment.workers.Run(
+      base::WorkKind::kVerify,
+      [config = channel.judged.config(), request = signature_] { return CheckWriter(*config, request); },
+      [this, &query, &channel](const Result<void>& allowed) {
+        allowed ? AnswerAboutChannel(query, channel) : AddError(kAccessDenied);
+      });
+}
+
+// Which peers it knows, whatever their channels.
+void DiscoveryCall::AnswerAboutPeer() {
+  pending_ = context_.environment.workers.Run(
+      base::WorkKind::kVerify,
+      [own = context_.own, request = signature_, any_member = context_.config.members_see_peers] {
+        return CheckOrganization(*own, request, any_member);
+      },
+      [this](const Result<void>& allowed) {
+        if (!allowed) return AddError(kAccessDenied);
+        if (!request_.queries(answered_).has_local_peers()) return AddError("a query of this kind needs a channel");
+        const Members* members = context_.sources.everybody;
+        if (members == nullptr && !context_.channels.empty()) members = &context_.channels.begin()->second.members;
+        if (members == nullptr) return AddError("the peer serves no channel");
+        Add(DescribePeers(Listed(members->Known())));
+      });
+}
+
+void DiscoveryCall::AnswerAboutChannel(const discovery::Query& query, DiscoveryChannel& channel) {
+  switch (query.query_case()) {
+    case discovery::Query::kConfigQuery:
+      return DescribeChannel(channel);
+    case discovery::Query::kPeerQuery:
+      return ListMembers(query.peer_query().filter(), channel);
+    case discovery::Query::kCcQuery:
+      return FindEndorsersOf(query.cc_query(), channel);
+    default:
+      return AddError("unknown or missing kind of query");
+  }
+}
+
+void DiscoveryCall::DescribeChannel(DiscoveryChannel& channel) {
+  pending_ = channel.state.ReadState(
+      [](const state::StateReader& state) -> Result<base::Bytes> {
+        const auto envelope = state.Get({}, state::kConfigurationKey);
+        if (!envelope) return std::unexpected(envelope.error());
+        auto network = DescribeNetwork(*envelope ? base::ByteView((*envelope)->value) : base::ByteView());
+        if (!network) return std::unexpected(network.error());
+        discovery::QueryResult result;
+        *result.mutable_config_result() = std::move(*network);
+        return base::Bytes(result.SerializeAsString());
+      },
+      [this](const Result<base::Bytes>& result) {
+        result ? AddSerialized(*result) : AddError(result.error().message);
+      });
+}
+
+void DiscoveryCall::ListMembers(const protos::ChaincodeInterest& filter, DiscoveryChannel& channel) {
+  if (filter.chaincodes().empty()) {
+    return Add(DescribePeers(Listed(channel.members.OfChannel(channel.judged.config()->channel_id()))));
+  }
+  ReadTerms({filter}, channel,
+            [](const Terms& terms, const msp::ChannelConfig& config, std::vector<Candidate>& candidates) {
+              discovery::QueryResult result;
+              result.mutable_members();
+              for (const Candidate* peer : FindQualified(terms.front(), config, candidates)) {
+                AddPeer(peer->member, result);
+              }
+              return result;
+            });
+}
+
+void DiscoveryCall::FindEndorsersOf(const discovery::ChaincodeQuery& query, DiscoveryChannel& channel) {
+  if (query.interests().empty()) return AddError("the query names no chaincode");
+  ReadTerms(
+      {query.interests().begin(), query.interests().end()}, channel,
+      [limits = context_.config.layouts, random = context_.environment.random.Split()](
+          const Terms& all, const msp::ChannelConfig& config, std::vector<Candidate>& candidates) {
+        discovery::QueryResult result;
+        for (const EndorsementTerms& terms : all) {
+          auto found = FindEndorsers(terms, config, candidates, limits, random);
+          if (!found) {
+            return ErrorResult(DescribeFailure(terms.chaincodes, &EndorsementTerms::Chaincode::name, found.error()));
+          }
+          *result.mutable_cc_query_res()->add_content() = std::move(*found);
+        }
+        return result;
+      });
+}
+
+void DiscoveryCall::ReadTerms(std::vector<protos::ChaincodeInterest> interests, DiscoveryChannel& channel,
+                              Search search) {
+  const auto terms = std::make_shared<Terms>();  // the job's until it is over
+  pending_ = channel.state.ReadState(
+      [terms, interests = std::move(interests),
+       config = channel.judged.config()](const state::StateReader& state) -> Result<base::Bytes> {
+        for (const protos::ChaincodeInterest& interest : interests) {
+          auto read = ReadEndorsementTerms(interest, state, config);
+          if (!read) {
+            return base::Fail(read.error().code, "{}",
+                              DescribeFailure(interest.chaincodes(), &protos::ChaincodeCall::name, read.error()));
+          }
+          terms->push_back(std::move(*read));
+        }
+        return base::Bytes();
+      },
+      [this, terms, &channel, search = std::move(search)](const Result<base::Bytes>& read) mutable {
+        if (!read) return AddError(read.error().message);
+        RunSearch(terms, channel, std::move(search));
+      });
+}
+
+void DiscoveryCall::RunSearch(std::shared_ptr<Terms> terms, DiscoveryChannel& channel, Search search) {
+  struct Found {
+    std::string result;
+    std::vector<Candidate> candidates;
+  };
+  const msp::ChannelConfigPtr config = channel.judged.config();
+  std::vector<Candidate> candidates =
+      channel.identities.Recognize(Listed(channel.members.OfChannel(config->channel_id())), config);
+  pending_ = context_.environment.workers.Run(
+      base::WorkKind::kBlock,
+      [terms = std::move(terms), config, search = std::move(search), candidates = std::move(candidates)]() mutable {
+        std::string result = search(*terms, *config, candidates).SerializeAsString();
+        return Found{std::move(result), std::move(candidates)};
+      },
+      [this, config, &channel](const Found& found) {
+        channel.identities.Remember(found.candidates, config);
+        AddSerialized(found.result);
+      });
+}
+
+void DiscoveryCall::Add(const discovery::QueryResult& result) { AddSerialized(result.SerializeAsString()); }
+
+void DiscoveryCall::AddError(std::string message) { Add(ErrorResult(std::move(message))); }
+
+void DiscoveryCall::AddSerialized(base::ByteView result) {
+  response_.Element(1, result);
+  ++answered_;
+  AnswerNext();
+}
+
+void DiscoveryCall::Refuse(StatusCode code, std::string message) {
+  End({.status = {.code = code, .message = std::move(message), .details = {}}, .response = {}});
+}
+
+void DiscoveryCall::End(base::UnaryResult result) {
+  call_->Respond(std::move(result));
+  const auto over = std::move(over_);
+  over();
+}
+
+}  // namespace grapevine::services

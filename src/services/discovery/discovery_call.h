@@ -1,0 +1,78 @@
+// One request for discovery on its way to an answer: its queries one after the other. Internal to the room.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/environment.h"
+#include "base/transport.h"
+#include "discovery/protocol.pb.h"
+#include "msp/policy.h"
+#include "services/discovery/discovery.h"
+#include "services/discovery/endorser_search.h"
+#include "services/discovery/member_identities.h"
+#include "wire/field_writer.h"
+
+namespace grapevine::services {
+
+struct DiscoveryChannel {
+  JudgedChannel& judged;
+  JudgedState& state;
+  const Members& members;
+  MemberIdentities identities{};
+};
+
+// What all calls share. Outlives them.
+struct DiscoveryContext {
+  base::Environment environment;
+  msp::MspPtr own;
+  DiscoveryConfig config;
+  DiscoverySources sources;
+  std::map<std::string, DiscoveryChannel> channels;
+};
+
+class DiscoveryCall {
+ public:
+  // `over` runs when it is answered, and may destroy this object.
+  DiscoveryCall(DiscoveryContext& context, std::unique_ptr<base::UnaryCall> call, std::function<void()> over)
+      : context_(context), call_(std::move(call)), over_(std::move(over)) {}
+
+  // Call it once; it may be over within it.
+  void Start();
+  bool Concerns(const std::string& channel) const;
+  void Refuse(base::StatusCode code, std::string message);
+
+ private:
+  // The answer to one query: what its terms and the members of the channel come to.
+  using Search = std::function<discovery::QueryResult(const std::vector<EndorsementTerms>& terms,
+                                                      const msp::ChannelConfig& config, std::vector<Candidate>&)>;
+
+  std::size_t CountQuestions() const;
+  void AnswerNext();
+  void AnswerAboutPeer();
+  void AnswerAboutChannel(const discovery::Query& query, DiscoveryChannel& channel);
+  void DescribeChannel(DiscoveryChannel& channel);
+  void ListMembers(const protos::ChaincodeInterest& filter, DiscoveryChannel& channel);
+  void FindEndorsersOf(const discovery::ChaincodeQuery& query, DiscoveryChannel& channel);
+  void ReadTerms(std::vector<protos::ChaincodeInterest> interests, DiscoveryChannel& channel, Search search);
+  void RunSearch(std::shared_ptr<std::vector<EndorsementTerms>> terms, DiscoveryChannel& channel, Search search);
+
+  void Add(const discovery::QueryResult& result);
+  void AddSerialized(base::ByteView result);
+  void AddError(std::string message);
+  void End(base::UnaryResult result);
+
+  DiscoveryContext& context_;
+  std::unique_ptr<base::UnaryCall> call_;
+  std::function<void()> over_;
+  discovery::Request request_;
+  msp::SignedData signature_;
+  int answered_ = 0;            // so many queries
+  wire::FieldWriter response_;  // a discovery.Response
+  base::Handle pending_;
+};
+
+}  // namespace grapevine::services

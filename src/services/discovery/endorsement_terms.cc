@@ -1,0 +1,133 @@
+#include "services/discovery/endorsement_terms.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "peer/interest.pb.h"
+#include "validation/chaincode_definitions.h"
+#include "validation/policy_resolver.h"
+#include "validation/prepared_block.h"
+
+namespace grapevine::services {
+
+namespace {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using msp::PolicyPtr;
+using validation::ChaincodeDefinition;
+
+class TermsReader {
+ public:
+  TermsReader(const state::StateReader& state, const msp::ChannelConfigPtr& config)
+      : is_legacy_(validation::RulesOf(*config) < validation::Rules::kV2_0),
+        definitions_(state, state::StateDatabase::kLevelDb, is_legacy_),  // what CouchDB refuses does not exist here
+        policies_(config, msp::PolicyVersions::kAll) {}
+
+  Result<void> Add(const protos::ChaincodeCall& call) {
+    const auto found = Find(call.name());
+    if (!found) return std::unexpected(found.error());
+    const ChaincodeDefinition& definition = **found;
+    const bool is_lifecycle = call.name() == validation::kLifecycleNamespace;
+    terms_.chaincodes.push_back({.name = call.name(), .version = is_lifecycle ? "1" : definition.version});
+    const auto own = is_lifecycle ? policies_.Lifecycle() : PolicyOf(definition);
+    if (!own) return std::unexpected(own.error());
+
+    std::vector<PolicyPtr> needed;
+    if (call.collection_names().empty()) needed.push_back(*own);
+    for (const std::string& collection : call.collection_names()) {
+      const auto policy = AddCollection(call, definition, collection, *own);
+      if (!policy) return std::unexpected(policy.error());
+      needed.push_back(*policy);
+    }
+    if (call.disregard_namespace_policy()) std::erase(needed, *own);
+    for (const std::string& policy : call.key_policies()) {
+      // Of a key whose policy was removed that of the chaincode counts again.
+      needed.push_back(policy.empty() ? *own : policies_.Signature(policy));
+    }
+    if (needed.empty()) {
+      return Fail(ErrorCode::kInvalid, "the policy of chaincode '{}' is disregarded, and no other is named",
+                  call.name());
+    }
+    for (PolicyPtr& policy : needed) {
+      if (std::ranges::find(terms_.endorsers, policy) == terms_.endorsers.end()) {
+        terms_.endorsers.push_back(std::move(policy));
+      }
+    }
+    return {};
+  }
+
+  Result<void> Guard(const CollectionName& guarded) {
+    const auto definition = Find(guarded.chaincode);
+    if (!definition) return std::unexpected(definition.error());
+    const auto members = MembersOf(**definition, guarded);
+    if (!members) return std::unexpected(members.error());
+    terms_.readers.push_back(*members);
+    return {};
+  }
+
+  EndorsementTerms Take() { return std::move(terms_); }
+
+ private:
+  // Valid until the next call; not null.
+  Result<const ChaincodeDefinition*> Find(const std::string& chaincode) {
+    auto found = definitions_.Find(chaincode);
+    if (found && *found == nullptr) return Fail(ErrorCode::kNotFound, "chaincode '{}' is not defined", chaincode);
+    return found;
+  }
+
+  Result<PolicyPtr> PolicyOf(const ChaincodeDefinition& definition) {
+    return is_legacy_ ? policies_.Signature(definition.policy) : policies_.Application(definition.policy);
+  }
+
+  // Who may have what is written there.
+  Result<PolicyPtr> MembersOf(const ChaincodeDefinition& definition, const CollectionName& name) {
+    if (!definition.HasCollection(name.collection)) {
+      return Fail(ErrorCode::kNotFound, "chaincode '{}' has no collection '{}'", name.chaincode, name.collection);
+    }
+    const auto defined = definition.collections.find(name.collection);
+    return defined == definition.collections.end() ? policies_.Members(1, {OwnerOf(name.collection)})
+                                                   : policies_.Signature(defined->second.member_policy);
+  }
+
+  // Who must endorse it.
+  Result<PolicyPtr> AddCollection(const protos::ChaincodeCall& call, const ChaincodeDefinition& definition,
+                                  const std::string& collection, const PolicyPtr& own) {
+    const auto members = MembersOf(definition, {.chaincode = call.name(), .collection = collection});
+    if (!members) return members;
+    if (!call.no_private_reads()) terms_.readers.push_back(*members);
+    const auto defined = definition.collections.find(collection);
+    if (defined == definition.collections.end()) return policies_.ImplicitCollection(OwnerOf(collection));
+    const std::string& policy = defined->second.endorsement_policy;
+    return definition.is_legacy || policy.empty() ? own : policies_.Application(policy);
+  }
+
+  // Of an implicit collection: the MSP id of its organisation.
+  static std::string OwnerOf(const std::string& collection) {
+    return collection.substr(validation::kImplicitCollectionPrefix.size());
+  }
+
+  bool is_legacy_;
+  validation::ChaincodeDefinitions definitions_;
+  validation::PolicyResolver policies_;
+  EndorsementTerms terms_;
+};
+
+}  // namespace
+
+Result<EndorsementTerms> ReadEndorsementTerms(const protos::ChaincodeInterest& interest,
+                                              const state::StateReader& state, const msp::ChannelConfigPtr& config,
+                                              const std::vector<CollectionName>& guarded) {
+  if (interest.chaincodes().empty()) return Fail(ErrorCode::kInvalid, "an interest names no chaincode");
+  TermsReader reader(state, config);
+  for (const protos::ChaincodeCall& call : interest.chaincodes()) {
+    if (auto added = reader.Add(call); !added) return std::unexpected(added.error());
+  }
+  for (const CollectionName& collection : guarded) {
+    if (auto added = reader.Guard(collection); !added) return std::unexpected(added.error());
+  }
+  return reader.Take();
+}
+
+}  // namespace grapevine::services

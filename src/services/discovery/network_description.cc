@@ -1,0 +1,95 @@
+#include "services/discovery/network_description.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/configtx.pb.h"
+#include "common/configuration.pb.h"
+#include "discovery/protocol.pb.h"
+#include "msp/msp_config.pb.h"
+
+namespace grapevine::services {
+
+namespace {
+
+using Addresses = std::vector<std::string>;
+
+constexpr int kX509 = 0;  // kinds of MSPs; applications can do nothing with others
+
+// Empty if the value does not exist.
+std::string ValueOf(const common::ConfigGroup& group, const char* name) {
+  const auto value = group.values().find(name);
+  return value == group.values().end() ? std::string() : value->second.value();
+}
+
+// The organisation's MSP id; nothing if it has another kind of MSP. Of two definitions of an MSP the first one counts.
+std::optional<std::string> AddMsp(const common::ConfigGroup& organization, discovery::ConfigResult& result) {
+  ::msp::MSPConfig config;
+  ::msp::FabricMSPConfig msp;
+  if (!config.ParseFromString(ValueOf(organization, "MSP")) || config.type() != kX509 ||
+      !msp.ParseFromString(config.config())) {
+    return std::nullopt;
+  }
+  result.mutable_msps()->try_emplace(msp.name(), config.config());
+  return msp.name();
+}
+
+Addresses ReadAddresses(const common::ConfigGroup& group, const char* name) {
+  common::OrdererAddresses value;
+  if (!value.ParseFromString(ValueOf(group, name))) return {};
+  return {value.addresses().begin(), value.addresses().end()};
+}
+
+// Left out if it is no host:port.
+void AddEndpoint(const std::string& address, discovery::Endpoints& endpoints) {
+  const std::size_t colon = address.rfind(':');
+  if (colon == std::string::npos) return;
+  std::string host = address.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  std::uint32_t port = 0;
+  const char* const end = address.data() + address.size();
+  const auto parsed = std::from_chars(address.data() + colon + 1, end, port);
+  if (parsed.ec != std::errc() || parsed.ptr != end) return;
+  discovery::Endpoint& endpoint = *endpoints.add_endpoint();
+  endpoint.set_host(std::move(host));
+  endpoint.set_port(port);
+}
+
+}  // namespace
+
+base::Result<discovery::ConfigResult> DescribeNetwork(base::ByteView config_envelope) {
+  common::ConfigEnvelope envelope;
+  if (!envelope.ParseFromArray(config_envelope.data(), static_cast<int>(config_envelope.size()))) {
+    return base::Fail(base::ErrorCode::kCorrupt, "the channel's configuration does not decode");
+  }
+  const common::ConfigGroup& channel = envelope.config().channel_group();
+  discovery::ConfigResult result;
+  std::map<std::string, Addresses> orderers;  // by MSP id
+  const auto orderer = channel.groups().find("Orderer");
+  if (orderer != channel.groups().end()) {
+    for (const auto& [name, organization] : orderer->second.groups()) {
+      if (const auto msp_id = AddMsp(organization, result))
+        orderers[*msp_id] = ReadAddresses(organization, "Endpoints");
+    }
+  }
+  const auto application = channel.groups().find("Application");
+  if (application != channel.groups().end()) {
+    for (const auto& [name, organization] : application->second.groups()) AddMsp(organization, result);
+  }
+  // Those of the channel as a whole serve where no organisation has any.
+  if (std::ranges::all_of(orderers, [](const auto& entry) { return entry.second.empty(); })) {
+    for (auto& [msp_id, addresses] : orderers) addresses = ReadAddresses(channel, "OrdererAddresses");
+  }
+  for (const auto& [msp_id, addresses] : orderers) {
+    discovery::Endpoints& endpoints = (*result.mutable_orderers())[msp_id];
+    for (const std::string& address : addresses) AddEndpoint(address, endpoints);
+  }
+  return result;
+}
+
+}  // namespace grapevine::services

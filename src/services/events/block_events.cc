@@ -1,0 +1,147 @@
+#include "services/events/block_events.h"
+
+#include <array>
+#include <list>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "delivery/deliver_streams.h"
+#include "services/access.h"
+#include "services/events/block_responses.h"
+#include "services/events/private_responses.h"
+
+namespace grapevine::services {
+
+namespace {
+
+// For those who come a little later than the first.
+constexpr std::size_t kMaxKeptBytes = 32UL << 20;
+
+struct EventMethod {
+  const char* path;
+  const char* resource;  // of the channel's ACLs
+  const char* data_type;
+  bool filtered;
+};
+constexpr std::array kMethods = {
+    EventMethod{"/protos.Deliver/Deliver", "event/Block", "block", false},
+    EventMethod{"/protos.Deliver/DeliverFiltered", "event/FilteredBlock", "filtered_block", true},
+};
+constexpr EventMethod kPrivateMethod{"/protos.Deliver/DeliverWithPrivateData", "event/Block", "block_and_pvtdata",
+                                     false};
+
+// One channel as one method sends it.
+class EventSource : public delivery::DeliverSource {
+ public:
+  EventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,
+              const EventMethod& method)
+      : environment_(environment), responses_(responses), channel_(channel), method_(method) {}
+
+  std::uint64_t height() const override { return channel_.height(); }
+  std::uint64_t first_block() const override { return channel_.first_block(); }
+  base::Handle ReadResponse(std::uint64_t number, bool headers_only, Done<base::Bytes> done) override {
+    const ResponseForm whole = method_.filtered ? ResponseForm::kFilteredBlock : ResponseForm::kBlock;
+    return responses_.Read(channel_, number, headers_only && !method_.filtered ? ResponseForm::kHeader : whole,
+                           std::move(done));
+  }
+  base::Handle OnGrowth(std::function<void()> grown) override { return channel_.OnGrowth(std::move(grown)); }
+  base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,
+                           Done<base::WallTime> done) override {
+    return environment_.workers.Run(
+        base::WorkKind::kVerify,
+        [config = channel_.config(), resource = method_.resource,
+         request =
+             msp::SignedData{
+                 .data = std::move(message), .identity = std::move(identity), .signature = std::move(signature)}] {
+          return services::CheckAccess(*config, resource, request);
+        },
+        std::move(done));
+  }
+  std::uint64_t config_sequence() const override { return channel_.config()->sequence(); }
+
+ private:
+  const base::Environment& environment_;
+  BlockResponses& responses_;
+  JudgedChannel& channel_;
+  const EventMethod& method_;
+};
+
+// The same with private data: every reader has its own responses.
+class PrivateEventSource final : public EventSource {
+ public:
+  PrivateEventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,
+                     PrivateBlocks& private_blocks)
+      : EventSource(environment, responses, channel, kPrivateMethod),
+        private_responses_(environment, channel, private_blocks) {}
+
+  base::Handle ReadResponseFor(const delivery::DeliverReader& reader, std::uint64_t number, bool /*headers_only*/,
+                               Done<base::Bytes> done) override {
+    return private_responses_.Read(
+        number, {.data = reader.message, .identity = reader.identity, .signature = reader.signature}, std::move(done));
+  }
+
+ private:
+  PrivateResponses private_responses_;
+};
+
+delivery::DeliverMethod ToDeliverMethod(const EventMethod& method) {
+  return {.path = method.path, .data_type = method.data_type, .filtered = method.filtered};
+}
+
+}  // namespace
+
+class BlockEvents::Impl {
+ public:
+  Impl(const base::Environment& environment, base::Server& server, const delivery::DeliverServiceConfig& config)
+      : environment_(environment), responses_(environment, kMaxKeptBytes), streams_(environment, server, config) {
+    for (const EventMethod& method : kMethods) streams_.Serve(ToDeliverMethod(method));
+  }
+
+  void AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks) {
+    Served& served = channels_.emplace(name, Served{.channel = channel}).first->second;
+    for (const EventMethod& method : kMethods) {
+      streams_.AddChannel(method.path, name, served.sources.emplace_back(environment_, responses_, channel, method));
+    }
+    if (private_blocks == nullptr) return;
+    if (!std::exchange(serves_private_data_, true)) streams_.Serve(ToDeliverMethod(kPrivateMethod));
+    streams_.AddChannel(kPrivateMethod.path, name,
+                        served.private_source.emplace(environment_, responses_, channel, *private_blocks));
+  }
+
+  void RemoveChannel(const std::string& name) {
+    const auto found = channels_.find(name);
+    if (found == channels_.end()) return;
+    streams_.RemoveChannel(name);
+    responses_.Forget(found->second.channel);
+    channels_.erase(found);
+  }
+
+  void Stop() { streams_.Stop(); }
+
+ private:
+  struct Served {
+    JudgedChannel& channel;
+    std::list<EventSource> sources{};
+    std::optional<PrivateEventSource> private_source{};
+  };
+
+  base::Environment environment_;
+  BlockResponses responses_;
+  std::map<std::string, Served> channels_;
+  bool serves_private_data_ = false;
+  delivery::DeliverStreams streams_;
+};
+
+BlockEvents::BlockEvents(const base::Environment& environment, base::Server& server,
+                         delivery::DeliverServiceConfig config)
+    : impl_(std::make_unique<Impl>(environment, server, config)) {}
+BlockEvents::~BlockEvents() = default;
+
+void BlockEvents::AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks) {
+  impl_->AddChannel(name, channel, private_blocks);
+}
+void BlockEvents::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
+void BlockEvents::Stop() { impl_->Stop(); }
+
+}  // namespace grapevine::services

@@ -1,0 +1,41 @@
+// Blocks for applications: /protos.Deliver/Deliver, /protos.Deliver/DeliverFiltered and
+// /protos.Deliver/DeliverWithPrivateData.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/environment.h"
+#include "base/transport.h"
+#include "delivery/deliver_method.h"
+#include "services/events/private_blocks.h"
+#include "services/judged_channel.h"
+
+namespace grapevine::services {
+
+// Serves the first two methods from construction to destruction, the third one once there is a channel with private
+// data. An application may read what the channel's ACLs "event/Block" and "event/FilteredBlock" say, and of private
+// data what its collections admit it to. The limits hold for all together. One executor.
+class BlockEvents {
+ public:
+  // `server` is borrowed and must outlive it. Make it once there is a channel that is judged: before that clients are
+  // better off with UNIMPLEMENTED.
+  BlockEvents(const base::Environment& environment, base::Server& server, delivery::DeliverServiceConfig config = {});
+  ~BlockEvents();
+  BlockEvents(const BlockEvents&) = delete;
+  BlockEvents& operator=(const BlockEvents&) = delete;
+
+  // From now on; `channel` and `private_blocks` are borrowed until RemoveChannel or destruction. An unknown channel is
+  // NOT_FOUND, as is one without `private_blocks` for those who want private data.
+  void AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks = nullptr);
+  // Who listens to it is told NOT_FOUND.
+  void RemoveChannel(const std::string& name);
+  // Before the server shuts down: everybody is told SERVICE_UNAVAILABLE, as long as this object and the server live.
+  void Stop();
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace grapevine::services

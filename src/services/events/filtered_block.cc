@@ -1,0 +1,107 @@
+#include "services/events/filtered_block.h"
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "ledger/block.h"
+#include "ledger/transaction_codes.h"
+#include "peer/events.pb.h"
+#include "services/nested_fields.h"
+#include "wire/field_reader.h"
+
+namespace grapevine::services {
+
+namespace {
+
+using wire::FieldReader;
+
+bool SetText(const wire::Field& field, std::uint32_t number, std::string& text) {
+  if (!field.IsBytes(number)) return true;
+  text = field.bytes;
+  return wire::IsUtf8(field.bytes);
+}
+
+// Adds the event of one protos.TransactionAction, if it has any. False if the action is malformed.
+bool AddEvent(base::ByteView action, protos::FilteredTransactionActions& events) {
+  const auto serialized = EventOfAction(action);
+  if (!serialized) return false;
+  protos::ChaincodeEvent event;
+  FieldReader reader(*serialized);
+  while (reader.Next()) {
+    const wire::Field& field = reader.field();
+    if (!SetText(field, 1, *event.mutable_chaincode_id()) || !SetText(field, 2, *event.mutable_tx_id()) ||
+        !SetText(field, 3, *event.mutable_event_name())) {
+      return false;
+    }
+  }
+  if (reader.malformed()) return false;
+  if (event.chaincode_id().empty()) return true;
+  *events.add_chaincode_actions()->mutable_chaincode_event() = std::move(event);
+  return true;
+}
+
+// Of a protos.Transaction; nothing of a malformed one.
+protos::FilteredTransactionActions EventsOf(base::ByteView transaction) {
+  protos::FilteredTransactionActions events;
+  FieldReader reader(transaction);
+  while (reader.Next()) {
+    if (reader.field().IsBytes(1) && !AddEvent(reader.field().bytes, events)) return {};
+  }
+  return reader.malformed() ? protos::FilteredTransactionActions() : events;
+}
+
+// False if the common.ChannelHeader is malformed.
+bool ReadHeader(base::ByteView header, protos::FilteredTransaction& filtered) {
+  protos::FilteredTransaction read;
+  FieldReader reader(header);
+  while (reader.Next()) {
+    const wire::Field& field = reader.field();
+    if (field.IsVarint(1)) read.set_type(static_cast<common::HeaderType>(static_cast<std::int32_t>(field.integer)));
+    if (!SetText(field, 5, *read.mutable_txid())) return false;
+  }
+  if (reader.malformed()) return false;
+  filtered.MergeFrom(read);
+  return true;
+}
+
+bool HasHeader(base::ByteView payload) {
+  FieldReader reader(payload);
+  while (reader.Next()) {
+    if (reader.field().IsBytes(1)) return true;
+  }
+  return reader.malformed();
+}
+
+std::optional<protos::FilteredTransaction> FilterTransaction(base::ByteView envelope, char code) {
+  const auto payload = Follow(envelope, {{1}});
+  if (!payload || !HasHeader(*payload)) return std::nullopt;
+  protos::FilteredTransaction filtered;
+  filtered.set_tx_validation_code(static_cast<unsigned char>(code));
+  const auto header = Follow(*payload, {{1, true}, {1}});
+  if (!header || !ReadHeader(*header, filtered)) return filtered;
+  if (filtered.type() == common::ENDORSER_TRANSACTION) {
+    *filtered.mutable_transaction_actions() = EventsOf(Follow(*payload, {{2}}).value_or(""));
+  }
+  return filtered;
+}
+
+}  // namespace
+
+base::Result<protos::FilteredBlock> FilterBlock(const std::string& channel, base::ByteView block) {
+  const auto view = ledger::ParseBlock(block);
+  if (!view) return std::unexpected(view.error());
+  const auto codes = ledger::TransactionCodes(*view);
+  if (!codes) return std::unexpected(codes.error());
+  protos::FilteredBlock filtered;
+  filtered.set_channel_id(channel);
+  filtered.set_number(view->header.number);
+  for (std::size_t i = 0; i < codes->size(); ++i) {
+    if (auto transaction = FilterTransaction(view->transactions[i], (*codes)[i])) {
+      *filtered.add_filtered_transactions() = std::move(*transaction);
+    }
+  }
+  return filtered;
+}
+
+}  // namespace grapevine::services

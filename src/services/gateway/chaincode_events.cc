@@ -1,0 +1,121 @@
+#include "services/gateway/chaincode_events.h"
+
+#include "gateway/gateway.pb.h"
+
+namespace grapevine::services {
+
+using base::StatusCode;
+
+void ChaincodeEvents::Start() {
+  ::gateway::SignedChaincodeEventsRequest signed_request;
+  ::gateway::ChaincodeEventsRequest request;
+  const base::Bytes& message = call_.request();
+  if (!signed_request.ParseFromArray(message.data(), static_cast<int>(message.size())) ||
+      !request.ParseFromString(signed_request.request())) {
+    return call_.Fail(StatusCode::kInvalidArgument, "the chaincode events request is malformed");
+  }
+  if (request.channel_id().empty() || request.chaincode_id().empty() || request.identity().empty()) {
+    return call_.Fail(StatusCode::kInvalidArgument,
+                      "a chaincode events request needs a channel, a chaincode and an identity");
+  }
+  channel_name_ = request.channel_id();
+  chaincode_ = request.chaincode_id();
+  after_transaction_ = request.after_transaction_id();
+  channel_ = context_.Find(channel_name_);
+  // Not told from a refusal: who may not read a channel does not learn whether it exists.
+  if (channel_ == nullptr) {
+    return context_.RefuseChannel(call_,
+                                  {.code = StatusCode::kPermissionDenied, .message = "access denied", .details = {}});
+  }
+  if (!ChooseStart(request)) {
+    return call_.Fail(StatusCode::kInvalidArgument, "events start at a given block or at the next one");
+  }
+  permission_.emplace(context_.environment, context_.checks, channel_->judged, "gateway/ChaincodeEvents",
+                      msp::SignedData{.data = base::Bytes(std::move(*signed_request.mutable_request())),
+                                      .identity = base::Bytes(std::move(*request.mutable_identity())),
+                                      .signature = base::Bytes(std::move(*signed_request.mutable_signature()))});
+  AskPermission(&ChaincodeEvents::Begin);
+}
+
+bool ChaincodeEvents::ChooseStart(const ::gateway::ChaincodeEventsRequest& request) {
+  next_block_ = channel_->judged.height();
+  if (!request.has_start_position()) return true;
+  switch (request.start_position().Type_case()) {
+    case orderer::SeekPosition::kSpecified:
+      next_block_ = request.start_position().specified().number();
+      return true;
+    case orderer::SeekPosition::kNextCommit:
+    case orderer::SeekPosition::TYPE_NOT_SET:
+      return true;
+    default:
+      return false;
+  }
+}
+
+void ChaincodeEvents::AskPermission(void (ChaincodeEvents::*next)()) {
+  busy_ = true;
+  permission_->Ask([this, next](const base::Result<void>& granted) {
+    busy_ = false;
+    if (!granted) return call_.Fail(StatusCode::kPermissionDenied, "access denied: " + granted.error().message);
+    (this->*next)();
+  });
+}
+
+// Behind a transaction that is known, with an event or without; else where the request says.
+void ChaincodeEvents::Begin() {
+  if (after_transaction_.empty()) return Continue();
+  busy_ = true;
+  read_ = channel_->outcomes.Find(after_transaction_, [this](const base::Result<BlockOutcomePtr>& outcome) {
+    busy_ = false;
+    if (outcome) {
+      next_block_ = (*outcome)->number;
+      next_position_ = (*outcome)->transactions.at(after_transaction_).position + 1;
+    } else if (outcome.error().code != base::ErrorCode::kNotFound) {
+      return call_.Fail(StatusCode::kUnavailable, outcome.error().message);
+    }
+    Continue();
+  });
+}
+
+// Does what is to be done next, if anything can be done now.
+void ChaincodeEvents::Continue() {
+  if (busy_) return;
+  growth_.Reset();
+  const GatewayConfig& config = context_.config;
+  if (unsent_.size() >= config.max_unsent || unsent_bytes_ >= config.max_unsent_bytes) return;
+  if (next_block_ >= channel_->judged.height()) {
+    growth_ = channel_->judged.OnGrowth([this] { Continue(); });
+    return;
+  }
+  if (!permission_->holds()) return AskPermission(&ChaincodeEvents::Continue);
+  busy_ = true;
+  read_ = channel_->outcomes.Read(next_block_, [this](const base::Result<BlockOutcomePtr>& outcome) {
+    busy_ = false;
+    if (!outcome) {
+      const bool is_gone = outcome.error().code == base::ErrorCode::kNotFound;  // the ledger began after it
+      return call_.Fail(is_gone ? StatusCode::kAborted : StatusCode::kUnavailable, outcome.error().message);
+    }
+    Send(**outcome);
+    Continue();
+  });
+}
+
+void ChaincodeEvents::Send(const BlockOutcome& outcome) {
+  base::Bytes events = EventsFrom(outcome, chaincode_, next_position_);
+  ++next_block_;
+  next_position_ = 0;
+  if (events.empty()) return;
+  unsent_.push_back(events.size());
+  unsent_bytes_ += events.size();
+  call_.Send(std::move(events));
+}
+
+void ChaincodeEvents::OnTaken(std::size_t messages) {
+  for (; messages > 0 && !unsent_.empty(); --messages) {
+    unsent_bytes_ -= unsent_.front();
+    unsent_.pop_front();
+  }
+  Continue();
+}
+
+}  // namespace grapevine::services

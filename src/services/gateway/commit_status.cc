@@ -1,0 +1,59 @@
+#include "services/gateway/commit_status.h"
+
+#include "gateway/gateway.pb.h"
+
+namespace grapevine::services {
+
+using base::StatusCode;
+
+void CommitStatus::Start() {
+  ::gateway::SignedCommitStatusRequest signed_request;
+  ::gateway::CommitStatusRequest request;
+  const base::Bytes& message = call_.request();
+  if (!signed_request.ParseFromArray(message.data(), static_cast<int>(message.size())) ||
+      !request.ParseFromString(signed_request.request())) {
+    return call_.Fail(StatusCode::kInvalidArgument, "the commit status request is malformed");
+  }
+  if (request.transaction_id().empty() || request.channel_id().empty() || request.identity().empty()) {
+    return call_.Fail(StatusCode::kInvalidArgument,
+                      "a commit status request needs a transaction id, a channel and an identity");
+  }
+  channel_name_ = request.channel_id();
+  transaction_ = request.transaction_id();
+  channel_ = context_.Find(channel_name_);
+  // Not told from a refusal: who may not read a channel does not learn whether it exists.
+  if (channel_ == nullptr) {
+    return context_.RefuseChannel(call_,
+                                  {.code = StatusCode::kPermissionDenied, .message = "access denied", .details = {}});
+  }
+  permission_.emplace(context_.environment, context_.checks, channel_->judged, "gateway/CommitStatus",
+                      msp::SignedData{.data = base::Bytes(std::move(*signed_request.mutable_request())),
+                                      .identity = base::Bytes(std::move(*request.mutable_identity())),
+                                      .signature = base::Bytes(std::move(*signed_request.mutable_signature()))});
+  permission_->Ask([this](const base::Result<void>& granted) {
+    if (!granted) return call_.Fail(StatusCode::kPermissionDenied, "access denied: " + granted.error().message);
+    Wait();
+  });
+}
+
+void CommitStatus::Wait() {
+  waiting_ = channel_->commits.Wait(transaction_, [this](const base::Result<Commit>& commit) { Answer(commit); });
+}
+
+// It may have taken long: the client may be another one's by now.
+void CommitStatus::Answer(const base::Result<Commit>& commit) {
+  if (!commit) return call_.Fail(StatusCode::kUnavailable, commit.error().message);
+  if (!permission_->holds()) {
+    return permission_->Ask([this, commit](const base::Result<void>& granted) {
+      if (!granted) return call_.Fail(StatusCode::kPermissionDenied, "access denied: " + granted.error().message);
+      Answer(commit);
+    });
+  }
+  channel_->progress.Told(transaction_, *commit);
+  ::gateway::CommitStatusResponse response;
+  response.set_result(commit->code);
+  response.set_block_number(commit->block);
+  call_.Finish({.status = {}, .response = base::Bytes(response.SerializeAsString())});
+}
+
+}  // namespace grapevine::services

@@ -1,0 +1,59 @@
+// Who waits for which transaction of a channel. Internal to the room.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <unordered_map>
+
+#include "base/environment.h"
+#include "services/gateway/outcome_reader.h"
+#include "services/judged_channel.h"
+
+namespace grapevine::services {
+
+// What became of a transaction.
+struct Commit {
+  std::uint64_t block = 0;
+  std::uint8_t code = 0;  // protos.TxValidationCode
+};
+
+// Of a transaction that is in no block yet, nothing is asked a second time: each new block is looked through once for
+// all who wait, and not at all while nobody does. One executor.
+class CommitWatch {
+ public:
+  // Both are borrowed and must outlive it.
+  CommitWatch(JudgedChannel& channel, OutcomeReader& outcomes) : channel_(channel), outcomes_(outcomes) {}
+
+  // `done` runs as soon as a judged block has the transaction, as an event of its own; of several the first counts.
+  // Destroying the handle suppresses it. An error if blocks cannot be read.
+  base::Handle Wait(const std::string& transaction, Done<Commit> done);
+
+ private:
+  struct Waiter {
+    Done<Commit> done;
+    base::Handle search{};      // for an earlier block that has it
+    bool has_searched = false;  // in vain
+  };
+  using Waiters = std::map<std::uint64_t, Waiter>;
+
+  void Search(const std::string& transaction, std::uint64_t id);
+  void Continue();
+  void LookThrough(const BlockOutcome& outcome);
+  void Tell(const std::string& transaction, std::uint64_t id, const base::Result<Commit>& commit);
+  void TellAll(const base::Error& error);
+  void Forget(const std::string& transaction, std::uint64_t id);
+
+  JudgedChannel& channel_;
+  OutcomeReader& outcomes_;
+  std::uint64_t next_id_ = 0;
+  std::unordered_map<std::string, Waiters> waiting_;  // by transaction
+  // While anybody waits:
+  std::uint64_t next_block_ = 0;
+  base::Handle growth_;
+  bool reading_ = false;
+  base::Handle read_;
+};
+
+}  // namespace grapevine::services

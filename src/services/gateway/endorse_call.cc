@@ -1,0 +1,191 @@
+#include "services/gateway/endorse_call.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "gateway/gateway.pb.h"
+#include "services/gateway/endorsement_needs.h"
+#include "services/gateway/peer_choice.h"
+#include "services/gateway/prepared_transaction.h"
+#include "services/gateway/relayed_call.h"
+
+namespace grapevine::services {
+
+using base::Result;
+using base::StatusCode;
+
+void EndorseCall::Start() {
+  const std::string& own = context_.identity.msp->id();
+  ChannelPeers peers = ListPeers(context_, channel_, request_.chaincode);
+  can_pass_on_ = std::ranges::any_of(peers.others,
+                                     [&](const Member& peer) { return peer.organization == own && TakesCalls(peer); });
+  if (can_pass_on_ && !HasChaincode(peers.self, request_.chaincode)) return PassOn();
+  std::vector<Member> endorsers = InOrder(context_, channel_, std::move(peers));
+  std::erase_if(endorsers, [&](const Member& peer) { return !HasChaincode(peer, request_.chaincode); });
+  request_.organizations.empty() ? AskFirst(std::move(endorsers)) : AskNamed(std::move(endorsers));
+}
+
+// Whoever gets it reads the request again.
+void EndorseCall::PassOn() { call_.Run(std::make_unique<RelayedCall>(context_, call_, kRelayedEndorse)); }
+
+void EndorseCall::AskFirst(std::vector<Member> endorsers) {
+  const std::string& own = context_.identity.msp->id();
+  const auto is_elsewhere = [&](const Member& peer) { return peer.organization != own; };
+  if (!std::ranges::all_of(endorsers, is_elsewhere)) {
+    std::erase_if(endorsers, is_elsewhere);
+  } else if (request_.has_transient_data) {
+    return Fail(StatusCode::kFailedPrecondition,
+                "no endorsers found in the gateway's organization; retry specifying endorsing organization(s) to "
+                "protect transient data");
+  } else if (endorsers.empty()) {
+    return Fail(StatusCode::kFailedPrecondition,
+                fmt::format("no combination of peers can be derived which satisfy the endorsement policy: no peer in "
+                            "channel {} has chaincode {}",
+                            request_.channel, request_.chaincode));
+  }
+  endorsers_ = std::move(endorsers);
+  EndorsementPlan::Endorsers anyone(endorsers_.size());
+  std::iota(anyone.begin(), anyone.end(), std::size_t{0});
+  plan_ = EndorsementPlan(Standings(), {std::move(anyone)}, {Layout{0}});
+  Continue();
+}
+
+// One of each organisation: whether that is enough is the client's affair.
+void EndorseCall::AskNamed(std::vector<Member> endorsers) {
+  endorsers_ = std::move(endorsers);
+  std::vector<EndorsementPlan::Endorsers> groups;
+  Layout layout;
+  std::vector<std::string> missing;
+  const std::set<std::string> organizations(request_.organizations.begin(), request_.organizations.end());
+  for (const std::string& organization : organizations) {
+    layout.push_back(static_cast<EndorserGroups::Group>(groups.size()));
+    EndorsementPlan::Endorsers& group = groups.emplace_back();
+    for (std::size_t i = 0; i < endorsers_.size(); ++i) {
+      if (endorsers_[i].organization == organization) group.push_back(i);
+    }
+    if (group.empty()) missing.push_back(organization);
+  }
+  if (!missing.empty()) {
+    return Fail(StatusCode::kUnavailable,
+                fmt::format("failed to find any endorsing peers for org(s): {}", fmt::join(missing, ", ")));
+  }
+  plan_ = EndorsementPlan(Standings(), std::move(groups), {std::move(layout)});
+  Continue();
+}
+
+void EndorseCall::FindOthers() {
+  struct Search {  // the job's until it is over
+    EndorsedTransaction transaction;
+    std::vector<Candidate> candidates;
+    std::vector<Standing> standings;
+    std::optional<Result<EndorsementPlan>> plan;
+  };
+  asked_.clear();
+  config_ = channel_.judged.config();
+  endorsers_ = InOrder(context_, channel_, ListPeers(context_, channel_, request_.chaincode));
+  const auto search =
+      std::make_shared<Search>(Search{.transaction = {.chaincode = request_.chaincode,
+                                                      .interest = interest_,
+                                                      .payload = payload_,
+                                                      .has_transient_data = request_.has_transient_data},
+                                      .candidates = channel_.identities.Recognize(endorsers_, config_),
+                                      .standings = Standings(),
+                                      .plan = {}});
+  search_ = channel_.state->ReadState(
+      [search, config = config_,
+       random = context_.environment.random.Split()](const StateView& state) -> Result<base::Bytes> {
+        search->plan =
+            PlanEndorsements(search->transaction, state, config, search->candidates, search->standings, random);
+        return base::Bytes();
+      },
+      [this, search](const Result<base::Bytes>& read) {
+        if (!read) return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + read.error().message);
+        channel_.identities.Remember(search->candidates, config_);
+        if (!*search->plan) return Fail(StatusCode::kFailedPrecondition, search->plan->error().message);
+        plan_ = std::move(**search->plan);
+        Continue();
+      });
+}
+
+void EndorseCall::Continue() {
+  if (plan_->team().empty()) {
+    return Fail(StatusCode::kAborted, is_first() ? "failed to endorse transaction, see attached details for more info"
+                                                 : "failed to collect enough transaction endorsements, see attached "
+                                                   "details for more info");
+  }
+  if (plan_->is_complete()) {
+    // Under another configuration others may be needed, too.
+    const bool is_settled = !request_.organizations.empty() || config_ == channel_.judged.config();
+    return is_settled ? Finish() : FindOthers();
+  }
+  for (const std::size_t endorser : plan_->Ask()) Ask(endorser);
+}
+
+void EndorseCall::Ask(std::size_t endorser) {
+  asked_[endorser] = std::make_unique<EndorserQuestion>(
+      context_, channel_, endorsers_[endorser], request_.signed_proposal,
+      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); });
+}
+
+void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
+  const auto over = asked_.extract(endorser);
+  const Member& peer = endorsers_[endorser];
+  if (answer.status.code == StatusCode::kUnimplemented && can_pass_on_ && endorsements_.empty()) return PassOn();
+  if (base::Status failure = Check(answer); failure.ok()) {
+    endorsements_[AddressOf(peer)] = std::move(*answer.response.mutable_endorsement());
+    plan_->Endorsed(endorser);
+  } else {
+    failures_.push_back(FailureOf(peer, std::move(failure)));
+    failed_.insert(AddressOf(peer));
+    plan_->Failed(endorser);
+  }
+  Continue();
+}
+
+base::Status EndorseCall::Check(EndorserAnswer& answer) {
+  const auto fail = [](std::string reason) {
+    return base::Status{.code = StatusCode::kAborted, .message = std::move(reason), .details = {}};
+  };
+  if (!answer.status.ok()) return std::move(answer.status);
+  protos::ProposalResponse& response = answer.response;
+  if (!response.has_endorsement() || response.payload().empty()) return fail("it has not endorsed its answer");
+  if (payload_.empty()) {
+    payload_ = std::move(*response.mutable_payload());
+    interest_ = std::move(*response.mutable_interest());
+  } else if (payload_ != response.payload()) {
+    return fail("ProposalResponsePayloads do not match");
+  }
+  return {};
+}
+
+void EndorseCall::Finish() {
+  std::vector<protos::Endorsement> endorsements;
+  for (const std::size_t endorser : plan_->team()) {
+    endorsements.push_back(endorsements_.at(AddressOf(endorsers_[endorser])));
+  }
+  ::gateway::EndorseResponse response;
+  *response.mutable_prepared_transaction() = PrepareTransaction(request_.signed_proposal, payload_, endorsements);
+  call_.Finish({.status = {}, .response = base::Bytes(response.SerializeAsString())});
+}
+
+void EndorseCall::Fail(StatusCode code, std::string message) {
+  call_.Finish({.status = WithDetails(code, std::move(message), failures_), .response = {}});
+}
+
+std::vector<Standing> EndorseCall::Standings() const {
+  std::vector<Standing> standings;
+  for (const Member& peer : endorsers_) {
+    const PeerAddress address = AddressOf(peer);
+    const Standing possible = context_.peers.IsAvoided(address) ? Standing::kDoubtful : Standing::kNew;
+    standings.push_back(endorsements_.contains(address) ? Standing::kEndorsed
+                        : failed_.contains(address)     ? Standing::kFailed
+                                                        : possible);
+  }
+  return standings;
+}
+
+}  // namespace grapevine::services

@@ -1,0 +1,67 @@
+// /gateway.Gateway/Endorse where this peer runs the chaincode. Internal to the room.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "services/gateway/endorsement_plan.h"
+#include "services/gateway/endorser_question.h"
+#include "services/gateway/error_details.h"
+#include "services/gateway/gateway_call.h"
+#include "services/gateway/gateway_context.h"
+#include "services/gateway/proposal_request.h"
+
+namespace grapevine::services {
+
+// One peer of the own organisation endorses first, this one if it can; that tells who else must, under the policies of
+// what the transaction touches. The others are asked in parallel. If the client names organisations, one peer of each
+// endorses instead. Passes the call on if this peer does not run the chaincode and another gateway takes it.
+class EndorseCall final : public GatewayTask {
+ public:
+  // The channel has members and a state; `queries` of the context is not null.
+  EndorseCall(GatewayContext& context, GatewayCall& call, GatewayChannel& channel, ProposalRequest request)
+      : context_(context), call_(call), channel_(channel), request_(std::move(request)) {}
+
+  void Start() override;
+  bool Concerns(const std::string& channel) const override { return channel == request_.channel; }
+
+ private:
+  void PassOn();
+  void AskFirst(std::vector<Member> endorsers);
+  void AskNamed(std::vector<Member> endorsers);
+  void FindOthers();
+  // Asks who is still missing, or ends the call.
+  void Continue();
+  void Ask(std::size_t endorser);
+  void TakeAnswer(std::size_t endorser, EndorserAnswer answer);
+  // Why it is no endorsement of the transaction; OK: it is.
+  base::Status Check(EndorserAnswer& answer);
+  void Finish();
+  void Fail(base::StatusCode code, std::string message);
+
+  std::vector<Standing> Standings() const;
+  bool is_first() const { return request_.organizations.empty() && config_ == nullptr; }
+
+  GatewayContext& context_;
+  GatewayCall& call_;
+  GatewayChannel& channel_;
+  ProposalRequest request_;
+  bool can_pass_on_ = false;
+  std::vector<Member> endorsers_;        // by index, as the plan has them
+  std::optional<EndorsementPlan> plan_;  // of the first endorser alone, then of all
+  msp::ChannelConfigPtr config_;         // by whose policies they are chosen; null: by none yet
+  std::map<std::size_t, std::unique_ptr<EndorserQuestion>> asked_;
+  protos::ChaincodeInterest interest_;  // of the first answer
+  std::string payload_;                 // likewise: all must endorse the same
+  std::map<PeerAddress, protos::Endorsement> endorsements_;
+  std::set<PeerAddress> failed_;
+  std::vector<PeerFailure> failures_;
+  base::Handle search_;
+};
+
+}  // namespace grapevine::services

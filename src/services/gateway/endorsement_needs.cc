@@ -1,0 +1,105 @@
+#include "services/gateway/endorsement_needs.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "peer/transaction.pb.h"
+#include "services/discovery/endorsement_terms.h"
+#include "state/read_write_set.h"
+
+namespace grapevine::services {
+
+namespace {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+constexpr char kImpossible[] = "no combination of peers can be derived which satisfy the endorsement policy";
+// Enough to replace whoever fails: each client waits for their search.
+constexpr LayoutLimits kLimits{.max_layouts = 1000};
+
+// The collections into which a transaction writes, also those of whose keys the interest names the policies only.
+Result<std::vector<CollectionName>> WrittenCollections(const std::string& payload) {
+  protos::ProposalResponsePayload response;
+  protos::ChaincodeAction action;
+  if (!response.ParseFromString(payload) || !action.ParseFromString(response.extension())) {
+    return Fail(ErrorCode::kInvalid, "what was endorsed does not decode");
+  }
+  const auto results = state::ParseReadWriteSet(action.results());
+  if (!results) return std::unexpected(results.error());
+  std::vector<CollectionName> written;
+  for (const state::NamespaceSet& name_space : results->namespaces) {
+    for (const state::CollectionSet& collection : name_space.collections) {
+      if (collection.writes.empty() && collection.metadata_writes.empty()) continue;
+      written.push_back({.chaincode = std::string(name_space.name), .collection = std::string(collection.name)});
+    }
+  }
+  return written;
+}
+
+protos::ChaincodeInterest InterestOf(const EndorsedTransaction& transaction) {
+  protos::ChaincodeInterest interest = transaction.interest;
+  // Validators ask for its policy even if it has touched nothing of its own.
+  const auto& calls = interest.chaincodes();
+  if (std::ranges::find(calls, transaction.chaincode, &protos::ChaincodeCall::name) == calls.end()) {
+    interest.add_chaincodes()->set_name(transaction.chaincode);
+  }
+  return interest;
+}
+
+Result<EndorsementPlan> Combine(const EndorsementTerms& terms, const msp::ChannelConfig& config,
+                                std::vector<Candidate>& candidates, const std::vector<Standing>& standings,
+                                base::Random random) {
+  // Whoever has endorsed has the chaincodes, even if it has not told others yet.
+  for (std::size_t i = 0; i < candidates.size(); ++i) {
+    if (standings[i] != Standing::kEndorsed) continue;
+    for (const auto& [name, version] : terms.chaincodes) {
+      candidates[i].member.chaincodes.push_back({.name = name, .version = version, .metadata = {}});
+    }
+  }
+  auto found = FindCombinations(terms, config, candidates, kLimits, random);
+  if (!found) return base::Wrap(found.error(), kImpossible);
+  random.Shuffle(found->layouts);  // equal ones share the work
+  std::vector<EndorsementPlan::Endorsers> groups;
+  for (const EndorserGroups::Endorsers& group : found->groups) {
+    EndorsementPlan::Endorsers& members = groups.emplace_back();
+    for (const std::uint32_t endorser : group) {
+      members.push_back(static_cast<std::size_t>(found->endorsers[endorser] - candidates.data()));
+    }
+  }
+  return EndorsementPlan(standings, std::move(groups), std::move(found->layouts));
+}
+
+}  // namespace
+
+Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction, const state::StateReader& state,
+                                         const msp::ChannelConfigPtr& config, std::vector<Candidate>& candidates,
+                                         const std::vector<Standing>& standings, base::Random random) {
+  const protos::ChaincodeInterest interest = InterestOf(transaction);
+  std::vector<CollectionName> guarded;
+  if (transaction.has_transient_data) {
+    auto written = WrittenCollections(transaction.payload);
+    if (!written) return std::unexpected(written.error());
+    guarded = std::move(*written);
+  }
+  const auto plan = [&](const std::vector<CollectionName>& collections) -> Result<EndorsementPlan> {
+    const auto terms = ReadEndorsementTerms(interest, state, config, collections);
+    if (!terms) return base::Wrap(terms.error(), kImpossible);
+    return Combine(*terms, *config, candidates, standings, random);
+  };
+  auto found = plan(guarded);
+  if (found || guarded.empty()) return found;
+  if (auto unguarded = plan({}); !unguarded) return unguarded;
+  std::vector<std::string> names;
+  for (const CollectionName& name : guarded) names.push_back(name.collection);
+  return Fail(ErrorCode::kDenied,
+              "requires endorsement from organisation(s) that are not in the distribution policy of the private data "
+              "collection(s): [{}]; retry specifying trusted endorsing organizations to protect transient data",
+              fmt::join(names, " "));
+}
+
+}  // namespace grapevine::services

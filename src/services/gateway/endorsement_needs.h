@@ -1,0 +1,30 @@
+// Whose endorsements a transaction needs after the first one. Internal to the room.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/random.h"
+#include "base/result.h"
+#include "msp/channel_config.h"
+#include "peer/interest.pb.h"
+#include "services/discovery/endorser_search.h"
+#include "services/gateway/endorsement_plan.h"
+#include "state/state_reader.h"
+
+namespace grapevine::services {
+
+// What its first endorser has found out.
+struct EndorsedTransaction {
+  std::string chaincode;               // that was invoked
+  protos::ChaincodeInterest interest;  // whatever else it touched
+  std::string payload;                 // that was endorsed: protos.ProposalResponsePayload
+  bool has_transient_data = false;     // only members of the collections that it writes get that
+};
+
+// Among the `candidates`, the best first, with their `standings`. An error is for the client. Any thread.
+base::Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction, const state::StateReader& state,
+                                               const msp::ChannelConfigPtr& config, std::vector<Candidate>& candidates,
+                                               const std::vector<Standing>& standings, base::Random random);
+
+}  // namespace grapevine::services

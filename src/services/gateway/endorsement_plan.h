@@ -1,0 +1,51 @@
+// Whose endorsements are collected for a transaction. Internal to the room.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "services/discovery/endorsement_layouts.h"
+
+namespace grapevine::services {
+
+// Of an endorser: the better ones first.
+enum class Standing : std::uint8_t {
+  kEndorsed,
+  kAsked,     // and has not answered yet
+  kNew,       // can be asked
+  kDoubtful,  // likewise, but could not be reached a short time ago
+  kFailed,
+};
+
+// Takes the way that needs the fewest more endorsements, and another endorser or another way when somebody fails.
+// Plain data: any thread, one at a time.
+class EndorsementPlan {
+ public:
+  using Endorser = std::size_t;             // an index of `endorsers`
+  using Endorsers = std::vector<Endorser>;  // ascending
+  // `endorsers`: the best first. `groups`: those of which the `layouts` name so many; of equal layouts the first
+  // counts.
+  EndorsementPlan(std::vector<Standing> endorsers, std::vector<Endorsers> groups, std::vector<Layout> layouts);
+
+  // Who endorses, in the order in which a transaction names them. Empty: nobody is left who could.
+  const Endorsers& team() const { return team_; }
+  // All of them have.
+  bool is_complete() const;
+  // Those of them who have not been asked. Now they are.
+  Endorsers Ask();
+  void Endorsed(Endorser endorser) { standings_[endorser] = Standing::kEndorsed; }
+  void Failed(Endorser endorser);
+
+ private:
+  void ChooseTeam();
+  Endorsers Fill(const Layout& layout, const Endorsers& order) const;
+  std::uint64_t CostOf(const Endorsers& team) const;
+
+  std::vector<Standing> standings_;
+  std::vector<Endorsers> groups_;
+  std::vector<Layout> layouts_;
+  Endorsers team_;
+};
+
+}  // namespace grapevine::services

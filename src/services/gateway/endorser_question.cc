@@ -1,0 +1,33 @@
+#include "services/gateway/endorser_question.h"
+
+#include <utility>
+
+namespace grapevine::services {
+
+EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
+                                   const base::Bytes& signed_proposal, Done done)
+    : is_own_(endorser.is_self), done_(std::move(done)) {
+  if (is_own_) {  // as in Fabric's gateways, its chaincodes have no other limits than their own
+    own_ = context.queries->Answer(signed_proposal, [this](base::UnaryResult answer) { End(std::move(answer)); });
+    return;
+  }
+  base::Executor& executor = context.environment.executor;
+  const base::Duration limit = context.config.endorsement_timeout;
+  other_.emplace(
+      context, channel, endorser,
+      PeerConnections::Request{
+          .method = "/protos.Endorser/ProcessProposal", .message = signed_proposal, .deadline = executor.Now() + limit},
+      [this](const PeerConnections::Answer& answer) { End(answer); });
+  timeout_ = executor.After(limit, [this, limit] {
+    End(base::Fail(base::ErrorCode::kTimeout, "it has not answered within {} ms",
+                   std::chrono::duration_cast<std::chrono::milliseconds>(limit).count()));
+  });
+}
+
+// An answer may come just after the time is over.
+void EndorserQuestion::End(const base::Result<base::UnaryResult>& answer) {
+  auto done = std::exchange(done_, nullptr);
+  if (done != nullptr) done(Understand(answer, is_own_));
+}
+
+}  // namespace grapevine::services

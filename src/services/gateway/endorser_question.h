@@ -1,0 +1,37 @@
+// One endorser and its answer to a proposal. Internal to the room.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/handle.h"
+#include "services/gateway/endorser_answer.h"
+#include "services/gateway/gateway_context.h"
+#include "services/gateway/peer_question.h"
+
+namespace grapevine::services {
+
+// Asks this peer itself within the process, others by /protos.Endorser/ProcessProposal. One executor.
+class EndorserQuestion {
+ public:
+  using Done = std::move_only_function<void(EndorserAnswer)>;
+
+  // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise. Another peer
+  // that has not answered in GatewayConfig::endorsement_timeout has failed.
+  EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
+                   const base::Bytes& signed_proposal, Done done);
+  EndorserQuestion(const EndorserQuestion&) = delete;
+  EndorserQuestion& operator=(const EndorserQuestion&) = delete;
+
+ private:
+  void End(const base::Result<base::UnaryResult>& answer);
+
+  bool is_own_;
+  Done done_;
+  std::optional<PeerQuestion> other_;
+  base::Handle own_;
+  base::Handle timeout_;
+};
+
+}  // namespace grapevine::services

@@ -1,0 +1,133 @@
+#include "services/gateway/gateway.h"
+
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "delivery/client_name.h"
+#include "services/gateway/chaincode_events.h"
+#include "services/gateway/commit_status.h"
+#include "services/gateway/endorse_call.h"
+#include "services/gateway/gateway_call.h"
+#include "services/gateway/gateway_context.h"
+#include "services/gateway/peer_trust.h"
+#include "services/gateway/relayed_call.h"
+
+namespace grapevine::services {
+
+using base::StatusCode;
+
+class Gateway::Impl {
+ public:
+  Impl(const base::Environment& environment, const GatewayParts& parts, EndorserIdentity identity,
+       const GatewayConfig& config)
+      : context_{.environment = environment,
+                 .config = config,
+                 .identity = std::move(identity),
+                 .queries = parts.queries,
+                 .opens_channels = parts.opens_channels,
+                 .peers = PeerConnections(environment, parts.transport,
+                                          {.dial_timeout = config.dial_timeout,
+                                           .idle_timeout = config.idle_timeout,
+                                           .avoid_time = config.avoid_time},
+                                          [this](const std::string& organization, const base::PeerInfo& peer) {
+                                            return CheckPeer(organization, peer);
+                                          }),
+                 .orderers = parts.orderers == nullptr ? nullptr
+                                                       : std::make_unique<OrdererLinks>(environment, *parts.orderers)},
+        server_(parts.server) {
+    for (const RelayedMethod* method : {&kRelayedEvaluate, &kRelayedSubmit}) {
+      Serve(method->path, context_.running,
+            [this, method](GatewayCall& call) { call.Run(std::make_unique<RelayedCall>(context_, call, *method)); });
+    }
+    Serve(kRelayedEndorse.path, context_.running, [this](GatewayCall& call) { Endorse(call); });
+    Serve("/gateway.Gateway/CommitStatus", context_.waiting,
+          [this](GatewayCall& call) { call.Run(std::make_unique<CommitStatus>(context_, call)); });
+    Serve("/gateway.Gateway/ChaincodeEvents", context_.event_streams,
+          [this](GatewayCall& call) { call.Run(std::make_unique<ChaincodeEvents>(context_, call)); });
+  }
+
+  void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources) {
+    context_.channels.emplace(
+        name, std::make_unique<GatewayChannel>(context_.environment, channel, members, std::move(sources)));
+  }
+
+  void RemoveChannel(const std::string& name) {
+    for (const auto& [id, call] : calls_) {
+      if (call->Concerns(name)) call->Fail(StatusCode::kUnavailable, "the peer leaves the channel");
+    }
+    context_.channels.erase(name);
+  }
+
+  void Stop() {
+    stopped_ = true;
+    for (const auto& [id, call] : calls_) call->Fail(StatusCode::kUnavailable, "the peer stops");
+  }
+
+ private:
+  using Begin = std::function<void(GatewayCall&)>;
+
+  void Serve(const char* path, SharedLimit& limit, Begin begin) {
+    methods_.push_back(
+        server_.ServeStream(path, [this, &limit, begin = std::move(begin)](std::unique_ptr<base::Stream> stream) {
+          const std::uint64_t id = next_id_++;
+          std::string caller = delivery::ClientOf(stream->peer(), context_.config.mutual_tls);
+          const auto start = [this, &limit, begin](GatewayCall& call) {
+            if (stopped_) return call.Fail(StatusCode::kUnavailable, "the peer stops");
+            if (call.Enter(limit)) begin(call);
+          };
+          calls_.emplace(id, std::make_unique<GatewayCall>(
+                                 context_.environment.executor, std::move(stream), std::move(caller),
+                                 context_.config.finish_timeout,
+                                 GatewayCall::Owner{.begin = start, .over = [this, id] { calls_.erase(id); }}));
+        }));
+  }
+
+  // RelayedCall refuses wrong requests, too.
+  void Endorse(GatewayCall& call) {
+    auto request = ReadProposalRequest(call.request());
+    GatewayChannel* const channel = request ? context_.Find(request->channel) : nullptr;
+    if (channel == nullptr || channel->members == nullptr || channel->state == nullptr || context_.queries == nullptr) {
+      return call.Run(std::make_unique<RelayedCall>(context_, call, kRelayedEndorse));
+    }
+    call.Run(std::make_unique<EndorseCall>(context_, call, *channel, std::move(*request)));
+  }
+
+  // By the TLS CAs that its organisation has in any of the channels.
+  base::Result<void> CheckPeer(const std::string& organization, const base::PeerInfo& peer) const {
+    std::vector<msp::CertificatePtr> authorities;
+    bool is_known = false;
+    for (const auto& [name, channel] : context_.channels) {
+      const msp::ChannelConfigPtr config = channel->judged.config();
+      const msp::Msp* msp = config->msp_manager().Find(organization);
+      if (msp == nullptr) continue;
+      is_known = true;
+      authorities.insert(authorities.end(), msp->tls_roots().begin(), msp->tls_roots().end());
+      authorities.insert(authorities.end(), msp->tls_intermediates().begin(), msp->tls_intermediates().end());
+    }
+    if (is_known) return CheckIssuer(peer, authorities);
+    return base::Fail(base::ErrorCode::kDenied, "{} is in no channel of this peer", organization);
+  }
+
+  GatewayContext context_;
+  base::Server& server_;
+  bool stopped_ = false;
+  std::uint64_t next_id_ = 0;
+  std::map<std::uint64_t, std::unique_ptr<GatewayCall>> calls_;
+  std::vector<base::Handle> methods_;
+};
+
+Gateway::Gateway(const base::Environment& environment, const GatewayParts& parts, EndorserIdentity identity,
+                 GatewayConfig config)
+    : impl_(std::make_unique<Impl>(environment, parts, std::move(identity), config)) {}
+Gateway::~Gateway() = default;
+
+void Gateway::AddChannel(const std::string& name, JudgedChannel& channel, const Members* members,
+                         GatewaySources sources) {
+  impl_->AddChannel(name, channel, members, std::move(sources));
+}
+void Gateway::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
+void Gateway::Stop() { impl_->Stop(); }
+
+}  // namespace grapevine::services

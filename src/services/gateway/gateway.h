@@ -1,0 +1,91 @@
+// The gateway of a peer, as the client library fabric-gateway calls it:
+// /gateway.Gateway/*.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/environment.h"
+#include "base/transport.h"
+#include "delivery/orderer_sources.h"
+#include "services/gateway/local_queries.h"
+#include "services/judged_channel.h"
+#include "services/judged_state.h"
+#include "services/members.h"
+#include "services/queries/endorser.h"
+#include "services/relay/ordered_channel.h"
+
+namespace grapevine::services {
+
+using namespace std::chrono_literals;  // NOLINT: 3s in the defaults below
+
+// Its methods that have one answer; the other one is /gateway.Gateway/ChaincodeEvents. The server gets them all as
+// streams.
+inline constexpr std::array kUnaryGatewayMethods = {"/gateway.Gateway/Evaluate", "/gateway.Gateway/Endorse",
+                                                    "/gateway.Gateway/Submit", "/gateway.Gateway/CommitStatus"};
+
+struct GatewayConfig {
+  // Clients are told apart by their certificates, else by their hosts. No client uses up what all share.
+  bool mutual_tls = true;
+  std::size_t max_calls = 500;             // being answered; 0: any number
+  std::size_t max_waiting = 20000;         // until a transaction is committed
+  std::size_t max_event_streams = 2500;    // of chaincodes
+  std::size_t max_unsent = 8;              // messages on one event stream; then it waits for its client
+  std::size_t max_unsent_bytes = 1 << 18;  // likewise; one message is always sent
+  base::Duration finish_timeout = 30s;     // for a client to take its answer
+  base::Duration dial_timeout = 3s;        // to another peer
+  base::Duration idle_timeout = 5min;      // then the connection to it is closed
+  base::Duration avoid_time = 10s;         // others come first after a peer could not be reached
+  base::Duration state_wait = 2s;          // for a peer to commit what a client here has been told
+  // peer.gateway.endorsementTimeout: for one endorser to answer; then another one is asked. Not for this peer itself.
+  base::Duration endorsement_timeout = 30s;
+};
+
+// What it is made from; borrowed, and must outlive it.
+struct GatewayParts {
+  base::Server& server;
+  base::Transport& transport;       // to other peers
+  LocalQueries* queries = nullptr;  // null: all are passed on
+  // Whether channels are still to come, as while a peer starts: who asks for an unknown one is told to try again.
+  std::function<bool()> opens_channels = {};
+  delivery::Dialer* orderers = nullptr;  // to the ordering service; null: transactions are passed on
+};
+
+// By which the gateway does more for a channel than to pass calls on.
+struct GatewaySources {
+  // Of the channel, borrowed as long: it tells whose endorsements a transaction needs. Null: Endorse is passed on.
+  JudgedState* state = nullptr;
+  std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
+};
+
+// Serves the methods from construction to destruction. CommitStatus and ChaincodeEvents are answered from the judged
+// blocks. What chaincodes are asked that this peer runs itself (Members: it names them) is answered here: Evaluate by
+// `queries` first, Endorse with the endorsements of all peers that the policies ask for. Transactions go to the
+// ordering service. Other calls are passed on, as they are, to a Fabric peer of the own organisation, and its answer
+// comes back as it is; the next one is asked if one cannot be reached. One executor.
+class Gateway {
+ public:
+  Gateway(const base::Environment& environment, const GatewayParts& parts, EndorserIdentity identity,
+          GatewayConfig config = {});
+  ~Gateway();
+  Gateway(const Gateway&) = delete;
+  Gateway& operator=(const Gateway&) = delete;
+
+  // From now on; `channel` and `members` are borrowed until RemoveChannel or destruction. Without members nothing can
+  // be passed on.
+  void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources = {});
+  // Calls that concern it end with UNAVAILABLE.
+  void RemoveChannel(const std::string& name);
+  // Before the server shuts down: every call, and every later one, ends with UNAVAILABLE, as long as this object and
+  // the server live.
+  void Stop();
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace grapevine::services

@@ -1,0 +1,72 @@
+#include "services/gateway/gateway_call.h"
+
+#include <utility>
+
+namespace grapevine::services {
+namespace {
+
+// Bytes in a second: who takes an answer more slowly may be cut off.
+constexpr std::size_t kSlowestClient = 64UL << 10;
+
+}  // namespace
+
+GatewayCall::GatewayCall(base::Executor& executor, std::unique_ptr<base::Stream> stream, std::string client,
+                         base::Duration finish_timeout, Owner owner)
+    : executor_(executor),
+      stream_(std::move(stream)),
+      client_(std::move(client)),
+      finish_timeout_(finish_timeout),
+      owner_(std::move(owner)) {
+  stream_->SetHandler(*this);
+  stream_->Read(1);
+}
+
+bool GatewayCall::Enter(SharedLimit& limit) {
+  auto place = limit.Take(client_);
+  if (place) {
+    place_ = std::move(*place);
+    return true;
+  }
+  Fail(base::StatusCode::kResourceExhausted, "too many requests for /gateway.Gateway: try again later");
+  return false;
+}
+
+void GatewayCall::Run(std::unique_ptr<GatewayTask> task) {
+  task_ = std::move(task);
+  task_->Start();
+}
+
+void GatewayCall::Finish(base::UnaryResult result) {
+  if (std::exchange(finished_, true)) return;
+  const std::chrono::seconds transfer(result.response.size() / kSlowestClient);
+  if (result.status.ok()) stream_->Send(std::move(result.response));
+  stream_->Finish(std::move(result.status));
+  cut_off_ = executor_.After(finish_timeout_ + transfer, [this] { End(); });
+  place_.Reset();
+  const auto task = std::move(task_);
+}
+
+void GatewayCall::Fail(base::StatusCode code, std::string message) {
+  Finish({.status = {.code = code, .message = std::move(message), .details = {}}, .response = {}});
+}
+
+void GatewayCall::OnMessage(base::Bytes message) { request_ = std::move(message); }
+
+void GatewayCall::OnSent(std::size_t count) {
+  if (task_) task_->OnTaken(count);
+}
+
+void GatewayCall::OnHalfClose() {
+  if (finished_) return;
+  if (!request_) return Fail(base::StatusCode::kInvalidArgument, "the call has no request");
+  owner_.begin(*this);
+}
+
+void GatewayCall::OnEnd(const base::Status&) { End(); }
+
+void GatewayCall::End() {
+  const auto over = std::move(owner_.over);
+  over();
+}
+
+}  // namespace grapevine::services

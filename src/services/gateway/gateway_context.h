@@ -1,0 +1,77 @@
+// What the calls of a gateway share. Internal to the room.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/environment.h"
+#include "services/discovery/member_identities.h"
+#include "services/gateway/commit_watch.h"
+#include "services/gateway/gateway.h"
+#include "services/gateway/gateway_call.h"
+#include "services/gateway/outcome_reader.h"
+#include "services/gateway/peer_connections.h"
+#include "services/gateway/peer_progress.h"
+#include "services/gateway/settled_height.h"
+#include "services/relay/orderer_links.h"
+#include "services/shared_limit.h"
+#include "services/turns.h"
+
+namespace grapevine::services {
+
+struct GatewayChannel {
+  GatewayChannel(const base::Environment& environment, JudgedChannel& channel, const Members* known,
+                 GatewaySources sources)
+      : judged(channel),
+        members(known),
+        state(sources.state),
+        find_orderers(std::move(sources.orderers)),
+        outcomes(environment, channel),
+        commits(channel, outcomes),
+        settled(environment.executor, channel) {}
+
+  JudgedChannel& judged;
+  const Members* members;                          // null: nothing is passed on
+  JudgedState* state;                              // null: Endorse is passed on
+  std::function<OrderingService()> find_orderers;  // empty: Submit is passed on
+  OutcomeReader outcomes;
+  CommitWatch commits;
+  PeerProgress progress{};
+  SettledHeight settled;
+  MemberIdentities identities{};
+  base::SteadyTime orderers_avoided_until{};  // others come first, since they did not answer
+};
+
+// Outlives the calls.
+struct GatewayContext {
+  base::Environment environment;
+  GatewayConfig config;
+  EndorserIdentity identity;
+  LocalQueries* queries;                 // may be null
+  std::function<bool()> opens_channels;  // may be empty
+  PeerConnections peers;
+  std::unique_ptr<OrdererLinks> orderers;  // null: not reached from here
+  std::map<std::string, std::unique_ptr<GatewayChannel>> channels{};
+  SharedLimit running{config.max_calls};  // but for those that wait and event streams
+  SharedLimit waiting{config.max_waiting};
+  SharedLimit event_streams{config.max_event_streams};
+  Turns checks{environment.executor, 100};  // of those who wait and listen
+
+  // Ends a call about a channel that is not served: with `status`, unless it may be served soon.
+  void RefuseChannel(GatewayCall& call, base::Status status) const {
+    if (opens_channels && opens_channels()) {
+      return call.Fail(base::StatusCode::kUnavailable, kOpeningChannels);
+    }
+    call.Finish({.status = std::move(status), .response = {}});
+  }
+  // Null if it is not served.
+  GatewayChannel* Find(const std::string& channel) const {
+    const auto found = channels.find(channel);
+    return found == channels.end() ? nullptr : found->second.get();
+  }
+};
+
+}  // namespace grapevine::services

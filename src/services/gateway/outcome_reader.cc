@@ -1,0 +1,80 @@
+#include "services/gateway/outcome_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace grapevine::services {
+
+base::Handle OutcomeReader::Answer(BlockOutcomePtr outcome, Done<BlockOutcomePtr> done) {
+  return environment_.executor.After(
+      {}, [outcome = std::move(outcome), done = std::move(done)]() mutable { done(std::move(outcome)); });
+}
+
+base::Handle OutcomeReader::Read(std::uint64_t number, Done<BlockOutcomePtr> done) {
+  const auto kept = std::ranges::find(kept_, number, [](const BlockOutcomePtr& outcome) { return outcome->number; });
+  if (kept != kept_.end()) return Answer(*kept, std::move(done));
+  std::shared_ptr<Pending>& pending = pending_[number];
+  if (pending == nullptr) {
+    pending = std::make_shared<Pending>();
+    pending->work = channel_.ReadBlock(number, [this, number](const base::Result<base::Bytes>& block) {
+      if (!block) return Complete(number, std::unexpected(block.error()));
+      Parse(number, *block);
+    });
+  }
+  const std::uint64_t id = pending->next_id++;
+  pending->waiting.emplace(id, std::move(done));
+  return base::Handle([weak = std::weak_ptr(pending), id] {
+    if (const auto waited = weak.lock()) waited->waiting.erase(id);
+  });
+}
+
+void OutcomeReader::Parse(std::uint64_t number, const base::Bytes& block) {
+  pending_.at(number)->work = environment_.workers.Run(
+      base::WorkKind::kBlock, [block] { return ReadOutcome(block); },
+      [this, number](const base::Result<BlockOutcomePtr>& outcome) { Complete(number, outcome); });
+}
+
+void OutcomeReader::Complete(std::uint64_t number, const base::Result<BlockOutcomePtr>& outcome) {
+  const std::shared_ptr<Pending> pending = std::move(pending_.extract(number).mapped());
+  if (outcome) {
+    kept_.push_back(*outcome);
+    if (kept_.size() > kKept) kept_.pop_front();
+  }
+  // Whoever is told may make others give up.
+  while (!pending->waiting.empty()) {
+    const auto first = pending->waiting.extract(pending->waiting.begin());
+    first.mapped()(outcome);
+  }
+}
+
+// Clients ask for a transaction soon after its block, or again: mostly it is in one that is kept. If it is valid there,
+// no earlier block has its id.
+base::Handle OutcomeReader::Find(const std::string& transaction, Done<BlockOutcomePtr> done) {
+  const auto kept = std::ranges::find_if(kept_, [&](const BlockOutcomePtr& outcome) {
+    const auto found = outcome->transactions.find(transaction);
+    return found != outcome->transactions.end() && found->second.code == 0;
+  });
+  if (kept != kept_.end()) return Answer(*kept, std::move(done));
+  struct Search {
+    base::Handle work;
+    Done<BlockOutcomePtr> done;
+  };
+  auto search = std::make_shared<Search>(base::Handle(), std::move(done));
+  search->work = channel_.ReadBlockByTransactionId(
+      transaction, [this, transaction, weak = std::weak_ptr(search)](const base::Result<base::Bytes>& block) {
+        const auto found = weak.lock();
+        if (!block) return found->done(std::unexpected(block.error()));
+        found->work = environment_.workers.Run(
+            base::WorkKind::kBlock,
+            [serialized = *block, transaction]() -> base::Result<BlockOutcomePtr> {
+              auto outcome = ReadOutcome(serialized);
+              if (!outcome || (*outcome)->transactions.contains(transaction)) return outcome;
+              return base::Fail(base::ErrorCode::kCorrupt, "block {} does not have transaction [{}]",
+                                (*outcome)->number, transaction);
+            },
+            [weak](base::Result<BlockOutcomePtr> outcome) { weak.lock()->done(std::move(outcome)); });
+      });
+  return base::Handle([search = std::move(search)]() mutable { search.reset(); });
+}
+
+}  // namespace grapevine::services

@@ -1,0 +1,49 @@
+// Outcomes of a channel's blocks, each read and parsed once for all who want it. Internal to the room.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "base/environment.h"
+#include "services/gateway/block_outcome.h"
+#include "services/judged_channel.h"
+
+namespace grapevine::services {
+
+// One executor; blocks are parsed on the workers. The last few outcomes are kept for those who come a little later.
+class OutcomeReader {
+ public:
+  // `channel` is borrowed and must outlive it.
+  OutcomeReader(const base::Environment& environment, JudgedChannel& channel)
+      : environment_(environment), channel_(channel) {}
+
+  // Of block `number`, below the channel's height. `done` runs as an event of its own; destroying the handle suppresses
+  // it.
+  base::Handle Read(std::uint64_t number, Done<BlockOutcomePtr> done);
+  // Of the first judged block that has the transaction, which is among its transactions; kNotFound if none does.
+  base::Handle Find(const std::string& transaction, Done<BlockOutcomePtr> done);
+
+ private:
+  static constexpr std::size_t kKept = 8;
+
+  struct Pending {
+    base::Handle work;  // reading, then parsing
+    std::uint64_t next_id = 0;
+    std::map<std::uint64_t, Done<BlockOutcomePtr>> waiting;
+  };
+
+  base::Handle Answer(BlockOutcomePtr outcome, Done<BlockOutcomePtr> done);
+  void Parse(std::uint64_t number, const base::Bytes& block);
+  void Complete(std::uint64_t number, const base::Result<BlockOutcomePtr>& outcome);
+
+  base::Environment environment_;
+  JudgedChannel& channel_;
+  std::map<std::uint64_t, std::shared_ptr<Pending>> pending_;
+  std::deque<BlockOutcomePtr> kept_;  // oldest first
+};
+
+}  // namespace grapevine::services

@@ -1,0 +1,44 @@
+// What clients have been told of a channel, and which other peers know as much. Internal to the room.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "base/transport.h"
+#include "services/gateway/commit_watch.h"
+#include "services/members.h"
+
+namespace grapevine::services {
+
+// A client that has been told of a commit reads what it wrote, whichever peer answers. Peers say how far they are each
+// few seconds only, so that one is asked for the newest transaction that a client here knows of.
+class PeerProgress {
+ public:
+  void Told(const std::string& transaction, const Commit& commit) {
+    if (commit.block < height_) return;
+    height_ = commit.block + 1;
+    transaction_ = transaction;
+    confirmed_.clear();  // nobody has said so much yet
+  }
+  // Of the peer's own account and of what it has answered, the higher one.
+  bool IsBehind(const Member& peer) const {
+    const auto confirmed = confirmed_.find(peer.endpoint);
+    return std::max(peer.height, confirmed == confirmed_.end() ? 0 : confirmed->second) < height_;
+  }
+  // Who has committed it is not behind.
+  const std::string& transaction() const { return transaction_; }
+  std::uint64_t height() const { return height_; }
+  void Confirmed(const base::Endpoint& peer, std::uint64_t height) {
+    std::uint64_t& confirmed = confirmed_[peer];
+    confirmed = std::max(confirmed, height);
+  }
+
+ private:
+  std::uint64_t height_ = 0;
+  std::string transaction_;
+  std::map<base::Endpoint, std::uint64_t> confirmed_;
+};
+
+}  // namespace grapevine::services

@@ -1,0 +1,38 @@
+// A call of another peer about what the state says. Internal to the room.
+#pragma once
+
+#include <functional>
+
+#include "base/handle.h"
+#include "services/gateway/gateway_context.h"
+#include "services/gateway/peer_connections.h"
+
+namespace grapevine::services {
+
+// A client that has been told of a commit reads what it wrote: a peer that may be behind is asked for the status of
+// that transaction first, which it gives as soon as it has committed it. One executor.
+class PeerQuestion {
+ public:
+  using Done = std::move_only_function<void(PeerConnections::Answer)>;
+
+  // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise.
+  PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer, PeerConnections::Request request,
+               Done done);
+  PeerQuestion(const PeerQuestion&) = delete;
+  PeerQuestion& operator=(const PeerQuestion&) = delete;
+
+ private:
+  void LetCatchUp();
+  void AskForStatus(base::Bytes signed_request);
+  void Ask();
+  void End(PeerConnections::Answer answer);
+
+  GatewayContext& context_;
+  GatewayChannel& channel_;
+  PeerAddress address_;
+  PeerConnections::Request request_;
+  Done done_;
+  base::Handle pending_;
+};
+
+}  // namespace grapevine::services

@@ -1,0 +1,218 @@
+#include "services/gateway/relayed_call.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <utility>
+
+#include "gateway/gateway.pb.h"
+#include "services/gateway/peer_choice.h"
+#include "services/queries/state_query.h"
+
+namespace grapevine::services {
+
+using base::StatusCode;
+
+namespace {
+
+// Every peer answers them, each as much as it knows. Fabric's gateways ask the one with the most blocks.
+constexpr std::array kSharedChaincodes = {"qscc", "cscc", "_lifecycle"};
+// Those that other peers do not have, or not in each release.
+constexpr std::array kOwnChaincodes = {"lscc", kStateChaincode};
+// An ordering service that did not answer is no longer the first choice for so long.
+constexpr base::Duration kOrderersAvoided = std::chrono::minutes(5);
+
+template <std::size_t kSize>
+bool Contains(const std::array<const char*, kSize>& names, const std::string& name) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+// The peer was not asked, or has nobody else to ask: the next one may.
+bool IsWorthAnother(const base::Status& status) {
+  return status.code == StatusCode::kUnavailable || status.code == StatusCode::kUnimplemented;
+}
+
+base::Status Unreachable(const base::Error& error) {
+  return {.code = StatusCode::kUnavailable, .message = error.message, .details = {}};
+}
+
+}  // namespace
+
+void RelayedCall::Start() {
+  if (!Read()) return;
+  channel_ = context_.Find(request_.channel);
+  if (channel_ == nullptr) return RefuseChannel();
+  ChoosePeers();
+  may_answer_&& IsBestHere() ? AskHere() : AskNext();
+}
+
+bool RelayedCall::Read() {
+  const auto refuse = [this](std::string reason) {
+    call_.Fail(StatusCode::kInvalidArgument, std::move(reason));
+    return false;
+  };
+  const base::Bytes& message = call_.request();
+  if (method_.has_proposal) {
+    auto request = ReadProposalRequest(message);
+    if (!request) return refuse(request.error().message);
+    if (request->channel.empty() && method_.is_query) return refuse("no channel id provided");
+    request_ = std::move(*request);
+    return true;
+  }
+  ::gateway::SubmitRequest request;
+  if (!request.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
+    return refuse("the submit request is malformed");
+  }
+  if (request.prepared_transaction().payload().empty()) return refuse("a prepared transaction is required");
+  if (request.prepared_transaction().signature().empty()) return refuse("prepared transaction must be signed");
+  request_.channel = request.channel_id();
+  envelope_ = base::Bytes(request.prepared_transaction().SerializeAsString());
+  return true;
+}
+
+// Clients try again after UNAVAILABLE.
+void RelayedCall::RefuseChannel() {
+  base::Status status{.code = method_.unknown_channel,
+                      .message = fmt::format("channel '{}' is not served by this peer", request_.channel),
+                      .details = {}};
+  if (!method_.is_query && !request_.organizations.empty()) {
+    status.code = StatusCode::kUnavailable;
+    status.message =
+        fmt::format("failed to find any endorsing peers for org(s): {}", fmt::join(request_.organizations, ", "));
+  }
+  context_.RefuseChannel(call_, std::move(status));
+}
+
+bool RelayedCall::MayAsk(const std::string& organization) const {
+  if (!request_.organizations.empty()) return request_.Names(organization);
+  return !request_.has_transient_data || organization == context_.identity.msp->id();
+}
+
+void RelayedCall::ChoosePeers() {
+  const std::string& own = context_.identity.msp->id();
+  const bool is_shared = Contains(kSharedChaincodes, request_.chaincode);
+  const std::string chaincode = is_shared ? "" : request_.chaincode;
+  ChannelPeers peers = ListPeers(context_, *channel_, chaincode);
+  self_ = std::move(peers.self);
+  const auto executes = [&](const Member& peer) {
+    return method_.is_query && MayAsk(peer.organization) && HasChaincode(peer, chaincode);
+  };
+  const auto choose = [&](const auto& is_good) {
+    std::ranges::copy_if(peers.others, std::back_inserter(peers_), is_good);
+  };
+  choose([&](const Member& peer) { return peer.organization == own && (TakesCalls(peer) || executes(peer)); });
+  // Gateways of the own organisation would have asked them.
+  if (peers_.empty()) choose(executes);
+  std::ranges::reverse(peers_);
+  if (method_.is_query) {
+    may_answer_ =
+        context_.queries != nullptr && (is_shared || Contains(kOwnChaincodes, request_.chaincode) || executes(self_));
+  } else {
+    may_answer_ = !method_.has_proposal && context_.orderers != nullptr && channel_->find_orderers;
+  }
+}
+
+bool RelayedCall::IsBestHere() const {
+  if (peers_.empty()) return true;
+  if (!method_.has_proposal) return context_.environment.executor.Now() >= channel_->orderers_avoided_until;
+  return Contains(kOwnChaincodes, request_.chaincode) || !KnowsMore(context_, *channel_, peers_.back());
+}
+
+void RelayedCall::AskHere() {
+  may_answer_ = false;
+  method_.has_proposal ? AskEndorser(self_) : AskOrderers();
+}
+
+// Others may reach an ordering service that this peer does not: then they are not kept waiting for it.
+void RelayedCall::AskOrderers() {
+  submission_.emplace(context_.environment, *context_.orderers, channel_->find_orderers(), envelope_,
+                      [this](const base::Result<BroadcastAnswer>& answer) { TakeOrderersAnswer(answer); });
+  if (peers_.empty()) return;
+  pending_ = context_.environment.executor.After(context_.config.dial_timeout, [this] {
+    TakeOrderersAnswer(base::Fail(base::ErrorCode::kTimeout, "the ordering service has not answered in time"));
+  });
+}
+
+void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer) {
+  if (answer && answer->status == common::SUCCESS) {
+    channel_->orderers_avoided_until = {};
+    return call_.Finish({});
+  }
+  PeerFailure failure{.address = "ordering service", .organization = {}, .status = {}};
+  if (answer) {
+    std::string reason = fmt::format("received unsuccessful response from orderer: status={}, info={}",
+                                     common::Status_Name(answer->status), answer->info);
+    failure.status.message = reason;
+    return call_.Finish(
+        {.status = WithDetails(StatusCode::kAborted, std::move(reason), {std::move(failure)}), .response = {}});
+  }
+  channel_->orderers_avoided_until = context_.environment.executor.Now() + kOrderersAvoided;
+  failure.status = Unreachable(answer.error());
+  failures_.push_back(std::move(failure));
+  submission_.reset();
+  pending_.Reset();
+  AskNext();
+}
+
+void RelayedCall::AskEndorser(const Member& endorser) {
+  endorser_ = std::make_unique<EndorserQuestion>(
+      context_, *channel_, endorser, request_.signed_proposal,
+      [this, endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); });
+}
+
+void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {
+  if (answer.status.code == StatusCode::kUnimplemented) return AskNext();
+  if (answer.status.ok() || answer.is_final || Contains(kOwnChaincodes, request_.chaincode)) {
+    return call_.Finish(EvaluationResult(std::move(answer), FailureOf(endorser, {})));
+  }
+  TryNext(endorser, std::move(answer.status));
+}
+
+void RelayedCall::AskNext() {
+  if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
+  const bool is_gateway = TakesCalls(peers_.back()) && peers_.back().organization == context_.identity.msp->id();
+  if (is_gateway) return AskGateway();
+  const Member endorser = std::move(peers_.back());
+  peers_.pop_back();
+  AskEndorser(endorser);
+}
+
+void RelayedCall::AskGateway() {
+  PeerConnections::Request request{.method = method_.path, .message = call_.request(), .deadline = call_.deadline()};
+  const auto answered = [this](PeerConnections::Answer answer) { TakeGatewaysAnswer(std::move(answer)); };
+  if (method_.has_proposal) {
+    gateway_ = std::make_unique<PeerQuestion>(context_, *channel_, peers_.back(), std::move(request), answered);
+  } else {
+    pending_ = context_.peers.Call(AddressOf(peers_.back()), std::move(request), answered);
+  }
+}
+
+// What the best peer has said stands unless another one knows better.
+void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
+  if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
+  if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
+  const Member peer = std::move(peers_.back());
+  peers_.pop_back();
+  TryNext(peer, answer ? std::move(answer->status) : Unreachable(answer.error()));
+}
+
+void RelayedCall::TryNext(const Member& failed, base::Status failure) {
+  failures_.push_back(FailureOf(failed, std::move(failure)));
+  AskNext();
+}
+
+void RelayedCall::GiveUp() {
+  if (refusal_) return call_.Finish({.status = std::move(*refusal_), .response = {}});
+  const bool nobody = failures_.empty();
+  StatusCode code = nobody ? method_.no_peers : method_.all_failed;
+  // A peer, not its chaincode, has failed.
+  if (!nobody && failures_.back().status.code == StatusCode::kAborted) code = StatusCode::kAborted;
+  const std::string text = fmt::format(fmt::runtime(nobody ? method_.no_peers_text : method_.all_failed_text),
+                                       request_.chaincode, request_.channel, context_.identity.msp->id());
+  call_.Finish({.status = WithDetails(code, text, failures_), .response = {}});
+}
+
+}  // namespace grapevine::services

@@ -1,0 +1,107 @@
+// /gateway.Gateway/Evaluate, Endorse and Submit: answered here, or by the first other peer that can. Internal to the
+// room.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "services/gateway/endorser_question.h"
+#include "services/gateway/error_details.h"
+#include "services/gateway/gateway_call.h"
+#include "services/gateway/gateway_context.h"
+#include "services/gateway/proposal_request.h"
+#include "services/members.h"
+#include "services/relay/submission.h"
+
+namespace grapevine::services {
+
+// What is particular to a method.
+struct RelayedMethod {
+  const char* path;
+  bool has_proposal;  // to a chaincode, and its answer depends on the state
+  bool is_query;      // one endorser answers it
+  base::StatusCode unknown_channel;
+  // {0}: chaincode, {1}: channel, {2}: own organisation.
+  base::StatusCode no_peers;
+  const char* no_peers_text;
+  base::StatusCode all_failed;
+  const char* all_failed_text;
+};
+
+inline constexpr RelayedMethod kRelayedEvaluate = {
+    .path = "/gateway.Gateway/Evaluate",
+    .has_proposal = true,
+    .is_query = true,
+    .unknown_channel = base::StatusCode::kUnavailable,
+    .no_peers = base::StatusCode::kFailedPrecondition,
+    .no_peers_text = "no peers available to evaluate chaincode {0} in channel {1}",
+    .all_failed = base::StatusCode::kUnavailable,
+    .all_failed_text = "failed to evaluate transaction, see attached details for more info"};
+inline constexpr RelayedMethod kRelayedEndorse = {
+    .path = "/gateway.Gateway/Endorse",
+    .has_proposal = true,
+    .is_query = false,
+    .unknown_channel = base::StatusCode::kFailedPrecondition,
+    .no_peers = base::StatusCode::kUnavailable,
+    .no_peers_text = "failed to find any endorsing peers for org(s): {2}",
+    .all_failed = base::StatusCode::kAborted,
+    .all_failed_text = "failed to endorse transaction, see attached details for more info"};
+inline constexpr RelayedMethod kRelayedSubmit = {
+    .path = "/gateway.Gateway/Submit",
+    .has_proposal = false,
+    .is_query = false,
+    .unknown_channel = base::StatusCode::kFailedPrecondition,
+    .no_peers = base::StatusCode::kUnavailable,
+    .no_peers_text = "no orderer nodes available",
+    .all_failed = base::StatusCode::kUnavailable,
+    .all_failed_text = "no orderers could successfully process transaction"};
+
+class RelayedCall final : public GatewayTask {
+ public:
+  RelayedCall(GatewayContext& context, GatewayCall& call, const RelayedMethod& method)
+      : context_(context), call_(call), method_(method) {}
+
+  void Start() override;
+  bool Concerns(const std::string& channel) const override { return channel == request_.channel; }
+
+ private:
+  // False: the call is over.
+  bool Read();
+  void RefuseChannel();
+  void ChoosePeers();
+  // Whether the client lets this organisation see its proposal.
+  bool MayAsk(const std::string& organization) const;
+  bool IsBestHere() const;
+
+  void AskHere();
+  void AskOrderers();
+  void TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer);
+  void AskEndorser(const Member& endorser);
+  void TakeEvaluation(const Member& endorser, EndorserAnswer answer);
+  // Or ends the call if nobody is left.
+  void AskNext();
+  void AskGateway();
+  void TakeGatewaysAnswer(PeerConnections::Answer answer);
+  void TryNext(const Member& failed, base::Status failure);
+  void GiveUp();
+
+  GatewayContext& context_;
+  GatewayCall& call_;
+  const RelayedMethod& method_;
+  ProposalRequest request_;  // of Submit the channel only
+  base::Bytes envelope_;     // of Submit
+  GatewayChannel* channel_ = nullptr;
+  Member self_;
+  bool may_answer_ = false;              // this peer itself, which has not been asked yet
+  std::vector<Member> peers_;            // to be asked, the best last
+  std::optional<base::Status> refusal_;  // the first gateway's that has answered
+  std::vector<PeerFailure> failures_;
+  std::unique_ptr<EndorserQuestion> endorser_;
+  std::unique_ptr<PeerQuestion> gateway_;
+  std::optional<Submission> submission_;
+  base::Handle pending_;
+};
+
+}  // namespace grapevine::services

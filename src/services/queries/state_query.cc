@@ -1,0 +1,125 @@
+#include "services/queries/state_query.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/base64.h"
+#include "services/queries/lifecycle_query.h"
+#include "wire/field_reader.h"
+
+namespace grapevine::services {
+
+namespace {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using nlohmann::json;
+
+// Of one answer. Whoever wants more goes on with `next`.
+constexpr std::size_t kMaxEntries = 1000;
+constexpr std::size_t kMaxEntryBytes = 16UL << 20;
+
+json DescribeVersion(const state::Version& version) {
+  return {{"block", version.block}, {"transaction", version.transaction}};
+}
+
+void AddValue(base::ByteView value, json& description) {
+  if (wire::IsUtf8(value)) {
+    description["value"] = value;
+  } else {
+    description["valueBase64"] = base::EncodePaddedBase64(value);
+  }
+}
+
+// Keys are text, or the world state would not have them.
+std::string Serialize(const json& answer) { return answer.dump(-1, ' ', false, json::error_handler_t::replace); }
+
+// The value itself, as the chaincode sees it; empty if there is no such key.
+Result<std::string> GetValue(const StateQuestion& question) {
+  const auto value = question.state.Get(question.arguments[0], question.arguments[1]);
+  if (!value) return std::unexpected(value.error());
+  return *value ? (*value)->value : std::string();
+}
+
+Result<std::size_t> ParseLimit(const std::string& argument) {
+  std::size_t limit = 0;
+  const char* end = argument.data() + argument.size();
+  const auto parsed = std::from_chars(argument.data(), end, limit);
+  if (parsed.ec == std::errc() && parsed.ptr == end && limit > 0) return std::min(limit, kMaxEntries);
+  return Fail(ErrorCode::kInvalid, "the limit '{}' is no number above 0", argument);
+}
+
+Result<std::string> GetRange(const StateQuestion& question) {
+  const auto& arguments = question.arguments;
+  const auto limit = arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries);
+  if (!limit) return std::unexpected(limit.error());
+  json entries = json::array();
+  json next;
+  std::size_t bytes = 0;
+  const auto scanned = question.state.Scan(arguments[0], arguments[1], arguments[2],
+                                           [&](base::ByteView key, const state::StoredValue& value) {
+                                             if (entries.size() == *limit || bytes > kMaxEntryBytes) {
+                                               next = key;
+                                               return false;
+                                             }
+                                             bytes += key.size() + value.value.size();
+                                             json entry = DescribeVersion(value.version);
+                                             entry["key"] = key;
+                                             AddValue(value.value, entry);
+                                             entries.push_back(std::move(entry));
+                                             return true;
+                                           });
+  if (!scanned) return std::unexpected(scanned.error());
+  json answer = {{"entries", std::move(entries)}};
+  if (!next.is_null()) answer["next"] = std::move(next);
+  return Serialize(answer);
+}
+
+Result<std::string> GetHistory(const StateQuestion& question) {
+  const auto history = question.state.ReadHistory(question.arguments[0], question.arguments[1]);
+  if (!history) return std::unexpected(history.error());
+  json changes = json::array();
+  for (const validation::KeyChange& change : history->changes) {
+    json described = DescribeVersion(change.version);
+    described["id"] = change.transaction_id;
+    if (change.seconds) described["seconds"] = *change.seconds;
+    described["deleted"] = !change.value;
+    if (change.value) AddValue(*change.value, described);
+    changes.push_back(std::move(described));
+  }
+  return Serialize({{"history", std::move(changes)}, {"historyComplete", history->is_complete}});
+}
+
+constexpr char kReadBlocks[] = "event/Block";
+constexpr std::array kStateQueries = {
+    StateQuery{"_lifecycle", "QueryChaincodeDefinition", "_lifecycle/QueryChaincodeDefinition", "Writers", 1, 1,
+               QueryChaincodeDefinition},
+    StateQuery{"_lifecycle", "QueryChaincodeDefinitions", "_lifecycle/QueryChaincodeDefinitions", "Writers", 1, 1,
+               QueryChaincodeDefinitions},
+    StateQuery{"_lifecycle", "CheckCommitReadiness", "_lifecycle/CheckCommitReadiness", "Writers", 1, 1,
+               CheckCommitReadiness},
+    StateQuery{"lscc", "getchaincodes", "lscc/GetInstantiatedChaincodes", "Readers", 0, 0, GetChaincodes},
+    StateQuery{"_lifecycle", "QueryApprovedChaincodeDefinition", nullptr, nullptr, 1, 1,
+               QueryApprovedChaincodeDefinition},
+    StateQuery{"_lifecycle", "QueryApprovedChaincodeDefinitions", nullptr, nullptr, 1, 1,
+               QueryApprovedChaincodeDefinitions},
+    StateQuery{"lscc", "GetChaincodes", "lscc/GetInstantiatedChaincodes", "Readers", 0, 0, GetChaincodes},
+    StateQuery{kStateChaincode, "Get", kReadBlocks, "Readers", 2, 2, GetValue},
+    StateQuery{kStateChaincode, "GetRange", kReadBlocks, "Readers", 3, 4, GetRange},
+    StateQuery{kStateChaincode, "GetHistory", kReadBlocks, "Readers", 2, 2, GetHistory},
+};
+
+}  // namespace
+
+const StateQuery* FindStateQuery(const std::string& chaincode, const std::string& function) {
+  const auto* const found = std::ranges::find_if(kStateQueries, [&](const StateQuery& query) {
+    return query.chaincode == chaincode && query.function == function;
+  });
+  return found == kStateQueries.end() ? nullptr : found;
+}
+
+}  // namespace grapevine::services

@@ -1,0 +1,44 @@
+// Blocks for other peers, as from an orderer: /orderer.AtomicBroadcast/Deliver.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/environment.h"
+#include "base/transport.h"
+#include "delivery/deliver_method.h"
+#include "services/access.h"
+#include "services/relay/ordered_channel.h"
+
+namespace grapevine::services {
+
+// CheckPolicy, or what takes its place where identities are not real. Runs on workers.
+using CheckReader = std::function<base::Result<base::WallTime>(
+    const msp::ChannelConfig& config, const std::string& policy, const msp::SignedData& request)>;
+
+// Serves the method from construction to destruction, with limits of its own. Who satisfies /Channel/Readers may read;
+// while the ordering service is in maintenance, /Channel/Orderer/Readers. Where no new blocks come, streams end with
+// SERVICE_UNAVAILABLE, so that peers go to another orderer. One executor.
+class OrdererBlocks {
+ public:
+  // `server` is borrowed and must outlive it.
+  OrdererBlocks(const base::Environment& environment, base::Server& server, delivery::DeliverServiceConfig config = {},
+                CheckReader check = CheckPolicy);
+  ~OrdererBlocks();
+  OrdererBlocks(const OrdererBlocks&) = delete;
+  OrdererBlocks& operator=(const OrdererBlocks&) = delete;
+
+  // From now on; `channel` is borrowed until RemoveChannel or destruction. An unknown channel is NOT_FOUND.
+  void AddChannel(const std::string& name, OrderedChannel& channel);
+  // Who reads it is told NOT_FOUND.
+  void RemoveChannel(const std::string& name);
+  // Before the server shuts down: everybody is told SERVICE_UNAVAILABLE, as long as this object and the server live.
+  void Stop();
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace grapevine::services

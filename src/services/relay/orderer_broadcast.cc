@@ -1,0 +1,198 @@
+#include "services/relay/orderer_broadcast.h"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "common/common.pb.h"
+#include "delivery/client_name.h"
+#include "orderer/ab.pb.h"
+#include "services/access.h"
+#include "services/relay/submission.h"
+#include "services/shared_limit.h"
+
+namespace grapevine::services {
+
+using base::Result;
+
+namespace {
+
+constexpr char kServedBroadcast[] = "/orderer.AtomicBroadcast/Broadcast";
+
+// What of an envelope decides where it goes.
+struct OrderedEnvelope {
+  std::string channel;
+  msp::SignedData request;
+};
+
+Result<OrderedEnvelope> ParseOrdered(base::ByteView message) {
+  common::Envelope envelope;
+  common::Payload payload;
+  common::ChannelHeader channel;
+  common::SignatureHeader signature;
+  if (!envelope.ParseFromArray(message.data(), static_cast<int>(message.size())) ||
+      !payload.ParseFromString(envelope.payload()) || !channel.ParseFromString(payload.header().channel_header()) ||
+      !signature.ParseFromString(payload.header().signature_header())) {
+    return base::Fail(base::ErrorCode::kInvalid, "the envelope or one of its headers does not decode");
+  }
+  return OrderedEnvelope{.channel = channel.channel_id(),
+                         .request = {.data = base::Bytes::Copy(envelope.payload()),
+                                     .identity = base::Bytes::Copy(signature.creator()),
+                                     .signature = base::Bytes::Copy(envelope.signature())}};
+}
+
+}  // namespace
+
+class OrdererBroadcast::Impl {
+ public:
+  Impl(const base::Environment& environment, base::Server& server, delivery::Dialer& dialer,
+       const OrdererBroadcastConfig& config)
+      : environment_(environment), config_(config), links_(environment, dialer, config.links) {
+    environment_.log = environment.log.Named("broadcast");
+    serving_ = server.ServeStream(kServedBroadcast,
+                                  [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
+  }
+
+  void AddChannel(const std::string& name, const OrderedChannel& channel) { channels_[name] = &channel; }
+  void RemoveChannel(const std::string& name) {
+    channels_.erase(name);
+    unreached_.erase(name);
+  }
+
+ private:
+  class Client;
+
+  void Accept(std::unique_ptr<base::Stream> stream);
+
+  base::Environment environment_;
+  OrdererBroadcastConfig config_;
+  OrdererLinks links_;
+  std::map<std::string, const OrderedChannel*> channels_;
+  std::set<std::string> unreached_;  // channels whose orderers did not answer the last envelope
+  std::size_t pending_bytes_ = 0;
+  SharedLimit streams_{config_.max_streams};
+  std::uint64_t next_id_ = 0;
+  std::map<std::uint64_t, std::unique_ptr<Client>> clients_;
+  base::Handle serving_;
+};
+
+// One stream: the next envelope is read when the last one has its answer.
+class OrdererBroadcast::Impl::Client final : public base::StreamHandler {
+ public:
+  Client(Impl& service, std::uint64_t id, base::Handle place, std::unique_ptr<base::Stream> stream)
+      : service_(service), id_(id), place_(std::move(place)), stream_(std::move(stream)) {
+    stream_->SetHandler(*this);
+    stream_->Read(1);
+  }
+  ~Client() override { service_.pending_bytes_ -= envelope_.size(); }
+  Client(const Client&) = delete;
+  Client& operator=(const Client&) = delete;
+
+  void OnMessage(base::Bytes message) override {
+    auto parsed = ParseOrdered(message);
+    if (!parsed) return Answer(common::BAD_REQUEST, parsed.error().message);
+    const auto channel = service_.channels_.find(parsed->channel);
+    if (channel == service_.channels_.end()) {
+      return Answer(common::SERVICE_UNAVAILABLE, "this node is not in the channel of the envelope");
+    }
+    if (service_.pending_bytes_ > 0 && service_.pending_bytes_ + message.size() > service_.config_.max_pending_bytes) {
+      return Answer(common::SERVICE_UNAVAILABLE, "too many envelopes wait for their orderers here: try again later");
+    }
+    envelope_ = std::move(message);
+    service_.pending_bytes_ += envelope_.size();
+    CheckAccess(std::move(*parsed), channel->second->config());
+  }
+  void OnSent(std::size_t) override {}
+  void OnHalfClose() override {
+    half_closed_ = true;
+    if (envelope_.empty()) Finish();
+  }
+  void OnEnd(const base::Status&) override { service_.clients_.erase(id_); }
+
+ private:
+  void CheckAccess(OrderedEnvelope envelope, msp::ChannelConfigPtr config) {
+    check_ = service_.environment_.workers.Run(
+        base::WorkKind::kVerify,
+        [config = std::move(config), request = std::move(envelope.request)] {
+          return CheckPolicy(*config, "/Channel/Writers", request);
+        },
+        [this, name = std::move(envelope.channel)](const Result<base::WallTime>& allowed) {
+          if (!allowed) return Answer(common::FORBIDDEN, allowed.error().message);
+          Submit(name);
+        });
+  }
+
+  void Submit(const std::string& name) {
+    const auto channel = service_.channels_.find(name);
+    if (channel == service_.channels_.end()) return Answer(common::SERVICE_UNAVAILABLE, "this node leaves the channel");
+    // Without blocks from there the orderers are gone for longer: gateways need not wait for another attempt.
+    if (!channel->second->is_supplied() && service_.unreached_.contains(name)) {
+      return Answer(common::SERVICE_UNAVAILABLE, "no orderer takes envelopes from this node at the moment");
+    }
+    submission_.emplace(service_.environment_, service_.links_, channel->second->ordering_service(), envelope_,
+                        [this, name](const Result<BroadcastAnswer>& answer) {
+                          if (answer) {
+                            service_.unreached_.erase(name);
+                            return Answer(answer->status, answer->info);
+                          }
+                          service_.unreached_.insert(name);
+                          Answer(common::SERVICE_UNAVAILABLE, answer.error().message);
+                        });
+  }
+
+  void Answer(int status, const std::string& info) {
+    submission_.reset();
+    service_.pending_bytes_ -= envelope_.size();
+    envelope_ = {};
+    service_.environment_.metrics
+        .GetCounter("grapevine_relayed_envelopes", "Envelopes of other peers for the ordering service, by its answer",
+                    {{"status", fmt::format("{}", status)}})
+        .Add();
+    orderer::BroadcastResponse response;
+    response.set_status(static_cast<common::Status>(status));
+    response.set_info(info);
+    stream_->Send(base::Bytes(response.SerializeAsString()));
+    if (status != common::SUCCESS || half_closed_) return Finish();
+    stream_->Read(1);
+  }
+
+  void Finish() {
+    if (!std::exchange(finished_, true)) stream_->Finish({});
+  }
+
+  Impl& service_;
+  std::uint64_t id_;
+  base::Handle place_;
+  std::unique_ptr<base::Stream> stream_;
+  base::Bytes envelope_;  // that waits for its answer; empty: none does
+  base::Handle check_;
+  std::optional<Submission> submission_;
+  bool half_closed_ = false;
+  bool finished_ = false;
+};
+
+void OrdererBroadcast::Impl::Accept(std::unique_ptr<base::Stream> stream) {
+  auto place = streams_.Take(delivery::ClientOf(stream->peer(), config_.mutual_tls));
+  if (!place) {
+    return stream->Finish({.code = base::StatusCode::kResourceExhausted,
+                           .message = "too many envelopes at a time: try again later",
+                           .details = {}});
+  }
+  const std::uint64_t id = next_id_++;
+  clients_.emplace(id, std::make_unique<Client>(*this, id, std::move(*place), std::move(stream)));
+}
+
+OrdererBroadcast::OrdererBroadcast(const base::Environment& environment, base::Server& server, delivery::Dialer& dialer,
+                                   OrdererBroadcastConfig config)
+    : impl_(std::make_unique<Impl>(environment, server, dialer, config)) {}
+OrdererBroadcast::~OrdererBroadcast() = default;
+
+void OrdererBroadcast::AddChannel(const std::string& name, const OrderedChannel& channel) {
+  impl_->AddChannel(name, channel);
+}
+void OrdererBroadcast::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
+
+}  // namespace grapevine::services

@@ -1,0 +1,109 @@
+#include "services/relay/submission.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace grapevine::services {
+
+using base::Result;
+
+namespace {
+
+constexpr std::int32_t kSuccessStatus = 200;
+constexpr std::int32_t kBadRequestStatus = 400;
+constexpr std::int32_t kFirstServerError = 500;
+constexpr std::size_t kMaxQuoted = 256;  // of what an orderer gives as its reason
+
+// The answer to clients must be text.
+std::string Quote(std::string text) {
+  if (text.size() > kMaxQuoted) text.resize(kMaxQuoted);
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+bool IsSuccess(const BroadcastAnswer& answer) { return answer.status == kSuccessStatus; }
+// The envelope is wrong, whoever looks at it.
+bool IsRefusal(const BroadcastAnswer& answer) {
+  return answer.status >= kBadRequestStatus && answer.status < kFirstServerError;
+}
+// What a Byzantine orderer says that has the envelope from another one.
+bool IsKnownAlready(const BroadcastAnswer& answer) {
+  return answer.status >= kFirstServerError && answer.info == "failed to submit request: request already exists";
+}
+
+// Orderers that may lie, and those that must have taken an envelope, of so many.
+std::size_t FaultsOf(std::size_t orderers) { return (orderers - 1) / 3; }
+std::size_t QuorumOf(std::size_t orderers) { return (orderers + FaultsOf(orderers) + 2) / 2; }
+
+}  // namespace
+
+Submission::Submission(const base::Environment& environment, OrdererLinks& links, const OrderingService& service,
+                       base::Bytes envelope, Done<BroadcastAnswer> done)
+    : links_(links), orderers_(service.orderers), envelope_(std::move(envelope)), done_(std::move(done)) {
+  environment.random.Shuffle(orderers_);
+  if (orderers_.empty()) {
+    last_failure_ = "the channel's configuration names no orderer";
+    pending_ = environment.executor.After({}, [this] { GiveUp(); });
+  } else if (service.is_byzantine) {
+    SendToAll();
+  } else {
+    std::ranges::partition(orderers_, [&](const auto& orderer) { return !links_.IsDistrusted(orderer); });
+    SendToNext();
+  }
+}
+
+void Submission::SendToNext() {
+  if (asked_ == orderers_.size()) return GiveUp();
+  const delivery::OrdererAddress& orderer = orderers_[asked_++];
+  pending_ = links_.Send(orderer, envelope_,
+                         [this, &orderer](Result<BroadcastAnswer> answer) { TakeAnswer(orderer, std::move(answer)); });
+}
+
+void Submission::TakeAnswer(const delivery::OrdererAddress& orderer, Result<BroadcastAnswer> answer) {
+  if (answer && (IsSuccess(*answer) || IsRefusal(*answer))) return End(std::move(answer));
+  NoteFailure(orderer, answer);
+  SendToNext();
+}
+
+// Those that are not needed for the quorum get it, too: the leader may be among them.
+void Submission::SendToAll() {
+  for (const delivery::OrdererAddress& orderer : orderers_) {
+    links_
+        .Send(orderer, envelope_, lifetime_.Guard([this, &orderer](Result<BroadcastAnswer> answer) {
+          TakeVote(orderer, std::move(answer));
+        }))
+        .Detach();
+  }
+}
+
+void Submission::TakeVote(const delivery::OrdererAddress& orderer, Result<BroadcastAnswer> answer) {
+  if (done_ == nullptr) return;
+  ++answered_;
+  if (answer && (IsSuccess(*answer) || IsKnownAlready(*answer))) {
+    if (++accepted_ == QuorumOf(orderers_.size())) return End(BroadcastAnswer{.status = kSuccessStatus, .info = {}});
+  } else {
+    if (answer && IsRefusal(*answer) && ++refused_ > FaultsOf(orderers_.size())) return End(std::move(answer));
+    NoteFailure(orderer, answer);
+  }
+  if (answered_ == orderers_.size()) GiveUp();
+}
+
+void Submission::NoteFailure(const delivery::OrdererAddress& orderer, const Result<BroadcastAnswer>& answer) {
+  last_failure_ =
+      fmt::format("{}: {}", orderer.endpoint,
+                  Quote(answer ? fmt::format("status {}, {}", answer->status, answer->info) : answer.error().message));
+}
+
+void Submission::GiveUp() {
+  End(base::Fail(base::ErrorCode::kUnavailable, "no orderer takes the envelope; the last one asked, {}",
+                 last_failure_));
+}
+
+void Submission::End(Result<BroadcastAnswer> answer) {
+  auto done = std::exchange(done_, nullptr);
+  done(std::move(answer));
+}
+
+}  // namespace grapevine::services

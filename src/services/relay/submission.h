@@ -1,0 +1,51 @@
+// The way of one envelope to the ordering service (docs/protocol/services.md#envelopes).
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/environment.h"
+#include "services/relay/ordered_channel.h"
+#include "services/relay/orderer_links.h"
+
+namespace grapevine::services {
+
+// Crash-fault-tolerant: one orderer after the other, in random order, until one says what is final: that it takes the
+// envelope, or that the envelope is wrong (4xx). Byzantine: all at once, until a quorum has taken it, or more have
+// refused it than may lie. One executor.
+class Submission {
+ public:
+  // `done` runs once, as an event of its own, and may destroy this object: the orderer's answer, or kUnavailable with
+  // what the last one said. `links` is borrowed and must outlive it.
+  Submission(const base::Environment& environment, OrdererLinks& links, const OrderingService& service,
+             base::Bytes envelope, Done<BroadcastAnswer> done);
+  Submission(const Submission&) = delete;
+  Submission& operator=(const Submission&) = delete;
+
+ private:
+  void SendToNext();
+  void SendToAll();
+  void TakeAnswer(const delivery::OrdererAddress& orderer, base::Result<BroadcastAnswer> answer);
+  void TakeVote(const delivery::OrdererAddress& orderer, base::Result<BroadcastAnswer> answer);
+  void NoteFailure(const delivery::OrdererAddress& orderer, const base::Result<BroadcastAnswer>& answer);
+  void End(base::Result<BroadcastAnswer> answer);
+  void GiveUp();
+
+  OrdererLinks& links_;
+  std::vector<delivery::OrdererAddress> orderers_;  // in the order in which they are asked
+  base::Bytes envelope_;
+  Done<BroadcastAnswer> done_;
+  std::size_t asked_ = 0;
+  std::string last_failure_;
+  base::Handle pending_;
+
+  // Byzantine.
+  std::size_t answered_ = 0;
+  std::size_t accepted_ = 0;
+  std::size_t refused_ = 0;
+  base::Lifetime lifetime_;
+};
+
+}  // namespace grapevine::services
