@@ -27,8 +27,8 @@ class AdminClient {
   // The node's error has the node's message.
   base::Result<base::Bytes> Call(const char* method, base::Bytes request, base::Duration timeout = kTimeout);
   void Wait(base::Duration duration);
-  // From now on calls and waits end early, calls with kCancelled, once `stop` can be read, or nobody reads from
-  // `output` any more. Descriptors that outlive this; -1: none.
+  // Makes later calls and waits end early (calls with kCancelled) once `stop` is readable or `output` has no reader any
+  // more. Both descriptors must outlive this object; -1 means none.
   void EndWith(int stop, int output);
 
  private:

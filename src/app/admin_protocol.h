@@ -26,7 +26,7 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 //                                "transactions": {"firstBlock", "valid", "invalid", "codes": {name: number}}:
 //                                those that were judged since the start, all of them from "firstBlock" on};
 //                 absent if the node does not judge transactions,
-//                 "agreement": {"block", "peer"}: who had the same world state last; absent if nobody yet}
+//                 "agreement": {"block", "peer"}: the last peer that had the same world state; absent if none has yet}
 inline constexpr const char* kAdminGetInfo = "/grapevine.Admin/GetInfo";
 // serialised common.Block -> {"channel", "height", "notice": optional, what the user should know}
 inline constexpr const char* kAdminJoin = "/grapevine.Admin/Join";
@@ -73,7 +73,7 @@ inline constexpr const char* kAdminSnapshot = "/grapevine.Admin/Snapshot";
 //  "overrides": [{"from", "to", "caCertsFile"}], for peer.deliveryclient.addressOverrides of Fabric's peers}
 inline constexpr const char* kAdminRelay = "/grapevine.Admin/Relay";
 
-// In bytes: more than the largest transaction takes as JSON.
+// The largest answer, in bytes: more than the largest transaction takes as JSON.
 inline constexpr std::size_t kMaxAdminAnswer = 1UL << 30;
 
 }  // namespace grapevine::app

@@ -198,7 +198,7 @@ json DescribePeer(runtime::Peer& peer) {
     const auto sizes = peer.node()->gossip().membership().sizes();
     status["alive"] = sizes.alive;
     status["dead"] = sizes.dead;
-    // Without an external endpoint in the configuration there is nothing to explain.
+    // A peer that has no external endpoint configured is hidden on purpose, which needs no explanation.
     const std::string& obstacle = peer.node()->listing_obstacle();
     if (!obstacle.empty()) status["hiddenBecause"] = obstacle;
   }

@@ -11,7 +11,7 @@
 
 namespace grapevine::app {
 
-// As admin_protocol.h has them. The peer is in `channel`.
+// These return the JSON that admin_protocol.h describes. Precondition: the peer has joined `channel`.
 nlohmann::json DescribePeer(runtime::Peer& peer);
 nlohmann::json DescribeChannel(runtime::Peer& peer, const std::string& channel);
 // Everybody, or without others than those in `channel` if that is not empty. The peer itself comes first.
@@ -21,9 +21,9 @@ nlohmann::json DescribePeers(runtime::Peer& peer, const std::string& channel);
 // or its ledger not open yet.
 base::Error NotInChannel(const runtime::Peer& peer, const std::string& channel);
 
-// In UTC, as "2026-01-31T09:00:00Z".
+// Formats a time in UTC, as "2026-01-31T09:00:00Z".
 std::string FormatTime(base::WallTime time);
-// With padding, as Fabric's command line shows hashes.
+// Encodes as padded base64, the way Fabric's command line shows hashes.
 std::string Base64(base::ByteView bytes);
 
 }  // namespace grapevine::app

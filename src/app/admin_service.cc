@@ -68,7 +68,7 @@ std::string DescribeAbsence(const runtime::Peer& peer, const std::string& channe
       organization, fmt::join(config->application_organizations() | std::views::keys, ", "));
 }
 
-// With codes and commit hash, if the node knows them.
+// Reads a block, with validation codes and commit hash if the node knows them.
 base::Handle ReadBlock(runtime::Peer& peer, const std::string& channel, std::uint64_t number,
                        ledger::Done<base::Bytes> done) {
   const node::ChannelPeer* running = peer.node() == nullptr ? nullptr : peer.node()->FindChannel(channel);
@@ -80,7 +80,7 @@ base::Handle ReadBlock(runtime::Peer& peer, const std::string& channel, std::uin
                              });
 }
 
-// As kAdminSnapshot says.
+// Describes a snapshot in the format of kAdminSnapshot.
 json DescribeSnapshot(const runtime::MadeSnapshot& made) {
   return {{"channel", made.info.channel},
           {"folder", made.folder},
@@ -184,7 +184,7 @@ void AdminService::GetInfo(const CallPtr& call) {
     if (!view) return Refuse(*call, view.error());
     if (peer_.FindLedger(channel) == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
     json info = DescribeChannel(peer_, channel);
-    // Of one moment: the newest block may be a later one by now.
+    // Height and hashes all come from this block, even if a newer one has been committed meanwhile.
     info["height"] = view->header.number + 1;
     info["currentBlockHash"] = Base64(view->header.Hash().view());
     info["previousBlockHash"] = Base64(view->header.previous_hash);

@@ -21,8 +21,8 @@ class GrpcServer;
 
 namespace grapevine::app {
 
-// One executor, the loop's; destroying it ends it. Who may connect is the operating system's business: the socket is
-// for the own user and root only.
+// One executor, the loop's; destroying it ends it. The operating system controls access: only the node's user and root
+// can connect.
 class AdminService {
  public:
   // Listens at `socket`, an absolute path. `loop` and `peer` are borrowed and must outlive it. `version`: of the
@@ -70,7 +70,7 @@ class AdminService {
   std::vector<base::Handle> served_;
   std::map<std::uint64_t, base::Handle> reads_;
   std::uint64_t next_read_ = 0;
-  std::stop_source stop_;  // of jobs that take long: whoever ends this does not wait for them
+  std::stop_source stop_;  // cancels long jobs, so that shutdown need not wait for them
   base::Lifetime lifetime_;
 };
 

@@ -25,7 +25,7 @@ class BlockSequence {
 
   // After an error: the block that decodes and yet is not the next one.
   const std::optional<base::Bytes>& refused() const { return refused_; }
-  // Of the record that was interrupted, at the end.
+  // The size of the incompletely written record at the end, if there is one.
   std::uint64_t unfinished_bytes() const { return unfinished_bytes_; }
 
   std::uint64_t total_bytes() const { return total_bytes_; }

@@ -1,4 +1,4 @@
-// Where somebody is in the transactions of a channel, and the file that remembers it.
+// A reader's position in the transactions of a channel, and the file that remembers it.
 #pragma once
 
 #include <compare>
@@ -26,7 +26,7 @@ std::string ToString(const FeedPosition& position);
 //
 // Nothing if there is no such file. kInvalid if it is damaged, or of another channel.
 base::Result<std::optional<FeedPosition>> ReadFeedPosition(const std::string& path, const std::string& channel);
-// In one step, and durably.
+// Writes the position atomically and durably.
 base::Result<void> WriteFeedPosition(const std::string& path, const std::string& channel, const FeedPosition& position);
 
 }  // namespace grapevine::app

@@ -31,7 +31,7 @@ struct AuditReport {
   std::uint64_t blocks_with_hash = 0;
   // What is wrong with the next block, in words; empty if everything is right.
   std::string difference;
-  // At the end, of a block that was not completely written: a peer drops them when it starts.
+  // The size of an incompletely written block at the end. A peer drops these bytes when it starts.
   std::uint64_t unfinished_bytes = 0;
 };
 

@@ -47,7 +47,7 @@ namespace {
 constexpr base::Duration kLogSummaryInterval = std::chrono::seconds(10);
 // A state that is built anew takes longer, and nobody waits for that.
 constexpr base::Duration kStatesOpenSoon = std::chrono::seconds(10);
-// For what was refused for another reason than the files, as a full disk.
+// The delay before a reload is tried again that failed for a reason other than the files, such as a full disk.
 constexpr base::Duration kReloadAgain = std::chrono::hours(1);
 
 // FABRIC_LOGGING_SPEC and FABRIC_LOGGING_FORMAT.
@@ -79,7 +79,7 @@ class NodeProcess {
     if (auto read = ReadConfiguration(); !read) return read;
     if (auto opened = OpenPeer(); !opened) return opened;
     if (auto started = StartServices(); !started) return started;
-    // Also where a ledger takes minutes: the others run meanwhile.
+    // The node runs while ledgers are still opening: one of them may take minutes.
     peer_->WhenOpen([this] { AnnounceWhenServed(); });
     loop_.Run();
     log_.Info("stopped");
@@ -157,13 +157,14 @@ class NodeProcess {
         configuration_.operations.statsd);
   }
 
-  // Also when nothing more is logged.
+  // Writes the summaries of suppressed lines periodically, so that they appear even if nothing more is logged.
   void WriteLogSummaries() {
     sink_.WriteSummaries();
     log_summaries_ = loop_.After(kLogSummaryInterval, [this] { WriteLogSummaries(); });
   }
 
-  // Whoever waits for the node goes on with queries at once, as with a Fabric peer.
+  // Announces the node only when it can answer: scripts send queries right after that line, as they do to a Fabric
+  // peer.
   void AnnounceWhenServed() {
     for (const std::string& channel : peer_->Channels()) {
       follower::Follower* const follower = runtime::FindBeginning(*peer_, channel);
@@ -240,7 +241,7 @@ class NodeProcess {
 
   void LogSignal(int signal) { log_.Info("Received signal: {} ({})", signal, sigdescr_np(signal)); }
 
-  // For support, also where nothing is scraped.
+  // Logs the node's state for support cases, including installations that scrape no metrics.
   void LogState() {
     LogSignal(SIGUSR1);
     log_.Info("Go routines report: there are none, since this program is in C++; its state instead:");
@@ -295,7 +296,7 @@ class NodeProcess {
 }  // namespace
 
 int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostream& err) {
-  std::signal(SIGPIPE, SIG_IGN);  // whoever reads the log may go first
+  std::signal(SIGPIPE, SIG_IGN);  // the reader of the log may exit first
   auto log = ReadLogOptions(runtime::ReadProcessEnvironment());
   const auto run = log ? NodeProcess(options, std::move(*log), out).Run() : std::unexpected(log.error());
   if (run) return 0;

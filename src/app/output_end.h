@@ -1,4 +1,4 @@
-// For commands that print until they are told to end.
+// Tells commands that print continuously when to end.
 #pragma once
 
 #include <signal.h>
@@ -23,7 +23,7 @@ class OutputEnd {
   OutputEnd(const OutputEnd&) = delete;
   OutputEnd& operator=(const OutputEnd&) = delete;
 
-  // For AdminClient::EndWith.
+  // These descriptors are the arguments of AdminClient::EndWith.
   int stop() const { return stop_; }
   int output() const { return output_; }
   // Until it is told to end (true), or `duration` has passed.

@@ -22,7 +22,7 @@ std::string TypedKey(base::ByteView key);
 // JSON for --json, in ASCII: what does not belong on a terminal is escaped there, too. Here and below, bytes that are
 // no UTF-8 become U+FFFD.
 std::string PrintableJson(const nlohmann::json& value);
-// On one line, for programs.
+// Formats JSON on one line, for programs.
 std::string CompactJson(const nlohmann::json& value);
 
 }  // namespace grapevine::app

@@ -82,7 +82,7 @@ Result<json> AskForAll(AdminClient& client) {
     const std::string name = channel.value("channel", "");
     auto answer = AskFor(client, name);
     if (!answer) {
-      // Or is it the node that is gone?
+      // The failure may mean that the whole node is gone.
       if (auto alive = CallNode(client, kAdminChannels, "{}"); !alive) return std::unexpected(alive.error());
       const json kept = channel.value("privateData", json::object());
       answer = json{{"channel", name},

@@ -13,7 +13,7 @@
 
 namespace grapevine::app {
 
-// Of one moment; a value for a job.
+// A snapshot of a channel's private data status, which a worker job can own.
 struct PrivateDataFacts {
   std::string channel;
   std::uint64_t height = 0;
@@ -28,7 +28,7 @@ struct PrivateDataFacts {
 PrivateDataFacts FindPrivateDataFacts(const node::ChannelPeer& peer, const channel::GossipService& gossip,
                                       const std::string& channel);
 
-// As admin_protocol.h has it. Blocks on the disk.
+// Returns the JSON that admin_protocol.h describes. Blocks on the disk.
 base::Result<nlohmann::json> DescribePrivateData(const PrivateDataFacts& facts);
 
 }  // namespace grapevine::app

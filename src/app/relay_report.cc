@@ -23,7 +23,7 @@ class RelayReport {
     if (tls_.enabled) ca_file_ = ca_file.empty() ? tls_.root_cert_file : ca_file;
   }
 
-  // Of one channel, or of all.
+  // Describes one channel, or all channels if `channel` is empty.
   json Describe(const std::string& channel) {
     const std::vector<std::string> channels = channel.empty() ? peer_.Channels() : std::vector{channel};
     if (!peer_.configuration().relay_enabled) {
@@ -88,7 +88,8 @@ class RelayReport {
     }
   }
 
-  // Who stands in an election can lose it to a peer that gets its blocks here: then both wait for each other.
+  // A node that takes part in elections can lose to a peer that gets its blocks from this node; then each waits for the
+  // other.
   void CheckElection() {
     const auto& election = peer_.configuration().election;
     if (election.org_leader && !election.use_leader_election) return;

@@ -8,8 +8,9 @@
 
 namespace grapevine::app {
 
-// As admin_protocol.h has it, of one channel that the peer is in, or of all if `channel` is empty. `ca_file`: where the
-// other peers have the authority of this one's TLS certificate; empty: where this one has it.
+// Returns the JSON that admin_protocol.h describes, for one joined channel or, if `channel` is empty, for all.
+// `ca_file` is the path at which the other peers keep the CA of this peer's TLS certificate; empty means this peer's
+// own path.
 nlohmann::json DescribeRelay(runtime::Peer& peer, const std::string& channel, const std::string& ca_file);
 
 }  // namespace grapevine::app

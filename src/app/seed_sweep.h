@@ -34,7 +34,7 @@ class SeedSweep {
   bool is_over() const { return done_ == outcomes_.size(); }
   // Runs under way end soon, as interrupted ones.
   void Stop() { stopped_ = true; }
-  // In order of seed, whatever the number of jobs; waits for the threads. Without those that never began.
+  // Waits for the threads and returns the outcomes in order of seed. Runs that never began are left out.
   std::vector<scenario::Outcome> Take();
 
  private:

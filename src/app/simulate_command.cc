@@ -149,7 +149,7 @@ class Simulation {
     return view::Record({.title = options_.scenario, .seed = seed, .version = context_.version});
   }
 
-  // With the events of the command line, if there are any.
+  // Reads the scenario and adds the events given on the command line.
   Result<scenario::Scenario> Read(const std::string& text) const {
     auto scenario = scenario::ReadScenario(text, options_.scenario);
     if (!scenario || options_.events.empty()) return scenario;

@@ -16,8 +16,8 @@ struct StateQuestion {
   bool with_history = false;
 };
 
-// As admin_protocol.h has it. kNotFound if the key does not exist, unless its history is asked for and there is one.
-// Blocks on the disk.
+// Returns the JSON that admin_protocol.h describes. kNotFound if the key does not exist, unless its history is asked
+// for and there is one. Blocks on the disk.
 base::Result<nlohmann::json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuestion& question);
 
 }  // namespace grapevine::app

@@ -36,7 +36,7 @@ struct TestnetOptions {
 //   endpoints.txt           one line per node: name, MSP id, endpoint
 //   nodes/NAME/core.yaml    the configuration of each peer
 base::Result<void> MakeTestnet(const TestnetOptions& options);
-// The same, and says so. Returns the exit status: 0, or 1 after a message on `err`.
+// Calls MakeTestnet and reports the result. Returns the exit status: 0, or 1 after a message on `err`.
 int RunTestnet(const TestnetOptions& options, std::ostream& out, std::ostream& err);
 
 void AddTestnetCommand(CLI::App& app, CommandContext& context);

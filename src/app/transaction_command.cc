@@ -54,7 +54,7 @@ void PrintTransaction(const json& transaction, std::ostream& out) {
   fmt::print(out, "function   {}\n", Printable(transaction.value("function", "")));
 }
 
-// In the first channel that has it.
+// Looks the transaction up in the first channel that has it.
 Result<json> Find(AdminClient& client, const TransactionOptions& options) {
   std::vector<std::string> channels = {options.channel};
   if (options.channel.empty()) {

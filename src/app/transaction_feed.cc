@@ -16,7 +16,7 @@ using base::Result;
 
 namespace {
 
-// Who judges the transactions that are asked for, now or later; else why waiting is in vain.
+// Returns the follower that judges the requested transactions, now or later, or the reason why none will.
 Result<follower::Follower*> FindJudge(runtime::Peer& peer, const FeedQuestion& question) {
   const ledger::Ledger* ledger = peer.FindLedger(question.channel);
   if (ledger == nullptr) return std::unexpected(NotInChannel(peer, question.channel));

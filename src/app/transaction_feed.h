@@ -1,5 +1,5 @@
-// Answers those who follow the transactions of a channel (admin_protocol.h, Transactions): at once where there are
-// some, else when the next block is judged. Whoever waits costs nothing meanwhile.
+// Answers clients that follow the transactions of a channel (admin_protocol.h, Transactions): at once if there are new
+// ones, otherwise when the next block is judged. A waiting client costs nothing.
 #pragma once
 
 #include <cstddef>

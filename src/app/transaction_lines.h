@@ -1,4 +1,4 @@
-// The transactions of a channel as lines of JSON, for those who keep them elsewhere (docs/off-chain.md).
+// The transactions of a channel as lines of JSON, for programs that store them elsewhere (docs/off-chain.md).
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ struct FeedQuestion {
   FeedPosition from;
 };
 
-// Of one answer. A line that is longer comes alone.
+// The limits of one answer. A line that is longer comes alone.
 struct FeedBounds {
   std::size_t answer_bytes = 1UL << 20;
   std::size_t read_bytes = 16UL << 20;  // of blocks, where few of their transactions are wanted

@@ -12,15 +12,15 @@
 
 namespace grapevine::app {
 
-// As admin_protocol.h has it. The first transaction with this id; kNotFound says up to which height it was looked for.
-// Blocks on the disk.
+// Returns the JSON that admin_protocol.h describes, for the first transaction with this id. kNotFound says up to which
+// height it was looked for. Blocks on the disk.
 base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedBlocks& blocks, const std::string& channel,
                                                  const std::string& id);
 // {"mspId", "subject"} of a serialised identity; both empty if it is none.
 nlohmann::json DescribeIdentity(base::ByteView serialized);
-// Of seconds since 1970, as "2026-01-31T12:00:00Z". Empty if it is no time.
+// Formats seconds since 1970 as "2026-01-31T12:00:00Z". Returns an empty text if they are out of range.
 std::string FormatTime(std::int64_t seconds);
-// When it was made, by the clock of whoever made it, who may write what he likes there. Empty if it is no time.
+// Returns the transaction's timestamp, which its client may set to anything. Empty if it is not a valid time.
 std::string TimeOf(const validation::Transaction& transaction);
 
 }  // namespace grapevine::app

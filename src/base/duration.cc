@@ -18,7 +18,7 @@ struct Unit {
   std::string_view name;
   std::uint64_t nanoseconds;
 };
-// Those that others begin with come after them.
+// A unit whose name is a prefix of another one's comes after it.
 constexpr std::array kUnits = {
     Unit{"ns", 1},         Unit{"us", 1'000},        Unit{"\u00b5s", 1'000},    Unit{"\u03bcs", 1'000},
     Unit{"ms", 1'000'000}, Unit{"s", 1'000'000'000}, Unit{"m", 60'000'000'000}, Unit{"h", 3'600'000'000'000},
@@ -111,7 +111,7 @@ std::string FormatDuration(Duration duration) {
     if (left < unit.nanoseconds) continue;
     text += fmt::format("{}", left / unit.nanoseconds);
     if (std::uint64_t part = left % unit.nanoseconds; part != 0) {
-      // As many digits as the unit has zeros, without the zeros at their end.
+      // The fraction has as many digits as the unit has zeros; trailing zeros are dropped.
       std::string digits = fmt::format("{}", unit.nanoseconds + part).substr(1);
       digits.erase(digits.find_last_not_of('0') + 1);
       text += "." + digits;

@@ -9,7 +9,7 @@
 
 namespace grapevine::base {
 
-// References only; whoever builds a node owns the objects and keeps them alive longer than the node.
+// Holds references only. The code that builds a node owns the objects and keeps them alive longer than the node.
 struct Environment {
   Executor& executor;
   Workers& workers;

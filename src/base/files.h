@@ -35,8 +35,8 @@ class File {
   virtual Result<void> Append(ByteView data) = 0;
   // Shortens the file to `size` bytes; survives a crash only after Sync.
   virtual Result<void> Truncate(std::uint64_t size) = 0;
-  // On success the content and size survive a crash (the name does after FileSystem::SyncFolder). After a failure it is
-  // unknown which bytes are durable; calling again must not be taken as a proof: truncate and write anew.
+  // Makes content and size survive a crash (the name does after FileSystem::SyncFolder). After a failure it is unknown
+  // which bytes are durable; calling again must not be taken as a proof: truncate and write anew.
   virtual Result<void> Sync() = 0;
 };
 
@@ -52,20 +52,20 @@ class FileSystem {
  public:
   virtual ~FileSystem() = default;
 
-  // For reading and appending. Creates a missing file with mode 0660; the folder must exist.
+  // Opens a file for reading and appending. Creates a missing file with mode 0660; the folder must exist.
   virtual Result<std::unique_ptr<File>> OpenForAppend(const std::string& path) = 0;
-  // For reading only: Append, Truncate and Sync fail.
+  // Opens a file for reading only: Append, Truncate and Sync fail.
   virtual Result<std::unique_ptr<File>> OpenForRead(const std::string& path) = 0;
   // Replaces an existing file of the new name in one step: after a crash the new name holds either content.
   virtual Result<void> Rename(const std::string& from, const std::string& to) = 0;
   virtual Result<void> Remove(const std::string& path) = 0;
   // Names of files and folders directly below `folder`, sorted bytewise.
   virtual Result<std::vector<std::string>> List(const std::string& folder) = 0;
-  // With all missing parents, each durable; an existing folder is no error.
+  // Creates a folder and all missing parents, durably. An existing folder is no error.
   virtual Result<void> MakeFolder(const std::string& folder) = 0;
-  // On success names created, renamed and removed in `folder` before survive a crash. Without it they may or may not.
+  // Makes earlier creations, renames and removals in `folder` survive a crash. Until then they may be lost.
   virtual Result<void> SyncFolder(const std::string& folder) = 0;
-  // kUnavailable if somebody else holds it.
+  // Locks a folder. Fails with kUnavailable if it is locked already.
   virtual Result<std::unique_ptr<FolderLock>> LockFolder(const std::string& folder) = 0;
 };
 
@@ -89,7 +89,8 @@ class KeyValueIndex {
   // Calls `visit` for each key that begins with `prefix`, in bytewise order of the keys, until it returns false.
   // `visit` must not use the index.
   virtual Result<void> Scan(ByteView prefix, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
-  // As Scan, beginning with the first key that is not below `start`. An index that can find it at once overrides this.
+  // Scans like Scan, beginning with the first key that is not below `start`. An index that can find it at once
+  // overrides this.
   virtual Result<void> ScanFrom(ByteView prefix, ByteView start,
                                 const std::function<bool(ByteView key, ByteView value)>& visit) const {
     return Scan(prefix, [&](ByteView key, ByteView value) { return key < start || visit(key, value); });

@@ -15,8 +15,8 @@ class JobSequence {
   // `workers` must outlive it.
   JobSequence(Workers& workers, WorkKind kind) : workers_(workers), kind_(kind) {}
 
-  // As Workers::Run, behind the jobs of earlier calls. Destroying the handle suppresses `done`, and the job, too, if it
-  // has not begun; later ones wait for its end all the same.
+  // Runs a job like Workers::Run, after the jobs of earlier calls. Destroying the handle suppresses `done`, and the
+  // job, too, if it has not begun; later ones wait for its end all the same.
   template <typename Job, typename Done>
   Handle Run(Job job, Done done) {
     auto wanted = std::make_shared<bool>(true);

@@ -17,7 +17,8 @@ enum class LogLevel { kDebug, kInfo, kWarn, kError, kOff };
 
 const char* ToString(LogLevel level);
 
-// Where lines go. Called on the executor of whoever logs; an implementation shared by several threads locks by itself.
+// The destination of log lines. It is called on the executor of the logging code; an implementation shared by several
+// threads locks by itself.
 class LogSink {
  public:
   virtual ~LogSink() = default;
@@ -56,7 +57,8 @@ class Logger {
   void Error(fmt::format_string<Args...> format, Args&&... args) const {
     Log(LogLevel::kError, format, std::forward<Args>(args)...);
   }
-  // At INFO, and never held back: what somebody may have to prove. Not for what others can cause at will.
+  // Logs at INFO and is never rate-limited, for events that an operator may have to prove. Do not use it for events
+  // that remote parties can cause at will.
   template <typename... Args>
   void Audit(fmt::format_string<Args...> format, Args&&... args) const {
     if (sink_ == nullptr || !sink_->Enabled(LogLevel::kInfo, name_)) return;

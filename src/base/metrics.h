@@ -60,7 +60,7 @@ class Histogram {
   explicit Histogram(std::vector<std::uint64_t> bounds, std::uint64_t per_unit = 1)
       : bounds_(std::move(bounds)), counts_(bounds_.size() + 1), per_unit_(per_unit) {}
   void Observe(std::uint64_t value);
-  // For GetTimeHistogram.
+  // Records a duration, in a histogram from GetTimeHistogram.
   void Observe(std::chrono::nanoseconds time) {
     Observe(time.count() < 0 ? std::uint64_t{0} : static_cast<std::uint64_t>(time.count()));
   }
@@ -95,7 +95,7 @@ class Metrics {
   // Observes nanoseconds, shown in seconds, with Prometheus' usual bounds (5 ms to 10 s).
   Histogram& GetTimeHistogram(const std::string& name, const std::string& help, const Labels& labels = {});
 
-  // For whoever shows observations one by one: all histograms have samples from now on.
+  // Makes all histograms keep their samples from now on, for exporters that send observations one by one.
   void KeepSamples();
 
   // All metrics of one name.
@@ -106,7 +106,7 @@ class Metrics {
   };
   template <typename T>
   using Families = std::map<std::string, Family<T>>;  // by name
-  // For whoever shows them all.
+  // Exporters read all metrics through these.
   const Families<Counter>& counters() const { return counters_; }
   const Families<Gauge>& gauges() const { return gauges_; }
   const Families<Histogram>& histograms() const { return histograms_; }

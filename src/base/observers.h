@@ -11,7 +11,7 @@
 
 namespace grapevine::base {
 
-// One executor. Whoever is told may end, add and remove observers, and destroy this object.
+// One executor. An observer may, while it is called, add and remove observers and destroy this object.
 template <typename... Values>
 class Observers {
  public:
@@ -23,7 +23,8 @@ class Observers {
     observers_[id] = std::make_shared<const Observer>(std::move(observer));
     return Handle(lifetime_.Guard([this, id] { observers_.erase(id); }));
   }
-  // In the order in which they came, within this call; who comes meanwhile is not told, nor who has gone.
+  // Calls the observers within this call, in the order in which they were added. Observers added or removed meanwhile
+  // are not called.
   void Tell(Values... values) {
     const auto alive = lifetime_.Watch();
     for (const auto& [id, observer] : std::map(observers_)) {

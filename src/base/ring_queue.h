@@ -12,7 +12,7 @@ namespace grapevine::base {
 // two elements: no memory before the first element, and the same few cache lines again and again afterwards. (A deque
 // takes half a kilobyte at birth and walks through it.) A block that a burst has made large is given back when the
 // queue is empty: more than `kKeptCapacity` places. Zero: every block; right where there is a queue for each peer, of
-// which each is seldom used, so that its block would be in no cache. Unbounded: whoever pushes keeps the bound. One
+// which each is seldom used, so that its block would be in no cache. Unbounded: the caller enforces the bound. One
 // executor only.
 template <typename T, std::size_t kKeptCapacity = 4>
 class RingQueue {

@@ -30,7 +30,7 @@ using Endpoint = std::string;
 // ASCII keys in lower case; the value of a key that ends in "-bin" is raw bytes (encoded on the wire by the transport).
 using Metadata = std::vector<std::pair<std::string, std::string>>;
 
-// Who is at the other end of a connection, as TLS knows it.
+// The other end of a connection, as TLS knows it.
 struct PeerInfo {
   std::string address;      // remote address and port, for logs only: never assume that it can be dialled
   Bytes certificate;        // DER of the remote leaf certificate; empty: plaintext, or the remote sent none
@@ -60,7 +60,7 @@ class StreamHandler {
 // CANCEL), and what is unsent is lost.
 class Stream {
  public:
-  // For SetReceiveLimit: the transport's own limit again.
+  // This argument of SetReceiveLimit restores the transport's own limit.
   static constexpr std::size_t kTransportLimit = std::numeric_limits<std::size_t>::max();
 
   virtual ~Stream() = default;
@@ -148,10 +148,10 @@ class Transport {
   // or with the reason of the last failure. Destroying the handle gives up.
   virtual Handle Dial(Endpoint endpoint, Duration timeout,
                       std::move_only_function<void(Result<std::unique_ptr<Connection>>)> done) = 0;
-  // The first step of Dial by itself: waiting for a name server costs this machine nothing, so that whoever dials a few
-  // at a time need not count it. `found` runs once, as an event of its own, and a Dial soon after need not ask again;
-  // or it gets the reason of the last failure. Destroying the handle gives up. Nothing, and no `found`: there is no
-  // name.
+  // The first step of Dial by itself: waiting for a name server costs this machine nothing, so that a caller that
+  // limits its concurrent dials need not count it. `found` runs once, as an event of its own, and a Dial soon after
+  // need not ask again; or it gets the reason of the last failure. Destroying the handle gives up. Nothing, and no
+  // `found`: there is no name.
   virtual std::optional<Handle> LookUp(const Endpoint& /*endpoint*/, Duration /*timeout*/,
                                        std::move_only_function<void(Result<void>)> /*found*/) {
     return std::nullopt;

@@ -53,7 +53,7 @@ class WorkQueue {
     std::optional<Job> job;  // nothing: cancelled
   };
   struct Lane {
-    // Of the first one with this id or a greater one.
+    // Returns the position of the first job with this id or a greater one.
     std::size_t PlaceOf(std::uint64_t id) const;
 
     RingQueue<Waiting, 64> waiting;  // in order of id; the first one is not cancelled

@@ -15,7 +15,7 @@ namespace grapevine::base {
 // What a job is for. Decides which others it can have to wait for (base/work_queue.h), what it costs in the simulated
 // world, and how benchmarks count it.
 enum class WorkKind {
-  kSign,      // own signatures: who waits for one in vain is presumed dead by the others
+  kSign,      // own signatures: other peers presume a node dead if these are late
   kVerify,    // signatures of others
   kIdentity,  // certificates of others
   kBlock,     // blocks and what is in them: may take long
@@ -33,12 +33,12 @@ class Workers {
 
   // Runs `job` on some worker thread, then `done` on the executor; never within this call. `job` must touch only what
   // it owns or what is immutable. Destroying the handle cancels: `done` does not run, and neither does a job that has
-  // not begun; one that has begun runs to its end. What must be done whoever waits for it, as writing a block, is
-  // detached (Handle::Detach), and its `done` guarded (Lifetime). A job of kResolve may be left behind when the workers
-  // go: it owns all that it uses.
+  // not begun; one that has begun runs to its end. What must be done even if the caller stops waiting, such as writing
+  // a block, is detached (Handle::Detach), and its `done` guarded (Lifetime). A job of kResolve may be left behind when
+  // the workers go: it owns all that it uses.
   virtual Handle Submit(WorkKind kind, Task job, Task done) = 0;
 
-  // The same for a job with a result: done(job()).
+  // Submits a job that has a result, and passes it on: done(job()).
   template <typename Job, typename Done>
   Handle Run(WorkKind kind, Job job, Done done) {
     using Value = std::invoke_result_t<Job&>;

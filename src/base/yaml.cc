@@ -10,7 +10,7 @@ namespace {
 
 const std::string kMergeKey = "<<";
 
-// In quotes it is a key like others.
+// A quoted "<<" is an ordinary key.
 bool IsMergeKey(const YAML::Node& key) { return key.IsScalar() && key.Scalar() == kMergeKey && key.Tag() != "!"; }
 
 // Aliases make a graph of the document: each node is taken once.

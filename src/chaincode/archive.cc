@@ -53,7 +53,7 @@ Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
   archive_read_support_format_tar(archive.get());
   if (archive_read_open_memory(archive.get(), bytes.data(), bytes.size()) != ARCHIVE_OK) return Damaged(archive.get());
   std::size_t unpacked = 0;
-  // Of one entry, to its end.
+  // Reads the current entry to its end.
   const auto take = [&](std::string* content) -> Result<void> {
     const void* block = nullptr;
     std::size_t size = 0;

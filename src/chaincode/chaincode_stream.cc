@@ -91,7 +91,8 @@ void ChaincodeStream::KeepAlive() {
   });
 }
 
-// Whoever is told may destroy this object. The observer comes first, so that those who waited find it gone.
+// Ends the stream. Any callback may destroy this object. The observer is told first, so that waiting callers find the
+// chaincode gone.
 void ChaincodeStream::Over(const std::string& reason) {
   if (state_ == State::kOver) return;
   state_ = State::kOver;
@@ -182,7 +183,8 @@ base::Handle ChaincodeStream::Invoke(Invocation invocation, base::Duration timeo
   });
 }
 
-// Of one that the peer gives up: chaincodes wait for each answer, those in Java without end.
+// Answers the open request of a transaction that the peer gives up: chaincodes wait for each answer, Java chaincodes
+// for ever.
 void ChaincodeStream::AnswerOpenRequest(Transaction& transaction) {
   transaction.request.Reset();
   if (!transaction.asking) return;

@@ -28,7 +28,7 @@ struct StreamConfig {
   // What the chaincode may put into one message; 0: single requests only.
   std::uint32_t max_write_batch = 1000;
   std::uint32_t max_read_batch = 1000;
-  // Of a message to the chaincode: a larger one is an error of its transaction, where gRPC would end the stream.
+  // The largest message to the chaincode. A larger one fails its transaction, where gRPC would end the whole stream.
   std::size_t max_message_bytes = std::size_t{100} << 20;
 };
 

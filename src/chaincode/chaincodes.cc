@@ -64,7 +64,8 @@ void Chaincodes::EndIfUnused(const std::string& id) {
   packages_.erase(id);
 }
 
-// Whoever gives an invocation up does not expect more to end within that.
+// Defers the check to an event of its own: a caller that gives up an invocation expects nothing else to end during that
+// call.
 void Chaincodes::EndIfUnusedSoon(const std::string& id) {
   environment_.executor.Post(lifetime_.Guard([this, id] { EndIfUnused(id); }));
 }

@@ -30,7 +30,8 @@ struct Connection {
 // (CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG); without it there are none. kInvalid names what is wrong.
 base::Result<Connection> ParseConnection(base::ByteView connection, base::ByteView values);
 
-// The same of a package. Nothing else than services runs here; what others get from peers without Docker is the error.
+// Reads the connection from a package. Only services run here; other packages get the error that peers without Docker
+// give.
 base::Result<Connection> ConnectionOf(const Package& package, base::ByteView values);
 
 }  // namespace grapevine::chaincode

@@ -36,14 +36,14 @@ struct Definition {
 // Behind this prefix stand the names of all chaincodes that are defined.
 inline constexpr base::ByteView kDefinitionPrefix = "namespaces/metadata/";
 
-// Of the public state. 0: the chaincode is not defined.
+// These read the public state. Sequence 0 means that the chaincode is not defined.
 base::Result<std::int64_t> ReadSequence(const ReadKey& get, const std::string& name);
 base::Result<std::optional<Definition>> ReadDefinition(const ReadKey& get, const std::string& name);
 // Only what changes is written.
 base::Result<void> WriteDefinition(const ReadKey& get, const WriteKey& put, const std::string& name,
                                    const Definition& definition);
 
-// Of an organisation's own collection.
+// An organisation's approval of a definition, as stored in its implicit collection.
 struct Approval {
   Parameters parameters;
   std::optional<std::string> package_id;  // empty: the chaincode shall not run here
@@ -59,7 +59,8 @@ base::Result<void> WriteApproval(const ReadKey& get, const WriteKey& put, const 
 // from `parameters`; empty if it has approved just this. `get` gives hashes of values.
 base::Result<std::vector<std::string>> FindMismatches(const ReadKey& get, const std::string& name,
                                                       std::int64_t sequence, const Parameters& parameters);
-// Likewise: the hash of the value that names the package of an approval; nothing if there is none.
+// Returns the hash of the value that names the package of an approval, or nothing if there is none. `get` gives hashes
+// of values.
 base::Result<std::optional<std::string>> ReadPackageHash(const ReadKey& get, const std::string& name,
                                                          std::int64_t sequence);
 std::string HashOfPackageValue(const std::string& package_id);

@@ -30,8 +30,8 @@ class DevelopmentLauncher final : public Launcher {
   DevelopmentLauncher(const DevelopmentLauncher&) = delete;
   DevelopmentLauncher& operator=(const DevelopmentLauncher&) = delete;
 
-  // Whoever has registered with this id, or else an installed package, as without this mode. Everything else fails at
-  // once, and the error says how to start it.
+  // Takes the chaincode that has registered with this id, or else launches an installed package as usual. Everything
+  // else fails at once, and the error says how to start it.
   base::Handle Launch(const std::string& package_id, Launched launched) override;
   void OnArrival(const Arrived& arrived) override { arrived_ = arrived; }
 

@@ -14,17 +14,19 @@ namespace grapevine::chaincode {
 // One executor.
 class HeldStream final : public base::Stream, private base::StreamHandler {
  public:
-  // Gets the message, or why none has come. May destroy the stream, or give it to somebody who sets a handler at once.
+  // Gets the message, or why none has come. May destroy the stream, or hand it to a new owner that sets a handler at
+  // once.
   using Heard = std::move_only_function<void(base::Result<base::Bytes>)>;
   using Heir = std::move_only_function<void(std::unique_ptr<base::Stream>)>;
 
   HeldStream(base::Executor& executor, std::unique_ptr<base::Stream> stream);
-  // The stream ends first, unless somebody inherits it.
+  // Ends the stream first, unless LeaveTo has named an heir.
   ~HeldStream() override;
 
   // Is given back when the stream is destroyed.
   void Hold(base::Handle needed) { needed_.push_back(std::move(needed)); }
-  // Who gets the stream if it has not ended when this is destroyed: after what it needs was given back.
+  // Sets the function that gets the stream if it is still open when this object is destroyed. It runs after the
+  // stream's resources are released.
   void LeaveTo(Heir heir) { heir_ = std::move(heir); }
   // Before there is a handler: says what the first message is. The handler gets it all the same.
   void HearFirst(Heard heard);

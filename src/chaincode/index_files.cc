@@ -12,7 +12,7 @@ using base::Result;
 
 namespace {
 
-// Whose index the file defines, and its own name; nothing if it is another file.
+// Returns the collection whose index the file defines, and the file's name; nothing if it is not an index file.
 std::optional<std::pair<std::string, std::string>> PlaceOfIndex(ByteView path) {
   constexpr ByteView kDatabaseFolder = "META-INF/statedb/couchdb/";
   constexpr ByteView kCollectionsFolder = "collections/";

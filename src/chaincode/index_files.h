@@ -10,10 +10,12 @@
 
 namespace grapevine::chaincode {
 
-// By collection (empty: the public state) and name of the file: the order in which Fabric's peers make them.
+// Index definitions by collection (empty: the public state) and file name, which is the order in which Fabric's peers
+// create them.
 using IndexFiles = std::map<std::pair<std::string, std::string>, std::string>;
 
-// Of a whole package, as it was installed. Errors are those of ParsePackage. Takes as long as unpacking it; any thread.
+// Reads the index definitions of a whole package, as it was installed. Errors are those of ParsePackage. Takes as long
+// as unpacking it; any thread.
 base::Result<IndexFiles> ReadIndexFiles(base::ByteView package);
 
 }  // namespace grapevine::chaincode

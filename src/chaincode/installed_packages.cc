@@ -123,7 +123,7 @@ Result<PackageList> InstalledPackages::List(base::FileSystem& files, const std::
 }
 
 base::Handle InstalledPackages::Install(base::Bytes package, Done<std::string> done) {
-  // Whoever installs may go; the package is installed all the same, and known here.
+  // The package is installed and listed even if the caller stops waiting.
   auto wanted = std::make_shared<Done<std::string>>(std::move(done));
   installing_.push_back({.bytes = std::move(package), .done = wanted});
   if (installing_.size() == 1) BeginNext();

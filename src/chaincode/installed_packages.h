@@ -22,9 +22,10 @@ class PackageList {
  public:
   PackageList() = default;
   explicit PackageList(std::map<std::string, std::string> labels);
-  // The same, and one more.
+  // Returns a copy with one more package.
   PackageList With(const std::string& id, const std::string& label) const;
-  // The same in development mode: what is defined and not installed runs all the same, started by its developer.
+  // Returns a copy for development mode, in which a chaincode that is defined but not installed can run, started by its
+  // developer.
   PackageList InDevelopment() const;
 
   const std::map<std::string, std::string>& labels() const { return labels_; }  // by package id
@@ -63,7 +64,7 @@ class InstalledPackages {
 
   // Runs after each package that is installed. One observer; null: nobody.
   void OnInstall(std::function<void()> installed) { installed_ = std::move(installed); }
-  // As of now: it does not change.
+  // Returns an immutable snapshot of the list.
   const std::shared_ptr<const PackageList>& list() const { return list_; }
   // Builds it and keeps it durably, one after the other. `done` gets the package's id; errors are for the
   // administrator.

@@ -17,7 +17,7 @@ namespace grapevine::chaincode {
 inline constexpr std::size_t kMaxUnpackedBytes = std::size_t{4} << 30;
 
 struct PackageMetadata {
-  std::string type;  // of the chaincode; who builds it decides what that means
+  std::string type;  // the chaincode's type; its builder decides what that means
   std::string label;
   std::string text;  // the whole file: builders may look for more in it
 };
@@ -31,7 +31,7 @@ struct Package {
 // kInvalid with the words of Fabric's peers.
 base::Result<Package> ParsePackage(base::ByteView package);
 
-// Of a package with these bytes.
+// Returns the id of a package with this label and these bytes.
 std::string PackageId(const std::string& label, base::ByteView package);
 
 // The file `name` at the top of code.tar.gz; nothing is unpacked. kInvalid, too, if the archive has anything but files

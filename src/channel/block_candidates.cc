@@ -5,7 +5,7 @@
 
 namespace grapevine::channel {
 
-// Bounded by the bounds of numbers and of candidates for each; small unless somebody floods.
+// Bounded by the bounds of numbers and of candidates for each; small unless a peer floods.
 std::size_t BlockCandidates::CountOf(const wire::PkiId& sender) const {
   std::size_t count = 0;
   for (const auto& [number, candidates] : numbers_) {

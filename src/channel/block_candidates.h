@@ -25,8 +25,8 @@ struct BlockCandidate {
   base::Handle verification{};
 };
 
-// Each is verified once, whoever else sends it; different blocks of one number beside each other, so that a forged one
-// cannot keep the true one away. A pure data structure.
+// Each is verified once, however many peers send it; different blocks of one number beside each other, so that a forged
+// one cannot keep the true one away. A pure data structure.
 class BlockCandidates {
  public:
   explicit BlockCandidates(const ChannelConfig& config)

@@ -54,7 +54,7 @@ void BlockExchange::Discard(std::uint64_t number) {
 
 void BlockExchange::Publish(std::uint64_t number, const msp::Block& block) {
   if (left_ || !window_.Fits(number)) return;
-  // A node that catches up with the others has old blocks for nobody: it keeps them as they are, for whoever asks.
+  // A node that catches up with the others has old blocks for nobody: it keeps them as they are, for peers that ask.
   const HeldBlock held = DoesSomebodyLack(number) ? Pack(number, block) : HeldBlock{{}, {}, false, block};
   Hold(number, held);
   if (held.passed_on) Emit(held, std::nullopt);
@@ -66,7 +66,7 @@ HeldBlock BlockExchange::Pack(std::uint64_t number, const msp::Block& block) con
   return {wire::UnsignedEnvelope(wire::NewMessage(data, channel_)), base::Bytes(block.hash()), true};
 }
 
-// Of those whom blocks are pushed to, as far as their state infos tell.
+// Whether a peer that blocks are pushed to lacks this block, as far as the state infos tell.
 bool BlockExchange::DoesSomebodyLack(std::uint64_t number) const {
   const std::string& organization = parts_.peers.Self().organization;
   return std::ranges::any_of(parts_.peers.Alive(), [&](const gossip::Peer& peer) {
@@ -84,7 +84,7 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
   if (window_.Holds(number)) {
     duplicates_.Add();
     repair_.SourceHint(sender, number + 1);
-    // It came by pull before, or nobody seemed to lack it: push goes on from here all the same, or those who depend on
+    // It came by pull before, or nobody seemed to lack it: push goes on from here all the same, or peers that depend on
     // this node would miss it.
     if (const HeldBlock* held = window_.PassOn(number)) {
       Emit(held->block.empty() ? *held : Pack(number, held->block), sender);
@@ -161,7 +161,7 @@ void BlockExchange::Accept(const BlockCandidate& candidate) {
   Hold(candidate.number, held);
   environment_.log.Debug("block {} accepted, {} {}", candidate.number, candidate.pushed ? "pushed by" : "pulled from",
                          candidate.sender.Short());
-  // What came by pull is not pushed on, as in Fabric: who lacks it is pulling or repairing as well, and would
+  // What came by pull is not pushed on, as in Fabric: a peer that lacks it is pulling or repairing as well, and would
   // get it twice.
   if (candidate.pushed) Emit(held, candidate.received->connection().pki_id);
   if (candidate.number >= sink_->limit()) beyond_.insert(candidate.number);
@@ -239,7 +239,7 @@ void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::v
       Refuse(kPulled, "out_of_window");
       continue;
     }
-    // In a buffer of its own, so that one stored block does not keep the others in memory.
+    // Each block gets its own buffer, so that one stored block does not keep the others in memory.
     const wire::Envelope envelope = items[i].Detached();
     const auto carried = update->Carried(envelope, *wire::DecodeMessage(envelope.payload()));
     Add(kPulled, {.number = numbers[i],

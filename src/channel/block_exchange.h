@@ -26,8 +26,8 @@ namespace grapevine::channel {
 // Keeps the newest blocks that were verified, passes each on once, and makes up for what push missed. One executor.
 class BlockExchange final : public gossip::PullItems {
  public:
-  // For whoever keeps the chain himself: a verified block at most ChannelConfig::max_uncommitted_blocks above the
-  // ledger's height, once per number while it is in the window; before it is durable. In order of acceptance, which
+  // Gives a program that keeps the chain itself each verified block at most ChannelConfig::max_uncommitted_blocks above
+  // the ledger's height, once per number while it is in the window; before it is durable. In order of acceptance, which
   // need not be the order of numbers. `epoch`: the configuration epoch under which it was verified.
   using OnBlock = std::function<void(std::uint64_t number, const base::Bytes& block, std::uint64_t epoch)>;
 
@@ -61,7 +61,7 @@ class BlockExchange final : public gossip::PullItems {
 
   // Blocks in the ledger: smaller numbers are neither wanted nor accepted.
   void SetLedgerHeight(std::uint64_t height);
-  // Of the configuration in force, for OnBlock.
+  // Sets the epoch of the configuration in force, which OnBlock reports.
   void SetEpoch(std::uint64_t epoch) { verified_.SetEpoch(epoch); }
   // A peer advertises `height` blocks: if this node lacks one of them, repair starts after a jitter.
   void PeerHeight(const wire::PkiId& peer, std::uint64_t height);

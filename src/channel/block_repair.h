@@ -46,7 +46,7 @@ class BlockRepair {
   void Changed();
   // Ends the cycle, if there is one.
   void End();
-  // Whether somebody has a block that this node has not delivered.
+  // Whether a peer has a block that this node has not delivered.
   bool IsBehind() const { return highest_ > window_.next(); }
   // Whether this block has been asked for and its answer is awaited.
   bool IsFetching(std::uint64_t number) const { return fetching_.contains(number); }
@@ -68,7 +68,7 @@ class BlockRepair {
   std::vector<Source> Sources() const;
   bool Has(const Source& source, std::uint64_t number) const;
   bool MayAsk(const Source& source, std::uint64_t number) const;
-  // Goes on with the cycle: asks somebody, waits for verdicts, or ends it.
+  // Goes on with the cycle: asks a peer, waits for verdicts, or ends it.
   void Step();
   bool AskSomebody(const std::vector<Source>& sources, const std::vector<std::uint64_t>& missing);
   void Ask(const Source& source, const std::vector<std::uint64_t>& missing);

@@ -28,8 +28,8 @@ class BlockWindow {
 
   // Not below the ledger's height, not below the window, and not held.
   bool WouldAccept(std::uint64_t number) const { return number >= height_ && Fits(number); }
-  // The same without regard to the ledger, for blocks that come from there. The greatest number of all has none above
-  // it and never fits.
+  // Like WouldAccept, but ignores the ledger's height, for blocks that come from the ledger. The largest possible
+  // number has no successor and never fits.
   bool Fits(std::uint64_t number) const {
     return number >= begin() && number < UINT64_MAX && !blocks_.contains(number);
   }
@@ -59,7 +59,7 @@ class BlockWindow {
   }
   // One above the greatest number held; 0 if there is none.
   std::uint64_t end() const { return blocks_.empty() ? 0 : blocks_.rbegin()->first + 1; }
-  // In ascending order.
+  // Returns the numbers of the held blocks in ascending order.
   std::vector<std::uint64_t> Numbers() const;
   std::size_t size() const { return blocks_.size(); }
 

@@ -39,11 +39,10 @@ class Channel {
   // is in again. Every configuration, also one that leaves the organisations as they are, re-verifies what is
   // cached.
   bool Configure(const JoinMessage& join);
-  // For good: peers learn of it, blocks and leadership are no longer exchanged, Members is empty.
+  // Leaves the channel for good: peers learn of it, blocks and leadership are no longer exchanged, Members is empty.
   void Leave();
-  // To be called after members of the network came, died or were forgotten. Cheap: what follows from it, the gauge, the
-  // log line and forgetting the state infos of peers that nobody knows any more, happens once per
-  // tracker_interval.
+  // Call this after members of the network came, died or were forgotten. Cheap: what follows from it, the gauge, the
+  // log line and forgetting the state infos of peers that nobody knows any more, happens once per tracker_interval.
   void MembershipChanged() { tracker_.Changed(); }
 
   // A channel-restricted message with legal tag that is about this channel.

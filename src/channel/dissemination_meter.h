@@ -16,7 +16,7 @@ class DisseminationMeter {
  public:
   DisseminationMeter(base::Environment environment, const std::string& channel);
 
-  // Somebody has blocks up to `height`, exclusively.
+  // Notes that some peer has all blocks below `height`.
   void Known(std::uint64_t height);
   void Arrived(std::uint64_t number);
 

@@ -1,4 +1,4 @@
-// Fabric's gossip metrics that nothing here measures yet. Internal to the room.
+// Registers Fabric's private data metrics before `privatedata` and `follower` first measure them. Internal to the room.
 #pragma once
 
 #include <string>

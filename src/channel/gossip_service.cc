@@ -48,7 +48,7 @@ GossipConfig Consistent(GossipConfig config) {
   constexpr std::size_t kPeersAskedPerExpiration = 12;
   constexpr base::Duration kSoon = std::chrono::seconds(10);
   const membership::MembershipConfig& membership = config.membership;
-  // While somebody is overdue all sync_peers are asked. Compared with zero first: the products are unsigned.
+  // While a member is overdue, all sync_peers are asked. Compared with zero first: the products are unsigned.
   const base::Duration time = membership.alive_expiration - membership::OverdueAfter(membership);
   const bool sync_completes = time > base::Duration::zero() &&
                               membership.sync_peers * time >= kPeersAskedPerExpiration * membership.sync_interval;
@@ -266,7 +266,7 @@ bool GossipService::Impl::Join(const std::string& name, const JoinMessage& join,
   const bool accepted = found->second.channel->Configure(join);
   if (accepted) {
     discovery_.SetAnchorPeers(name, join.anchor_peers);
-    identity_exchange_.Reconsider();  // who could not be identified may be now
+    identity_exchange_.Reconsider();  // peers that could not be identified may be known now
   } else if (!found->second.channel->IsOrgInChannel(organization())) {
     discovery_.SetAnchorPeers(name, {});  // not in the channel: its peers are nobody's business here
   }
@@ -284,7 +284,7 @@ void GossipService::Impl::Leave(const std::string& name) {
     const auto removed = channels_.extract(name);
     macs_.Remove(name);
     relay_.Clear();
-    mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, [] {});  // who was trusted for it only
+    mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, [] {});
   });
 }
 

@@ -42,7 +42,7 @@ struct GossipParts {
   msp::MessageCrypto& crypto;
 };
 
-// Whom SendByCriteria chooses.
+// The rules by which SendByCriteria chooses peers.
 struct SendCriteria {
   base::Duration timeout{};
   std::size_t min_ack = 0;
@@ -67,7 +67,8 @@ class GossipService {
   // Creates the channel on first use, then configures it. False if the configuration is not accepted.
   // `on_block`: verified blocks, see BlockExchange; taken at creation.
   bool JoinChannel(const std::string& channel, const JoinMessage& join, BlockExchange::OnBlock on_block = {});
-  // The same for a node that keeps the chain: `blocks` takes what gossip brings, and is borrowed until LeaveChannel.
+  // Joins a channel for a node that keeps the chain: `blocks` takes what gossip brings, and is borrowed until
+  // LeaveChannel.
   bool JoinChannel(const std::string& channel, const JoinMessage& join, ledger::BlockSink& blocks);
   void LeaveChannel(const std::string& channel);
   Channel* FindChannel(const std::string& channel);
@@ -108,8 +109,8 @@ class GossipService {
   // Everything known of identities is validated anew: after each configuration update.
   void SuspectPeers(std::move_only_function<void()> done);
 
-  // For those who handle one type of message in a channel: leadership messages after validation; state transfer and
-  // private data decoded and no more.
+  // Components register here to handle one type of message in a channel. Leadership messages arrive validated; state
+  // transfer and private data messages are only decoded.
   gossip::Dispatcher& dispatcher();
 
   const std::string& organization() const;

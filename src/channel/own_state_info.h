@@ -16,9 +16,8 @@ namespace grapevine::channel {
 
 // Timestamps are the wall clock in nanoseconds, of the creation of this object and of each change, and increase
 // strictly even if the clock stands or steps back; if it stepped back while the node was down, Outrank puts it right.
-// Publishes at the ticks of the interval, and only if something has
-// changed and somebody is there; while nothing has changed no timer runs. A signature that fails is tried again at the
-// next tick. One executor.
+// Publishes at the ticks of the interval, and only if something has changed and another peer is there; while nothing
+// has changed no timer runs. A signature that fails is tried again at the next tick. One executor.
 class OwnStateInfo {
  public:
   // A newly signed one is to be put into the cache and pushed.

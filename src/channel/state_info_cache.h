@@ -23,7 +23,7 @@ class StateInfoCache {
   // False if there is none.
   bool Erase(const wire::PkiId& pki_id);
 
-  // In order of PKI-ID.
+  // Returns all records in order of PKI-ID.
   const wire::PkiIdMap<ChannelMember>& records() const { return records_; }
   std::size_t size() const { return records_.size(); }
   // Changes with every change of the content.

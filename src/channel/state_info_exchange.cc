@@ -293,7 +293,8 @@ void StateInfoExchange::Impl::Publish(const wire::StateInfo& info, const wire::E
 
 void StateInfoExchange::Impl::HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket) {
   answered_ = true;
-  // On an idle ledger everybody says the same, and says it as this node does if it is one like it.
+  // While the ledger is idle all peers send the same snapshot, and Grapevine peers send it byte for byte as this node
+  // does.
   const Answer& answer = answers_[1];
   if (answer.valid && answer.version == cache_.version() && answer.envelope == message->envelope()) {
     return duplicates_.Add(message->message().As<wire::StateInfoSnapshot>()->elements.size());
@@ -395,7 +396,7 @@ const wire::Envelope& StateInfoExchange::Impl::AnswerFor(bool own_organization) 
 }
 
 void StateInfoExchange::Impl::Request(base::Random& random, bool quiet) {
-  // Who does not answer is perhaps not in the channel.
+  // A peer that does not answer may not be in the channel.
   const bool answered = std::exchange(answered_, false);
   const std::uint64_t version_before = std::exchange(cache_version_, cache_.version());
   const bool ask_one = quiet && answered && version_before == cache_version_;

@@ -1,4 +1,4 @@
-// Who is in a channel, and how high each one's ledger is (docs/protocol/dissemination.md#state-info).
+// The peers of a channel, and the height of each one's ledger (docs/protocol/dissemination.md#state-info).
 #pragma once
 
 #include <cstdint>
@@ -92,7 +92,7 @@ class StateInfoExchange {
   bool IsEligible(const wire::PkiId& peer) const;
   // How many blocks such a peer has, as it last said; nothing if there is none.
   std::optional<std::uint64_t> HeightOf(const wire::PkiId& peer) const;
-  // Also of a peer that has left; null if there is none. Valid until the end of the event.
+  // Returns the record of a peer, even one that has left; null if there is none. Valid until the end of the event.
   const ChannelMember* Find(const wire::PkiId& peer) const;
   // GetPeers: alive, eligible, not left; in order of PKI-ID. Empty once this node has left.
   std::vector<ChannelMember> Members() const;

@@ -1,4 +1,4 @@
-// For whoever hears of verified blocks and keeps their chain himself. Internal to the room.
+// The block sink for programs that keep the chain themselves. Internal to the room.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,7 @@ class VerifiedBlocks final : public ledger::BlockSink {
         max_uncommitted_(max_uncommitted),
         on_block_(std::move(on_block)) {}
 
-  // Of the configuration in force, for verifications that begin from now on.
+  // Sets the epoch of the configuration in force, for verifications that begin from now on.
   void SetEpoch(std::uint64_t epoch) { epoch_ = epoch; }
 
   std::uint64_t next() const override { return window_.height(); }

@@ -1,5 +1,4 @@
-// Acknowledged sends: who has to answer what, and who has.
-// Internal to the room.
+// Acknowledged sends: which peers must acknowledge which message, and which have. Internal to the room.
 #pragma once
 
 #include <cstddef>

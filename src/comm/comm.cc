@@ -60,7 +60,7 @@ class Comm::Impl final : public PeerLinkHost {
   std::uint64_t NextStreamId() override { return next_id_++; }
 
  private:
-  // Messages for whoever answers at an endpoint.
+  // Messages for an endpoint whose peer is not known yet.
   struct PendingEndpoint {
     SendQueue queue;
     base::Handle dial;
@@ -262,7 +262,8 @@ base::Handle Comm::Impl::DialFor(const wire::PkiId& pki_id, const base::Endpoint
                          });
 }
 
-// Whoever answers under another PKI-ID must be of the expected peer's organisation: its certificate was renewed.
+// A peer that answers under another PKI-ID must belong to the expected peer's organisation: then its certificate was
+// renewed.
 base::Result<void> Comm::Impl::CheckExpected(const wire::PkiId& expected, const wire::PkiId& found) {
   const std::string organization = context_.mapper.OrganizationOf(expected);
   if (!organization.empty() && organization == context_.mapper.OrganizationOf(found)) return {};

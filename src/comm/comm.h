@@ -22,8 +22,8 @@
 
 namespace grapevine::comm {
 
-// Where to send: the endpoint to dial if no stream is open, and who is expected there. Without PKI-ID whoever answers
-// is accepted, for bootstrap and anchor peers. An empty endpoint cannot be dialled: only open streams are used.
+// Where to send: the endpoint to dial if no stream is open, and the peer expected there. Without a PKI-ID any peer is
+// accepted, for bootstrap and anchor peers. An empty endpoint cannot be dialled: only open streams are used.
 struct RemotePeer {
   base::Endpoint endpoint;
   std::optional<wire::PkiId> pki_id;
@@ -98,9 +98,9 @@ class Comm {
   // What is left to do is to destroy it.
   void Stop();
 
-  // In order of PKI-ID.
+  // Returns the state of all peers in order of PKI-ID.
   std::vector<PeerState> Peers() const;
-  // Of one peer; empty if it has no connection record.
+  // Returns the state of one peer; nothing if it has no connection record.
   std::optional<PeerState> Peer(const wire::PkiId& pki_id) const;
 
  private:

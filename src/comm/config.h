@@ -39,7 +39,8 @@ struct CommConfig {
   std::size_t send_buffer_bytes = std::size_t{128} << 20;
   // Incoming streams that have not authenticated; the oldest is evicted, so that slow floods cannot keep others out.
   std::size_t max_unauthenticated_streams = 256;
-  // Of these on one connection, on which an honest peer opens one: opening streams costs a hostile peer nothing.
+  // The most unauthenticated streams on one connection. An honest peer opens one; a hostile peer can open them at no
+  // cost.
   std::size_t max_unauthenticated_per_connection = 4;
   // Largest handshake message, and all that a stream can make a node buffer of a message before it is authenticated; a
   // certificate chain has a few KiB.

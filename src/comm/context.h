@@ -53,7 +53,7 @@ class CommMetrics {
   std::array<base::Counter*, kMessageKinds> received_bytes_{};
 };
 
-// References; owned by Comm and by whoever built it.
+// Holds references to objects that Comm and its creator own.
 struct Context {
   base::Environment& environment;
   const CommConfig& config;

@@ -89,7 +89,7 @@ struct SubscriberQueue : std::enable_shared_from_this<SubscriberQueue<T>> {
     return std::nullopt;
   }
 
-  // Whether somebody takes what there is, or waits for the end.
+  // Whether a consumer is ready for what is queued, or waits for the end.
   bool IsWanted() const {
     if (recipient != nullptr) return queued() > 0 && recipient->HasRoom();
     return receiver != nullptr && (!open || queued() > 0);
@@ -141,7 +141,8 @@ template <typename T>
 struct DemultiplexerState {
   base::Environment environment;
   bool closed = false;
-  // In order of subscription. Immutable: who publishes looks at one state of it, whatever its predicates do.
+  // The subscribers in order of subscription. The list is immutable, so a publisher sees one state of it, whatever its
+  // predicates do.
   using Subscribers = std::vector<std::weak_ptr<SubscriberQueue<T>>>;
   std::shared_ptr<const Subscribers> subscribers = std::make_shared<const Subscribers>();
 

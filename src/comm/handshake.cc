@@ -81,7 +81,7 @@ void Handshake::Sign() {
 
 void Handshake::OnMessage(base::Bytes message) {
   message_received_ = true;
-  // From here on the time goes to verification; a Fabric responder waits for the initiator's message meanwhile (R2).
+  // The remaining time is for verification; a Fabric responder waits for the initiator's message meanwhile (R2).
   timer_ = context_.executor().After(
       role_ == HandshakeRole::kInitiator ? context_.config.commit_limit : context_.config.conn_timeout,
       [this] { Fail(HandshakeFailure::kTooLate, "checking the handshake message took too long"); });

@@ -15,9 +15,9 @@ using MessageKind = std::size_t;
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<wire::Content>;
 
 inline MessageKind KindOf(const wire::Message& message) { return message.content.index(); }
-// Without decoding; what cannot be told is `empty`.
+// Tells the kind of a message without decoding it; `empty` if that is not possible.
 MessageKind KindOf(const wire::Envelope& envelope);
-// As wire::TypeName names it.
+// Returns the same name as wire::TypeName.
 const char* TypeName(MessageKind kind);
 // Alive messages, membership requests and responses are kLiveness.
 Lane LaneOf(MessageKind kind);

@@ -24,7 +24,7 @@ class OwnedStream final : public base::StreamHandler {
 
   // Null: events are only remembered (half_closed, over).
   void SetListener(base::StreamHandler* listener) { listener_ = listener; }
-  // From now on events go straight to `handler`, and are not remembered here.
+  // Sends all further events straight to `handler`; they are no longer remembered here.
   void HandTo(base::StreamHandler& handler) { stream_->SetHandler(handler); }
 
   base::Stream& operator*() { return *stream_; }

@@ -77,13 +77,13 @@ class PeerLink final : public PeerStreamOwner {
 
  private:
   using StreamPtr = std::unique_ptr<PeerStream>;
-  // On its way out: half-closed or finished, until its final event or the end of the timer.
+  // A stream that is closing: half-closed or finished, and kept until its final event or the end of the timer.
   struct Leaving {
     StreamPtr stream;
     base::Handle timer;
   };
 
-  // With the status `text` for the remote, if there is one.
+  // Ends a stream, and sends `text` to the remote as its status unless it is empty.
   void EndStream(PeerStream& stream, const char* reason, const std::string& text);
   bool open() const { return out_ != nullptr || !ins_.empty(); }
   bool OwnStreamLeaving() const;

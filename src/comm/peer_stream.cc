@@ -102,7 +102,7 @@ void PeerStream::OnMessage(base::Bytes encoded) {
     context_.metrics.DroppedReceive("ignored");
     return GrantOne();
   }
-  Publish(std::move(message), LaneOf(kind));  // whoever takes it may destroy everything
+  Publish(std::move(message), LaneOf(kind));  // the receiver may destroy everything
 }
 
 void PeerStream::Refuse(wire::DecodeError error) {

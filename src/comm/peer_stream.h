@@ -63,7 +63,7 @@ class PeerStream final : public base::StreamHandler {
   void Write(OutgoingMessage&& message);
   // What has not left yet, oldest first.
   std::vector<OutgoingMessage> TakeUnsent();
-  // From now on received messages are discarded.
+  // Discards all messages that are received from now on.
   void Mute() { muted_ = true; }
   // Outgoing: half-close. Incoming: final status.
   void EndSending(base::Status status);

@@ -26,7 +26,7 @@ class Probes {
   // Authenticates with the probe flag and waits until the responder has ended the stream: with OK it knows us.
   base::Handle Handshake(const base::Endpoint& endpoint, const std::optional<wire::PkiId>& expected, Done done);
   base::Handle Probe(const base::Endpoint& endpoint, PeerDialer::OnProbed done);
-  // Those under way end with `error`.
+  // Ends all contacts under way with `error`.
   void FailAll(const base::Error& error);
 
  private:

@@ -16,7 +16,7 @@
 
 namespace grapevine::comm {
 
-// Who is at the other end of a stream, as proved by the handshake. Immutable, shared by the stream's messages.
+// The peer at the other end of a stream, as proved by the handshake. Immutable, shared by the stream's messages.
 struct ConnectionInfo {
   wire::PkiId pki_id;
   base::Bytes identity;            // serialised msp.SerializedIdentity
@@ -39,7 +39,7 @@ class ReceivedMessage {
         message_(std::move(message)),
         connection_(std::move(connection)),
         responder_(std::move(responder)) {}
-  // For Decode.
+  // Only Decode uses this constructor.
   ReceivedMessage(std::shared_ptr<const ConnectionInfo> connection, std::shared_ptr<const Responder> responder)
       : connection_(std::move(connection)), responder_(std::move(responder)) {}
 

@@ -26,7 +26,7 @@ struct SendOptions {
   std::uint64_t stream = 0;     // a reply: the stream of the request, while it is open
   // Acknowledged sends: told, once, why the message will not be sent. May be empty.
   std::move_only_function<void(const base::Error&)> dropped{};
-  base::Handle on_its_way{};  // until it has left for the operating system or is dropped: whoever answers may count
+  base::Handle on_its_way{};  // held until the message is sent or dropped, so that the sender can count
 };
 
 struct OutgoingMessage {

@@ -15,7 +15,8 @@ bool WantsDetectedHost(const Configuration& configuration);
 // Puts `host` in the place of the host of peer.address, and of peer.gossip.endpoint if that is the same. Keeps the
 // port.
 void UseDetectedHost(const std::string& host, Configuration& configuration);
-// The same for what was read from `values`: an endpoint that is written there stays, unless nobody can dial it.
+// Uses the detected host in a configuration that was read from `values`: an endpoint written there stays, unless it
+// cannot be dialled.
 void UseDetectedHost(const std::string& host, const ConfigValues& values, Configuration& configuration);
 
 }  // namespace grapevine::config

@@ -254,12 +254,12 @@ class Checker {
       const std::string rule =
           "without peer.gossip.orgLeader and peer.gossip.state.enabled, peers that do not lead never get blocks";
       const std::string remedy = "set one of the three to true";
-      // Whoever is elected pushes nothing: the others of the organisation starve. A static non-leader may have leaders
-      // with another setting, and its own is of no consequence.
+      // An elected leader would push nothing, and the organisation's other peers would starve. A static non-leader may
+      // have leaders with another setting, and its own is of no consequence.
       constexpr std::string_view kKey = "peer.deliveryclient.blockGossipEnabled";
       Add(election.use_leader_election ? Severity::kError : Severity::kWarning, kKey, ValueOf(kKey), rule, remedy);
     } else if (election.use_leader_election) {
-      // As long as nobody misses many blocks it works.
+      // This works as long as no peer misses many blocks.
       Warn("peer.gossip.state.enabled",
            fmt::format("with peer.gossip.useLeaderElection, followers that miss a block by more than {} never catch up",
                        configuration_.gossip.max_blocks_stored),

@@ -102,7 +102,7 @@ struct Configuration {
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
-// Whether discovery may ever list the peer: who only relays blocks never knows which transactions are valid.
+// Whether discovery may ever list the peer: a peer that only relays blocks never knows which transactions are valid.
 inline bool MayBeListed(const Configuration& configuration) {
   return configuration.always_listed || configuration.validation.enabled;
 }

@@ -61,7 +61,7 @@ constexpr ConfigKey OneOf(ConfigKey key, Choices choices) {
 }
 
 constexpr ConfigKey kKeys[] = {
-    // Who the peer is, and where its files are.
+    // The peer's identity, and the location of its files.
     {"peer.id", kRaw, "node", &At<&C::id>, "name of the peer in logs"},
     {"peer.networkId", kIgnored, "-", {}, "a label of the network"},
     Path({"peer.mspConfigPath", kRaw, "node", &At<&C::msp_folder>, "folder with the own certificate, key and CAs"}),

@@ -49,7 +49,7 @@ struct Choices {
 struct ConfigKey {
   std::string_view name;
   ReadingRule rule;
-  std::string_view component;  // who uses it
+  std::string_view component;  // the part of the peer that uses it
   ConfigPlace place;
   std::string_view meaning;
   DerivedDefault otherwise = {};
@@ -59,7 +59,7 @@ struct ConfigKey {
   Choices choices = {};              // text only; none: any text
 };
 
-// In the order of reading: a key stands behind those on which its default depends.
+// Returns all keys in the order of reading: a key comes after the keys on which its default depends.
 std::span<const ConfigKey> ConfigKeys();
 // Keys compare without regard to case, as viper compares them. Null if there is none.
 const ConfigKey* FindConfigKey(std::string_view name);

@@ -22,7 +22,7 @@ namespace {
 constexpr std::int64_t kMaxCount = 2'147'483'647;
 constexpr std::size_t kMaxGroups = 1000;  // in a list
 
-// As many of the words between dots as `example` has.
+// Returns as many dot-separated words of `key` as `example` has.
 std::string_view FirstWords(std::string_view key, std::string_view example) {
   std::size_t end = key.find('.');
   for (auto dots = std::ranges::count(example, '.'); dots > 0 && end != std::string_view::npos; --dots) {
@@ -34,7 +34,7 @@ std::string_view FirstWords(std::string_view key, std::string_view example) {
 std::string_view NearestKey(std::string_view unknown) {
   const auto distance = [&](const ConfigKey& key) { return EditDistance(unknown, key.name); };
   const ConfigKey& nearest = std::ranges::min(ConfigKeys(), {}, distance);
-  // Of a part only the name is known.
+  // Only the name of a part is known, not its keys.
   const auto part_distance = [&](const NotApplicablePart& part) {
     return EditDistance(FirstWords(unknown, part.name), part.name);
   };

@@ -1,4 +1,4 @@
-// From keys and texts to a typed configuration (docs/configuration.md#keys).
+// Turns keys and texts into a typed configuration (docs/configuration.md#keys).
 #pragma once
 
 #include <map>

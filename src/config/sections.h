@@ -22,7 +22,8 @@ using delivery::DelivererPolicy;
 using election::ElectionConfig;
 using statetransfer::StateTransferConfig;
 
-// As Fabric names them; the margin, the batch, the interval and invalid transactions have no effect.
+// Private data settings under Fabric's names. The margin, the batch, the interval and invalid transactions have no
+// effect.
 struct PrivateDataConfig {
   base::Duration pull_retry_threshold{};
   std::uint64_t transient_store_blocks = 20000;
@@ -56,7 +57,7 @@ struct ExternalBuilder {
   friend bool operator==(const ExternalBuilder&, const ExternalBuilder&) = default;
 };
 
-// Of chaincode.mode: chaincodes are started by their developer.
+// The value of chaincode.mode with which chaincodes are started by their developer.
 inline constexpr char kDevelopmentMode[] = "dev";
 
 // How chaincodes are built, started and used.
@@ -72,7 +73,8 @@ struct ChaincodeConfig {
   // The variable CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG: for places in connection.json, as {{.peername}}.
   std::string service_values;
   std::vector<ExternalBuilder> builders;  // asked in this order
-  // For chaincodes that do not listen: where the peer does, and where they find it. Empty: it follows from the peer's.
+  // The address at which the peer listens for chaincodes, and the one that chaincodes dial. Empty: derived from the
+  // peer's own address.
   base::Endpoint listen_address;
   base::Endpoint address;
 

@@ -28,7 +28,7 @@ constexpr int kMaxDepth = 64;
 
 int LineOf(const YAML::Node& node) { return node.Mark().line + 1; }
 
-// As SplitList takes it apart again.
+// Escapes a list element so that SplitList restores it.
 std::string Escape(const std::string& element) {
   std::string escaped;
   for (const char c : element) {

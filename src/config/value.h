@@ -25,7 +25,7 @@ base::Result<bool> ParseBoolean(std::string_view text);
 // Elements separated by commas or white space; those after a backslash separate nothing.
 std::vector<std::string> SplitList(std::string_view text);
 
-// Without blanks and line ends around it.
+// Removes blanks and line ends around a text.
 std::string_view Trim(std::string_view text);
 // The text of an environment variable without what files with variables leave around it: blanks, carriage returns, and
 // quotes around the whole.

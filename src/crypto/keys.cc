@@ -189,7 +189,7 @@ base::Result<PrivateKey> PrivateKey::FromPem(base::ByteView pem) {
   X509_PUBKEY_set(&encoded, data->key.get());
   const X509Pubkey owner(encoded);
   if (owner == nullptr) return Fail(ErrorCode::kInvalid, "private key has no public part: {}", TakeOpenSslError());
-  // The public half is decoded anew, so that whoever verifies does not hold the secret.
+  // The public half is decoded anew, so that a verifier does not hold the secret.
   auto public_key = PublicKey::FromSpkiDer(ToSpkiDer(owner.get()));
   if (!public_key) return std::unexpected(public_key.error());
   if (IsEcdsa(public_key->algorithm())) {

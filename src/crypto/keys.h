@@ -25,7 +25,7 @@ enum class KeyAlgorithm { kEcdsaP224, kEcdsaP256, kEcdsaP384, kEcdsaP521, kEd255
 const char* ToString(KeyAlgorithm algorithm);
 inline bool IsEcdsa(KeyAlgorithm algorithm) { return algorithm <= KeyAlgorithm::kEcdsaP521; }
 
-// Bytes behind the two integers of an ECDSA signature. Fabric ignores them, so whoever refuses them disagrees with
+// Bytes behind the two integers of an ECDSA signature. Fabric ignores them, so a peer that refuses them disagrees with
 // Fabric about a message and, worse, about a block.
 enum class TrailingBytes { kTolerated, kRefused };
 
@@ -49,7 +49,7 @@ class PublicKey {
                             HashAlgorithm hash = HashAlgorithm::kSha256,
                             TrailingBytes trailing = TrailingBytes::kTolerated) const;
 
-  // The same key for whoever has thousands of signatures to verify: each takes a third of the time. Costs 20 ms and
+  // Returns this key prepared for verifying thousands of signatures: each takes a third of the time. Costs 20 ms and
   // 150 KiB, which copies of the result share; P-256 only, others stay as they are (crypto/precomputed_key.h).
   PublicKey Precomputed() const;
 

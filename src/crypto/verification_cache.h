@@ -38,7 +38,7 @@ class VerificationCache {
     bool valid;
     std::list<const Digest*>::iterator use;
   };
-  // Seeded: who chooses messages must not choose their places in the table.
+  // The hash is seeded, so that a sender that chooses messages cannot choose their places in the table.
   class SeededHash {
    public:
     SeededHash();

@@ -1,4 +1,4 @@
-// Who shares a limit with whom.
+// Identifies the clients that share a limit.
 #pragma once
 
 #include <string>
@@ -7,7 +7,8 @@
 
 namespace grapevine::delivery {
 
-// Whose calls and streams are counted together: those of one certificate or, where anybody can make one, of one host.
+// Returns the name under which a client's calls and streams are counted: its certificate with mutual TLS, otherwise its
+// host, because anybody can make a certificate.
 inline std::string ClientOf(const base::PeerInfo& peer, bool mutual_tls) {
   if (mutual_tls) return peer.certificate.ToString();
   return peer.address.substr(0, peer.address.rfind(':'));

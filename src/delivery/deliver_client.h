@@ -67,7 +67,7 @@ class DeliverClient {
   DeliverClient(const DeliverClient&) = delete;
   DeliverClient& operator=(const DeliverClient&) = delete;
 
-  // Of a configuration that is applied now.
+  // Sets the orderers of a configuration that has just been applied.
   void SetSources(OrdererSources sources);
 
   DeliverState state() const;

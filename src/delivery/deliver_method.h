@@ -22,7 +22,7 @@ struct DeliverMethod {
   bool filtered = false;
 };
 
-// Whoever has signed a request.
+// The client that signed a request.
 struct DeliverReader {
   base::Bytes identity;  // serialised
   base::Bytes signature;
@@ -40,20 +40,20 @@ class DeliverSource {
   // it is a configuration block; a method that needs the data ignores it. Equal responses may share one buffer.
   virtual base::Handle ReadResponse(std::uint64_t number, bool headers_only,
                                     std::move_only_function<void(base::Result<base::Bytes>)> done) = 0;
-  // The same for methods whose responses depend on who reads, as CheckAccess has admitted it.
+  // Reads a response like ReadResponse, for methods whose responses depend on the reader that CheckAccess has admitted.
   virtual base::Handle ReadResponseFor(const DeliverReader& /*reader*/, std::uint64_t number, bool headers_only,
                                        std::move_only_function<void(base::Result<base::Bytes>)> done) {
     return ReadResponse(number, headers_only, std::move(done));
   }
   // Runs after each growth, as an event of its own, until the handle is destroyed.
   virtual base::Handle OnGrowth(std::function<void()> grown) = 0;
-  // Whether whoever signed may read, and until when: the expiry of the identity. kDenied if not.
+  // Whether the signer may read, and until when: the expiry of the identity. kDenied if not.
   virtual base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,
                                    std::move_only_function<void(base::Result<base::WallTime>)> done) = 0;
-  // Of the configuration that CheckAccess judges by. When it has changed, readers are judged again.
+  // The sequence of the configuration that CheckAccess uses. When it has changed, readers are judged again.
   virtual std::uint64_t config_sequence() const = 0;
   // Whether new blocks reach the source. While they do not, requests are refused and answered ones end, with
-  // SERVICE_UNAVAILABLE, so that nobody waits here for blocks that others have; those who ask for best effort stay.
+  // SERVICE_UNAVAILABLE, so that nobody waits here for blocks that others have; clients that ask for best effort stay.
   // OnGrowth's function runs when that changes, too.
   virtual bool is_supplied() const { return true; }
 };
@@ -68,7 +68,7 @@ struct DeliverServiceConfig {
   // Queued on one stream: a reader that is behind costs no more memory. One block is always sent, whatever its size.
   std::size_t max_unsent = 8;
   std::size_t max_unsent_bytes = 16UL << 20;
-  // For a client to take what ends its stream; then it is cut off.
+  // The time that a client gets to read the end of its stream before it is cut off.
   base::Duration finish_timeout = std::chrono::seconds(30);
   // Queued on all streams of one client, and of all clients; what streams share counts once. Beyond that streams that
   // are behind wait for each other, and one whose client has taken nothing for `stall_timeout` is cut off.

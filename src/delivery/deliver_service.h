@@ -31,7 +31,7 @@ class DeliverService {
   DeliverService(const DeliverService&) = delete;
   DeliverService& operator=(const DeliverService&) = delete;
 
-  // From now on; `chain` is borrowed and must outlive the service. An unknown channel is NOT_FOUND.
+  // Starts serving a channel. `chain` is borrowed and must outlive the service. An unknown channel is NOT_FOUND.
   void AddChannel(std::string channel, BlockChain& chain);
 
  private:

@@ -27,7 +27,7 @@ SeekRefusal AccessRefusal(ErrorCode code) {
   }
 }
 
-// Those who want best effort take what there is.
+// Clients that ask for best effort take what there is.
 bool IsCutOff(const DeliverSource& source, const SeekInfo& seek) { return !seek.best_effort && !source.is_supplied(); }
 constexpr SeekRefusal kCutOff{DeliverStatus::kServiceUnavailable, "no_new_blocks"};
 
@@ -166,7 +166,8 @@ void DeliverStream::HaveRead(base::Result<base::Bytes> response) {
   if (HasRoom()) SendBlock(std::move(*response));
 }
 
-// For the next response in the budgets. Those who stand at the head of the chain share it, and go on.
+// Whether the budgets have room for the next response. Clients at the head of the chain share one response, and always
+// go on.
 bool DeliverStream::HasRoom() {
   const bool full = context_.budget.full() || owner_.budget.full();
   if (!full || request_->next + 1 == request_->source.height()) return true;

@@ -33,7 +33,7 @@ struct ServedMethod {
   base::Handle handle;
 };
 
-// What a stream has from whoever owns it.
+// The things that a stream gets from its owner.
 struct StreamOwner {
   SendBudget& budget;             // of its client; outlives it
   std::function<void()> no_room;  // it waits for a budget; may end other streams
@@ -69,7 +69,7 @@ class DeliverStream final : public base::StreamHandler {
     SeekInfo seek;
     DeliverSource& source;
     base::Counter& blocks_sent;
-    // Of the verdict on access.
+    // The configuration under which access was granted, and when it expires.
     std::uint64_t config_sequence = 0;
     base::WallTime expires{};
     std::uint64_t next = 0;

@@ -101,7 +101,8 @@ class DeliverStreams::Impl {
     return true;
   }
 
-  // A stream of `client` waits for memory: whoever has not read for long gives it back. Not looked for too often.
+  // A stream of `client` waits for memory: ends its streams that have not been read for long. The search is
+  // rate-limited.
   void EndStalled(Client& client) {
     const base::SteadyTime now = context_.environment.executor.Now();
     if (now < client.next_look) return;

@@ -1,4 +1,4 @@
-// The streams of all Deliver methods of one service: who gets one, which channels they read, how they end.
+// The streams of all Deliver methods of one service: which clients get one, which channels they read, how they end.
 #pragma once
 
 #include <memory>
@@ -23,9 +23,9 @@ class DeliverStreams {
 
   // Serves the method until destruction; an unknown channel is NOT_FOUND.
   void Serve(DeliverMethod method);
-  // From now on; `source` is borrowed until RemoveChannel or destruction. Precondition: `path` is served.
+  // Starts serving a channel. `source` is borrowed until RemoveChannel or destruction. Precondition: `path` is served.
   void AddChannel(const std::string& path, std::string channel, DeliverSource& source);
-  // Of every method. Streams that read it end with NOT_FOUND.
+  // Removes a channel from every method. Streams that read it end with NOT_FOUND.
   void RemoveChannel(const std::string& channel);
   // Every stream, and every later one, ends with SERVICE_UNAVAILABLE. Clients hear of it as long as this object and the
   // server live.

@@ -22,7 +22,8 @@ HeaderReceiver::HeaderReceiver(const OrdererStreamContext& context, const ledger
   Connect();
 }
 
-// From where the chain is, or the source, if others have brought the chain further.
+// Asks for headers from the chain's height on, or from near the source's position if other peers have brought the chain
+// further.
 void HeaderReceiver::Connect() {
   next_ = std::min(blocks_.next(), end_ - limits_.max_header_lead);
   reading_ = false;

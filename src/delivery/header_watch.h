@@ -25,7 +25,8 @@ class HeaderWatchUser {
   // The number after the last block that has come from the source, whatever others have supplied; nothing while the
   // source cannot be blamed, because its stream is not read.
   virtual std::optional<std::uint64_t> ExpectedFromSource() const = 0;
-  // For the timeout the source has not given block `number`, whose header is signed. The watch rests.
+  // The source has not delivered block `number` within the timeout, although its signed header exists. The watch
+  // pauses.
   virtual void OnCensorship(std::uint64_t number) = 0;
 };
 
@@ -42,14 +43,14 @@ class HeaderWatch {
   HeaderWatch(const OrdererStreamContext& context, const ledger::BlockSink& blocks,
               std::vector<OrdererAddress> addresses, Options options, HeaderWatchUser& user);
 
-  // From now on `source` (an index of the addresses) is watched; what was held against the one before is forgotten.
+  // Starts watching `source`, an index into the addresses. Suspicions against the previous source are forgotten.
   void Watch(std::size_t source);
   // Nobody is watched; the headers go on.
   void Rest();
 
   // What is held against the source at the moment; nothing as long as its block may just be slower than the header.
   std::optional<Suspicion> suspicion() const;
-  // Who has shown a header of this block or of a later one.
+  // Returns the orderers that have shown a header of this block or of a later one.
   std::vector<base::Endpoint> WitnessesOf(std::uint64_t number) const;
 
  private:

@@ -1,5 +1,4 @@
-// Whom to ask for the blocks of a channel, and how (docs/protocol/ordering-service.md#endpoints).
-//
+// The orderers to ask for the blocks of a channel, and how to reach them (docs/protocol/ordering-service.md#endpoints).
 // Pure functions of one configuration.
 #pragma once
 

@@ -50,7 +50,8 @@ struct OrdererOverride {
 class Dialer {
  public:
   virtual ~Dialer() = default;
-  // As base::Transport::Dial, with the given authorities, but a refused connection fails at once: there are others.
+  // Dials like base::Transport::Dial, with the address's authorities. A refused connection fails at once, since there
+  // are other orderers.
   virtual base::Handle Dial(const OrdererAddress& address, base::Duration timeout,
                             std::move_only_function<void(base::Result<std::unique_ptr<base::Connection>>)> done) = 0;
   // DER of the client certificate that is shown to orderers; empty: none. Its hash goes into every request.

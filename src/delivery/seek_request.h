@@ -36,7 +36,7 @@ struct SeekRefusal {
 template <typename T>
 using SeekResult = std::expected<T, SeekRefusal>;
 
-// Who asks for what, before anything of it is checked.
+// A deliver request and its sender, before anything is checked.
 struct SeekEnvelope {
   std::int64_t seconds = 0;      // of the timestamp
   std::int32_t nanoseconds = 0;  // likewise

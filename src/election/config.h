@@ -9,7 +9,8 @@ namespace grapevine::election {
 
 using namespace std::chrono_literals;  // NOLINT: 5s in the defaults below
 
-// Who pulls blocks from the ordering service: the static leaders, or one elected leader per organisation and channel.
+// Decides which peers pull blocks from the ordering service: the static leaders, or one elected leader per organisation
+// and channel.
 struct ElectionConfig {
   bool use_leader_election = false;  // excludes org_leader
   bool org_leader = false;
@@ -29,8 +30,8 @@ struct ElectionConfig {
   base::Duration late_declaration() const { return declaration_period() + declaration_period() / 5; }
   // Within so long of its proposal a peer that nobody outbids declares itself.
   base::Duration proposal_lifetime() const { return leader_election_duration + declaration_period() / 5; }
-  // By then somebody leads after a leader's last declaration, if anybody of a Fabric organisation can: two windows and
-  // an election. A node that is far behind waits so long for others.
+  // The longest time from a leader's last declaration until an organisation of Fabric peers has a new leader: two
+  // windows and an election. A node that is far behind waits so long for others.
   base::Duration failover_bound() const { return 2 * leader_alive_threshold + leader_election_duration; }
 
   friend bool operator==(const ElectionConfig&, const ElectionConfig&) = default;

@@ -80,7 +80,7 @@ void Elector::Stand() {
   late_.Reset();
   reach_.Reset();  // its answer would come too late
   if (!IsFarBehindView()) return Propose();
-  // A proposal of this node could make a better one step back, so it never makes one while it is behind; but somebody
+  // A proposal of this node could make a better one step back, so it never makes one while it is behind; but some peer
   // has to lead in the end.
   base::SteadyTime stands = silent_since_ + config_.failover_bound();
   if (const auto proposal = LatestProposal(false)) stands = std::max(stands, *proposal + config_.proposal_lifetime());
@@ -102,7 +102,7 @@ void Elector::Propose() {
   election_began_ = proposed_ = environment_.executor.Now();
   host_.SendProposal();
   base::SteadyTime decides = proposed_ + config_.leader_election_duration;
-  // Whoever has just come into the others' views hears a leader that there is within a declaration period.
+  // A peer that has just come into the others' views hears of an existing leader within a declaration period.
   is_new_ = !HasListened();
   if (is_new_) decides = std::max(decides, *first_view_ + config_.leader_alive_threshold);
   timer_ = environment_.executor.After(decides - proposed_, [this] { Decide(); });
@@ -111,7 +111,7 @@ void Elector::Propose() {
 }
 
 // Waiting is for proposals of smaller PKI-IDs and for leaders that were not heard yet: without either there is nothing
-// to wait for. Somebody who proposes does not lead.
+// to wait for. A peer that proposes does not lead.
 void Elector::DecideEarly() {
   if (state_ != State::kElecting) return;
   if (better_ && better_ != gone_ && host_.IsInView(*better_)) return;
@@ -194,7 +194,7 @@ void Elector::Yield() {
 
 void Elector::HandleProposal(const wire::PkiId& from) {
   if (from == gone_) gone_ = {};
-  if (state_ == State::kLeading) return DeclareSoon();  // who proposes has not heard of this leader
+  if (state_ == State::kLeading) return DeclareSoon();  // the proposer has not heard of this leader
   const base::SteadyTime now = environment_.executor.Now();
   proposals_.insert_or_assign(from, now);
   if (state_ != State::kElecting) return;

@@ -32,7 +32,7 @@ class ElectorHost {
     const auto view = View();
     return std::ranges::find(view, peer, &Candidate::pki_id) != view.end();
   }
-  // Somebody else of the own organisation is alive, in the channel or not: a view may follow.
+  // Whether another peer of the own organisation is alive, in the channel or not, so that a view may follow.
   virtual bool OrganizationIsAlive() const = 0;
   virtual std::uint64_t OwnHeight() const = 0;
   // Whether connections to the peer can be made. `done` as an event of its own.
@@ -58,11 +58,11 @@ class Elector {
   // Messages of members of the view.
   void HandleProposal(const wire::PkiId& from);
   void HandleDeclaration(const wire::PkiId& from);
-  // The leader gives up, and does not stand again for the yield period unless somebody else has led meanwhile.
+  // The leader gives up, and does not stand again for the yield period unless another peer has led meanwhile.
   void Yield();
 
   bool is_leader() const { return state_ == State::kLeading; }
-  // Whose declaration was heard last and is not overdue, or this node; empty: unknown.
+  // The peer whose declaration was heard last and is not overdue, or this node. Empty if the leader is unknown.
   const wire::PkiId& leader() const { return leader_; }
 
  private:
@@ -87,7 +87,8 @@ class Elector {
   bool IsFarBehind(std::uint64_t height) const;
   // ... of what at least half of the view has.
   bool IsFarBehindView() const;
-  // When somebody in the view last made a proposal that still may become a declaration; `better`: smaller PKI-IDs only.
+  // Returns when a peer in the view last made a proposal that still may become a declaration; `better`: smaller PKI-IDs
+  // only.
   std::optional<base::SteadyTime> LatestProposal(bool better) const;
   // The view without the leader that is gone.
   std::vector<Candidate> Rivals() const;

@@ -15,9 +15,9 @@ namespace grapevine::election {
 // A leadership of this node: counts from 1, each gain is a new one. What belongs to an earlier term is ignored.
 using Term = std::uint64_t;
 
-// Of one channel. One executor; destroying it stops it without a word, as Fabric's peers do: whoever owns it ends the
-// delivery first. Dynamic and static leaders and those who never lead are all modes of this one class, so that the
-// gauge leader_election_leader{channel} is right in each.
+// The leader election of one channel. One executor; destroying it stops it without a word, as Fabric's peers do: its
+// owner ends the delivery first. Dynamic and static leaders and peers that never lead are all modes of this one class,
+// so that the gauge leader_election_leader{channel} is right in each.
 class LeaderElection {
  public:
   struct Observers {
@@ -35,8 +35,8 @@ class LeaderElection {
   LeaderElection(const LeaderElection&) = delete;
   LeaderElection& operator=(const LeaderElection&) = delete;
 
-  // The delivery of this term could not start or gave up: somebody else should lead. Ignored for terms that are
-  // over, and for static leaders, who never give up.
+  // The delivery of this term could not start or gave up: another peer should lead. Ignored for terms that are over,
+  // and for static leaders, who never give up.
   void Yield(Term term);
 
   bool is_leader() const;

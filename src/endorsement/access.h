@@ -1,6 +1,5 @@
-// Who may use a resource of a channel, with the words of Fabric's peers.
-//
-// Pure functions over immutable configurations: run them on workers.
+// Checks access to the resources of a channel, with the error texts of Fabric's peers. Pure functions over immutable
+// configurations: run them on workers.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +19,7 @@ base::Result<void> CheckAccess(const msp::ChannelConfig& config, const std::stri
 // What an administrator has signed, for the words of a refusal.
 enum class SignedPart : std::uint8_t { kProposal, kData };
 
-// Whether whoever has this serialised identity administers the peer's organisation.
+// Checks that this serialised identity is an administrator of the peer's organisation.
 base::Result<void> CheckAdmin(const msp::Msp& organization, base::ByteView identity,
                               SignedPart part = SignedPart::kProposal);
 

@@ -67,7 +67,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
 
 void ChaincodeCall::CheckAccess() {
   if (IsSystemChaincode(chaincode_)) return CallSystemChaincode();
-  // Who has signed is known: the rest is a look at the roles of a few identities.
+  // The signers are known already, so only the roles of a few identities remain to be checked.
   const auto allowed =
       endorsement::CheckAccess(*scope_->config, "peer/ChaincodeToChaincode", "Writers", scope_->signers);
   if (!allowed) return respond_(std::unexpected(allowed.error()));

@@ -1,4 +1,4 @@
-// A channel as endorsing needs it. Implemented by whoever follows it; tests have recorded ones.
+// A channel as endorsing needs it. The node implements it; tests have recorded ones.
 #pragma once
 
 #include <functional>

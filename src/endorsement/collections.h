@@ -24,7 +24,7 @@ struct ImplicitCollections {
 protos::StaticCollectionConfig ImplicitCollection(const std::string& organization, const std::string& own_organization,
                                                   const ImplicitCollections& terms);
 
-// Of one chaincode. What is looked up is part of what the transaction reads. One thread at a time.
+// The collections of one chaincode. What is looked up is part of what the transaction reads. One thread at a time.
 class Collections {
  public:
   // `simulation` and `config` must outlive it.

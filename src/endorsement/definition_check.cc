@@ -32,7 +32,7 @@ bool IsChaincodeName(ByteView name) {
              name.end();
 }
 
-// Of one identity that a member policy names.
+// Checks one identity that a member policy names.
 Result<void> CheckMember(const std::string& collection, const ::common::MSPPrincipal& principal,
                          const msp::MspManager& members) {
   std::string organization;
@@ -89,7 +89,7 @@ Result<void> CheckMembers(const StaticCollectionConfig& collection, const msp::M
     return Fail(ErrorCode::kInvalid, "collection member org policy is empty for collection '{}'", name);
   }
   const ::common::SignaturePolicyEnvelope& policy = collection.member_orgs_policy().signature_policy();
-  // The members are not asked for anything: who owns them does not matter.
+  // The members are not asked for anything, so the pointer need not own them.
   const msp::MspManagerPtr manager(std::shared_ptr<const void>(), &members);
   const auto usable = msp::MakeSignaturePolicy(policy.SerializeAsString(), manager, msp::PolicyVersions::kAll);
   if (!usable) return base::Wrap(usable.error(), "invalid member org policy for collection '{}'", name);

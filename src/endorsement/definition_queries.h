@@ -17,7 +17,7 @@
 
 namespace grapevine::endorsement {
 
-// Of the channel's configuration: it counts for chaincodes that have no other one.
+// The policy in the channel's configuration that applies to chaincodes without one of their own.
 inline constexpr char kDefaultEndorsementPolicy[] = "/Channel/Application/Endorsement";
 
 struct DefinitionReaders {
@@ -29,14 +29,16 @@ struct DefinitionReaders {
   std::string channel;
 };
 
-// With the plugins and the policy that stand for what is left out. kInvalid if the collections do not decode.
+// Returns the definition that the arguments propose, with default plugins and policy for what they leave out. kInvalid
+// if the collections do not decode.
 base::Result<chaincode::Definition> ProposedDefinition(const ::lifecycle::CheckCommitReadinessArgs& arguments);
 
-// By organisation, in which parts its approval differs; empty: it has approved just this.
+// The parts in which each organisation's approval differs. An empty list means that it has approved exactly this
+// definition.
 using Mismatches = std::map<std::string, std::vector<std::string>>;
 base::Result<Mismatches> FindMismatches(const DefinitionReaders& readers, const std::string& name,
                                         const chaincode::Definition& definition);
-// The same of the next definition; an error if `definition` cannot be that.
+// Finds the mismatches of the next definition. Fails if `definition` cannot be the next one.
 base::Result<Mismatches> CheckNextDefinition(const DefinitionReaders& readers, const std::string& name,
                                              const chaincode::Definition& definition);
 // lifecycle.CheckCommitReadinessResult.

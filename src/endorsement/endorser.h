@@ -49,7 +49,7 @@ class Endorser {
   Endorser(const Endorser&) = delete;
   Endorser& operator=(const Endorser&) = delete;
 
-  // From now on; borrowed until RemoveChannel or destruction.
+  // Starts endorsing on a channel, which is borrowed until RemoveChannel or destruction.
   void AddChannel(const std::string& name, Channel& channel);
   // Proposals for it are answered with UNAVAILABLE, also those under way.
   void RemoveChannel(const std::string& name);

@@ -26,7 +26,7 @@ class EndorserMetrics {
                     {{"channel", channel}, {"chaincode", chaincode}})
         .Add();
   }
-  // Whoever signed may not invoke the chaincode.
+  // Counts a proposal whose signer may not invoke the chaincode.
   void Denied(const std::string& channel, const std::string& chaincode) const {
     metrics_
         .GetCounter("endorser_proposal_acl_failures", "Proposals by clients that may not write to the channel",

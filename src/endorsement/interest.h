@@ -1,4 +1,5 @@
-// Whose endorsements a transaction needs: what a gateway looks for the other endorsers by. Internal to the room.
+// Describes which endorsements a transaction needs, so that a gateway can find the other endorsers. Internal to the
+// room.
 #pragma once
 
 #include <map>

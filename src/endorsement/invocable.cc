@@ -27,7 +27,7 @@ chaincode::ReadKey PublicKeys(const state::StateReader& state) {
   return [&state](const std::string& key) { return ValueOf(state.Get(kLifecycleNamespace, key)); };
 }
 
-// Of what the organisation has approved.
+// Returns a reader for the hashes of what the organisation has approved.
 chaincode::ReadKey HashedKeys(const state::StateReader& state, const std::string& organization) {
   return [&state, name_space = state::HashedNamespace(
                       kLifecycleNamespace, std::string(validation::kImplicitCollectionPrefix) + organization)](

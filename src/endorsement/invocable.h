@@ -29,7 +29,7 @@ base::Result<InvocableChaincode> FindInvocable(Simulation& simulation, const msp
                                                const std::string& organization, const chaincode::PackageList& packages,
                                                const std::string& name);
 
-// The same for a name of which all that is known already.
+// Records the same reads as FindInvocable, for a chaincode that is already known to be invocable.
 base::Result<void> RecordDefinition(Simulation& simulation, const std::string& name);
 
 // The installed package that runs here for a definition, by what the own organisation has approved; errors as above.

@@ -20,8 +20,8 @@ namespace grapevine::endorsement {
 // One executor. Destroying it gives the chaincode up.
 class Invocation {
  public:
-  // Of a chaincode: what it asks for is answered within `scope`. `ended` runs once, as an event of its own, with the
-  // message with which the chaincode ended, and may destroy this object.
+  // Invokes a chaincode, whose requests are answered within `scope`. `ended` runs once, as an event of its own, with
+  // the message with which the chaincode ended, and may destroy this object.
   Invocation(const EndorserContext& context, std::shared_ptr<const Proposal> proposal, std::shared_ptr<Scope> scope,
              std::string chaincode, protos::ChaincodeInput input, chaincode::Ended ended)
       : context_(context),

@@ -14,7 +14,7 @@ namespace grapevine::endorsement {
 
 inline constexpr base::ByteView kPolicyEntry = "VALIDATION_PARAMETER";
 
-// Of state::StoredValue::metadata, by name.
+// Splits state::StoredValue::metadata into its entries, sorted by name.
 std::vector<std::pair<std::string, std::string>> MetadataEntries(base::ByteView metadata);
 // A serialised common.SignaturePolicyEnvelope, empty if the key's policy was removed. Nothing if it never had one.
 std::optional<std::string> FindPolicy(base::ByteView metadata);

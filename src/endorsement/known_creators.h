@@ -22,7 +22,7 @@ struct KnownCreator {
 // One executor.
 class KnownCreators {
  public:
-  // For one more proposal. `config` is the one in force in its channel.
+  // Looks up the creator of another proposal. `config` is the one in force in its channel.
   KnownCreator Find(const msp::ChannelConfigPtr& config, base::ByteView serialized) {
     const auto channel = channels_.find(config->channel_id());
     if (channel == channels_.end() || channel->second.config != config) return {};

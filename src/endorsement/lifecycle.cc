@@ -50,7 +50,7 @@ class LifecycleCall {
  private:
   ReadKey PublicKeys();
   WriteKey PublicWriter();
-  // Of an organisation's own collection: values, or their hashes.
+  // These access an organisation's implicit collection: its values, or their hashes.
   ReadKey ApprovedKeys(const std::string& organization);
   ReadKey ApprovedHashes(const std::string& organization);
   WriteKey ApprovedWriter();

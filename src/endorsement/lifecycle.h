@@ -37,7 +37,7 @@ base::Result<Arguments> ParseLifecycleArguments(const std::string& function, con
   return base::Wrap(arguments.error(), "could not decode input arg for *lifecycle.Invocation.{}", function);
 }
 
-// As clients get it from a function that fails.
+// Returns the response that clients get from a function that fails.
 protos::Response LifecycleFailure(const std::string& function, const base::Error& error);
 protos::Response ErrorResponse(std::string message, int status = 500);
 protos::Response SuccessResponse(std::string payload);

@@ -28,7 +28,7 @@ class PackageCall {
   void Install(const std::string& arguments);
   void Read(const std::string& arguments);
   void Query(const std::string& arguments);
-  // Of all channels, one after the other: which definitions a package runs for.
+  // Finds the definitions that a package runs for, in one channel after the other.
   void FindReferences();
   void Describe();
 

@@ -12,9 +12,9 @@
 
 namespace grapevine::endorsement {
 
-// Of one package, by collection; empty: the public state.
+// The indexes of one package by collection; the empty name stands for the public state.
 using PackageIndexes = std::map<std::string, std::vector<query::Index>>;
-// By package id.
+// The indexes of all known packages, by package id.
 using KnownIndexes = std::map<std::string, std::shared_ptr<const PackageIndexes>>;
 
 // Definitions of which CouchDB makes nothing are left out, as by Fabric's peers. Any thread.

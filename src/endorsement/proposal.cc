@@ -56,7 +56,7 @@ std::string Time(base::WallTime time) {
   return fmt::format("{:%Y-%m-%dT%H:%M:%S}Z", std::chrono::floor<std::chrono::seconds>(time));
 }
 
-// As Go writes durations of a second and more.
+// Formats a duration of a second or more as Go does.
 std::string Period(base::Duration period) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(period).count();
   constexpr std::int64_t kMinute = 60;
@@ -81,7 +81,7 @@ Problem CheckExpiry(const std::string& creator, const KnownCreator& known, base:
 
 Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& terms) {
   if (terms.time_window == base::Duration::zero()) return {};
-  // In seconds: remote numbers may be years that nanoseconds do not reach.
+  // Times are compared in seconds: a client may state years that nanoseconds cannot represent.
   const std::int64_t stated = header.timestamp().seconds();
   const auto since_1970 = [](base::WallTime time) {
     return std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()).count();
@@ -151,7 +151,8 @@ Result<void> CheckHeaders(const Parts& parts) {
   return {};
 }
 
-// Who signs for a channel is of one of its organisations, who asks the peer itself is of the peer's own.
+// The creator of a proposal for a channel must belong to one of its organisations; without a channel, to the peer's
+// own.
 Result<msp::IdentityPtr> FindCreator(const ProposalTerms& terms, ByteView identity) {
   if (terms.known.identity != nullptr && terms.known.serialized == identity) {
     const auto key =

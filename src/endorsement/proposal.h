@@ -28,8 +28,8 @@ struct Proposal {
   std::string invoked_chaincode;  // as the invocation itself says; only qscc and cscc look at it
   protos::ChaincodeInput input;
   msp::SignedData request;    // by its creator
-  msp::IdentityPtr creator;   // who has signed it and is valid
-  base::Result<void> access;  // whether he may invoke chaincodes of applications
+  msp::IdentityPtr creator;   // the signer, which is valid
+  base::Result<void> access;  // whether the creator may invoke application chaincodes
   crypto::Digest hash;        // what an endorsement refers to
 };
 
@@ -54,7 +54,7 @@ struct ProposalTarget {
   std::string creator;  // serialised identity
 };
 
-// Of a serialised protos.SignedProposal, which may be anything. Cheap.
+// Finds the target of a serialised protos.SignedProposal, which may be malformed. Cheap.
 ProposalTarget TargetOf(base::ByteView signed_proposal);
 
 // All that can be said about a proposal without the state of its channel.

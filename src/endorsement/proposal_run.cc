@@ -250,7 +250,7 @@ void ProposalRun::Finish() {
                             .signature = {},
                             .interest = std::move(results.interest),
                             .private_sets = {}};
-    // Of what fails nobody needs private data.
+    // A failed transaction needs no private data.
     if (outcome.response.status() >= kFirstFailure) return endorsement;
     if (simulation != nullptr) {
       auto sets = DescribeSets(simulation->state(), std::move(results.private_sets), organization, implicit);

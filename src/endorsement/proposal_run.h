@@ -66,7 +66,7 @@ class ProposalRun {
   bool Accept(CheckedProposal proposal);
   // `check` runs on a worker, and is about a proposal for `chaincode`.
   void OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
-  // On a worker.
+  // These run on a worker.
   static void LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& found);
   static base::Result<InvocableChaincode> FindChaincode(const std::string& name, const LookUp& found);
   void LookedUp(LookUp found);
@@ -92,7 +92,7 @@ class ProposalRun {
   std::move_only_function<void(base::UnaryResult)> answer_;
   std::string channel_;           // that it names
   msp::ChannelConfigPtr config_;  // of it
-  msp::IdentityPtr known_;        // the creator, if proposals of his were in order before
+  msp::IdentityPtr known_;        // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;
   std::shared_ptr<Scope> scope_;  // null without a simulation
   std::uint64_t height_ = 0;      // of the chain by which it is simulated

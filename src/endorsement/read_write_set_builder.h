@@ -59,10 +59,11 @@ class ReadWriteSetBuilder {
   // An empty value deletes the key.
   void Write(base::ByteView name_space, base::ByteView key, base::ByteView value);
   void WriteMetadata(base::ByteView name_space, base::ByteView key, base::ByteView name, base::ByteView value);
-  // Of the queries in the order of the calls. Valid as long as this object.
+  // Adds the record of a range query; records keep the order of the calls. The reference is valid as long as this
+  // object.
   RangeRecord& OpenRange(base::ByteView name_space, base::ByteView start);
 
-  // The same in a collection. Keys are plain.
+  // These record reads and writes in a collection. Keys are given unhashed.
   void ReadHashed(base::ByteView name_space, base::ByteView collection, base::ByteView key,
                   const std::optional<state::Version>& version);
   void WritePrivate(base::ByteView name_space, base::ByteView collection, base::ByteView key, base::ByteView value,

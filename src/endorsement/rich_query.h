@@ -22,7 +22,7 @@ struct RichQuery {
   std::string collection;  // empty: the public state, where rows are recorded as keys that were read
   std::string text;        // what the chaincode asks
   std::string bookmark;    // where the page begins, unless it is empty
-  // Of the chaincode's package: they decide in which order rows come. Used within the call only.
+  // The indexes of the chaincode's package, which decide the order of the rows. Used within the call only.
   std::span<const query::Index> indexes = {};
 };
 

@@ -35,7 +35,7 @@ class Simulation {
   Simulation(std::shared_ptr<const StateSnapshot> state, std::string transaction_id)
       : state_(std::move(state)), transaction_id_(std::move(transaction_id)) {}
 
-  // To read without a record of it.
+  // Gives access to the state without recording the reads.
   const StateSnapshot& state() const { return *state_; }
 
   // Nothing if the key does not exist.
@@ -65,7 +65,7 @@ class Simulation {
   void AddRead(base::ByteView name_space, base::ByteView key, const state::Version& version) {
     sets_.Read(name_space, key, version);
   }
-  // The record of a range query, for whoever reads its rows.
+  // Opens the record of a range query, which the reader of its rows fills.
   RangeRecord& OpenRange(base::ByteView name_space, base::ByteView start) { return sets_.OpenRange(name_space, start); }
 
   // What came of it. kInvalid if nobody may endorse that.

@@ -77,7 +77,7 @@ class StateQueries {
   base::Result<QueryAnswer> Answer(const std::string& id);
   // Rows for the next answer. True: there are enough, or all.
   base::Result<bool> Fill(Query& query) const;
-  // Of a query that ends with it.
+  // Builds the last answer of a query.
   static base::Result<QueryAnswer> LastAnswer(const std::string& id, Query query);
 
   const std::size_t total_limit_;

@@ -17,7 +17,7 @@
 
 namespace grapevine::endorsement {
 
-// Whoever asks.
+// The chaincode that makes the requests.
 struct Caller {
   std::string chaincode;
   bool is_init = false;
@@ -26,7 +26,7 @@ struct Caller {
   msp::SignedData proposal;                       // by the client
 };
 
-// Of one invocation. One thread at a time; calls may block on the disk.
+// Answers the requests of one invocation. One thread at a time; calls may block on the disk.
 class StateRequests {
  public:
   StateRequests(std::shared_ptr<Simulation> simulation, Caller caller, std::size_t total_query_limit,
@@ -42,7 +42,7 @@ class StateRequests {
   base::Result<QueryAnswer> Answer(const protos::ChaincodeMessage& request);
   base::Result<QueryAnswer> Continue() { return queries_.Continue(); }
 
-  // The same for code that runs here instead of in a chaincode.
+  // These serve code that runs in the peer instead of in a chaincode.
   base::Result<std::string> Get(const protos::GetState& request);
   base::Result<void> Put(const protos::PutState& request);
 

@@ -22,11 +22,11 @@ struct HeldValue {
   state::Version version;  // that of the hashed key, unless the value is an older one
 };
 
-// The state after one block, whatever is committed while somebody holds it. One thread at a time; all calls may block
-// on the disk.
+// The state after one block, whatever is committed while the snapshot is held. One thread at a time; all calls may
+// block on the disk.
 class StateSnapshot : public state::StateReader {
  public:
-  // Of the chain: the number of the block after it.
+  // The height of the chain at this snapshot: the number of the next block.
   virtual std::uint64_t height() const = 0;
   // Whether a transaction of these blocks has the id, valid or not.
   virtual base::Result<bool> HasTransaction(base::ByteView id) const = 0;
@@ -40,7 +40,7 @@ class StateSnapshot : public state::StateReader {
   // The newest value that is here of a key that exists; nothing if there is none.
   virtual base::Result<std::optional<HeldValue>> ReadPrivate(base::ByteView chaincode, base::ByteView collection,
                                                              base::ByteView key) const = 0;
-  // As Scan, of the values that are here and up to date.
+  // Scans like Scan, over the private values that are here and up to date.
   virtual base::Result<void> ScanPrivate(
       base::ByteView chaincode, base::ByteView collection, base::ByteView start, base::ByteView end,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const = 0;

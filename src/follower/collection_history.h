@@ -17,7 +17,7 @@
 
 namespace grapevine::follower {
 
-// For one job, and one thread: remembers what it has read, while chaincodes may be defined anew. All calls block on the
+// Serves one job on one thread. It caches what it has read, while chaincodes may be redefined. All calls block on the
 // disk. Implicit collections are nowhere defined, so they are not part of it. Errors are those of JudgedBlocks.
 class CollectionHistory {
  public:
@@ -40,7 +40,7 @@ class CollectionHistory {
     state::Version version;
     std::optional<std::string> content;
   };
-  // By block, newest first. Null: there are no collections.
+  // A chaincode's collection definitions by block, newest first. Null: there are no collections.
   using PackagePtr = std::shared_ptr<Package>;
   using Definitions = std::map<std::uint64_t, PackagePtr, std::greater<>>;
 

@@ -16,7 +16,7 @@ struct FollowerConfig {
   // Blocks that are read and prepared before their turn: as many, and as many bytes, but one block.
   std::size_t max_ahead_blocks = 200;
   std::size_t max_ahead_bytes = 4UL << 20;
-  // Of these, what is read by one job.
+  // The most bytes that one job reads ahead.
   std::size_t max_read_bytes = 1UL << 20;
   // Jobs at a time that check signatures, and the transactions that each of them takes.
   std::size_t max_jobs = 4;

@@ -72,11 +72,12 @@ class Follower {
 
   // Blocks below it are judged, durably. 0 until the state is open; falls only when a state has to be built anew.
   std::uint64_t height() const { return chain_.height; }
-  // Of the ledger.
+  // The number of the ledger's first block.
   std::uint64_t first_block() const { return ledger_.first_block(); }
   // Whether a judged block can be read. None can at the beginning of a ledger that begins with a snapshot.
   bool has_block() const { return chain_.height > ledger_.first_block(); }
-  // In force after the last judged block, and the number of the block that brought it. Null before the first.
+  // The configuration in force after the last judged block, and the number of the block that brought it. Null before
+  // the first.
   const msp::ChannelConfigPtr& config() const { return chain_.config; }
   std::uint64_t config_number() const { return chain_.config_number; }
   // Runs after each growth, which may be of several blocks or of all at the start, as an event of its own. May destroy
@@ -96,17 +97,17 @@ class Follower {
         base::WorkKind::kDisk, [blocks = blocks(), read = std::move(read)]() mutable { return read(blocks); },
         std::move(done));
   }
-  // For jobs that read for themselves: what is judged now.
+  // Returns the blocks that are judged now, for jobs that read on their own.
   JudgedBlocks blocks() const { return {ledger_.reader(), state_, chain_.height}; }
 
-  // The state stays at `height` when it gets there, for whoever needs the one of that moment, until this is called with
-  // another height. Meaningful from reach() on.
+  // Holds the state at `height` when it gets there, for a caller that needs the state of that moment, until this is
+  // called with another height. Meaningful from reach() on.
   void HoldAt(std::uint64_t height);
   // Blocks below it are judged, or are being judged.
   std::uint64_t reach() const { return std::max(reach_, chain_.height); }
 
-  // Whoever compares with others: they have come to another state, and why that matters, for the operator. Trouble
-  // until the text is empty again.
+  // Reports that other peers have come to another state, with an explanation for the operator. The channel is in
+  // trouble until the text is empty again.
   void SetDispute(std::string dispute) { dispute_ = std::move(dispute); }
   // Forgets the world state and judges all blocks again.
   void Rebuild(const std::string& reason);

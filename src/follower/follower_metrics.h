@@ -29,7 +29,7 @@ class FollowerMetrics {
               const std::map<TransactionKind, std::uint64_t>& transactions);
 
  private:
-  // Who may write to the channel chooses names of chaincodes: beyond so many kinds they count as unknown.
+  // Any writer of the channel can choose chaincode names, so kinds beyond this number are counted as unknown.
   static constexpr std::size_t kMaxKinds = 1000;
 
   base::Counter& CounterOf(TransactionKind kind);

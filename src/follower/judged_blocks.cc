@@ -25,7 +25,7 @@ void SetSlot(std::vector<base::ByteView>& metadata, std::size_t slot, base::Byte
 }
 
 Bytes Serialize(ledger::BlockView& block, const state::BlockVerdict& verdict) {
-  // As a common.Metadata, which is empty without a value.
+  // The slot holds a common.Metadata, which is empty if it has no value.
   const std::string commit_hash = wire::FieldWriter().Bytes(1, verdict.commit_hash).Take();
   SetSlot(block.metadata, ledger::kTransactionsFilterSlot, verdict.codes);
   SetSlot(block.metadata, kCommitHashSlot, commit_hash);
@@ -100,7 +100,7 @@ Result<std::vector<Bytes>> JudgedBlocks::ReadAny(std::uint64_t first, std::uint6
   std::size_t bytes = 0;
   for (std::uint64_t number = first; number <= last; ++number) {
     auto block = blocks_.Read(number);
-    if (!block && !blocks.empty()) break;  // whoever asks for it next is told
+    if (!block && !blocks.empty()) break;  // the next request for it gets the error
     if (!block) return std::unexpected(block.error());
     // A state that cannot be read at the moment is no reason to withhold a block.
     auto filled = number < height_ ? Fill(*block) : WithVerdict(*block, {});

@@ -1,7 +1,7 @@
 // Blocks of a ledger with what this node knows about their transactions.
 //
-// Orderers leave two slots of a block's metadata to whoever judges it: slot 2 gets one code for each transaction, slot
-// 4 the commit hash. What the block files have there may be another peer's claim, so it is never shown.
+// Orderers leave two slots of a block's metadata to the peer that judges it: slot 2 gets one code for each transaction,
+// slot 4 the commit hash. What the block files have there may be another peer's claim, so it is never shown.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@
 
 namespace grapevine::follower {
 
-// An open world state. Whoever shares it keeps it open.
+// An open world state. It stays open as long as it is shared.
 struct OpenState {
   explicit OpenState(std::unique_ptr<base::KeyValueIndex> opened) : index(std::move(opened)), store(*index) {}
   // A snapshot of another one.
@@ -44,8 +44,8 @@ class JudgedBlocks {
   JudgedBlocks(ledger::BlockReader blocks, std::shared_ptr<const OpenState> state, std::uint64_t height)
       : blocks_(std::move(blocks)), state_(std::move(state)), height_(height) {}
 
-  // As BlockReader has them; kNotFound for what is not judged, kUnavailable while the state is not open, kInvalid for a
-  // transaction of before the snapshot with which the chain begins.
+  // These read like BlockReader. They fail with kNotFound for what is not judged, kUnavailable while the state is not
+  // open, kInvalid for a transaction of before the snapshot with which the chain begins.
   base::Result<base::Bytes> Read(std::uint64_t number) const;
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const;
@@ -56,12 +56,13 @@ class JudgedBlocks {
   // `visit` returns false, which must not use the ledger. Those that came with a snapshot are in the state.
   base::Result<void> ScanTransactionIds(const std::function<bool(base::ByteView id)>& visit) const;
 
-  // The same as of another height, of which all is judged.
+  // Returns a view that ends at another height, below which all blocks are judged.
   JudgedBlocks Until(std::uint64_t height) const { return {blocks_, state_, height}; }
   // The blocks up to the last one that the state has by now, with that state: neither changes any more. Holding it does
   // not delay what is judged meanwhile. kUnavailable before the first block, and while the state is not open.
   base::Result<JudgedBlocks> AtOneMoment() const;
-  // Of the state that comes of the blocks below the height; it may have grown since. Null while it is not open.
+  // The store of the state that results from the blocks below the height; it may have grown since. Null while it is not
+  // open.
   const state::StateStore* state() const { return state_ == nullptr ? nullptr : &state_->store; }
   // The snapshot with which the chain begins. Null if there is none, or while the state is not open.
   const SnapshotInfo* beginning() const {
@@ -69,8 +70,8 @@ class JudgedBlocks {
   }
   std::uint64_t height() const { return height_; }
 
-  // For other peers. Blocks first to last, both included, which are in the ledger: both slots are empty where nothing
-  // is known. Stops as Ledger::ReadBlocks does.
+  // Reads blocks `first` to `last`, both included and in the ledger, for other peers: both slots are empty where
+  // nothing is known. Stops as Ledger::ReadBlocks does.
   base::Result<std::vector<base::Bytes>> ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
 
  private:

@@ -10,7 +10,7 @@
 
 namespace grapevine::follower {
 
-// Of one answer: older changes are left out.
+// The limits of one answer. Older changes are left out.
 struct KeyHistoryLimits {
   std::size_t max_changes = 1000;
   std::size_t max_value_bytes = 16UL << 20;

@@ -112,7 +112,7 @@ base::WorkKind ReadAhead::kind() const {
   return end_ - first_ > config_.near_blocks ? base::WorkKind::kCatchUp : base::WorkKind::kJudge;
 }
 
-// And checks the first part, which in most blocks is all.
+// Parses a block and checks its first part, which is all of most blocks.
 void ReadAhead::Parse(std::uint64_t number, Item& item) {
   item.begun = true;
   const std::uint64_t job = next_job_++;
@@ -120,7 +120,7 @@ void ReadAhead::Parse(std::uint64_t number, Item& item) {
       kind(),
       [block = item.block, configuration = configuration_, checkers = checkers_, part = config_.max_job_transactions] {
         auto prepared = PreparedBlock::Parse(block, configuration);
-        if (!prepared) return std::shared_ptr<PreparedBlock>();  // whoever judges it says why
+        if (!prepared) return std::shared_ptr<PreparedBlock>();  // the judge reports the reason
         checkers->Check(*prepared, 0, std::min(part, prepared->signers.size()));
         return std::make_shared<PreparedBlock>(std::move(*prepared));
       },

@@ -30,13 +30,13 @@ struct NextBlock {
 // waits until that is judged. One executor; destroying it forgets everything.
 class ReadAhead {
  public:
-  // As events of their own. `failed`: a block cannot be read, and nothing more comes.
+  // These callbacks run as events of their own. `failed`: a block cannot be read, and nothing more comes.
   struct Observers {
     std::function<void()> ready;  // Take gives something; once for each block
     std::function<void(const base::Error& error)> failed;
   };
 
-  // From block `next` on, under the configuration that is in force then; null before block 0.
+  // Reads from block `next` on. `configuration` is the one in force at that block; null before block 0.
   ReadAhead(base::Environment environment, ledger::BlockReader blocks, const FollowerConfig& config, std::uint64_t next,
             msp::ChannelConfigPtr configuration, Observers observers);
 
@@ -45,7 +45,7 @@ class ReadAhead {
   // The next blocks below `end` that are ready, as many as are judged together. Behind a configuration block nothing is
   // given before SetConfiguration.
   std::vector<NextBlock> Take(std::uint64_t end);
-  // In force for what comes next.
+  // Sets the configuration that is in force for the following blocks.
   void SetConfiguration(msp::ChannelConfigPtr configuration);
 
  private:
@@ -83,7 +83,7 @@ class ReadAhead {
   base::Handle read_;
   std::uint64_t next_job_ = 0;
   std::map<std::uint64_t, base::Handle> jobs_;
-  // For this configuration; shared with the jobs under way.
+  // The checkers of the current configuration, shared with the jobs under way.
   std::shared_ptr<validation::SignatureCheckers> checkers_ = std::make_shared<validation::SignatureCheckers>();
 };
 

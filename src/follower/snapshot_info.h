@@ -35,7 +35,8 @@ std::string SnapshotHash(const SnapshotInfo& info);
 // The content of kAdditionalFile.
 std::string AdditionalText(const SnapshotInfo& info);
 
-// From the content of both. Nothing unless they are exactly what SignableText and AdditionalText make of it.
+// Parses the contents of both files. Returns nothing unless they are exactly what SignableText and AdditionalText would
+// write.
 std::optional<SnapshotInfo> ParseSnapshotInfo(base::ByteView signable, base::ByteView additional);
 
 }  // namespace grapevine::follower

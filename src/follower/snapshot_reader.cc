@@ -44,7 +44,7 @@ std::optional<std::pair<ByteView, state::StoredValue>> DecodeRecord(ByteView rec
   return std::pair(key, std::move(value));
 }
 
-// Of a small file.
+// Reads a small file of the snapshot.
 Result<std::string> ReadText(const SnapshotSource& snapshot, const char* name) {
   const auto file = snapshot.files->OpenForRead(snapshot.folder + "/" + name);
   if (!file) return std::unexpected(file.error());

@@ -102,7 +102,8 @@ class EarlierIds {
  public:
   explicit EarlierIds(const state::StateStore& store) : store_(store) {}
 
-  // Those before `end` in the order of the file; null: all that are left. `end` itself is left out.
+  // Writes the ids that precede `end` in the order of the file, or all remaining ids if `end` is null. `end` itself is
+  // left out.
   Result<void> Take(const ByteView* end, SnapshotPairWriter& pair) {
     for (;;) {
       if (next_.empty()) {
@@ -209,7 +210,7 @@ class SnapshotWriter {
   }
 
  private:
-  // For visitors: keeps the outcome of a step, and says whether there is a next one.
+  // Keeps the outcome of a visitor's step, and returns whether the visitor should go on.
   bool GoesOn(Result<void>& outcome, Result<void> step) const {
     outcome = std::move(step);
     if (outcome && stop_.stop_requested()) outcome = Fail(ErrorCode::kCancelled, "the snapshot was given up");
@@ -221,7 +222,7 @@ class SnapshotWriter {
   const std::stop_token& stop_;
 };
 
-// Also of the last block before a chain that begins with a snapshot.
+// Returns a block's previous hash. It also works for the last block of the snapshot with which a chain begins.
 Result<std::string> PreviousHashOf(const JudgedBlocks& blocks, std::uint64_t number) {
   if (const SnapshotInfo* beginning = blocks.beginning(); beginning != nullptr && beginning->last_block == number) {
     return beginning->previous_block_hash;

@@ -19,9 +19,9 @@ class StateFolder {
   // Makes it if it is missing. Nobody else may have it open: kUnavailable or kIo then. kCorrupt if it is damaged:
   // Remove it.
   virtual base::Result<std::unique_ptr<base::KeyValueIndex>> Open() = 0;
-  // With which the ledger begins; nothing if it begins with a block.
+  // Returns the snapshot with which the ledger begins; nothing if it begins with a block.
   virtual std::optional<SnapshotSource> snapshot() const { return std::nullopt; }
-  // With everything in it. A crash removes it completely or not at all. It is not open.
+  // Removes the folder and everything in it. A crash removes it completely or not at all. Precondition: it is not open.
   virtual base::Result<void> Remove() = 0;
 };
 

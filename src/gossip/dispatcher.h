@@ -1,4 +1,4 @@
-// Messages of channels to whoever handles their type there.
+// Routes the messages of a channel to the handler that is registered for their type.
 #pragma once
 
 #include <array>
@@ -28,8 +28,8 @@ class Dispatcher final : public comm::Recipient<comm::ReceivedMessagePtr> {
   Dispatcher(const Dispatcher&) = delete;
   Dispatcher& operator=(const Dispatcher&) = delete;
 
-  // From now on messages with such a content in `channel` go to `handler`; without a channel, those of all channels in
-  // which nobody handles them. Destroying the handle, also after the dispatcher, ends it.
+  // Sends messages with this content in `channel` to `handler`; without a channel, those of all channels in which
+  // nobody handles them. Destroying the handle, also after the dispatcher, ends it.
   template <typename Content>
   base::Handle Register(const std::string& channel, Handler handler) {
     return Add(wire::Content(std::in_place_type<Content>).index(), channel, std::move(handler));

@@ -50,7 +50,7 @@ class EnvelopeVerifier {
     std::string channel;          // empty: the identity's signature alone
     std::uint64_t configuration;  // of the channel
     Done done;
-    std::vector<Done> joined{};  // who asked for the same afterwards
+    std::vector<Done> joined{};  // later callers that asked for the same
     bool with_secret = false;    // still to be verified
     base::Handle handle{};
   };

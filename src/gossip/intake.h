@@ -10,13 +10,14 @@
 
 namespace grapevine::gossip {
 
-// A message's place among those in work. Whoever goes on with the message later (a verification is under way) keeps a
-// copy; when the last copy is gone, the place is free.
+// A message's place among those in work. A handler that goes on with the message later (a verification is under way)
+// keeps a copy; when the last copy is gone, the place is free.
 using Ticket = std::shared_ptr<const void>;
 
 struct IntakeConfig {
   std::size_t max_in_work = 256;  // messages whose tickets are out
-  // Of these from one PKI-ID; its further messages are dropped and counted, so that nobody can take all places.
+  // The most messages in work from one PKI-ID. Further ones are dropped and counted, so that no peer can take all
+  // places.
   std::size_t max_in_work_per_peer = 128;
 };
 

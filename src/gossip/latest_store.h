@@ -35,7 +35,7 @@ class LatestStore {
   void Expire(base::SteadyTime now);
   void Erase(const Key& key);
   void Clear();
-  // In order of key, without what has expired.
+  // Returns the entries that have not expired, in order of key.
   std::vector<std::pair<Key, const Value*>> List() const;
   // Remembered keys, also those whose value has expired.
   std::size_t size() const { return entries_.size(); }

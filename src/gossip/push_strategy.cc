@@ -34,7 +34,7 @@ class Part {
  public:
   explicit Part(std::uint64_t self) : begin_(self) {}
 
-  // Without branches, which would be mispredicted for every other point.
+  // This avoids branches, which would be mispredicted for every other point.
   void See(std::uint64_t other) {
     smallest_ = std::min(smallest_, other);
     gap_ = std::min(gap_, other - begin_ - 1);
@@ -56,13 +56,12 @@ class Part {
   std::uint64_t gap_ = UINT64_MAX;  // points between this one and the next larger one
 };
 
-// One or two trees over points of a ring that change with every key, so that everybody's share is the same over
-// time.
+// One or two trees over points of a ring that change with every key, so that everybody's share is the same over time.
 //
 // In the first tree a node's parent is the one whose part contains the node's point divided by the arity. Everybody has
 // exactly one parent, only points in the first 1/arity of the ring have children, and the depth is the logarithm of the
-// number of nodes. The second tree is the same on mirrored points, so that no node is inside both: a node that fails
-// or is missing in somebody's view cuts off nobody as long as the other path holds. Everything depends on points and
+// number of nodes. The second tree is the same on mirrored points, so that no node is inside both: a node that fails or
+// is missing in another node's view cuts off nobody as long as the other path holds. Everything depends on points and
 // never on positions in a list, so that one peer more or less in a view moves only its neighbours.
 class RingPush final : public PushStrategy {
  public:

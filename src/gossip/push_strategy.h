@@ -1,5 +1,5 @@
-// To whom a node pushes a message (a block, an alive message, a state info): its own affair, so a strategy
-// (docs/protocol/dissemination.md#trees).
+// Strategies for choosing the peers to which a node pushes a block, an alive message or a state info. The protocol
+// leaves this choice to each node (docs/protocol/dissemination.md#trees).
 #pragma once
 
 #include <cstddef>

@@ -8,7 +8,7 @@ namespace {
 // Participants that may have common moments: a node in a hundred channels does not ask one peer for everything at once.
 constexpr std::uint64_t kGroup = 16;
 
-// From `now` until the next moment of `phase`, less than an interval.
+// Returns the time from `now` until the next moment of `phase`, which is less than an interval.
 base::Duration Until(base::SteadyTime now, base::Duration phase, base::Duration interval) {
   const base::Duration since = (now.time_since_epoch() - phase) % interval;
   return since > base::Duration::zero() ? interval - since : -since;

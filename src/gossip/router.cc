@@ -10,7 +10,7 @@
 namespace grapevine::gossip {
 namespace {
 
-// As wire::TypeName has it.
+// Returns the same name as wire::TypeName.
 const char* TypeName(EmissionKind kind) {
   switch (kind) {
     case EmissionKind::kBlock:
@@ -136,7 +136,8 @@ void Router::RouteAlive(const Emission& alive) {
     const auto is_inside = [&](const Peer& peer) { return peer.organization == own; };
     return Push(EmissionKind::kAlive, alive.envelope, Choose(alive, view.has_others, view.own, is_inside));
   }
-  // The ring is of those who get it; by lot, like the table, nobody is chosen instead of a hidden peer.
+  // The ring consists of the peers that may get the message. A random choice, like the table, picks no substitute for a
+  // hidden peer.
   const auto chosen = Choose(alive, is_own, is_own ? view.own : view.visible, [&](const Peer& peer) {
     return is_own || peer.organization == own || peer.organization == origin->organization;
   });
@@ -199,7 +200,7 @@ const std::vector<std::size_t>& Router::SettledTargets(base::ByteView key, const
   Targets& last = settled_targets_;
   if (last.key != key || last.view_version != *view_version_ || last.own != &own || last.enters != enters) {
     const wire::PkiId& self = peers_.Self().pki_id;
-    // From itself, which is no candidate: nobody is left out.
+    // The node itself is given as the sender. It is no candidate, so no peer is left out.
     last = {.key = std::string(key),
             .view_version = *view_version_,
             .own = &own,

@@ -1,4 +1,4 @@
-// From a batch of emissions to sends (docs/protocol/dissemination.md#push).
+// Turns a batch of emissions into sends (docs/protocol/dissemination.md#push).
 #pragma once
 
 #include <array>
@@ -75,11 +75,12 @@ class Router {
   // `count` peers for one emission, not the one that it came from.
   std::vector<const Peer*> Select(const Emission& emission, std::size_t count,
                                   const std::function<bool(const Peer&)>& matches) const;
-  // Whom a message about a member goes to: `own` are those of the own organisation who may have it, `matches` says it
-  // of everybody. `with_others`: also some of other organisations.
+  // Chooses the receivers of a message about a member. `own` are the peers of the own organisation that may get it;
+  // `matches` tells that of any peer. `with_others` adds some peers of other organisations.
   std::vector<const Peer*> Choose(const Emission& emission, bool with_others, const Candidates& own,
                                   const std::function<bool(const Peer&)>& matches);
-  // Indexes into `own`: whom a message of this key goes to once the view has settled, whoever sent it.
+  // Returns indexes into `own`: the peers that get a message with this key once the view has settled, regardless of its
+  // sender.
   const std::vector<std::size_t>& SettledTargets(base::ByteView key, const Candidates& own, bool enters);
   const Peer* FindWithSelf(const wire::PkiId& pki_id) const;
   bool IsPulledIfMissed(const Emission& emission) const;

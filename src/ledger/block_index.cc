@@ -164,7 +164,7 @@ Result<void> BlockIndex::ScanTransactionIds(std::uint64_t height, const std::fun
       malformed = key;
       return false;
     }
-    // Those without one have the empty id.
+    // Transactions without an id have the empty one.
     if (id == last || *block >= height) return true;
     last = id;
     return visit(id);
@@ -187,7 +187,7 @@ void BlockIndex::AddBlock(base::IndexBatch& batch, const BlockView& block, Recor
     const std::string place = EncodeLocation(location.file, offset, length);
     offset += length;
 
-    // As Fabric: a transaction that does not parse has the empty id.
+    // A transaction that does not parse has the empty id, as in Fabric.
     const std::string id = TransactionId(transaction);
     std::string key = NumberKey(kTransactionIdKind, id.size());
     key += id;

@@ -79,7 +79,7 @@ class Recovery {
     if (!file) return std::unexpected(file.error());
     if (auto synced = files_.SyncFolder(folder_); !synced) return synced;
     numbers_.push_back(0);
-    // From now on the index tells what was durable, before the first record is written.
+    // The index starts to track what is durable now, before the first record is written.
     recorded_ = BlockFilesInfo{};
     return WriteInfo(*recorded_);
   }

@@ -37,7 +37,8 @@ struct RecoveredFiles {
 // begins where this one did.
 using StopAsked = std::function<bool()>;
 
-// On success the files end with the last block, everything is durable and indexed. Errors: kCorrupt, kIo, kCancelled.
+// Recovers a ledger, so that its files end with the last block and everything is durable and indexed. Errors: kCorrupt,
+// kIo, kCancelled.
 base::Result<RecoveredFiles> RecoverBlockFiles(base::FileSystem& files, BlockIndex& index, const std::string& folder,
                                                const ChainStart& start, const BlockFilesLimits& limits,
                                                const StopAsked& stop_asked = {});

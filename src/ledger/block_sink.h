@@ -11,7 +11,7 @@
 
 namespace grapevine::ledger {
 
-// Who gave a block.
+// The source of a block.
 enum class BlockOrigin : std::uint8_t {
   kOrderer,        // the ordering service: passed on by gossip once it is verified
   kStateTransfer,  // another peer that was asked for it: others ask for themselves
@@ -34,7 +34,7 @@ class BlockSink {
   virtual std::uint64_t next() const = 0;
   // Numbers from next() up to here, excluded, are taken.
   virtual std::uint64_t limit() const = 0;
-  // Of the blocks that wait for those before them, for verification or for the disk.
+  // The size of the blocks that wait for earlier blocks, for verification or for the disk.
   virtual std::size_t pending_bytes() const = 0;
 
   // Takes a block whose header may say anything: it is checked here. `done` runs once, as an event of

@@ -25,7 +25,7 @@ struct BlockStoreConfig {
   std::string folder;   // of this channel's block files; made if missing
   std::string channel;  // prefix of its keys in the index
   BlockFilesLimits limits;
-  // For a new store that begins after a snapshot; an existing one keeps what it began with.
+  // The beginning of a new store that starts after a snapshot. An existing store keeps its own.
   ChainStart start;
 };
 
@@ -43,7 +43,7 @@ class BlockReader {
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id, std::uint64_t height) const;
   // kNotFound if no block below `height` has it.
   base::Result<TransactionLocation> FindTransaction(base::ByteView id, std::uint64_t height) const;
-  // As BlockIndex has it.
+  // Calls BlockIndex::ScanTransactionIds.
   base::Result<void> ScanTransactionIds(std::uint64_t height,
                                         const std::function<bool(base::ByteView id)>& visit) const {
     return index_.ScanTransactionIds(height, visit);
@@ -74,8 +74,8 @@ struct AppendOutcome {
 //
 // What it stores of a block: slots of the metadata as received, except that slot 2 gets one code "not validated" (254)
 // per transaction unless it has one code per transaction already. What a node knows of them is kept elsewhere, so slot
-// 2 of any block here is somebody's claim at best: the file `grapevine_unvalidated` in the folder says so, to people
-// and to `ledger info`.
+// 2 of any block here is another peer's claim at best: the file `grapevine_unvalidated` in the folder says so, to
+// people and to `ledger info`.
 class BlockStore {
  public:
   // Opens or creates the store and recovers it (block_recovery.h), for minutes if the index has lost many blocks.

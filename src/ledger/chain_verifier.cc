@@ -93,7 +93,7 @@ class ChainVerifier {
       }
     }
     if (is_config) {
-      // Without a configuration, after a snapshot, the first one found is the trust anchor.
+      // A chain that begins after a snapshot has no configuration yet: the first one found is the trust anchor.
       TakeConfig(number, serialized, genuine || channel_config_ == nullptr);
     } else if (number == 0) {
       Problem("block 0 is not a configuration block: there is nothing to verify signatures with");

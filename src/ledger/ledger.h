@@ -65,17 +65,18 @@ class Ledger {
   std::uint64_t first_block() const { return first_block_; }
   // Header hash of block height - 1 (raw), what the next block must follow.
   const std::string& current_hash() const { return current_hash_; }
-  // As of height(). Nothing if the chain is empty, or began with a snapshot after it.
+  // The latest configuration block below height(). Nothing if the chain is empty, or began with a snapshot after it.
   const std::optional<ConfigBlock>& config_block() const { return config_block_; }
-  // For jobs that read for themselves: of what is there only the blocks below height() are durable.
+  // A reader for jobs that read on their own. Only the blocks below height() are durable.
   const BlockReader& reader() const { return reader_; }
 
   // Appends a verified block: its number must be the height when its turn comes, its previous_hash
   // the current hash, its data hash right; else kInvalid. Commits happen one after the other in the order of the calls.
   // `done` with success: the block is durable and the height includes it.
   base::Handle Commit(msp::Block block, Done<void> done);
-  // For whoever opens the ledger again: commits that wait are dropped, and there must be no further ones. `closed` runs
-  // as an event of its own when none is being written any more; once the ledger is destroyed then, its folder is free.
+  // Prepares the ledger for being opened again: commits that wait are dropped, and there must be no further ones.
+  // `closed` runs as an event of its own when none is being written any more; once the ledger is destroyed then, its
+  // folder is free.
   void Close(base::Task closed);
 
   // A serialised common.Block as stored (BlockStore says what that means for slot 2); kNotFound at and above the

@@ -64,8 +64,8 @@ bool AliveAdmission::IsElsewhere(const wire::Envelope& envelope, const wire::Ali
   return !is_known || (!internal.empty() && internal != config_.endpoint);
 }
 
-// Of interest are an incarnation that outranks this one, and another peer that uses the same key. Earlier
-// messages of this very start may name an external endpoint that has changed since.
+// A message about this node matters only if its incarnation outranks ours, or if another peer uses the same key.
+// Earlier messages of this very start may name an external endpoint that has changed since.
 std::optional<Refusal> AliveAdmission::TestOwn(const wire::Envelope& envelope, const wire::AliveMessage& alive) const {
   const std::uint64_t incarnation = alive.timestamp.incarnation;
   if (incarnation > own_.incarnation()) return std::nullopt;
@@ -105,8 +105,8 @@ std::optional<Admission> AliveAdmission::Screen(Source source, const wire::Envel
   if (!envelope.is_signed()) return Refuse(source, Refusal::kUnsigned);
   const bool has_identity = known != nullptr || !alive.identity.empty() || !mapper_.OrganizationOf(pki_id).empty();
   if (has_identity) return std::nullopt;
-  // Of the own organisation, whose members alone see the secret part: others have its identity. That of a foreign peer
-  // may be one that this node can never learn, and the usual rounds bring it if not.
+  // A secret part shows that the peer is of the own organisation, so other members have its identity. A foreign peer's
+  // identity may be one that this node can never learn; otherwise the usual rounds bring it.
   if (envelope.has_secret()) rounds_.Suspect();
   return Refuse(source, Refusal::kUnknownIdentity);
 }

@@ -51,7 +51,8 @@ class AliveAdmission {
   // The outcome if it is clear without looking at a signature; cheap.
   std::optional<Admission> Screen(Source source, const wire::Envelope& envelope, const wire::AliveMessage& alive,
                                   bool direct);
-  // For what Screen lets through: `done` gets the outcome as an event of its own, not after this object is gone.
+  // Checks an offer that Screen has let through. `done` gets the outcome as an event of its own, but not after this
+  // object is gone.
   void Check(AliveOffer&& offer, Done&& done);
 
  private:

@@ -35,8 +35,8 @@ struct MembershipConfig {
   base::Duration gathering = 1s;
   base::Duration response_wait = 5s;  // for the response to a membership request that must arrive
 
-  // The greatest incarnation that this peer is known to have used; the new one is greater also if the clock is not.
-  // Whoever stores it asks Discovery::incarnation().
+  // The greatest incarnation that this peer is known to have used; the new one is greater also if the clock is not. The
+  // code that stores it gets it from Discovery::incarnation().
   std::uint64_t last_incarnation = 0;
   // A peer that is unknown or dead, and by its own account (incarnation plus sequence times alive_interval) last spoke
   // longer ago than this, is alive only when it speaks itself on its own connection; until then it is dead and gets
@@ -59,7 +59,7 @@ inline std::string FirstExternalEndpoint(const MembershipConfig& config) {
   return config.hidden ? std::string() : config.external_endpoint;
 }
 
-// Who has not been heard of for so long is overdue: its last alive message was missed, or it is dead. A message waits a
+// The silence after which a member is overdue: its last alive message was missed, or it is dead. A message waits a
 // fifth of an interval at most (`gathering`), and is on its way for less than the rest.
 inline base::Duration OverdueAfter(const MembershipConfig& config) { return config.alive_interval * 3 / 2; }
 

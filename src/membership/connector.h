@@ -20,15 +20,15 @@ namespace grapevine::membership {
 struct Contact {
   base::Endpoint endpoint;
   std::string organization;  // declared MSP id; empty: unknown
-  bool must_be_own =
-      false;  // whoever answers must be of the own organisation: bootstrap peers, and anchors declared as such
+  bool must_be_own = false;  // the peer must be of the own organisation: bootstrap peers, and anchors declared as such
 
   friend auto operator<=>(const Contact&, const Contact&) = default;
 };
 
-// Identifies whoever answers at an endpoint by a probing handshake and asks it for its members; tries again for ever
-// while the contact is wanted, after pauses that grow by half each time and vary by a fifth up or down. An endpoint
-// wanted by several (bootstrap, several channels) is contacted once. One executor. Destroying it gives everything up.
+// Identifies the peer that answers at an endpoint by a probing handshake and asks it for its members; tries again for
+// ever while the contact is wanted, after pauses that grow by half each time and vary by a fifth up or down. An
+// endpoint wanted by several (bootstrap, several channels) is contacted once. One executor. Destroying it gives
+// everything up.
 class Connector {
  public:
   static constexpr std::size_t kMaxAttempts = 16;  // under way at a time; other endpoints wait for their turn
@@ -51,10 +51,10 @@ class Connector {
   // once, also if another owner's contact has been made before; one that the owner wanted already goes on as it was. Of
   // several contacts with one endpoint the least demanding counts.
   void Want(const std::string& owner, const std::vector<Contact>& contacts);
-  // Whether somebody wants the endpoint, contacted or not: such members are never forgotten.
+  // Whether the endpoint is wanted, contacted or not: such members are never forgotten.
   bool IsWanted(const base::Endpoint& endpoint) const;
-  // A member was forgotten: where contact has been made with it, it is made anew, with whoever answers then. Starts
-  // with the least pause.
+  // A member was forgotten: where contact has been made with it, it is made anew, with the peer that answers then.
+  // Starts with the least pause.
   void Forgotten(const wire::PkiId& member);
   // Endpoints with which some owner's contact has not been made yet.
   std::size_t under_way() const;

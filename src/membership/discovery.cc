@@ -11,7 +11,7 @@ namespace {
 
 constexpr char kBootstrap[] = "bootstrap";
 
-// Who was heard on its own connection within so many alive intervals still goes by its PKI-ID.
+// A peer that was heard on its own connection within this many alive intervals still uses its PKI-ID.
 constexpr int kFreshIntervals = 2;
 
 // Alive messages of so many intervals, a minute by default, take the same tree (gossip/router.h): a node gets them from
@@ -197,8 +197,9 @@ void Discovery::Pushed(const AliveOffer& offer, Admission admission) {
   PassOn(*offer.envelope, offer.alive->timestamp, pki_id, sender, patience);
 }
 
-// By a request or a response. When the push comes that this has overtaken it is a duplicate, and those who expect it
-// from here would wait for their sync. Not who was not alive here before: at the start that is everybody.
+// Handles an alive message that came in a request or response. The push that it has overtaken will be a duplicate, so
+// it is forwarded now; otherwise the peers that expect it from here would wait for their sync. Members that were not
+// alive here before are not forwarded: at the start that is everybody.
 void Discovery::Learned(const wire::PkiId& subject, Admission admission) {
   if (admission == Admission::kDoubted) return reconnector_.Contact(subject);
   if (admission != Admission::kRefreshed || config_.gathering == base::Duration::zero()) return;
@@ -219,7 +220,8 @@ void Discovery::PassOn(const wire::Envelope& envelope, const wire::PeerTime& tim
                       .patience = patience});
 }
 
-// By the message's own account of the time: whatever the clocks say, the same for all who have the same alive interval.
+// Derives the key from the message's own timestamp, so that all peers with the same alive interval get the same key,
+// whatever their clocks say.
 const base::Bytes& Discovery::TreeKey(const wire::PeerTime& timestamp) {
   const auto interval = static_cast<std::uint64_t>(config_.alive_interval.count());
   const std::uint64_t period = (timestamp.incarnation / interval + timestamp.sequence) / kIntervalsPerTree;
@@ -278,7 +280,7 @@ base::Handle Discovery::Introduce(const comm::ConnectionInfo& remote, const base
   return environment_.executor.After(base::Duration::zero(), [done = std::move(done)]() mutable { done(true); });
 }
 
-// A peer that is there under its old PKI-ID has not switched: somebody else answered at its endpoint.
+// A peer that is there under its old PKI-ID has not switched: another peer answered at its endpoint.
 void Discovery::IdentitySwitched(const wire::PkiId& pki_id) {
   const MemberRecord* record = roster_.table().Find(pki_id);
   if (record == nullptr) return;

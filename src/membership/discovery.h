@@ -1,4 +1,5 @@
-// Who is there, where, and alive (docs/protocol/membership.md).
+// The members of the network: which peers exist, where they are, and whether they are alive
+// (docs/protocol/membership.md).
 #pragma once
 
 #include <cstddef>
@@ -90,7 +91,7 @@ class Discovery final : public gossip::PeerView {
   const gossip::Peer* Find(const wire::PkiId& pki_id) const override;
   const gossip::Peer& Self() const override { return self_; }
 
-  // In order of PKI-ID.
+  // These return members in order of PKI-ID.
   std::vector<Member> Members() const { return List(/*alive=*/true); }  // GetMembership
   std::vector<Member> DeadMembers() const { return List(/*alive=*/false); }
   std::optional<Member> Lookup(const wire::PkiId& pki_id) const;  // alive, dead or self
@@ -99,11 +100,12 @@ class Discovery final : public gossip::PeerView {
   void UpdateMetadata(base::Bytes metadata) { own_.SetMetadata(std::move(metadata)); }
   void UpdateExternalEndpoint(std::string endpoint);
 
-  // Of this start; greater than every earlier one. May grow when an own message of a later incarnation turns up.
+  // The incarnation of this start, which is greater than every earlier one. May grow when an own message of a later
+  // incarnation turns up.
   std::uint64_t incarnation() const { return own_.incarnation(); }
   DiscoverySizes sizes() const;
 
-  // Called as an event of its own when somebody became alive, dead or forgotten, or changed its endpoint; once per
+  // Called as an event of its own when a member became alive, dead or forgotten, or changed its endpoint; once per
   // event however much changed.
   base::Handle OnChange(std::function<void()> observer) { return roster_.OnChange(std::move(observer)); }
 

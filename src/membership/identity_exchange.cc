@@ -47,7 +47,7 @@ struct Update {
 
 // Identities that the mapper refused, for a while. Never more than `capacity`: the oldest makes room, so that filling
 // it only makes the others be asked for again. A PKI-ID does not determine where its identity is split into MSP id and
-// certificate, so a hostile peer that happens to be the one asked for somebody's identity can get it in here: that
+// certificate, so a hostile peer that happens to be the one asked for another peer's identity can get it in here: that
 // delays it by this time, where silence would delay it by one round.
 class RefusedIdentities {
  public:
@@ -198,7 +198,8 @@ bool IdentityExchange::Impl::MayKnow(const comm::ConnectionInfo& requester, cons
   const bool is_self = pki_id == mapper_.own_pki_id();
   const std::string& origin = is_self ? self.organization : organization;
   if (requester.organization.empty() || origin.empty()) return false;
-  // Who is gone for good is not offered: one would have it from the other for ever, whoever forgets it first.
+  // The identity of a peer that is gone for good is not offered: peers would otherwise learn it from each other for
+  // ever.
   const gossip::Peer* peer = is_self ? &self : peers_.Find(pki_id);
   if (peer == nullptr) return false;
   if (requester.organization == self.organization) return true;
@@ -277,7 +278,7 @@ void IdentityExchange::Impl::Receive(const comm::ReceivedMessage& update, std::v
   Continue(id);
 }
 
-// Or the reason of the refusal.
+// Returns the decoded item, or the reason for refusing it.
 std::expected<Item, const char*> IdentityExchange::Impl::Decode(const wire::Envelope& envelope) const {
   if (envelope.encoded().size() > config_.max_item_bytes) return std::unexpected("too_large");
   if (!envelope.is_signed()) return std::unexpected("unsigned");
@@ -328,7 +329,7 @@ void IdentityExchange::Impl::Verified(std::uint64_t id, const base::Result<void>
     return;
   }
   if (!IsVerdict(verdict.error().code)) return DropRest(id, "not_verified", verdict.error().message);
-  // Is the signature wrong, or does this node not know whoever certified the identity?
+  // Is the signature wrong, or does this node not know the identity's CA?
   update.step = crypto_.Validate(
       item.identity, [this, id, why = verdict.error().message](const base::Result<msp::IdentityInfo>& identity) {
         if (identity.has_value()) return DropRest(id, "bad_signature", std::string(why));

@@ -1,4 +1,4 @@
-// Who is behind a PKI-ID: identities pulled from other members (docs/protocol/dissemination.md#identities).
+// Pulls the identities behind PKI-IDs from other members (docs/protocol/dissemination.md#identities).
 #pragma once
 
 #include <cstddef>

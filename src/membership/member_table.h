@@ -32,17 +32,17 @@ struct MemberRecord {
   std::optional<base::SteadyTime> last_direct;  // when one came on the member's own connection
 };
 
-// A valid alive message about somebody else, on its way into the table. Borrows the message for the call.
+// A valid alive message about another peer, on its way into the table. Borrows the message for the call.
 struct Sighting {
   const wire::AliveMessage& alive;
   const wire::Envelope& envelope;
   std::string organization{};
   bool direct = false;   // it came on the connection of the peer that it is about
-  bool doubted = false;  // of somebody not alive: old by its own account, and not direct
+  bool doubted = false;  // about a peer that is not alive: old by its own account, and not direct
 };
 
-// A plain data structure: timestamps of everybody who was ever heard of, records of those who are not forgotten. A
-// PKI-ID has either a record or a tombstone. One executor.
+// A plain data structure: timestamps of every peer ever heard of, records of the peers that are not forgotten. A PKI-ID
+// has either a record or a tombstone. One executor.
 class MemberTable {
  public:
   enum class Acceptance { kAccept, kDuplicate, kOlder, kFull };
@@ -84,7 +84,8 @@ class MemberTable {
   // Null if there is no record.
   const MemberRecord* Find(const wire::PkiId& pki_id) const;
   const wire::PkiIdMap<MemberRecord>& members() const { return members_; }
-  // In order of PKI-ID; rebuilt only after a change, valid until the next one.
+  // Returns the alive members in order of PKI-ID. The list is rebuilt only after a change, and is valid until the next
+  // one.
   const std::vector<gossip::Peer>& Alive() const;
   // Another number whenever Alive() has changed.
   std::uint64_t version() const { return version_; }

@@ -25,8 +25,8 @@ class OwnAlive {
   OwnAlive(const base::Environment& environment, msp::MessageCrypto& crypto, const MembershipConfig& config,
            const wire::PkiId& pki_id, base::Bytes identity);
 
-  // A message that nobody has seen yet, with the secret part. Whoever asks while one is being signed gets that one.
-  // `done` runs as an event of its own.
+  // Signs a new message, with the secret part. A caller that asks while one is being signed gets that one. `done` runs
+  // as an event of its own.
   void Sign(Done done);
   // The newest message if it is younger than an alive interval, else as Sign.
   void Current(Done done);
@@ -57,7 +57,7 @@ class OwnAlive {
   wire::PkiId pki_id_;
   base::Bytes identity_;
   base::SteadyTime start_;
-  base::SteadyTime identity_until_;  // for those who meet this peer only now
+  base::SteadyTime identity_until_;  // for peers that meet this one only now
   std::string external_endpoint_;
   base::Bytes metadata_;
   wire::PeerTime timestamp_;

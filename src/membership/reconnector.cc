@@ -56,7 +56,7 @@ void Reconnector::Round() {
   armed_ = false;
   if (roster_.table().dead() == 0) return;
   ArmRound();
-  // Who has not been reached in the last round is still in line.
+  // Members that were not reached in the last round are still in line.
   if (waiting_.empty()) {
     for (const auto& [pki_id, record] : roster_.table().members()) {
       if (!record.alive && !record.peer.endpoint.empty() && !probing_.contains(pki_id)) waiting_.push_back(pki_id);

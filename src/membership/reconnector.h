@@ -12,15 +12,16 @@
 
 namespace grapevine::membership {
 
-// Once per reconnection interval, with jitter, every dead member is probed, a few at a time; who answers is asked for
-// its members, whereupon it says that it lives. Without dead members there is no timer. One executor; references are
-// borrowed.
+// Once per reconnection interval, with jitter, every dead member is probed, a few at a time; one that answers is asked
+// for its members, whereupon it says that it lives. Without dead members there is no timer. One executor; references
+// are borrowed.
 class Reconnector {
  public:
   Reconnector(const base::Environment& environment, comm::Comm& comm, const MembershipConfig& config,
               const Roster& roster, Requester& requester);
 
-  // The roster has changed: whoever is no longer dead is left alone, and if anybody is dead, rounds go on.
+  // Call this when the roster has changed. Members that are no longer dead are left alone; rounds go on while any
+  // member is dead.
   void Update();
   // Out of turn.
   void Contact(const wire::PkiId& pki_id);

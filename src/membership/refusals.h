@@ -21,7 +21,7 @@ enum class Refusal : std::uint8_t {
   kTooOld,       // dead entry that others have long forgotten
   kMalformed,    // the element is no message
   kWrongType,    // the element is another message
-  kWrongSender,  // self information of somebody else
+  kWrongSender,  // self information of another peer
   kTooLarge,     // max_alive_bytes
   kUnsigned,
   kBadIdentity,  // the embedded identity is not accepted

@@ -25,8 +25,8 @@ class Requester {
   // No answer is waited for. Peers to which not even this node may be disclosed are left out.
   void Ask(const std::vector<gossip::Peer>& peers, News news);
 
-  // Asks whoever was found at `endpoint`, of whom no more is known; `done` gets true when its response has come, false
-  // after `response_wait`. The internal endpoint is told to the own organisation only.
+  // Asks the peer that was found at `endpoint`, of which no more is known; `done` gets true when its response has come,
+  // false after `response_wait`. The internal endpoint is told to the own organisation only.
   base::Handle Introduce(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
                          std::move_only_function<void(bool answered)> done);
   // A response has come.

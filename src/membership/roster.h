@@ -1,5 +1,5 @@
-// Who lives, who has died, who is forgotten, and who wants to know (docs/protocol/membership.md#expiry). Internal to
-// the room.
+// Keeps track of which members are alive, dead or forgotten, and tells observers (docs/protocol/membership.md#expiry).
+// Internal to the room.
 #pragma once
 
 #include <cstdint>
@@ -34,7 +34,7 @@ class Roster {
          std::function<void(const wire::PkiId&)> forgotten);
 
   const MemberTable& table() const { return table_; }
-  // Those who are alive.
+  // The time at which the alive members last changed.
   base::SteadyTime unchanged_since() const { return unchanged_since_; }
 
   MemberTable::Change See(const Sighting& sighting);
@@ -44,7 +44,7 @@ class Roster {
   // Its identity is gone or was replaced.
   void Purge(const wire::PkiId& pki_id, const char* reason);
 
-  // Somebody became alive, dead or forgotten, or moved: once per event however much changed.
+  // Calls `observer` when a member became alive, dead or forgotten, or moved: once per event, however much changed.
   base::Handle OnChange(std::function<void()> observer) { return observers_.Add(std::move(observer)); }
 
  private:

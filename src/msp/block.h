@@ -35,14 +35,14 @@ struct BlockView {
   std::vector<base::ByteView> transactions;  // each a serialised common.Envelope
   std::vector<base::ByteView> metadata;      // slot 0: signatures, 1: last configuration (old)
 
-  // Of all transactions without separators.
+  // Hashes all transactions, concatenated without separators.
   crypto::Digest DataHash() const;
 };
 
 // Decodes a serialised common.Block; presence of its parts is judged by the rules that need them.
 base::Result<BlockView> ParseBlock(base::ByteView serialized);
 
-// A serialised common.Block on its way, taken apart once, when it comes in. Whoever has bytes has a block, which may be
+// A serialised common.Block on its way, taken apart once, when it comes in. Any bytes make a block, which may be
 // malformed. A value: copies share everything. Immutable, any thread.
 class Block {
  public:
@@ -54,7 +54,7 @@ class Block {
   std::size_t size() const { return bytes().size(); }
   // Borrows from the bytes; not set: why it is no block.
   const base::Result<BlockView>& view() const { return content_->view; }
-  // Of its header, raw; empty if there is none.
+  // The raw hash of the header; empty if there is no header.
   const std::string& hash() const { return content_->hash; }
   bool is_config() const { return content_->is_config; }
 

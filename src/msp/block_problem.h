@@ -7,7 +7,7 @@
 
 namespace grapevine::msp {
 
-// Of bytes that are no configuration block: "it is JSON, ...", "block 7 is not a configuration block".
+// Describes bytes that are not a configuration block: "it is JSON, ...", "block 7 is not a configuration block".
 std::string DescribeNonConfigBlock(base::ByteView bytes);
 
 }  // namespace grapevine::msp

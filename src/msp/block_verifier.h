@@ -14,11 +14,12 @@
 
 namespace grapevine::msp {
 
-// Who has signed blocks of a channel so far, deserialised: each certificate is parsed and its chain checked once, not
-// for every block. Of one configuration. A value: copies share the identities, and each job has a copy of its own.
+// The deserialised identities that have signed a channel's blocks so far: each certificate is parsed and its chain
+// checked once, not for every block. It belongs to one configuration. A value: copies share the identities, and each
+// job has a copy of its own.
 class BlockSigners {
  public:
-  // As MspManager::Deserialize. Remembers the first kMaxKnown of usual size; consenters are fewer.
+  // Deserialises like MspManager::Deserialize. Remembers the first kMaxKnown of usual size; consenters are fewer.
   base::Result<IdentityPtr> Deserialize(const MspManager& manager, const base::Bytes& identity);
 
  private:

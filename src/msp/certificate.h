@@ -35,12 +35,12 @@ class Certificate {
   // DER of the names; equality of bytes is equality of names, as in Go.
   const std::string& subject() const { return subject_; }
   const std::string& issuer() const { return issuer_; }
-  // For messages.
+  // The subject's names as text, for messages.
   const std::string& subject_text() const { return subject_text_; }
   const std::string& common_name() const { return common_name_; }
   // All values, in any RDN, in order.
   const std::vector<std::string>& organizational_units() const { return organizational_units_; }
-  // As IntegerText gives it.
+  // The serial number, in the format of IntegerText.
   const std::string& serial() const { return serial_; }
 
   base::WallTime not_before() const { return not_before_; }

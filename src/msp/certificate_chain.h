@@ -9,7 +9,7 @@
 
 namespace grapevine::msp {
 
-// From the certificate in question up to a root. A root itself has a chain of one.
+// A chain from the certificate in question up to a root. A root itself has a chain of one.
 using CertificateChain = std::vector<CertificatePtr>;
 
 // The only chain of `certificate`, as of its own NotBefore + 1 second. Chains are distinguished by their certificates,

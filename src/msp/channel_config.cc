@@ -69,7 +69,7 @@ constexpr KnownValue kApplicationOrganizationValues[] = {
     {"AnchorPeers", Decodes<::protos::AnchorPeers>},
 };
 
-// What this version can honour; whoever meets another name must stop using the channel.
+// The capabilities that this version supports. A peer that meets another one must stop using the channel.
 const std::set<std::string> kKnownChannelCapabilities = {"V1_1", "V1_3", "V1_4_2", "V1_4_3", "V2_0", "V3_0"};
 const std::set<std::string> kKnownApplicationCapabilities = {
     "V1_1", "V1_2", "V1_3", "V1_4_2", "V2_0", "V2_5", "V1_1_PVTDATA_EXPERIMENTAL", "V1_1_RESOURCETREE_EXPERIMENTAL"};

@@ -56,16 +56,16 @@ class ChannelConfig {
   // one of them has with the same definition is shared with it instead of being set up anew.
   using Relatives = std::span<const std::shared_ptr<const ChannelConfig>>;
 
-  // From a serialised common.Block with exactly one transaction, of type CONFIG. kInvalid, naming the group or value,
+  // Reads a serialised common.Block with exactly one transaction, of type CONFIG. kInvalid, naming the group or value,
   // if the configuration must not be applied; a required capability that this version does not know is such a reason.
   static base::Result<std::shared_ptr<const ChannelConfig>> FromBlock(base::ByteView block, Relatives relatives = {});
-  // From a serialised common.ConfigEnvelope.
+  // Reads a serialised common.ConfigEnvelope.
   static base::Result<std::shared_ptr<const ChannelConfig>> FromEnvelope(std::string channel_id,
                                                                          base::ByteView config_envelope,
                                                                          Relatives relatives = {});
 
   const std::string& channel_id() const { return channel_id_; }
-  // Whoever has a newer one ignores this one.
+  // The configuration's sequence number. A configuration with a higher one supersedes it.
   std::uint64_t sequence() const { return sequence_; }
 
   // /Channel has capability V3_0.
@@ -73,14 +73,14 @@ class ChannelConfig {
   const std::set<std::string>& channel_capabilities() const { return channel_capabilities_; }
   const std::set<std::string>& application_capabilities() const { return application_capabilities_; }
 
-  // By MSP id.
+  // The application organisations by MSP id.
   const std::map<std::string, ApplicationOrganization>& application_organizations() const {
     return application_organizations_;
   }
   // TLS root and intermediate CAs of the application organisations: whom gossip trusts.
   const std::vector<CertificatePtr>& application_tls_authorities() const { return application_tls_authorities_; }
 
-  // By the name of the group.
+  // The orderer organisations by the name of their group.
   const std::map<std::string, OrdererOrganization>& orderer_organizations() const { return orderer_organizations_; }
   // host:port, of the channel as a whole: for use when no organisation has addresses.
   const std::vector<std::string>& orderer_addresses() const { return orderer_addresses_; }

@@ -7,7 +7,7 @@
 
 namespace grapevine::msp {
 
-// SHA-256(PKI-ID || channel name): the PKI-ID of a state info's subject, or of whoever asks for state infos.
+// SHA-256(PKI-ID || channel name): the PKI-ID of a state info's subject, or of the peer that asks for state infos.
 inline crypto::Digest ChannelMac(const wire::PkiId& pki_id, base::ByteView channel) {
   return crypto::Sha256({pki_id.view(), channel});
 }

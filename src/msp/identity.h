@@ -42,7 +42,7 @@ class Identity {
   const std::string& identifier() const { return identifier_; }
   // Empty if the chain is not one that may vouch for an identity.
   const std::vector<OrganizationalUnit>& organizational_units() const { return organizational_units_; }
-  // Of signed messages.
+  // The hash algorithm for signed messages.
   crypto::HashAlgorithm hash() const { return hash_; }
   // Whether it is a valid member. Deserialising does not require it.
   const base::Result<void>& validation() const { return validation_; }
@@ -51,7 +51,7 @@ class Identity {
   // kInvalid with the reason; also for a key that cannot sign in Fabric (RSA). What stands behind r and s is ignored,
   // as it must be for blocks, so that one signature has one verdict wherever it is used.
   base::Result<void> Verify(base::ByteView message, base::ByteView signature) const;
-  // The same identity, which verifies with `key`: its own, precomputed.
+  // Returns a copy that verifies with `key`, which is this identity's own key, precomputed.
   std::shared_ptr<const Identity> With(std::shared_ptr<const crypto::PublicKey> key) const;
 
  private:

@@ -13,14 +13,14 @@
 
 namespace grapevine::msp {
 
-// Whom a node asks about identities: the MSP of its own organisation first, then its channels in order of name.
+// The MSPs that a node asks about identities: that of its own organisation first, then its channels in order of name.
 struct Deserializers {
   MspPtr local;
   std::map<std::string, ChannelConfigPtr> channels;
 };
 
 struct IdentityVerdict {
-  std::string organization;            // MSP id of whoever can deserialise it, valid or not; empty if nobody can
+  std::string organization;            // MSP id of the MSP that can deserialise it, valid or not; else empty
   base::Result<IdentityPtr> identity;  // validated
   std::string channel;                 // that validated it; empty: the local MSP
 };

@@ -33,7 +33,7 @@ struct IdentityMapper::State : std::enable_shared_from_this<State> {
     std::uint64_t listed_as = 0;  // key in by_use, the number of this or of an earlier use; 0: not there
   };
   using Records = wire::PkiIdMap<Record>;
-  // One answer that somebody waits for; `done` is empty once its handle is gone.
+  // One answer that a caller waits for; `done` is empty once its handle is gone.
   struct Waiter {
     Done<Entry> done;
   };
@@ -79,7 +79,8 @@ struct IdentityMapper::State : std::enable_shared_from_this<State> {
 
   Records records;
   std::uint64_t uses = 0;
-  // Without the own one. A use does not move its record, which would touch those beside it: LongestUnused does.
+  // The identities other than the own one, by last use. A use does not move its record, which would touch its
+  // neighbours: LongestUnused does that.
   std::map<std::uint64_t, wire::PkiId> by_use;
   std::map<std::pair<wire::PkiId, base::Bytes>, Insertion> insertions;
   std::map<std::uint64_t, Sweep> sweeps;

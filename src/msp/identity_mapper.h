@@ -50,11 +50,11 @@ class IdentityMapper {
   base::Handle Put(const wire::PkiId& pki_id, base::Bytes identity, Done<Entry> done);
   // Marks the entry used now.
   std::optional<Entry> Get(const wire::PkiId& pki_id);
-  // Without marking it used; empty if unknown.
+  // Returns the identity's MSP id without marking it used; empty if it is unknown.
   std::string OrganizationOf(const wire::PkiId& pki_id) const;
   // Get, then MessageCrypto::Verify. kNotFound if unknown.
   base::Handle Verify(const wire::PkiId& pki_id, base::Bytes signature, base::Bytes message, Done<void> done);
-  // In order of PKI-ID; does not mark used.
+  // Returns all entries in order of PKI-ID, without marking them used.
   std::vector<Entry> List() const;
 
   // Every identity that `suspected` names is validated anew and purged if it fails; at each configuration update

@@ -9,7 +9,7 @@
 
 namespace grapevine::msp {
 
-// As the one without name; `name` is that of the sub-policies.
+// Makes an implicit policy whose errors mention `name`, the name of the sub-policies.
 PolicyPtr MakeImplicitMetaPolicy(ImplicitMetaRule rule, std::string name, std::vector<PolicyPtr> sub_policies,
                                  MspManagerPtr manager);
 

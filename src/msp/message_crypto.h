@@ -37,13 +37,14 @@ class MessageCrypto {
   virtual base::Handle Validate(base::Bytes identity, Done<IdentityInfo> done) = 0;
   // MSP id, empty if no MSP knows it. Does not look at expiry, revocation or OUs.
   virtual base::Handle OrganizationOf(base::Bytes identity, Done<std::string> done) = 0;
-  // Of the own organisation a plain signature check, of another one the Readers of its channel must accept it.
+  // Verifies a peer's signature. For the own organisation that is a plain signature check; for another one the Readers
+  // of its channel must accept it.
   virtual base::Handle Verify(base::Bytes identity, base::Bytes signature, base::Bytes message, Done<void> done) = 0;
   // /Channel/Application/Readers of `channel`.
   virtual base::Handle VerifyByChannel(std::string channel, base::Bytes identity, base::Bytes signature,
                                        base::Bytes message, Done<void> done) = 0;
-  // Whether the signature satisfies `policy`, a serialised common.SignaturePolicyEnvelope, under the MSPs of `channel`:
-  // who may have the private data of a collection.
+  // Whether the signature satisfies `policy`, a serialised common.SignaturePolicyEnvelope, under the MSPs of `channel`.
+  // Such policies say which peers may have the private data of a collection.
   virtual base::Handle VerifyByPolicy(std::string channel, base::Bytes policy, base::Bytes identity,
                                       base::Bytes signature, base::Bytes message, Done<void> done) = 0;
   // Signature of the local signing identity over `message`.

@@ -145,7 +145,7 @@ Result<void> Msp::State::CheckNodeOus(const std::vector<OrganizationalUnit>& uni
   int count = 0;
   for (const OrganizationalUnit& unit : units) {
     const NodeOu* node_ou = nullptr;
-    // Of roles with the same name the last one counts; in older versions it is the first.
+    // If several roles have the same name, the last one counts; in older MSP versions the first one does.
     for (const auto* candidate : {&client_ou, &peer_ou, &admin_ou, &orderer_ou}) {
       const bool is_open = node_ou == nullptr || version >= MspVersion::kV1_4_3;
       if (is_open && *candidate && (*candidate)->name == unit.name) node_ou = &**candidate;

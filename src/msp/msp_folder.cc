@@ -36,7 +36,7 @@ const std::map<std::string, std::string>& FilesOf(const MspFolder& folder, const
   return it == folder.end() ? kNone : it->second;
 }
 
-// Without empty parts, "." and "..", as far as there is something to go back from.
+// Removes empty parts and "." from a path, and ".." as far as there is a part to go back from.
 std::string CleanPath(std::string_view path) {
   std::vector<std::string_view> parts;
   while (!path.empty()) {
@@ -107,7 +107,7 @@ class FolderReader {
     }
   }
 
-  // As CopyPem. PEM of anything else is an error, which here can still be told by the name of the file.
+  // Copies like CopyPem, but reports PEM that is no certificate, while the file's name is still known.
   template <typename Field>
   void CopyCertificates(const std::string& subfolder, Field& field) {
     CopyPem(subfolder, field);
@@ -209,7 +209,7 @@ class FolderReader {
   std::optional<base::Error> broken_;  // the first file that makes the MSP unusable
 };
 
-// In whatever file of keystore it is.
+// Finds the private key in any file of the keystore.
 Result<crypto::PrivateKey> FindPrivateKey(const MspFolder& folder, const crypto::PublicKey& public_key) {
   const std::string ski = public_key.ski().ToHex();
   const auto& files = FilesOf(folder, "keystore");
@@ -255,13 +255,14 @@ Result<Signer> ReadSigner(const MspFolder& folder, const Msp& msp, const std::st
   return Signer{std::move(*identity), std::move(*key)};
 }
 
-// Of those that are valid already the one that was issued last.
+// Whether `newer` replaces `older`: among the certificates that are already valid, the one issued last wins.
 bool IsRenewalOf(const Certificate& older, const Certificate& newer, base::WallTime now) {
   if (newer.subject() != older.subject() || newer.not_before() > now) return false;
   return newer.not_before() > older.not_before() || older.not_before() > now;
 }
 
-// Those that are passed over are told in `warnings`; `next_from` is when the next one begins to be valid.
+// Chooses the signing certificate. Certificates that are passed over are reported in `warnings`; `next_from` gets the
+// time at which the next one becomes valid.
 Result<Signer> ChooseSigner(const MspFolder& folder, const Msp& msp, base::WallTime now,
                             std::vector<std::string>& warnings, std::optional<base::WallTime>& next_from) {
   std::optional<Signer> chosen;

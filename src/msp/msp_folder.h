@@ -22,7 +22,7 @@ namespace grapevine::msp {
 // "keystore".
 using MspFolder = std::map<std::string, std::map<std::string, std::string>>;
 
-// Of them those that a folder may have by the rules alone, without being named in config.yaml.
+// Returns the subfolders that an MSP folder may have without their being named in config.yaml.
 std::span<const std::string_view> MspSubfolders();
 
 // Paths of the certificates that the text of a config.yaml names, relative to the folder and without "." and "//". None

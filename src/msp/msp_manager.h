@@ -15,7 +15,7 @@ namespace grapevine::msp {
 // Immutable: any thread may use it.
 class MspManager {
  public:
-  // kInvalid if two MSPs have the same id: whoever builds the list merges equal definitions.
+  // kInvalid if two MSPs have the same id: the caller must merge equal definitions.
   static base::Result<std::shared_ptr<const MspManager>> Create(std::vector<MspPtr> msps);
 
   // `serialized` is a msp.SerializedIdentity. kNotFound if its MSP id is not one of the channel's.
@@ -24,7 +24,7 @@ class MspManager {
   const Msp* Find(const std::string& msp_id) const;
   // Asked of the MSP of `identity`.
   base::Result<void> CheckPrincipal(const Identity& identity, const ::common::MSPPrincipal& principal) const;
-  // In order of MSP id.
+  // All MSPs by their ids.
   const std::map<std::string, MspPtr>& msps() const { return msps_; }
 
  private:

@@ -102,7 +102,7 @@ class IdentityDigests {
   std::unordered_map<const char*, Entry> digests_;  // looked up only
 };
 
-// Jobs under way by what they compute; whoever wants the same waits for the same job.
+// Jobs under way by what they compute; callers that want the same result wait for one job.
 template <typename Key, typename Value>
 class SharedJobs {
  public:

@@ -17,8 +17,8 @@ struct MspMessageCryptoConfig {
   std::size_t max_cached_identities = 5000;
   // Verdicts on signatures that are kept; these depend on the key only and survive configurations.
   std::size_t max_cached_signatures = 5000;  // some 140 bytes each; duplicates come within seconds
-  // Identities and signatures that wait for a worker; beyond that their checks fail with kExhausted. Whoever signs or
-  // verifies blocks bounds that by itself.
+  // Identities and signatures that wait for a worker; beyond that their checks fail with kExhausted. Callers that sign
+  // or verify blocks bound those jobs themselves.
   std::size_t max_pending_jobs = 20000;
 };
 

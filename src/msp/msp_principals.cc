@@ -21,7 +21,7 @@ using base::Fail;
 using base::Result;
 
 // A message of up to three fields, each by its number: texts or bytes, and numbers. Not with the protobuf library,
-// which refuses some that Go's accepts: whoever may define a chaincode can put them into its policy.
+// which refuses some that Go's accepts: any client that may define a chaincode can put them into its policy.
 struct SmallMessage {
   std::array<ByteView, 4> bytes;
   std::array<std::int32_t, 4> numbers{};

@@ -165,7 +165,8 @@ class Setup {
     return {};
   }
 
-  // Of a certificate authority that the configuration names: a root alone, an intermediate with all above it.
+  // Identifies a certificate authority that the configuration names: a root by itself, an intermediate with all
+  // certificates above it.
   Result<std::string> CertifiersIdentifier(const std::string& pem) const {
     auto certificate = Certificate::FromPem(pem);
     if (!certificate) return std::unexpected(certificate.error());

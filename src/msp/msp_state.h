@@ -56,7 +56,8 @@ struct Msp::State {
                                         const base::Result<CertificateChain>& chain) const;
   // The certificate with its sanitised form and what follows from it.
   base::Result<IdentityPtr> MakeIdentity(const CertificatePtr& certificate) const;
-  // Who may be an identity, and by whom it may be issued: without this it has no OUs either.
+  // Checks that a certificate may be an identity and that its issuer may issue it. A certificate that fails has no OUs
+  // either.
   base::Result<void> CheckIssuance(const Certificate& leaf, const base::Result<CertificateChain>& chain) const;
   base::Result<void> CheckKey(const Certificate& leaf) const;
   // Whether a list names the first of `chain`, which has at least two.
@@ -65,9 +66,9 @@ struct Msp::State {
   base::Result<void> CheckOrganizationalUnits(const std::vector<OrganizationalUnit>& units) const;
   base::Result<void> CheckNodeOus(const std::vector<OrganizationalUnit>& units) const;
   bool IsAdministrator(const Certificate& certificate) const;
-  // With `ou` among its OUs, valid or not.
+  // Checks that the identity has `ou` among its OUs, whether or not it is valid.
   base::Result<void> CheckNodeOu(const Identity& identity, const std::optional<NodeOu>& ou, const char* role) const;
-  // The same, and valid.
+  // Checks that the identity has `ou` among its OUs and is valid.
   base::Result<void> CheckNodeRole(const Identity& identity, const std::optional<NodeOu>& ou, const char* role) const;
 };
 

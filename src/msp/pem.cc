@@ -93,7 +93,7 @@ std::optional<PemBlock> DecodeBlock(base::ByteView text, base::ByteView& behind)
   const bool has_headers = TakeHeaders(text);
   base::ByteView end = behind;
   if (text.empty()) {
-    // With a colon the END line itself counts as a header, and all that follows belongs to this block.
+    // An END line with a colon counts as a header itself, and all that follows belongs to this block.
     const bool is_header = TakeLine(end).find(':') != base::ByteView::npos;
     if (is_header) behind = {};
     if (is_header || has_headers) return std::nullopt;
@@ -110,8 +110,8 @@ std::optional<PemBlock> DecodeBlock(base::ByteView text, base::ByteView& behind)
 
 }  // namespace
 
-// From one END line to the next, and from there back to the last BEGIN: each byte is looked at a few times, whatever
-// the text is. Who signs transactions can make every peer read megabytes of it.
+// Searches from one END line to the next, and from there back to the last BEGIN, so that each byte is looked at only a
+// few times. Any client that signs transactions can make every peer read megabytes of such text.
 std::optional<PemBlock> DecodePem(base::ByteView text) {
   for (std::size_t end = text.find(kEnd); end != base::ByteView::npos; end = text.find(kEnd)) {
     base::ByteView behind = text.substr(end + kEnd.size());

@@ -7,19 +7,19 @@
 
 namespace grapevine::msp {
 
-// Of a text in which DecodePem finds nothing: "it is DER: `openssl x509 -inform der -in FILE` makes PEM of it".
+// Describes a text in which DecodePem finds nothing: "it is DER: `openssl x509 -inform der -in FILE` makes PEM of it".
 std::string DescribeNonPem(base::ByteView text);
 
 // Whether a block of a type that ends in `type_end` is in the text: "CERTIFICATE", "PRIVATE KEY".
 bool HasPem(base::ByteView text, base::ByteView type_end);
 
-// Of a text without a certificate.
+// Describes a text that contains no certificate.
 std::string DescribeNonCertificate(base::ByteView text);
 
 // A private key that only a pass phrase opens, whatever PEM form it has.
 bool IsEncryptedKey(base::ByteView text);
 
-// Of a text that should be a private key and is none that can be read.
+// Describes a text that should be a private key but cannot be read as one.
 std::string DescribeNonKey(base::ByteView text);
 
 }  // namespace grapevine::msp

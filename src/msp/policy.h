@@ -20,10 +20,10 @@ struct SignedData {
   base::Bytes signature;
 };
 
-// Who really signed: identities that the manager knows, each once, in order, whose signature is right. Validity is not
-// looked at: principals do that. The same for every policy of a channel.
+// Returns the real signers: identities that the manager knows and whose signature is right, each once, in order. Their
+// validity is left to the principals. The result is the same for every policy of a channel.
 std::vector<IdentityPtr> AcceptedSigners(const MspManager& manager, std::span<const SignedData> signatures);
-// The same with another way to deserialise with that manager, one that remembers.
+// This overload deserialises through a function that caches the manager's results.
 using DeserializeIdentity = std::function<base::Result<IdentityPtr>(const base::Bytes& identity)>;
 std::vector<IdentityPtr> AcceptedSigners(const DeserializeIdentity& deserialize,
                                          std::span<const SignedData> signatures);
@@ -34,7 +34,7 @@ class Policy {
   virtual ~Policy() = default;
   // kDenied with the reason if the signatures do not satisfy the policy.
   virtual base::Result<void> Evaluate(std::span<const SignedData> signatures) const = 0;
-  // The same for signers that AcceptedSigners has found with the policy's own manager. Cheap.
+  // Evaluates the policy for signers that AcceptedSigners has found with the policy's own manager. Cheap.
   virtual base::Result<void> EvaluateSigners(std::span<const IdentityPtr> signers) const = 0;
 };
 using PolicyPtr = std::shared_ptr<const Policy>;

@@ -14,7 +14,7 @@ using base::Fail;
 using base::Result;
 
 namespace {
-// Of msp.SerializedIdentity.
+// The field numbers of msp.SerializedIdentity.
 constexpr std::uint32_t kMspIdField = 1;
 constexpr std::uint32_t kIdBytesField = 2;
 }  // namespace

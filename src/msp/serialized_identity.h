@@ -23,7 +23,7 @@ struct SerializedIdentity {
 
 // kInvalid if empty or undecodable.
 base::Result<SerializedIdentity> ParseSerializedIdentity(base::ByteView serialized);
-// The same for a remote peer's: kInvalid if larger than kMaxIdentitySize, too.
+// Parses a remote peer's identity, which is also kInvalid if it is larger than kMaxIdentitySize.
 base::Result<SerializedIdentity> ParseRemoteIdentity(base::ByteView serialized);
 std::string SerializeIdentity(const std::string& msp_id, const std::string& pem);
 

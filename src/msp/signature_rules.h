@@ -1,4 +1,4 @@
-// The rules of policies as data, for those who look for signers.
+// The rules of policies as data, for code that searches for signers.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,8 @@
 
 namespace grapevine::msp {
 
-// Rules refer to each other by their place in one list, so that nothing recurses while they are read: whoever may write
-// to a channel can store some. A rule stands before those that it refers to, and only one refers to it.
+// Rules refer to each other by their place in one list, so that nothing recurses while they are read: any writer of a
+// channel can store some. A rule stands before those that it refers to, and only one refers to it.
 struct SignatureRule {
   enum class Kind : std::uint8_t { kMissing, kSignedBy, kOutOf };
   Kind kind = Kind::kMissing;
@@ -29,7 +29,7 @@ class RuledPolicy : public Policy {
   virtual SignatureRules rules() const = 0;
 };
 
-// Of a policy without rules: some that nobody can satisfy.
+// Returns the rules of a policy. A policy without rules gets rules that cannot be satisfied.
 SignatureRules RulesOf(const Policy& policy);
 // Adds `rules` as one more choice to the root of `all`, which is of kind kOutOf.
 void AddChoice(const SignatureRules& rules, SignatureRules& all);

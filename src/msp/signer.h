@@ -1,4 +1,4 @@
-// Signs on workers what their jobs have come to; who has no job yet takes MessageCrypto::Sign.
+// Signs the results of jobs on the workers. Code that is not in a job uses MessageCrypto::Sign.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@ namespace grapevine::msp {
 // Any thread, several at once.
 using Signer = std::function<base::Result<base::Bytes>(base::ByteView message)>;
 
-// With the key of the local identity.
+// Returns a signer that uses the key of the local identity.
 inline Signer SignerOf(const LocalMsp& local) {
   return [key = local.key, hash = local.identity->hash()](base::ByteView message) -> base::Result<base::Bytes> {
     auto signature = key.Sign(message, hash);

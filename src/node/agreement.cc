@@ -60,7 +60,7 @@ AgreementCheck::AgreementCheck(base::Environment environment, channel::GossipSer
   growth_ = follower_.OnGrowth([this] { Look(); });
   if (channel::Channel* joined = gossip_.FindChannel(channel_)) {
     heights_ = joined->OnPeerHeight([this](const wire::PkiId& peer, std::uint64_t height) {
-      // In a dispute, too: who was asked may be wrong, and the others come back.
+      // This applies in a dispute, too: the peer that was asked may be wrong, and the others come back.
       const bool may_help = open_ || (disputed_block_ != 0 && disputed_block_ == block_);
       if (!may_help || peer_ || height <= block_ || asked_.contains(peer)) return;
       open_ = true;
@@ -107,7 +107,7 @@ void AgreementCheck::Ask(const gossip::Peer& peer) {
   gossip_.Send(wire::NewMessage(wire::StateRequest{.start = block_, .end = block_}, channel_, nonce_), {peer.remote()});
 }
 
-// Nobody but a reader of the channel is asked, so whoever answers is one.
+// Only readers of the channel are asked, so the peer that answers is one.
 void AgreementCheck::Answered(const comm::ReceivedMessage& message) {
   if (!peer_ || message.message().nonce != nonce_ || message.connection().pki_id != peer_->pki_id) return;
   nonce_ = 0;  // one answer is enough

@@ -28,10 +28,11 @@ struct Agreement {
   std::string peer;  // where it is, and its organisation
 };
 
-// Asks one peer at a time for a judged block, and nobody while the channel stands still. Who does not know the hash, is
-// silent or answers with something else says nothing: another one is asked. Nothing proves what a peer claims, so a
-// difference counts only if no other peer agrees with this node. Then the channel is in trouble (Follower::SetDispute)
-// until somebody agrees again, and the world state is built anew, once; whatever comes after that is for the operator.
+// Asks one peer at a time for a judged block, and nobody while the channel stands still. A peer that does not know the
+// hash, is silent or answers with something else says nothing: another one is asked. Nothing proves what a peer claims,
+// so a difference counts only if no other peer agrees with this node. Then the channel is in trouble
+// (Follower::SetDispute) until a peer agrees again, and the world state is built anew, once; whatever comes after that
+// is for the operator.
 //
 // One executor; destroying it stops it.
 class AgreementCheck {
@@ -66,9 +67,9 @@ class AgreementCheck {
   base::Gauge& disputed_;
 
   std::uint64_t block_ = 0;      // the one that is compared, or was
-  bool open_ = false;            // it is not known yet who agrees, and somebody may be asked
+  bool open_ = false;            // no peer has agreed yet, and another may be asked
   std::set<wire::PkiId> asked_;  // about it
-  std::string dissenter_;        // who has another hash for it, while others are asked; empty: nobody
+  std::string dissenter_;        // the peer with another hash, while others are asked; empty: none
   std::optional<Agreement> last_;
   std::uint64_t disputed_block_ = 0;  // agreement about it, or a later one, ends the dispute; 0: there is none
   bool rebuilt_ = false;

@@ -25,19 +25,19 @@
 namespace grapevine::node {
 
 struct MoreServices {
-  // By which other peers are asked what this one cannot know; borrowed, and must outlive the services. Null: there is
-  // no gateway.
+  // The transport for asking other peers what this one cannot know; borrowed, and must outlive the services. Null:
+  // there is no gateway.
   base::Transport* transport = nullptr;
   services::GatewayConfig gateway{};
   services::DiscoveryConfig discovery{};
-  // To the ordering service; borrowed likewise. Null: transactions are passed on to other peers.
+  // The dialer for the ordering service; borrowed likewise. Null: transactions are passed on to other peers.
   delivery::Dialer* orderers = nullptr;
   // Executes chaincodes; nothing: none are.
   std::optional<ChaincodeParts> chaincodes{};
   ChaincodeSupportConfig chaincode_support{};
-  // By which administrators join channels; borrowed likewise. Null: they do not.
+  // Lets administrators join channels; borrowed likewise. Null: they cannot.
   services::ChannelControl* control = nullptr;
-  // For snapshots that administrators ask for; borrowed likewise. Null: there are none.
+  // Stores the snapshots that administrators ask for; borrowed likewise. Null: there are none.
   SnapshotFolder* snapshots = nullptr;
   // Whether channels are still to be offered whose ledgers are being opened. Empty: none are.
   std::function<bool()> opens_ledgers{};
@@ -61,16 +61,16 @@ class ApplicationServices {
   ApplicationServices(const ApplicationServices&) = delete;
   ApplicationServices& operator=(const ApplicationServices&) = delete;
 
-  // For a node that may have no channels: whoever asks discovery for peers, whatever their channels, learns of these.
+  // Sets the members that discovery lists for queries without a channel, which even a node without channels answers.
   // They are borrowed until Stop or the end of this object.
   void ShowPeers(const services::Members& members);
-  // From then on until the handle is destroyed, which comes before the end of `follower`, of the others and of this
-  // object. Without `members` nothing is offered that needs other peers, without
-  // `private_blocks` no private data.
+  // Serves a channel until the handle is destroyed, which comes before the end of `follower`, of the others and of this
+  // object. Without `members` nothing is offered that needs other peers, without `private_blocks` no private data.
   base::Handle Offer(const std::string& channel, follower::Follower& follower,
                      const services::Members* members = nullptr, HeldPrivateBlocks* private_blocks = nullptr,
                      ChannelSources more = {});
-  // For a peer without channels, so that it says that it has none. Ends when the first one begins to be judged.
+  // Offers the queries on a peer without channels, so that it can say that it has none. Ends when the first one begins
+  // to be judged.
   void OfferQueries();
   // Null if no chaincode is executed here.
   const ChaincodeSupport* chaincodes() const { return chaincodes_.get(); }

@@ -24,7 +24,7 @@ struct BlockArrival {
   std::string channel;
   std::uint64_t number = 0;
   ArrivalWay way = ArrivalWay::kUnknown;
-  wire::PkiId peer{};        // who gave it, if it came by gossip
+  wire::PkiId peer{};        // the sender, if it came by gossip
   base::Endpoint orderer{};  // likewise from the ordering service
 };
 
@@ -33,7 +33,7 @@ struct ArrivalLogConfig {
   std::size_t max_arrivals = 2000;                    // of more the newest
 };
 
-// Writes only while somebody reads. One executor.
+// Records only while it has a reader. One executor.
 class ArrivalLog {
  public:
   // Both must outlive it.
@@ -49,7 +49,8 @@ class ArrivalLog {
   // Everything from `next` on, in order of time; 0: all that is kept.
   News Read(std::uint64_t next);
   bool is_read() const { return is_read_; }
-  // A block that gossip has not brought; while somebody reads. `orderer`: whom this node pulls from, if it does.
+  // Records a block that did not come by gossip, if the log has a reader. `orderer` is the orderer that this node pulls
+  // from, if any.
   void Add(const std::string& channel, std::uint64_t number, ledger::BlockOrigin origin, const base::Endpoint& orderer);
 
  private:

@@ -16,7 +16,7 @@ std::optional<base::SteadyTime> TimeOf(std::uint64_t nanoseconds) {
   return base::SteadyTime(base::Duration(static_cast<std::int64_t>(nanoseconds)));
 }
 
-// Of a channel or an endpoint; longer ones do not exist.
+// No channel or endpoint has a longer name.
 constexpr std::size_t kMaxNameBytes = 300;
 
 std::string Encode(const BlockArrival& arrival) {

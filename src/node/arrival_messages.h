@@ -33,7 +33,7 @@
 namespace grapevine::node {
 
 inline constexpr char kArrivalsMethod[] = "/grapevine.Network/Arrivals";
-// Of an answer; ArrivalLog keeps less.
+// The limits of an answer; ArrivalLog keeps less.
 inline constexpr std::size_t kMaxAnswerBytes = 4UL << 20;
 inline constexpr std::size_t kMaxAnswerArrivals = 10'000;
 
@@ -49,7 +49,8 @@ struct ArrivalAnswer {
   std::vector<BlockArrival> arrivals;
 };
 
-// With TLS nobody else can use the signature over it: the certificate's key is needed, too.
+// Returns the text that a request signs. With TLS no other party can reuse the signature, because it also needs the
+// certificate's key.
 base::Bytes SignedText(const base::Bytes& certificate);
 
 // Nothing: malformed, or too much.

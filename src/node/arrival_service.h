@@ -13,8 +13,8 @@
 
 namespace grapevine::node {
 
-// To peers of the own organisation: others learn neither who belongs to it nor where its blocks come from. One
-// executor; what it refers to must outlive it.
+// Answers only peers of the own organisation, so that others learn neither its members nor where its blocks come from.
+// One executor; what it refers to must outlive it.
 class ArrivalService {
  public:
   static constexpr std::size_t kMaxCalls = 100;  // at a time; more are refused

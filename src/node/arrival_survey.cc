@@ -109,7 +109,7 @@ void ArrivalSurvey::Compare(Asked& asked, base::SteadyTime began, base::SteadyTi
   asked.compared = now;
 }
 
-// As an event of its own: a connection is not closed within a callback of its call.
+// Drops the connection in an event of its own, because it must not be closed within a callback of its call.
 void ArrivalSurvey::Lose(wire::PkiId id) {
   Asked& asked = asked_.at(id);
   asked.not_before = environment_.executor.Now() + config_.retry;

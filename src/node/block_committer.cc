@@ -174,7 +174,7 @@ void BlockCommitter::Take(const Candidate& candidate) {
   const auto origin = candidate.origin;
   last_hash_ = candidate.block.hash();
   if (candidate.block.is_config()) configuration_ = number;
-  // All copies: whoever offered another one need not care any more.
+  // All copies are taken: the senders of the other ones need not care any more.
   auto taken = std::move(pending_.extract(number).mapped());
   for (Candidate& copy : taken) {
     pending_bytes_ -= copy.block.size();

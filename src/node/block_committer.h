@@ -25,7 +25,7 @@ struct BlockCommitterConfig {
   std::uint64_t window = 200;
   // Different blocks of one number that are kept: a forged one must not keep the true one away.
   std::size_t max_candidates = 3;
-  // From the next block on, so many are verified at a time.
+  // The most blocks that are verified at a time, counted from the next one.
   std::size_t max_verifying = 8;
   // Verified blocks whose commit is under way, and their bytes, but one block; the ledger writes those that wait
   // together.
@@ -47,8 +47,8 @@ class BlockCommitter final : public ledger::BlockSink {
     // The block is durable and the height includes it. With `is_config`: make its configuration take effect, SetEpoch
     // included, before returning. May destroy the committer.
     std::function<void(std::uint64_t number, const base::Bytes& block, bool is_config)> committed;
-    // A block from gossip, verified under an earlier configuration, is not valid under the one in force: whoever has
-    // passed it on must take another one of that number.
+    // A block from gossip, verified under an earlier configuration, is not valid under the one in force: the component
+    // that passed it on must take another one of that number.
     std::function<void(std::uint64_t number)> refused;
   };
 
@@ -64,7 +64,7 @@ class BlockCommitter final : public ledger::BlockSink {
   std::size_t pending_bytes() const override { return pending_bytes_ + writer_.pending_bytes(); }
   base::Handle Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin origin, Verdict done) override;
 
-  // Of the configuration in force: its sequence.
+  // Sets the sequence of the configuration in force.
   void SetEpoch(std::uint64_t epoch) { epoch_ = epoch; }
 
   // Whether the newest verified block is a configuration block that is not durable yet; none follows it before it is.
@@ -83,7 +83,7 @@ class BlockCommitter final : public ledger::BlockSink {
     bool verify_at_its_turn = false;  // was refused under a configuration that need not be the one of its turn
     bool verifying = false;
     base::Handle verification;
-    std::vector<std::shared_ptr<Verdict>> offers;  // who wants to know; null inside: forgotten
+    std::vector<std::shared_ptr<Verdict>> offers;  // callers that wait for the verdict; null inside: forgotten
   };
   using Candidates = std::deque<Candidate>;
 

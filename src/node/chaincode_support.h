@@ -23,7 +23,7 @@
 
 namespace grapevine::node {
 
-// From outside of the node; borrowed, and must outlive it.
+// The parts that come from outside the node. They are borrowed, and must outlive it.
 struct ChaincodeParts {
   chaincode::Launcher& launcher;
   chaincode::InstalledPackages& packages;  // tells nobody else of what is installed

@@ -152,7 +152,8 @@ services::OrderingService ChannelPeer::FindOrderers() const {
           .is_byzantine = sources.consensus_type == "BFT"};
 }
 
-// Who pulls from an orderer believes the own organisation alone about heights; who does not hears from others only.
+// A node that pulls from an orderer trusts only its own organisation about heights; other nodes have only their peers
+// to go by.
 Supply ChannelPeer::FindSupply() const {
   Supply supply{.height = setup_.ledger.height()};
   const bool pulls = deliver_ != nullptr;

@@ -59,7 +59,7 @@ struct ChannelSetup {
   // Where the world state is kept; borrowed likewise. Null: the node passes blocks on and does not judge transactions.
   follower::StateFolder* state = nullptr;
   OnStopped stopped = {};
-  // Without `state`: what somebody else has judged, for private data. Valid as long as the channel.
+  // Gives private data a chain that was judged elsewhere, if there is no `state`. Valid as long as the channel.
   privatedata::GetCommittedChain judged = {};
 };
 
@@ -90,7 +90,7 @@ struct ChannelPeerParts {
   ArrivalLog* arrivals = nullptr;              // hears of the blocks that gossip has not brought; null: nobody does
 };
 
-// For `grapevine channel getinfo`, `node status` and tests.
+// A channel's status, for `grapevine channel getinfo`, `node status` and tests.
 struct ChannelStatus {
   std::uint64_t height = 0;
   std::string current_hash;   // raw
@@ -117,7 +117,7 @@ class ChannelPeer {
 
   ChannelStatus status() const;
   const ledger::Ledger& ledger() const { return setup_.ledger; }
-  // Whoever has blocks from elsewhere (tests, embedders) offers them here.
+  // Tests and embedding programs offer blocks from other sources here.
   ledger::BlockSink& blocks() { return committer_; }
   // The newest verdict against a block: which one and why. Others may offer a good copy of it.
   const std::optional<base::Error>& last_refusal() const { return committer_.last_refusal(); }
@@ -137,7 +137,7 @@ class ChannelPeer {
   void AdvertiseJudged(bool judged);
   // Knows what the blocks mean. Null if nobody here judges them.
   follower::Follower* follower() { return follower_.get(); }
-  // As Ledger::ReadBlocks, with what this node knows of the transactions, and with nobody else's claims about them.
+  // Reads like Ledger::ReadBlocks. The blocks carry this node's validation results, never another peer's.
   base::Handle ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
                           ledger::Done<std::vector<base::Bytes>> done) const;
 

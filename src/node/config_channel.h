@@ -1,4 +1,4 @@
-// From a configuration to the settings of a node's channels.
+// Turns a configuration into the settings of a node's channels.
 #pragma once
 
 #include "node/configuration.h"
@@ -8,8 +8,8 @@ namespace grapevine::node {
 struct ChannelPeerConfig;
 struct ChaincodeSupportConfig;
 
-// Bounds that have no key keep the defaults of their rooms; the overrides of orderer addresses need files and are for
-// whoever reads files. `configuration` has passed Check.
+// Bounds that have no key keep the defaults of their rooms; the overrides of orderer addresses need files and are left
+// to the runtime. `configuration` has passed Check.
 ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration);
 ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configuration);
 

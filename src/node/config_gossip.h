@@ -1,4 +1,4 @@
-// From a configuration to the settings of gossip.
+// Turns a configuration into the settings of gossip.
 #pragma once
 
 #include "node/configuration.h"

@@ -104,7 +104,7 @@ base::Handle EndorsedChannel::OpenState(UseState use, base::Task done) {
   if (follower_.height() >= question->height) {
     Read(*question);
   } else {
-    // Who is far behind does not catch up in time.
+    // A follower that is far behind would not catch up in time.
     const bool is_current = follower_.status().state == follower::FollowerState::kCurrent;
     question->pending = executor_.After(is_current ? kMaxWait : base::Duration::zero(), [question = question.get()] {
       question->growth.Reset();

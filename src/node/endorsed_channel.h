@@ -29,7 +29,7 @@ class EndorsedChannel final : public endorsement::Channel {
   base::Handle OpenState(UseState use, base::Task done) override;
 
  private:
-  // Somebody who asks for the state.
+  // A pending request for the state.
   struct Question {
     std::uint64_t height = 0;  // of the chain when it came
     UseState use;

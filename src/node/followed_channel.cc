@@ -11,7 +11,7 @@ namespace grapevine::node {
 
 namespace {
 
-// For one job.
+// A view of the judged state, for use by one job.
 class JudgedView final : public services::StateView {
  public:
   JudgedView(const follower::JudgedBlocks& blocks, const std::optional<privatedata::CommittedReader>& private_data)

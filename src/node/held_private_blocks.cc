@@ -15,7 +15,7 @@ using privatedata::VisibleSets;
 
 namespace {
 
-// On a worker.
+// Reads the sets that the requester may see. Runs on a worker.
 Result<VisibleSets> ReadFor(const msp::SignedData& request, const msp::ChannelConfigPtr& config,
                             const privatedata::CommittedReader& reader, privatedata::CommittedChain& chain,
                             std::uint64_t block) {

@@ -13,7 +13,7 @@
 namespace grapevine::node {
 
 struct HeldPrivateBlocksConfig {
-  // For data that this peer lacks and asks others for; whoever has it answers much sooner.
+  // The longest wait for data that this peer lacks and requests from others. A peer that has it answers much sooner.
   base::Duration max_wait = std::chrono::seconds(5);
 };
 

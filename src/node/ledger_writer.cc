@@ -69,7 +69,7 @@ void LedgerWriter::Failed(std::uint64_t number, const base::Error& error) {
                  .error());
   failed_ = true;
   watch_.Reset();
-  // Those behind it cannot succeed: one report is enough.
+  // The commits behind it cannot succeed, and one report is enough.
   for (auto& [later, pending] : pending_) pending.commit.Reset();
   retry_ = environment_.executor.After(pause_, [this] { Retry(); });
   pause_ = std::min(2 * pause_, config_.last_retry);
@@ -82,7 +82,7 @@ void LedgerWriter::Retry() {
   Watch();
 }
 
-// For the first pending block.
+// Reports trouble if the first pending block takes too long.
 void LedgerWriter::Watch() {
   watch_ = environment_.executor.After(config_.slow_commit, [this] {
     SetTrouble({base::ErrorCode::kTimeout,

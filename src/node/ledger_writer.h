@@ -63,7 +63,7 @@ class LedgerWriter {
   base::Gauge& height_;
   base::Gauge& trouble_;
   base::Histogram& duration_;
-  // The same under the names that Fabric's ledger has.
+  // These record the duration under the names that Fabric's ledger uses.
   base::Histogram& storage_duration_;
   base::Histogram& whole_duration_;
   std::map<std::uint64_t, Pending> pending_;

@@ -20,7 +20,7 @@ struct ListingConfig {
   base::Duration interval = std::chrono::seconds(1);  // between looks at the followers
   // Up to date for so long before the peer is listed. By then it knows whether others are ahead of its ledger.
   base::Duration settling = std::chrono::seconds(10);
-  // The same where it has heard how far they are.
+  // The shorter settling time, used once the heights of the organisation's other peers are known.
   base::Duration settling_compared = std::chrono::seconds(2);
   base::Duration stuck_after = std::chrono::seconds(30);
   std::uint64_t near_blocks = 20;  // not further behind than this counts as up to date
@@ -36,7 +36,7 @@ struct ChannelProgress {
   bool is_compared = false;
 };
 
-// The one place that decides it. A pure state machine: whoever owns it looks at each interval.
+// The one place that decides it. A pure state machine: its owner polls it at each interval.
 class Listing {
  public:
   explicit Listing(const ListingConfig& config) : config_(config) {}
@@ -45,7 +45,7 @@ class Listing {
   // judged although there are some. Without channels it stays as it was: other organisations may still have to hear
   // that one was left.
   bool Look(base::SteadyTime now, const std::map<std::string, ChannelProgress>& channels);
-  // At the last look: what is in the way, for people. Empty if nothing is.
+  // Describes, for people, what prevented listing at the last look. Empty if nothing did.
   const std::string& obstacle() const { return obstacle_; }
 
  private:

@@ -1,4 +1,4 @@
-// For a node that never pulls blocks from an ordering service.
+// A dialer for a node that never pulls blocks from an ordering service.
 #pragma once
 
 #include <memory>

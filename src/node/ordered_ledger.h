@@ -25,7 +25,7 @@ class OrderedLedger final : public services::OrderedChannel {
   OrderedLedger(const OrderedLedger&) = delete;
   OrderedLedger& operator=(const OrderedLedger&) = delete;
 
-  // Of now on. The first one comes before anybody uses this object.
+  // Sets the configuration in force. It must be called once before this object is used.
   void Configure(msp::ChannelConfigPtr config, services::OrderingService service);
   // A verified block is being stored. Shown at once if it is the next one, so that peers need not wait for this node's
   // disk; after a crash they may have more than it, until it has caught up. Not for configuration blocks.

@@ -19,8 +19,8 @@ struct OrdererServicesConfig {
   services::CheckReader check_reader = services::CheckPolicy;
 };
 
-// Of every channel that is offered. The methods do not exist before the first one, and go soon after the last one: its
-// peers are told first. One executor.
+// Serves all channels that are offered. The methods do not exist before the first one, and go soon after the last one:
+// its peers are told first. One executor.
 class OrdererServices {
  public:
   // `server` and `orderers` are borrowed and must outlive it.

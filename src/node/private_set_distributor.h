@@ -18,7 +18,7 @@ class PrivateSetDistributor final : public endorsement::PrivateSetSink {
  public:
   explicit PrivateSetDistributor(base::Executor& executor) : executor_(executor) {}
 
-  // From now on; borrowed until RemoveChannel or destruction.
+  // Starts distributing for a channel. `private_data` is borrowed until RemoveChannel or destruction.
   void AddChannel(const std::string& name, privatedata::PrivateData& private_data);
   // What is under way there ends with an error. A channel that was not added is none.
   void RemoveChannel(const std::string& name);

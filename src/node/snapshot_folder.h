@@ -21,8 +21,8 @@ class SnapshotFolder {
   virtual base::Result<void> WriteRequests(const std::string& channel, const std::set<std::uint64_t>& blocks) = 0;
   // Whether there is a snapshot that ends with this block.
   virtual bool Has(const std::string& channel, std::uint64_t block) = 0;
-  // Of `blocks`, which do not change any more. It is there completely or not at all. Takes long; kCancelled if the peer
-  // ends.
+  // Makes a snapshot of `blocks`, which do not change any more. It is there completely or not at all. Takes long;
+  // kCancelled if the peer ends.
   virtual base::Result<void> Make(const std::string& channel, const follower::JudgedBlocks& blocks) = 0;
 };
 

@@ -26,7 +26,7 @@ class SnapshotQueue final : public services::SnapshotRequests {
   SnapshotQueue(const SnapshotQueue&) = delete;
   SnapshotQueue& operator=(const SnapshotQueue&) = delete;
 
-  // From now on, before it has judged anything; borrowed until RemoveChannel or destruction.
+  // Adds a channel before its follower has judged anything. `follower` is borrowed until RemoveChannel or destruction.
   void AddChannel(const std::string& name, follower::Follower& follower);
   // What is being made is made to its end; the requests stay.
   void RemoveChannel(const std::string& name);

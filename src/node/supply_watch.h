@@ -20,10 +20,10 @@ struct Supply {
   std::uint64_t failures = 0;  // of connections to orderers in a row
 };
 
-// A pure state machine: whoever owns it looks at each interval.
+// A pure state machine: its owner polls it at each interval.
 class SupplyWatch {
  public:
-  // From `now` on everything is well until it has been otherwise for long enough.
+  // The node counts as supplied from `now` on, until that has been untrue for long enough.
   SupplyWatch(const SupplyConfig& config, base::SteadyTime now) : config_(config), moved_(now), fed_(now) {}
 
   // Whether blocks reach the node.

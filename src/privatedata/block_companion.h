@@ -21,7 +21,7 @@ namespace grapevine::privatedata {
 // destroying it suppresses what is pending. Everything borrowed must outlive it, the index also the workers' jobs.
 class BlockCompanion {
  public:
-  // By block: serialised gossip.PvtDataPayload, one for each transaction.
+  // Serialised gossip.PvtDataPayload messages by block, one for each transaction.
   using Payloads = std::map<std::uint64_t, std::vector<base::Bytes>>;
   using Done = std::move_only_function<void(Payloads payloads)>;
 
@@ -31,8 +31,8 @@ class BlockCompanion {
   BlockCompanion(const BlockCompanion&) = delete;
   BlockCompanion& operator=(const BlockCompanion&) = delete;
 
-  // Of blocks from `first` up to `end`: what the collections admit the requester to, now or when it was committed.
-  // `done` runs once, as an event of its own; destroying the handle suppresses it.
+  // Finds the private data of blocks `first` up to `end` that the collections admit the requester to, now or when it
+  // was committed. `done` runs once, as an event of its own; destroying the handle suppresses it.
   base::Handle Find(const comm::ConnectionInfo& requester, std::uint64_t first, std::uint64_t end,
                     std::size_t max_bytes, Done done);
 
@@ -40,7 +40,7 @@ class BlockCompanion {
   struct Held {
     SetPlace place;
     std::string rwset;
-    std::vector<std::string> policies;  // whoever satisfies one of them may have it
+    std::vector<std::string> policies;  // a peer must satisfy one of them
   };
   struct Search {
     comm::ConnectionInfo requester;

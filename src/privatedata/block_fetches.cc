@@ -9,7 +9,7 @@ namespace grapevine::privatedata {
 
 namespace {
 
-// Of a block, named in its line of the log.
+// The most sets that a block's log line names.
 constexpr std::size_t kMaxNamed = 10;
 
 }  // namespace

@@ -1,4 +1,4 @@
-// By what a channel's store of private data knows its chain again. Internal to the room.
+// The mark by which a channel's private data store recognises its chain. Internal to the room.
 #pragma once
 
 #include <cstdint>

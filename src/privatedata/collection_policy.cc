@@ -57,7 +57,7 @@ Result<std::string> PolicyOf(const ::protos::StaticCollectionConfig& config) {
   return policy;
 }
 
-// Of the collection to which the members of one organisation have a right by its name.
+// Returns the terms of an organisation's implicit collection.
 CollectionTerms OwnCollection(const std::string& organization) {
   ::common::MSPRole role;
   role.set_msp_identifier(organization);

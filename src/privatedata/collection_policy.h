@@ -31,15 +31,15 @@ struct CollectionTerms {
   bool IsMember(const std::string& organization) const;
 };
 
-// Of one collection in a serialised protos.CollectionConfigPackage, as that has it. kInvalid if it is not there, or
-// nobody can tell whom it admits.
+// Reads the terms of one collection from a serialised protos.CollectionConfigPackage. kInvalid if it is not there, or
+// its members cannot be determined.
 base::Result<CollectionTerms> ReadCollection(base::ByteView collection_configs, base::ByteView collection);
 
-// Of one collection in a serialised protos.CollectionConfigPackage; of an organisation's own collections, which no
-// package has, by their names. Nothing if there is no such collection, or nobody can tell whom it admits.
+// Finds the terms of a collection in a serialised protos.CollectionConfigPackage, or those of an implicit collection by
+// its name. Returns nothing if there is no such collection, or its members cannot be determined.
 std::optional<CollectionTerms> FindCollection(base::ByteView collection_configs, base::ByteView collection);
 
-// Of all collections in the package.
+// Returns the names of all collections in the package.
 std::vector<std::string> CollectionNames(base::ByteView collection_configs);
 
 }  // namespace grapevine::privatedata

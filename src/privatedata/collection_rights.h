@@ -1,4 +1,4 @@
-// Who may have a collection's data at what time. Internal to the room.
+// Determines which peers may have a collection's data at what time. Internal to the room.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@
 
 namespace grapevine::privatedata {
 
-// Those whom the collection admitted when a set was committed, and those whom it admits now: either have a right to it.
+// The members of a collection when a set was committed, and its members now. Both have a right to the set.
 struct CollectionRights {
-  std::vector<std::string> policies;       // common.SignaturePolicyEnvelope; whoever satisfies one of them
+  std::vector<std::string> policies;       // common.SignaturePolicyEnvelope; a peer must satisfy one of them
   std::vector<std::string> organizations;  // MSP ids that they name
   std::uint64_t block_to_live = 0;         // 0: for ever
 
@@ -30,7 +30,7 @@ class RightsFinder {
  public:
   explicit RightsFinder(CommittedChain& chain) : chain_(chain) {}
 
-  // For what was committed in `block`. Without policies if there is no such collection.
+  // Finds the rights to data that was committed in `block`. They have no policies if there is no such collection.
   base::Result<CollectionRights> Find(const CollectionName& name, std::uint64_t block);
 
  private:

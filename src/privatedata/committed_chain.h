@@ -32,7 +32,7 @@ class CommittedChain {
   virtual std::uint64_t height() const = 0;
   // The first one that can be read: those before it were never here.
   virtual std::uint64_t first_block() const = 0;
-  // With one code for each transaction in slot 2 of its metadata.
+  // Reads a block with one validation code for each transaction in slot 2 of its metadata.
   virtual base::Result<base::Bytes> ReadBlock(std::uint64_t number) = 0;
   // The serialised protos.CollectionConfigPackage of a chaincode that is in force for the transactions of `block`.
   // Empty if there is none. Above the height: the newest one.

@@ -22,10 +22,11 @@ struct CommittedSet {
   bool Names(base::ByteView key_hash) const;
 };
 
-// Of an endorsed transaction, valid or not; none of any other one. Also collections that were only read.
+// Returns the sets of an endorser transaction, valid or not, including collections that it only read. Other
+// transactions have none.
 std::vector<CommittedSet> FindCommittedSets(const validation::Transaction& transaction);
 
-// Who has endorsed the transaction and is of one of these organisations.
+// Returns the endorsers of the transaction that belong to one of these organisations.
 std::vector<wire::PkiId> EndorsersOf(const validation::Transaction& transaction,
                                      const std::vector<std::string>& organizations);
 

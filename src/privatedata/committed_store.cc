@@ -283,7 +283,7 @@ Result<bool> CommittedStore::IsAllPurged(const SetPlace& place, const SetFacts& 
   return all;
 }
 
-// So that it is found when its time is over, or when a key is purged.
+// Indexes a set, so that it is found when it expires or one of its keys is purged.
 void CommittedStore::Describe(const SetPlace& place, const SetFacts& facts) {
   ForEachKeyHash(facts.key_hashes, [&](ByteView hash) { batch_.Put(Key(kKeyKind, NamedKey(place, hash)), {}); });
   if (facts.expires_with == 0) return;

@@ -19,7 +19,7 @@
 
 namespace grapevine::privatedata {
 
-// Of one collection.
+// The amount of data that the store has of one collection.
 struct CollectionUse {
   std::uint64_t held = 0;  // sets that are here
   std::uint64_t bytes = 0;
@@ -36,8 +36,8 @@ struct GatherProgress {
   std::uint64_t next = 0;
   std::uint64_t older = 0;
   std::uint64_t older_end = 0;
-  // Of the blocks before the ledger's first one the state tells: keys up to this one were looked at. Empty: none, or
-  // all.
+  // The progress of recovering private data from before the ledger's first block: keys up to this one are done. Empty:
+  // not begun, or finished.
   std::string snapshot_key{};
 
   // The last damage of the index (base::kDamageMark) that was noticed.
@@ -46,7 +46,7 @@ struct GatherProgress {
   std::uint64_t lost_to = 0;
   base::WallTime lost_since{};  // in seconds
 
-  // Of which chain all this is: one that has a block with this header hash. Empty: not known.
+  // Identifies the chain that the store belongs to: it has a block with this header hash. Empty: not known.
   std::uint64_t marked_block = 0;
   std::string marked_hash{};
 
@@ -163,14 +163,14 @@ class CommittedStore : public CommittedReader {
                            std::uint64_t transaction);
   // Whether the key was purged by a transaction that does not come before `place`.
   base::Result<bool> WasPurged(const SetPlace& place, base::ByteView key_hash) const;
-  // The same for those of one set; an error makes the answers worthless and is left in `error`.
+  // Returns WasPurged as a test for the keys of one set. An error makes the answers worthless and is left in `error`.
   KeyTest PurgedKeysOf(const SetPlace& place, base::Result<void>& error) const;
 
   // What was removed by purges since the last call.
   std::vector<PurgedValue> TakePurged() { return std::exchange(purged_values_, {}); }
 
-  // Of which blocks content was removed since the last call; after Load, what an earlier process has left, too. It
-  // stays on the disk until KeyValueIndex::Compact has been there.
+  // Returns the blocks whose content was removed since the last call; after Load, also what an earlier process has
+  // left. It stays on the disk until KeyValueIndex::Compact has been there.
   std::optional<BlockRange> TakeGarbage() { return std::exchange(new_garbage_, std::nullopt); }
   // Others have removed content of the block from the same index.
   void LeaveGarbage(std::uint64_t block);

@@ -88,7 +88,7 @@ Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, Byte
   };
   for (auto& [version, keys] : by_version) {
     if (auto taken = take(version, keys); !taken) return taken;
-    // Of keys whose metadata was written last.
+    // The remaining keys are those whose metadata was written last.
     for (auto key = keys.begin(); key != keys.end();) {
       std::map<std::string, std::string> wanted = {*key++};
       const auto transactions =

@@ -25,7 +25,7 @@ constexpr ByteView kFieldsPrefix = "namespaces/fields/";
 constexpr ByteView kCollectionsSuffix = "/Collections";
 constexpr ByteView kLegacySuffix = "~collection";
 
-// Whose collections this public key defines; empty: nobody's.
+// Returns the chaincode whose collections this public key defines; empty if there is none.
 ByteView DefinedBy(ByteView name_space, ByteView key) {
   const auto between = [&](ByteView prefix, ByteView suffix) {
     if (key.size() < prefix.size() + suffix.size() || !key.starts_with(prefix) || !key.ends_with(suffix)) {

@@ -38,10 +38,10 @@ class Gatherer {
            PrivateDataLimits limits)
       : store_(index, channel), organization_(std::move(organization)), pushed_(pushed), limits_(limits) {}
 
-  // First in each job. Compares what is here with what should be: blocks below `noted` were looked at, as somebody
-  // remembers who outlives the store. After a loss all blocks are looked at again that may have something to do with
-  // it (GatherProgress::lost_to). False: the store is damaged, and as long as the chain tells of fewer blocks than were
-  // looked at, nothing else can be done with it.
+  // Call this first in each job. Compares what is here with what should be: blocks below `noted` were looked at,
+  // according to a note that outlives the store. After a loss all blocks are looked at again that may have something to
+  // do with it (GatherProgress::lost_to). False: the store is damaged, and as long as the chain tells of fewer blocks
+  // than were looked at, nothing else can be done with it.
   base::Result<bool> NoticeLoss(CommittedChain& chain, std::uint64_t noted, base::WallTime now);
   // Last in each job. It is over when nothing is missing any more, or with `is_in_vain`: nobody has what is.
   base::Result<void> EndLoss(bool is_in_vain);
@@ -67,7 +67,7 @@ class Gatherer {
   base::Result<void> Mend(CommittedChain& chain, GatherProgress progress, const std::string& damage);
   base::Result<std::optional<std::string>> Check(CommittedChain& chain, const SetPlace& place, base::ByteView hash,
                                                  base::ByteView rwset) const;
-  // The same where only the world state tells what was committed.
+  // Checks a set from before the snapshot, where only the world state tells what was committed.
   base::Result<std::optional<std::string>> CheckBySnapshot(CommittedChain& chain, const SetPlace& place,
                                                            MissingRecord& record, base::ByteView rwset);
 

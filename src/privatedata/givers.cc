@@ -106,7 +106,7 @@ void Givers::Answered(const wire::PkiId& peer, std::size_t sets, std::size_t byt
   }
 }
 
-// Also what is too large to be sent at all looks like this.
+// A set that is too large to be sent at all also looks like an unanswered request.
 void Givers::Unanswered(const wire::PkiId& peer, std::size_t sets, base::SteadyTime now) {
   Giver& giver = givers_.at(peer);
   Free(giver);

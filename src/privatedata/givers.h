@@ -23,7 +23,7 @@ struct AskedPeer {
   std::size_t again = 0;  // worth asking again together with fewer than so many others; 0: not
 };
 
-// Who was asked for one set; each peer once.
+// The peers that were asked for one set, each once.
 class PeersAsked {
  public:
   AskedPeer* Find(const wire::PkiId& peer);

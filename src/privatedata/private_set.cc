@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint32_t kWrites = 3;
 constexpr std::uint32_t kMetadataWrites = 4;
 
-// Of a KVWrite or KVMetadataWrite, which begin alike.
+// Returns the key of a KVWrite or KVMetadataWrite, which begin alike.
 ByteView KeyOf(ByteView write) {
   ByteView key;
   wire::FieldReader reader(write);

@@ -15,11 +15,11 @@ namespace grapevine::privatedata {
 // Something about the key with this hash.
 using KeyTest = std::function<bool(base::ByteView key_hash)>;
 
-// Of the keys that a serialised kvrwset.KVRWSet writes.
+// Returns the hashes of the keys that a serialised kvrwset.KVRWSet writes.
 std::vector<std::string> WrittenKeyHashes(base::ByteView rwset);
-// Of those whose metadata it writes, and not their values.
+// Returns the hashes of the keys of which it writes only the metadata.
 std::set<std::string> MetadataKeyHashes(base::ByteView rwset);
-// Of all keys that it names, 32 bytes each.
+// Returns the hashes of all keys that it names, 32 bytes each.
 std::string NamedKeyHashes(base::ByteView rwset);
 
 // The written key with this hash.
@@ -31,8 +31,8 @@ std::string WithoutKeys(base::ByteView rwset, const KeyTest& goes);
 // Whether `rwset` has each of these writes, which have hashes instead of key and value, but for purged keys.
 bool HasWrites(base::ByteView rwset, const std::vector<const state::KeyWrite*>& writes, const KeyTest& is_purged);
 
-// Whether `rwset` is what the transaction says. Who purges keys hands out the rest of a set: then it has each key that
-// is not purged here with the right value.
+// Whether `rwset` is what the transaction says. A peer that has purged keys hands out the rest of a set, which must
+// then have each key that is not purged here with the right value.
 bool IsCommittedSet(base::ByteView rwset, const CommittedSet& committed, const KeyTest& is_purged);
 
 }  // namespace grapevine::privatedata

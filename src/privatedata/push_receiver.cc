@@ -95,7 +95,7 @@ void PushReceiver::Checked(const ReceivedMessagePtr& push, const Result<void>& v
          fmt::format("private data for channel {} not taken: {}", channel_, verdict.error().message));
 }
 
-// Only somebody who is further than this peer may name a collection that it does not know.
+// Only a peer that is ahead of this one may name a collection that it does not know.
 void PushReceiver::CheckCollection(const ReceivedMessagePtr& push) {
   const wire::PrivateDataMessage& content = ContentOf(*push);
   std::pair name(content.chaincode, content.collection);

@@ -19,7 +19,7 @@
 
 namespace grapevine::privatedata {
 
-// Who was asked in vain for sets of a collection.
+// The peers that were asked in vain for the sets of each collection.
 using AskedPeers = std::map<CollectionName, std::set<wire::PkiId>>;
 
 // New sets are asked for at once. What nobody has given is asked for again and again, the newest first, with pauses

@@ -74,7 +74,7 @@ void SetDistributor::FindMembers(std::uint64_t id) {
   if (distribution.awaited == 0) Send(id);
 }
 
-// By what the peer has signed last in the channel.
+// Judges whether a peer is a member of the collection, by the last message that it signed in the channel.
 void SetDistributor::Judge(std::uint64_t id, std::size_t index, const channel::ChannelMember& member) {
   const auto known = parts_.gossip.identities().Get(member.peer.pki_id);
   if (!known) return;
@@ -171,7 +171,8 @@ void SetDistributor::Pushed(std::uint64_t id, std::size_t index, const std::vect
   StepEnded(id);
 }
 
-// As if it had been pushed here. A peer that judges behind its ledger must not count the age of new data from there.
+// Stores the set as if it had been pushed here. A peer that judges behind its ledger must not count the age of new data
+// from there.
 void SetDistributor::Keep(std::uint64_t id, std::size_t index) {
   Distribution& distribution = distributions_.at(id);
   const EndorsedSet& set = distribution.shares[index].set;

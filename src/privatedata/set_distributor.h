@@ -29,8 +29,8 @@ struct EndorsedSet {
   base::Bytes collection_config;  // serialised protos.CollectionConfigPackage with this collection
 };
 
-// For one channel. Each set goes to as many members as its collection says: by lot, but first to one of each
-// organisation. One executor; destroying it gives up what is under way.
+// Distributes the private data of one channel. Each set goes to as many members as its collection says: by lot, but
+// first to one of each organisation. One executor; destroying it gives up what is under way.
 class SetDistributor {
  public:
   // Borrowed; must outlive the distributor.
@@ -60,7 +60,7 @@ class SetDistributor {
     std::set<wire::PkiId> members{};  // whom the collection admits
     std::vector<comm::RemotePeer> receivers{};
 
-    // Of these so many must acknowledge it. A collection may require more than it lets have the set.
+    // The number of receivers that must acknowledge the set. A collection may require more than it lets have the set.
     std::size_t required() const { return std::min(terms.required_peers, receivers.size()); }
   };
   struct Distribution {

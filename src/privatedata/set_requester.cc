@@ -35,7 +35,7 @@ class SetRequester::Impl {
     base::SteadyTime since;
     PeersAsked asked{};
     std::size_t pending = 0;        // requests and verdicts that it waits for; 0: it is in waiting_, or ends
-    base::SteadyTime late_until{};  // an answer may still come from somebody who was silent
+    base::SteadyTime late_until{};  // a silent peer may still answer
     bool over = false;              // found or not found
     base::Handle end{};             // the event that tells that it is not found
   };

@@ -49,7 +49,7 @@ class SetRequester {
 
   // Each set ends with success or with `not_found`. One that is being asked for already is ignored.
   void Ask(std::vector<MissingSet> sets);
-  // Sets that are being asked for; whoever calls Ask keeps it below PrivateDataLimits::max_wanted.
+  // The number of sets that are being asked for; the caller of Ask keeps it below PrivateDataLimits::max_wanted.
   std::size_t size() const;
 
  private:

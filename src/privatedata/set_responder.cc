@@ -25,7 +25,7 @@ namespace {
 struct FoundSet {
   PrivateDataDigest digest;
   std::optional<StoredSet> pushed;    // nothing: it is that of the digest's place
-  std::vector<std::string> policies;  // whoever satisfies one of them may have it
+  std::vector<std::string> policies;  // a peer must satisfy one of them
 };
 
 // Digests of one block, in the order in which they were asked for.
@@ -38,7 +38,7 @@ struct SetReaders {
   std::shared_ptr<CommittedChain> chain;  // null: nothing is judged here
 };
 
-// As the digest names it; nothing if a committed transaction of that place says something else.
+// A set as a request's digest names it. There is none if the committed transaction at that place says something else.
 struct NamedSet {
   SetName name;
   std::optional<std::string> hash;
@@ -76,7 +76,7 @@ class CommittedNames {
   std::map<std::uint64_t, validation::Transaction> transactions_;  // each is taken apart once
 };
 
-// On a worker.
+// Finds the requested sets. Runs on a worker.
 Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
   CommittedNames names(block);
   std::optional<RightsFinder> rights;
@@ -111,7 +111,7 @@ struct ReadSets {
   std::size_t bytes = 0;
 };
 
-// As many as `max_bytes` allows, but one in any case. On a worker.
+// Reads as many sets as `max_bytes` allows, but at least one. Runs on a worker.
 Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<FoundSet>& found, std::size_t max_bytes) {
   ReadSets read;
   for (const FoundSet& wanted : found) {
@@ -133,7 +133,8 @@ Result<ReadSets> ReadFoundSets(const SetReaders& readers, const std::vector<Foun
   return read;
 }
 
-// Whoever asks waits for an element for each digest: without content for what it does not get, whatever the reason.
+// The requester waits for one element for each digest. Sets that it does not get, whatever the reason, have an element
+// without content.
 void AddEmptyElements(const std::vector<PrivateDataDigest>& digests, std::vector<wire::PrivateDataElement>& elements) {
   std::set<PrivateDataDigest> answered;
   for (const wire::PrivateDataElement& element : elements) answered.insert(element.digest);

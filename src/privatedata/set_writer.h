@@ -57,7 +57,7 @@ class SetWriter {
   // The ledger has grown, or more of its blocks are judged.
   void SetHeight(std::uint64_t height);
 
-  // As of the last job; nothing until the store was read.
+  // The store's use as of the last job; empty until the store was read.
   const StoreUse& use() const { return use_; }
   const CollectionUses& collections() const { return uses_; }
   // Blocks below it have been looked at.
@@ -65,7 +65,7 @@ class SetWriter {
   const StoreHealth& health() const { return health_; }
   // Everybody who is there was asked in vain for all that is missing: a loss ends with that.
   void GiveUpLoss();
-  // Somebody could not read what is kept: the next job finds out what is left.
+  // Reports that stored data could not be read. The next job finds out what is left.
   void Suspect();
   // Runs after each job: what is held, missing or looked at may have changed. One observer.
   void OnChange(std::function<void()> changed) { on_change_ = std::move(changed); }

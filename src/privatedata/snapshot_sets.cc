@@ -20,7 +20,8 @@ namespace {
 
 constexpr std::size_t kHashSize = 32;
 
-// Those that are defined now, and the organisation's own one of each chaincode; ascending.
+// Lists the collections that are defined now, and the organisation's implicit collection of each chaincode, in
+// ascending order.
 Result<std::vector<CollectionName>> ListCollections(CommittedChain& chain, const std::string& organization) {
   auto chaincodes = chain.Chaincodes();
   if (!chaincodes) return std::unexpected(chaincodes.error());

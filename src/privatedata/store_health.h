@@ -1,4 +1,4 @@
-// Whether a channel's store of private data is well: for the log, metrics and whoever asks.
+// Whether a channel's store of private data is well: for the log, metrics and status queries.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ class StoreHealth {
   // After each job of the store.
   void Update(const StoreOutcome& outcome);
 
-  // For people: what is wrong; empty if nothing is. Its words stay the same while nothing changes.
+  // Describes the problem for people; empty if there is none. The text stays the same while nothing changes.
   std::string trouble() const;
   // Private data that was here and is being looked for.
   const std::optional<StoreLoss>& loss() const { return loss_; }

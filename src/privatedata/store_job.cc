@@ -21,8 +21,8 @@ constexpr base::Duration kNotePause = std::chrono::seconds(10);
 
 }  // namespace
 
-// Sets that were pushed in the name of a transaction of these blocks and are not what it says. Blocks that cannot be
-// read are left out: whoever asks for private data gets by its hash only.
+// Drops sets that were pushed in the name of a transaction of these blocks and are not what it says. Blocks that cannot
+// be read are left out: requesters get private data by its hash only.
 std::size_t PrivateStore::DropWrongSets(std::uint64_t first, std::uint64_t end) {
   std::size_t dropped = 0;
   for (std::uint64_t number = first; number < end; ++number) {
@@ -47,7 +47,7 @@ void PrivateStore::ReadNote() {
   noted_ = height;
 }
 
-// Without a note there is no alarm, that is all.
+// A missing note only means that a loss raises no alarm.
 Result<void> PrivateStore::WriteNote(base::WallTime now) {
   CommittedStore& store = gatherer_.store();
   const bool is_recent = now >= noted_at_ && now - noted_at_ < kNotePause;

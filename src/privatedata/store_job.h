@@ -26,9 +26,10 @@ struct StoreWork {
   std::unique_ptr<CommittedChain> chain;  // null: nothing is judged here
   base::WallTime now{};
   std::uint64_t purge_below = 0;  // pushed sets of lower heights are too old
-  // But not those of so many blocks before the first one that was not looked at. Nothing: no block is looked at.
+  // Pushed sets are kept for this many blocks before the first one that was not looked at. Nothing: no block is looked
+  // at.
   std::optional<std::uint64_t> retention;
-  // Without a chain: blocks of the ledger that may show that pushed sets are wrong.
+  // The blocks of the ledger that may show pushed sets to be wrong. They are used if there is no chain.
   std::uint64_t first_block = 0;
   std::uint64_t end_block = 0;
   bool garbage_is_gone = false;  // nothing that was removed earlier is on the disk

@@ -23,7 +23,7 @@
 
 namespace grapevine::privatedata {
 
-// Whose set it is.
+// Identifies a set by its transaction and collection.
 struct SetName {
   std::string tx_id;
   std::string chaincode;

@@ -26,7 +26,7 @@ Collator::Collator() {
   texts_.reset(ucol_open("", &status));
 }
 
-// Of the kinds among each other.
+// Returns the rank of a value's type in the order of types.
 int Collator::RankOf(const Value& value) const {
   const bool* boolean = value.As<bool>();
   const bool is_true = boolean != nullptr && *boolean;

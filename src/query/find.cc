@@ -126,7 +126,7 @@ void Find::Order(const IndexWish& wish, std::span<const Index> indexes) {
     for (const std::string& name : order) order_.push_back(ParseField(name).value_or(FieldPath()));
   }
   keys_ = KeysOf(selector_, collator_);
-  // With an index CouchDB does not go by the order of keys, in which a range may lack some that match.
+  // CouchDB does not use the order of keys when it has an index, so a key range might leave out matching documents.
   if (index != nullptr && !keys_.is_empty && keys_.last != keys_.first) keys_ = {};
 }
 

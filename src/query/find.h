@@ -47,7 +47,8 @@ class Find {
 
   // Documents come in the order of their keys, bytewise.
   bool is_by_key() const;
-  // Of a document with this key; nothing if it lacks a field by which the query sorts: it is left out.
+  // Returns the place of a document with this key; nothing if it lacks a field by which the query sorts, and so is left
+  // out.
   std::optional<Place> PlaceOf(base::ByteView key, const Document& document) const;
   // Whether a place comes before another one.
   bool IsBefore(const Place& a, const Place& b) const;

@@ -20,8 +20,8 @@ struct Index {
   std::vector<std::string> columns;  // names of fields
 };
 
-// As a file META-INF/statedb/couchdb/indexes/NAME.json has it. kInvalid if CouchDB makes no such index, or one of a
-// part of the documents only: that is not taken into account.
+// Parses a file META-INF/statedb/couchdb/indexes/NAME.json. kInvalid if CouchDB makes no such index, or one of a part
+// of the documents only: that is not taken into account.
 base::Result<Index> ParseIndex(base::ByteView text);
 
 // What a query says of it.

@@ -39,7 +39,7 @@ class Bounds {
   KeyRange Range() const {
     KeyRange range;
     if (first_ && last_) range.is_empty = collator_.Compare(*first_, *last_) > 0;
-    // In the order of keys everything else is before texts.
+    // All other types come before texts in the order of keys.
     if (first_ && first_->As<std::string>() != nullptr) range.first = *first_->As<std::string>();
     if (!last_) return range;
     if (const auto* last = last_->As<std::string>()) {

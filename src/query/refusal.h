@@ -9,7 +9,7 @@
 
 namespace grapevine::query {
 
-// With CouchDB's name for the error, in the sentence of Fabric's peers.
+// Returns an error with CouchDB's name for it, worded as Fabric's peers word it.
 template <typename... Args>
 std::unexpected<base::Error> Refuse(const char* error, fmt::format_string<Args...> reason, Args&&... args) {
   return base::Fail(base::ErrorCode::kInvalid, "error handling CouchDB request. Error:{},  Status Code:400,  Reason:{}",

@@ -99,7 +99,7 @@ class Matcher {
     }
   }
 
-  // Of an array: whether one of its elements is.
+  // Whether `value` is among `wanted`; an array is if one of its elements is.
   bool IsIn(const Value& value, const Value::Array& wanted) const {
     const auto is_wanted = [&](const Value& one) {
       return std::ranges::any_of(wanted, [&](const Value& other) { return order_->Compare(one, other) == 0; });

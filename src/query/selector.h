@@ -17,12 +17,12 @@
 namespace grapevine::query {
 
 enum class Operator : std::uint8_t {
-  // Of other conditions.
+  // These combine other conditions.
   kAnd,
   kOr,
   kNot,
   kNever,  // makes the condition on elements that contains it false, whatever else it says
-  // Of the field.
+  // These test the field.
   kLess,
   kAtMost,
   kEqual,

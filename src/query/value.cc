@@ -17,7 +17,7 @@ using base::ByteView;
 
 namespace {
 
-// From here on numbers have an exponent, and are no integers any more.
+// Numbers from this size on are written with an exponent, and are no longer integers.
 constexpr double kExponentFrom = 1e21;
 constexpr double kExponentBelow = 1e-6;
 

@@ -51,12 +51,13 @@ bool IsSame(const Value& a, const Value& b);
 
 // Nothing if `text` is no object for Go's encoding/json.
 std::optional<Value> ParseStored(base::ByteView text);
-// The same for what a query says, which is not stored before: there, 1.0 is no integer.
+// Parses the text of a query, which does not pass through storage: there, 1.0 is not an integer.
 std::optional<Value> ParseAsked(base::ByteView text);
 
 // The bytes that a Fabric peer reads from CouchDB: sorted, without spaces, and with Go's escapes and numbers.
 std::string Write(const Value& value);
-// The same for a value as a chaincode wrote it: what is no JSON object stays as it is.
+// Returns the bytes that a Fabric peer reads back for a value that a chaincode wrote. Anything but a JSON object stays
+// as it is.
 std::string Rewrite(base::ByteView value);
 
 }  // namespace grapevine::query

@@ -7,7 +7,7 @@ namespace grapevine::rpc {
 
 namespace {
 
-// As Go's gRPC writes them.
+// The names of status codes as Go's gRPC writes them.
 constexpr std::array kCodeNames = {
     "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
     "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",

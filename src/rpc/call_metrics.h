@@ -17,7 +17,7 @@ namespace grapevine::rpc {
 // A call of a unary method has one answer.
 enum class MethodKind : std::uint8_t { kUnary, kStream };
 
-// Of one method. One executor.
+// The metrics of one method. One executor.
 class MethodMetrics {
  public:
   // `path` is as "/gossip.Gossip/Ping". `metrics` is borrowed and must outlive it.
@@ -25,7 +25,7 @@ class MethodMetrics {
 
   void Received() { received_.Add(); }
   void Completed(base::StatusCode code, base::Duration duration);
-  // Of streams.
+  // These count the messages of streams.
   void MessageReceived() {
     if (messages_received_ != nullptr) messages_received_->Add();
   }

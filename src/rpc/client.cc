@@ -42,7 +42,7 @@ struct GrpcTransport::Shared : std::enable_shared_from_this<GrpcTransport::Share
 
 enum class DialKind : std::uint8_t { kLookUp, kOnce, kUntilTimeIsOver };
 
-// Whose address is looked up for a connection to `target`: its proxy's, if it has one.
+// Returns the host to look up for a connection to `target`: its proxy, if it has one.
 Result<HostPort> FirstStop(const HostPort& target, const Proxy* proxy) {
   return proxy != nullptr ? SplitEndpoint(proxy->endpoint) : target;
 }

@@ -29,8 +29,8 @@ class GrpcTransport final : public base::Transport {
   // (kInvalid, kNotFound, kDenied); else kTimeout with the last failure.
   base::Handle Dial(base::Endpoint endpoint, base::Duration timeout,
                     std::move_only_function<void(base::Result<std::unique_ptr<base::Connection>>)> done) override;
-  // As Dial, for whoever has other endpoints to try: when each address has refused once, `done` hears why at once. An
-  // endpoint that says nothing still costs the whole `timeout`.
+  // Dials like Dial, for callers that have other endpoints to try: when each address has refused once, `done` hears why
+  // at once. An endpoint that says nothing still costs the whole `timeout`.
   base::Handle DialOnce(base::Endpoint endpoint, base::Duration timeout,
                         std::move_only_function<void(base::Result<std::unique_ptr<base::Connection>>)> done);
   std::optional<base::Handle> LookUp(const base::Endpoint& endpoint, base::Duration timeout,

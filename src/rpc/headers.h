@@ -43,7 +43,7 @@ class HeaderBlock {
   base::Metadata metadata;
 
   bool is_grpc() const;
-  // As HTTP/2 counts them.
+  // The size of the fields as HTTP/2 counts it.
   std::size_t bytes() const { return bytes_; }
 
  private:

@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t kBatchBytes = 64UL << 10;  // one write to the socket
 constexpr std::size_t kTurnBytes = 512UL << 10;  // per turn of the loop, so that others have theirs
 constexpr base::Duration kFarewell = 1s;         // for a client to close after GOAWAY
-// For an answer to go out with something else. gRPC's libraries ping with every message that they receive, to measure
-// the connection, and need no answer to each.
+// The time for which an answer waits to go out with other data. gRPC's libraries ping with every message that they
+// receive, to measure the connection, and need no answer to each.
 constexpr base::Duration kAnswerDelay = 10ms;
 }  // namespace
 

@@ -23,7 +23,7 @@ class MessageReader {
 
   explicit MessageReader(std::size_t limit) : limit_(limit) {}
 
-  // For messages whose length has not been read yet.
+  // Sets the limit for messages whose length has not been read yet.
   void SetLimit(std::size_t limit) { limit_ = limit; }
   std::size_t limit() const { return limit_; }
 

@@ -22,15 +22,15 @@ namespace grapevine::rpc {
 // keeps them until they are over. Destroying it forgets them.
 class MethodTable {
  public:
-  // Without `metrics`, which must outlive it, calls are not counted. `unary`: methods served as streams that have one
-  // answer all the same.
+  // Calls are counted in `metrics`, if given, which must outlive this object. `unary`: methods served as streams that
+  // have one answer all the same.
   explicit MethodTable(base::Metrics* metrics = nullptr, std::vector<std::string> unary = {});
   ~MethodTable();
 
   // A method that is served already gets the new handler.
   base::Handle ServeStream(std::string method, std::function<void(std::unique_ptr<base::Stream>)> handler);
   base::Handle ServeUnary(std::string method, std::function<void(std::unique_ptr<base::UnaryCall>)> handler);
-  // Asked when nobody serves a method: whether somebody will soon.
+  // Sets the function that tells, when a method has no handler, whether one may come soon.
   void ExpectMethods(std::function<bool()> may_come) { may_come_ = std::move(may_come); }
   // Hands `request` to its handler; a method that nobody serves is answered with kUnimplemented, or kUnavailable if it
   // may come (then false).

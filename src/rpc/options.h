@@ -60,7 +60,8 @@ struct ClientOptions {
   // Between attempts of one dial: doubled from the first to the last.
   base::Duration first_retry = 50ms;
   base::Duration last_retry = 1s;
-  // For an address to answer while the name has others; the last one has as long as the dial.
+  // The time that an address gets to answer while the name has further addresses. The last one gets the rest of the
+  // dial.
   base::Duration address_patience = 1s;
   ProxyRules proxies;  // unix sockets have none
 };

@@ -24,15 +24,15 @@ class ProxyRules {
  public:
   // Nothing goes through a proxy.
   ProxyRules() = default;
-  // `https_proxy`: "http://user:password@host:port" or "host:port"; empty: no proxy. `no_proxy`: who is reached without
-  // it, separated by commas: names with all below them, those below ".name" only, addresses, networks as 10.0.0.0/8,
-  // all of them with or without a port; "*" is everybody. kInvalid, reading on from the value of `https_proxy`: no
-  // such proxy can be used.
+  // `https_proxy`: "http://user:password@host:port" or "host:port"; empty: no proxy. `no_proxy`: the hosts that are
+  // reached without it, separated by commas: names with all below them, those below ".name" only, addresses, networks
+  // as 10.0.0.0/8, all of them with or without a port; "*" is everybody. kInvalid, reading on from the value of
+  // `https_proxy`: no such proxy can be used.
   static base::Result<ProxyRules> Parse(std::string_view https_proxy, std::string_view no_proxy);
 
   const std::optional<Proxy>& proxy() const { return proxy_; }
-  // For a connection to `host`, a name or an address without brackets. Null: it goes straight, as to this machine
-  // itself it always does.
+  // Returns the proxy for `host`, a name or an address without brackets. Null means a direct connection, which this
+  // machine itself always gets.
   const Proxy* For(std::string_view host, std::string_view port) const;
 
  private:

@@ -16,8 +16,8 @@ std::string TunnelRequest(const Proxy& proxy, const base::Endpoint& target);
 // Its answer, which comes in pieces.
 class TunnelAnswer {
  public:
-  // Reads what has come, and nothing behind the answer: that belongs to whoever is at the other end of the way. True
-  // when the way is open, false as long as more is to come. kUnavailable: the proxy refuses or has hung up.
+  // Reads what has come, and nothing behind the answer: that belongs to the server behind the proxy. True when the way
+  // is open, false as long as more is to come. kUnavailable: the proxy refuses or has hung up.
   base::Result<bool> Read(const Socket& socket);
 
  private:

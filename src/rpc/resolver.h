@@ -14,9 +14,9 @@
 
 namespace grapevine::rpc {
 
-// Asks once for all who want the same name, and remembers the answer for a moment. A question goes on when nobody waits
-// for it any more: nothing can interrupt it, and whoever tries again profits from the time that it has taken. So a name
-// server helps also if it takes longer than one attempt may. Belongs to `loop`'s executor.
+// Asks once for all callers that want the same name, and remembers the answer for a moment. A question goes on when
+// nobody waits for it any more: nothing can interrupt it, and a caller that tries again profits from the time that it
+// has taken. So a name server helps also if it takes longer than one attempt may. Belongs to `loop`'s executor.
 class Resolver {
  public:
   using Addresses = base::Result<std::vector<SocketAddress>>;

@@ -23,7 +23,7 @@ class RpcMetrics {
   void Sent(std::size_t bytes) {
     if (sent_ != nullptr) sent_->Add(bytes);
   }
-  // Of a server, from the time when it is ready. The names are Fabric's.
+  // These count a server's connections from the time when they are ready. The names are Fabric's.
   void ConnectionOpened() {
     if (metrics_ != nullptr) metrics_->GetCounter("grpc_comm_conn_opened", "Connections of clients opened").Add();
   }

@@ -133,7 +133,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
       Admit(std::move(socket));
     }
   }
-  // Without this a listener that is ready for ever would keep the loop busy.
+  // Pauses accepting, because a listener that stays ready would keep the loop busy.
   void PauseAccepting() {
     metrics_->Refused("no_descriptors");
     watch_->SetInterest(false, false);

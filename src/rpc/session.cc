@@ -185,7 +185,7 @@ std::shared_ptr<StreamCore> Session::Open(std::string_view method, const base::C
   stream->number = id;
   stream->headers_sent = true;
   streams_.emplace(id, stream);
-  // Without a GOAWAY, which would overtake this call.
+  // No GOAWAY is sent, because it would overtake this call.
   if (static_cast<std::uint32_t>(id) / 2 + 1 >= limits().max_calls) going_away_ = true;
   if (options.timeout > base::Duration::zero()) stream->SetTimeout(options.timeout);
   events_.OnOutput();
@@ -206,7 +206,7 @@ void Session::GoAway() {
   events_.OnOutput();
 }
 
-// Also called inside callbacks of nghttp2.
+// This is also called inside callbacks of nghttp2.
 void Session::EndWith(std::uint32_t http2_error, const char* reason) {
   if (std::exchange(terminating_, true)) return;
   metrics_.Refused(reason);
@@ -429,8 +429,8 @@ void Session::AnswerPing() {
   if (result != 0) EndWith(NGHTTP2_ENHANCE_YOUR_CALM, "queued_frames");
 }
 
-// Whoever opens calls and gives them up at once has work done for nothing. Calls that have lasted may all be given up
-// together, as when their time is over; then this side may have ended them just before.
+// A client that opens calls and cancels them at once causes work for nothing. Calls that have lasted may all be given
+// up together, as when their time is over; then this side may have ended them just before.
 void Session::OnReset(std::int32_t id) {
   const StreamCore* const stream = Find(id);
   if (stream != nullptr && executor_.Now() - stream->opened_at >= kLongCall) return;

@@ -1,6 +1,6 @@
 // HTTP/2 and gRPC of one connection as a function from bytes to bytes, either side: no socket, no TLS, no thread.
 //
-// Whoever owns a session feeds it what it received (Receive) and fetches what it has to send (Produce, then Flushed
+// The owner of a session feeds it what it received (Receive) and fetches what it has to send (Produce, then Flushed
 // once that has left). The link does so in production, a fuzz target with arbitrary bytes.
 #pragma once
 
@@ -36,11 +36,11 @@ class SessionEvents {
   virtual ~SessionEvents() = default;
   // There is something to Produce. Also called inside Receive.
   virtual void OnOutput() = 0;
-  // The same of an answer that nobody waits for: it may go out with what comes next.
+  // Reports output that is an answer which the remote does not wait for: it may go out with the next data.
   virtual void OnAnswer() { OnOutput(); }
   // The first SETTINGS of the remote have arrived.
   virtual void OnSettings() = 0;
-  // Server: a request. Whoever takes it makes a base::Stream of it, or refuses it with Finish.
+  // Server: a request. The receiver makes a base::Stream of it, or refuses it with Finish.
   virtual void OnRequest(std::shared_ptr<StreamCore> stream) = 0;
 };
 
@@ -73,7 +73,7 @@ class Session {
   void GoAway();
   // The connection is over: every stream ends with `status`, in the order of their numbers.
   void Break(const base::Status& status);
-  // The same without a word to anybody.
+  // Ends every stream like Break, but calls no handler.
   void Silence();
 
   // --- For its streams.

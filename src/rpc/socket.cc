@@ -154,7 +154,7 @@ Result<Socket> Listen(const base::Endpoint& endpoint) {
   const auto addresses = LookUp(*parts, AI_PASSIVE);
   if (!addresses) return Wrap(addresses.error(), "listen address '{}'", endpoint);
   const SocketAddress& address = addresses->front();
-  // As Go, where 0.0.0.0 does not mean IPv4 only. A system without IPv6 has no such socket.
+  // 0.0.0.0 includes IPv6, as in Go. A system without IPv6 has no such socket.
   if (IsAnyAddress(address)) {
     auto socket = ListenAt(AnyAddress(address.port()), endpoint);
     if (socket || socket.error().code == ErrorCode::kUnavailable) return socket;

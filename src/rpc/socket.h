@@ -22,7 +22,7 @@ class Socket {
   Socket& operator=(Socket&& other) noexcept;
   ~Socket() { Close(); }
   void Close();
-  // Gives the descriptor to whoever closes it from now on.
+  // Hands the descriptor over to the caller, which must close it.
   int Release() { return std::exchange(descriptor_, -1); }
 
   int descriptor() const { return descriptor_; }
@@ -37,7 +37,7 @@ struct SocketAddress {
   socklen_t size = 0;
   std::shared_ptr<const Socket> folder{};  // by way of which it is found; kept open
 
-  // As the system's calls take it.
+  // These return the address in the form that system calls take.
   const sockaddr* raw() const { return reinterpret_cast<const sockaddr*>(&storage); }
   sockaddr* raw() { return reinterpret_cast<sockaddr*>(&storage); }
 
@@ -64,7 +64,7 @@ base::Result<Socket> Listen(const base::Endpoint& endpoint);
 base::Result<Socket> StartConnect(const SocketAddress& address, int type = SOCK_STREAM);
 // Outcome of StartConnect. Error kUnavailable.
 base::Result<void> FinishConnect(const Socket& socket, const SocketAddress& address);
-// For connected sockets: small writes leave at once.
+// Makes small writes on a connected socket leave at once.
 void SetNoDelay(const Socket& socket);
 SocketAddress LocalAddress(const Socket& socket);
 SocketAddress RemoteAddress(const Socket& socket);

@@ -1,4 +1,4 @@
-// From what HTTP/2 and HTTP say to gRPC's status codes, as gRPC's protocol document maps them.
+// Maps errors of HTTP/2 and statuses of HTTP to gRPC's status codes, as gRPC's protocol document does.
 #pragma once
 
 #include <cstdint>

@@ -317,7 +317,8 @@ bool StreamCore::DeliverOne(MessageReader::Outcome outcome) {
       return true;
     case MessageReader::Outcome::kMessage:
       --credit_;
-      // Not with the first: it may be all, as of a unary call, or come from somebody who has yet to authenticate.
+      // The window does not grow with the first message: it may be the only one, or come from a client that has yet to
+      // authenticate.
       if (std::exchange(has_delivered_, true)) GrowWindow(session_->limits().stream_window_bytes);
       if (meter_) meter_->MessageReceived();
       handler_->OnMessage(reader_.Take());

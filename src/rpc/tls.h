@@ -24,8 +24,8 @@ class TlsIdentity {
   ~TlsIdentity();
 
   const base::Bytes& certificate() const { return certificate_; }  // DER of the leaf
-  // Whether whoever trusts `trust` accepts the certificate in this role while it is valid, whatever the host. kDenied:
-  // why not, as "its issuer '/CN=ca' is not among them".
+  // Whether a party that trusts `trust` accepts the certificate in this role while it is valid, whatever the host.
+  // kDenied: why not, as "its issuer '/CN=ca' is not among them".
   base::Result<void> CheckFor(TlsRole role, const TlsTrust& trust) const;
   // Again as texts, for another TLS library.
   std::string ChainPem() const;
@@ -41,8 +41,8 @@ class TlsIdentity {
   std::unique_ptr<const Native> native_;
 };
 
-// Whether whoever dials `host`, a name or an address without brackets, takes the certificate (DER) for that host's. As
-// in Go, its common name does not count, and an address must stand there as one.
+// Whether a client that dials `host`, a name or an address without brackets, takes the certificate (DER) for that
+// host's. As in Go, its common name does not count, and an address must stand there as one.
 bool NamesHost(base::ByteView certificate, const std::string& host);
 
 // Certificates that are trusted as they stand, roots and intermediates alike. Immutable.
@@ -75,7 +75,7 @@ struct TlsClientConfig {
 struct TlsServerConfig {
   TlsIdentitySource identity;
   // Used when client certificates are required: then they are verified, and the names of these certificates are sent.
-  // Otherwise a certificate is asked for with an empty list of names and is not verified; who it names is the business
+  // Otherwise a certificate is asked for with an empty list of names and is not verified; its subject is the business
   // of the layer above.
   TlsTrustSource client_trust;
   bool require_client_certificate = false;

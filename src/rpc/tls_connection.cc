@@ -38,7 +38,7 @@ int SelectAlpn(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-// For clients whose certificate is asked for but not verified: possession of its key is checked all the same.
+// Accepts a client certificate that is requested but not verified. Possession of its key is still checked.
 int AcceptAnyChain(X509_STORE_CTX* /*chain*/, void* /*unused*/) { return 1; }
 
 bool DependsOnClock(long verdict) {  // NOLINT: OpenSSL's type

@@ -40,12 +40,12 @@ struct TlsTrust::Native {
   X509StackPtr certificates;
 };
 
-// For SSL_set_verify of whoever verifies a server, or a client: accepts what only OpenSSL minds. Those are a star for
-// all names of a top-level domain (*.local), a key usage that does not fit, and "any" as extended key usage.
+// Callbacks for SSL_set_verify that accept what only OpenSSL objects to in a server or client: a star for all names of
+// a top-level domain (*.local), a key usage that does not fit, and "any" as extended key usage.
 using VerifyCallback = int (*)(int good, X509_STORE_CTX* verification);
 VerifyCallback AcceptServerAsGo();
 VerifyCallback AcceptClientAsGo();
-// As the one in tls.h.
+// Works like NamesHost in tls.h, on a parsed certificate.
 bool NamesHost(X509* certificate, const std::string& host);
 
 // Takes the reason out of the error queue of this thread; "unknown error" when there is none.

@@ -47,7 +47,7 @@ Result<void> RemoveStale(const std::string& path, const SocketAddress& address) 
   }
   const auto probe = NewSocket();
   if (!probe) return std::unexpected(probe.error());
-  // EAGAIN: somebody listens and has no time.
+  // EAGAIN: a program listens and has no time.
   if (connect(probe->descriptor(), address.raw(), address.size) == 0 || errno == EAGAIN) {
     return Fail(ErrorCode::kUnavailable, "a running program listens on '{}' already", path);
   }

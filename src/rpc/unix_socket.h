@@ -20,9 +20,9 @@ namespace grapevine::rpc {
 
 // The path of "unix:/path"; none for other endpoints.
 std::optional<std::string> UnixPath(const base::Endpoint& endpoint);
-// Of any length: one that is longer than an address of the operating system goes by way of its folder, which must exist
-// then, and of /proc. Errors: kInvalid (empty, relative, or with a name of more than kMaxLongPathName bytes),
-// kUnavailable (no such folder).
+// Returns the address of a path of any length. A path that is longer than an address of the operating system goes by
+// way of its folder, which must exist then, and of /proc. Errors: kInvalid (empty, relative, or with a name of more
+// than kMaxLongPathName bytes), kUnavailable (no such folder).
 base::Result<SocketAddress> UnixAddress(const std::string& path);
 inline constexpr std::size_t kMaxLongPathName = 80;
 

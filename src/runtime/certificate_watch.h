@@ -32,12 +32,13 @@ class CertificateWatch {
   CertificateWatch(const CertificateWatch&) = delete;
   CertificateWatch& operator=(const CertificateWatch&) = delete;
 
-  // Those of now on, one of each use.
+  // Replaces the watched certificates, one for each use.
   void Watch(std::vector<PeerCertificate> certificates);
   const std::vector<PeerCertificate>& certificates() const { return certificates_; }
 
   bool HasExpired(const PeerCertificate& certificate) const;
-  // For people: when it expires or has expired, what fails then, and what would help. Empty while there is time.
+  // Tells people when a certificate expires or has expired, what fails then, and what would help. Empty while there is
+  // time.
   std::string Describe(const PeerCertificate& certificate) const;
 
  private:

@@ -44,7 +44,7 @@ void ClientJoins::Join(base::Bytes block, Done done) {
                     }));
 }
 
-// Services hear of what is judged before those who ask for it later.
+// Services hear of what is judged before observers that register later.
 void ClientJoins::WaitUntilServed(const std::string& channel, Done done) {
   follower::Follower* const follower = FindBeginning(peer_, channel);
   if (follower == nullptr) return done({});

@@ -43,7 +43,7 @@ class ClientJoins final : public services::ChannelControl {
   bool is_incomplete() const override { return !resets_.is_over(); }
 
  private:
-  // Who waits for something, as long as that takes.
+  // A client that waits for something, however long it takes.
   struct Waiting {
     Done done;
     base::Handle time_limit;

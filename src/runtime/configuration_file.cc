@@ -32,11 +32,11 @@ using base::ErrorCode;
 // Fabric's peers find each of them; JSON is YAML.
 constexpr std::array kFileNames = {"core.yaml", "core.yml", "core.json"};
 constexpr const char* kSystemFolder = "/etc/hyperledger/fabric";
-// Of the installed package's service.
+// The folder and the variables of the installed package's service.
 constexpr const char* kServiceFolder = "/etc/grapevine";
 constexpr const char* kServiceVariables = "/etc/default/grapevine";
 
-// What keeps a node from starting is told here, too, for those who only check.
+// Checks the logging settings, so that a mere check reports everything that would keep a node from starting.
 void CheckLogging(const ProcessEnvironment& environment, config::ConfigFindings& findings) {
   const auto check = [&](const char* name, const auto& parse, const char* remedy) {
     const std::string text = ReadVariable(environment, name);
@@ -48,7 +48,7 @@ void CheckLogging(const ProcessEnvironment& environment, config::ConfigFindings&
   check("FABRIC_LOGGING_FORMAT", ParseLogFormat, "remove it, or set it to json or logfmt");
 }
 
-// As Go's programs read them: the upper case first.
+// Reads the proxy variables as Go programs do: the upper-case names first.
 void ReadProxy(const ProcessEnvironment& environment, config::ConfigReading& reading) {
   const auto read = [&](const char* name, const char* other) {
     const std::string value = ReadVariable(environment, name);
@@ -60,7 +60,7 @@ void ReadProxy(const ProcessEnvironment& environment, config::ConfigReading& rea
   if (rules) {
     reading.configuration.proxy = proxy;
   } else {
-    // Without what stands before the host: it may be a password.
+    // The part before the host is left out, since it may be a password.
     reading.findings.push_back({config::Severity::kWarning, "HTTPS_PROXY",
                                 proxy.https_proxy.substr(proxy.https_proxy.rfind('@') + 1),
                                 rules.error().message + ", so connections go without a proxy",

@@ -11,7 +11,8 @@ namespace grapevine::runtime {
 
 using ProcessEnvironment = std::map<std::string, std::string>;  // name -> value
 ProcessEnvironment ReadProcessEnvironment();
-// Without what files with variables leave around a value (config::CleanVariable); empty if there is no such variable.
+// Returns a variable without the characters that environment files leave around a value (config::CleanVariable); empty
+// if it is not set.
 std::string ReadVariable(const ProcessEnvironment& environment, const std::string& name);
 
 struct LoadedConfiguration {

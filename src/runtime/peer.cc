@@ -25,7 +25,7 @@ namespace {
 // Clients are given so long to close by themselves when the peer stops.
 constexpr base::Duration kDrain = std::chrono::seconds(2);
 
-// Of clients that TLS does not let in.
+// The rate limit for log lines about clients that TLS refuses.
 constexpr std::uint32_t kRefusalLines = 10;
 constexpr base::Duration kRefusalPeriod = std::chrono::seconds(10);
 
@@ -55,7 +55,7 @@ rpc::ProxyRules ProxiesOf(const config::Configuration& configuration) {
       .value_or(rpc::ProxyRules());
 }
 
-// As configured; 0 means none.
+// Converts a configured limit, in which 0 means unlimited.
 std::size_t LimitOf(std::uint64_t limit) { return limit == 0 ? std::numeric_limits<std::size_t>::max() : limit; }
 
 // An address with port 0 stands for the port that the peer listens on.
@@ -180,7 +180,7 @@ void Peer::OpenPrivateData() {
       [this](const Result<std::string>& damage) { CheckPrivateData(damage); });
 }
 
-// Without it the peer still does everything else.
+// Reports the outcome of opening the private data store. The peer does everything else without it.
 void Peer::CheckPrivateData(const Result<std::string>& opened) {
   static constexpr const char* kRepaired = "the store of private data was repaired, sets may be missing: {}";
   if (!opened) return log_.Error("no private data is kept or served: {}", opened.error().message);

@@ -45,7 +45,7 @@ struct PeerHost {
   base::LogSink& log;
 };
 
-// For demos and tests. All optional; called on the executor.
+// Callbacks for demos and tests. All optional; called on the executor.
 struct PeerHooks {
   // Puts something between the node and the network. What is returned must live until the peer is stopped.
   std::function<node::NodeParts(node::NodeParts)> network;
@@ -87,7 +87,7 @@ class Peer {
   base::Result<void> Start();
   // Ends streams and connections in good order, then calls `done`; the ledgers stay open.
   void Stop(base::Task done);
-  // As if the process had died.
+  // Stops the peer as if its process had died.
   void Kill();
 
   // Takes part in the channel that begins with `block`: a serialised configuration block, given by an administrator and
@@ -96,12 +96,13 @@ class Peer {
   // of its own, with the channel's name; kInvalid if the block is none of these or if the peer is in the channel
   // already.
   void JoinChannel(base::Bytes block, Joined done);
-  // The same with the snapshot in a folder, a Fabric peer's or this one's: the ledger begins behind its last block, and
-  // the folder is not needed afterwards. Takes long. kInvalid also if there is another ledger of the channel.
+  // Joins a channel by the snapshot in a folder, made by a Fabric peer or this one. The ledger begins behind its last
+  // block, and the folder is not needed afterwards. Takes long. kInvalid also if there is another ledger of the
+  // channel.
   void JoinBySnapshot(std::string folder, Joined done);
   // Tells the others; the ledger stays on the disk, and a restart does not join again. kNotFound if not joined.
   base::Result<void> LeaveChannel(const std::string& channel);
-  // The same without blocking on the disk: `done` runs once, as an event of its own.
+  // Leaves a channel without blocking on the disk. `done` runs once, as an event of its own.
   void LeaveChannel(const std::string& channel, Done done);
   // Joined and running, in order of name.
   std::vector<std::string> Channels() const;
@@ -148,7 +149,7 @@ class Peer {
 
  private:
   Peer(PeerHost host, PeerOptions options);
-  // Runs a job on the disk, then done(its result), whoever waits for it.
+  // Runs a job on the disk, then done(its result), even if the caller stops waiting.
   template <typename Job, typename Then>
   void Run(Job job, Then then) {
     workers_.Run(base::WorkKind::kDisk, std::move(job), lifetime_.Guard(std::move(then))).Detach();

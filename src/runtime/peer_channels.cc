@@ -22,8 +22,8 @@ using base::Result;
 
 namespace {
 
-// At a time. The others of base::WorkQueue::kMaxDiskJobs are for the channels that run already, however long these
-// take.
+// The most ledgers that are opened at a time. The rest of base::WorkQueue::kMaxDiskJobs stays free for channels that
+// already run.
 constexpr std::size_t kLedgersOpenedAtATime = base::WorkQueue::kMaxDiskJobs / 2;
 
 // The name of the channel that can be joined by this block.
@@ -32,7 +32,7 @@ Result<std::string> ReadName(const base::Bytes& serialized, const std::string& o
   const auto config = msp::ChannelConfig::FromBlock(serialized, relatives);
   if (!config) return base::Wrap(config.error(), "no channel can be joined by this block");
   const std::string& name = (*config)->channel_id();
-  // As Fabric, which wants the group of the applications.
+  // The application group is required, as in Fabric.
   const auto& organizations = (*config)->application_organizations();
   if (organizations.empty()) {
     return Fail(ErrorCode::kInvalid,
@@ -66,7 +66,7 @@ Result<void> CheckHas(const ledger::BlockStore& store, const std::string& folder
               folder);
 }
 
-// With the block `first` in it: an empty ledger gets it, another one must have it.
+// Opens a ledger that has the block `first`: an empty ledger gets it, another one must have it already.
 Result<StoredChannel> OpenWithFirst(DataFolder& data, const std::string& name, const base::Bytes& first,
                                     const std::stop_token& stop) {
   const msp::BlockHeader header = msp::ParseBlock(first)->header;
@@ -313,7 +313,7 @@ void PeerChannels::FinishJoin(const std::string& name, const Result<void>& outco
 
 // ---- Taking part
 
-// Without a configuration there is no channel.
+// Takes up a stored channel, which fails if it has no configuration.
 Result<void> PeerChannels::Take(const std::string& name, Result<StoredChannel> stored) {
   if (!stored) return std::unexpected(std::move(stored.error()));
   auto config = stored->ReadConfig(Configs());
@@ -373,7 +373,7 @@ void PeerChannels::TakePart(const std::string& name) {
        },
        .committed =
            [this, name](std::uint64_t number) {
-             // Who leaves the channel there destroys this function, and its name with it.
+             // The hook may leave the channel, which destroys this function and its `name`.
              if (parts_.hooks.committed) parts_.hooks.committed(std::string(name), number);
            },
        .private_data = &parts_.data.private_data(),
@@ -462,7 +462,7 @@ void PeerChannels::Release(const std::string& name) {
   Settle(name);
 }
 
-// When nothing uses its folder any more, those who wait for it go on.
+// When nothing uses its folder any more, the operations that wait for it go on.
 void PeerChannels::Settle(const std::string& name) {
   const auto found = channels_.find(name);
   if (found->second.users > 0) return;

@@ -76,8 +76,9 @@ class PeerChannels {
   std::vector<msp::ChannelConfigPtr> Configs() const;
 
  private:
-  // At the start of the peer: kQueued, kOpening, kRunning. Joined later: kJoining, kRunning. What fails on the way, or
-  // afterwards, leads to kStopped if the peer is in the channel all the same; else to kLeft, as leaving it does.
+  // A channel passes kQueued, kOpening and kRunning when the peer starts, or kJoining and kRunning when it is joined
+  // later. What fails on the way, or afterwards, leads to kStopped if the peer is in the channel all the same; else to
+  // kLeft, as leaving it does.
   enum class State : std::uint8_t {
     kLeft,     // or not joined yet: here only as long as something uses its folder
     kStopped,  // the peer is in it, but cannot take part: stopped_ says why

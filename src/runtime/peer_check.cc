@@ -229,7 +229,7 @@ class Checker {
           "make the folder for the user of this process, or choose another one");
   }
 
-  // Whoever did not mean it finds no other peer, and the reason far away.
+  // An unintended proxy keeps the peer from finding other peers, and the cause is hard to see.
   void CheckProxy() {
     const auto rules = rpc::ProxyRules::Parse(configuration_.proxy.https_proxy, configuration_.proxy.no_proxy);
     if (!rules || !rules->proxy()) return;

@@ -35,7 +35,7 @@ constexpr const char* kKeys = "keystore";
 constexpr std::size_t kMaxNames = 5;  // of entries, in one message
 constexpr const char* kWantedFolder = "it must be the folder with signcerts, keystore, cacerts";
 
-// Of a folder that has nothing of an MSP.
+// Describes a folder that contains nothing of an MSP.
 std::string DescribeOtherFolder(const std::string& path) {
   std::vector<std::string> names;
   for (const std::string& entry : ListFolder(path).value_or(std::vector<std::string>())) {
@@ -117,7 +117,7 @@ class Reader {
     if (!tls.root_cert_file.empty()) {
       ReadAuthorities("peer.tls.rootcert.file", tls.root_cert_file, material.authorities);
     }
-    // As in Fabric, whose sample file names one that most networks do not have.
+    // The files are read only when needed, as in Fabric, whose sample names one that most networks do not have.
     if (!tls.client_auth_required) return;
     for (const std::string& path : tls.client_root_ca_files) {
       ReadAuthorities("peer.tls.clientRootCAs.files", path, material.client_authorities);

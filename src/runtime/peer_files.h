@@ -30,7 +30,7 @@ struct PeerFiles {
 // first of ReadPeerFiles and names the key and the path.
 base::Result<PeerFiles> LoadPeerFiles(const config::Configuration& configuration);
 
-// The same without stopping at an error: everything that there is to say, errors included.
+// The files as far as they could be read, with all findings, errors included.
 struct PeerFilesReading {
   PeerFiles files;
   config::ConfigFindings findings;

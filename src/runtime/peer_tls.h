@@ -12,7 +12,7 @@
 
 namespace grapevine::runtime {
 
-// Of the configuration: own certificates, and authorities besides those of the channels.
+// The TLS material from the configuration: own certificates, and authorities besides those of the channels.
 struct TlsMaterial {
   std::shared_ptr<const rpc::TlsIdentity> server;
   std::shared_ptr<const rpc::TlsIdentity> client;
@@ -23,7 +23,7 @@ struct TlsMaterial {
 // One executor. What it hands out asks it at each handshake: it must outlive the transports and servers that use it.
 class PeerTls {
  public:
-  // Of now on. On an error (kInvalid) everything stays as it was.
+  // Replaces the material. On an error (kInvalid) everything stays as it was.
   base::Result<void> SetMaterial(TlsMaterial material);
   // PEM of the TLS authorities of a channel's application organisations; empty: the channel was left. On an error
   // everything stays as it was.

@@ -11,7 +11,7 @@
 
 namespace grapevine::runtime {
 
-// Whether whoever dials `endpoint` accepts the certificate as that host's.
+// Whether a client that dials `endpoint` accepts the certificate as that host's.
 bool NamesHost(const msp::Certificate& certificate, const base::Endpoint& endpoint);
 // Why not, as "is not for this host"; empty if it is accepted.
 std::string FindNameProblem(const msp::Certificate& certificate, const base::Endpoint& endpoint);

@@ -19,7 +19,7 @@ namespace {
 
 using config::Configuration;
 
-// Those of a text that are any.
+// Returns the certificates in a PEM text, and skips everything else.
 std::vector<msp::CertificatePtr> CertificatesOf(std::string_view pem) {
   std::vector<msp::CertificatePtr> certificates;
   for (auto block = msp::DecodePem(pem); block; block = msp::DecodePem(block->rest)) {

@@ -18,7 +18,7 @@ namespace grapevine::scenario {
 
 class Application {
  public:
-  // Who endorses now.
+  // Returns the peers that endorse now.
   using FindEndorsers = std::function<std::vector<EndorsingPeer*>()>;
 
   // `members`: the organisations with a right to the private data.
@@ -29,7 +29,7 @@ class Application {
         find_endorsers_(std::move(find_endorsers)),
         random_(random) {}
 
-  // Of which those that need no endorser are taken as they are.
+  // The maker of transactions. Those that need no endorser are used as they are.
   TransactionMaker& transactions() { return transactions_; }
   // The transactions of the next block. Those with private data were endorsed meanwhile, so that it must reach all
   // members; if there are none, one without.

@@ -154,7 +154,7 @@ void Director::Reset(const std::vector<MachineIndex>& machines) {
   }
 }
 
-// So many, or so that they are that share of all peers.
+// Adds the given number of hostile peers, or as many as make up the given share of all peers.
 base::Task Director::AddHostilePeers(const Event& event) {
   constexpr std::size_t kHundred = 100;
   const Meaning meaning = Understand(stage_.scenario(), event.who.front()).value();

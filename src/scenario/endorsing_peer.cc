@@ -20,7 +20,7 @@ const msp::MspPtr& OwnMsp() {
   return own;
 }
 
-// With the same bytes in every run.
+// Signs deterministically, so that every run has the same bytes.
 base::Result<base::Bytes> Sign(base::ByteView message) {
   return base::Bytes(TransactionMaker::EndorsingMember().key.Sign(message));
 }

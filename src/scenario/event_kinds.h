@@ -25,9 +25,9 @@ struct EventKind {
 std::span<const EventKind> EventKinds();
 const EventKind& KindOf(Action action);
 
-// As it stands in a scenario: "{at: 10s, crash: peer1.org1, for: 5s}".
+// Formats an event as a scenario has it: "{at: 10s, crash: peer1.org1, for: 5s}".
 std::string ToYaml(const Event& event);
-// Of a link: "between: [europe, asia], latency: 80ms".
+// Formats a link: "between: [europe, asia], latency: 80ms".
 std::string ToYaml(const Link& link);
 
 }  // namespace grapevine::scenario

@@ -17,7 +17,7 @@ struct FigureKind {
   std::string_view meaning;  // for people; the figure follows
 };
 
-// In the order of reports.
+// Returns all kinds of figures in the order of reports.
 std::span<const FigureKind> FigureKinds();
 // Null: there is none of that name.
 const FigureKind* FindFigure(std::string_view name);
@@ -32,7 +32,7 @@ using Figures = std::map<std::string, Figure, std::less<>>;
 
 // "1.25 s", "3.4 MB", "17".
 std::string FigureText(Unit unit, std::int64_t value);
-// The same, with "more than" in front of what is open.
+// Formats a figure, with "more than" in front if it is still open.
 std::string FigureText(Unit unit, const Figure& figure);
 
 // `text` with each {name} replaced by the figure's text.

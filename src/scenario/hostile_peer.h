@@ -9,9 +9,9 @@
 
 namespace grapevine::scenario {
 
-// From construction to destruction. Twice a second it sends everybody a forged block in each channel, claims blocks
-// that nobody has, sends again what it has heard, and asks for whatever may be asked. It answers nothing. The stage
-// must outlive it.
+// Acts from construction to destruction. Twice a second it sends everybody a forged block in each channel, claims
+// blocks that nobody has, sends again what it has heard, and asks for whatever may be asked. It answers nothing. The
+// stage must outlive it.
 class HostilePeer {
  public:
   HostilePeer(Stage& stage, const std::string& organization, const std::string& name);

@@ -15,7 +15,7 @@ class LeaderMeter final : public Meter {
   // `stage` must outlive it.
   explicit LeaderMeter(const Stage& stage);
 
-  // As of now: one leader in each organisation that has somebody who runs and reaches the others.
+  // Whether each organisation that has a running, reachable peer has exactly one leader now.
   bool OneEach() const;
 
   void Begin() override;

@@ -11,7 +11,7 @@ struct LibraryScenario {
   std::string_view text;
 };
 
-// In order of name.
+// Returns the scenarios in order of name.
 std::span<const LibraryScenario> Library();
 // Null: there is none of that name.
 const LibraryScenario* FindInLibrary(std::string_view name);

@@ -33,9 +33,9 @@ class LifeMeter final : public Meter {
   const Stage& stage_;
   std::size_t looks_ = 0;
   std::map<wire::PkiId, MachineIndex> peers_;
-  std::map<MachineIndex, base::SteadyTime> came_back_;  // who was away once
+  std::map<MachineIndex, base::SteadyTime> came_back_;  // machines that were away once
   std::set<MachineIndex> wrongly_dead_;
-  MachineIndex mistaken_ = 0;  // the first that took somebody for dead
+  MachineIndex mistaken_ = 0;  // the first that took a living peer for dead
 };
 
 }  // namespace grapevine::scenario

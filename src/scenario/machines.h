@@ -18,7 +18,7 @@ std::string OrdererName(std::size_t index);                                 // o
 struct Meaning {
   enum class Kind {
     kNamed,   // `machines`
-    kLeader,  // who leads `organization` when it is asked; empty: who leads any
+    kLeader,  // the current leader of `organization`; if that is empty, of any
     kShare    // any `count` peers; with `percent` so many of a hundred
   };
   Kind kind = Kind::kNamed;

@@ -13,7 +13,7 @@ class Meter : public StageObserver {
   // Every kLook of virtual time since.
   static constexpr base::Duration kLook = 100ms;
   virtual void Look() {}
-  // As of now.
+  // Adds the figures as they are now.
   virtual void AddTo(Figures& figures) const = 0;
 };
 

@@ -50,7 +50,7 @@ class ScenarioReader {
     const YamlValue file(root, "", root.Mark());
     std::map<std::string, YamlValue> parts;
     const auto keep = [&](const YamlValue& value) { parts.emplace(value.key(), value); };
-    // Names come before those who use them, in whatever order they are written.
+    // Names come before the fields that use them, in whatever order they are written.
     const std::vector<YamlValue::Field> order = {
         {"question", [this](const auto& value) { scenario_.question = value.Text(); }},
         {"answer", [this](const auto& value) { ReadAnswer(value); }},

@@ -41,7 +41,7 @@ class Recorder final : public Meter {
   using Streams = std::set<std::pair<MachineIndex, MachineIndex>>;  // the smaller index first
   void LookAtChannel(MachineIndex peer, const std::string& channel, Streams& streams);
   void Brought(MachineIndex from, MachineIndex to, const std::string& channel, std::uint64_t number, view::Way way);
-  // Whom a peer with this status pulls the channel's blocks from; nothing: it does not.
+  // Returns the orderer from which a peer with this status pulls the channel's blocks; nothing if it does not pull.
   std::optional<MachineIndex> OrdererOf(const node::ChannelStatus& status) const;
 
   const Stage& stage_;

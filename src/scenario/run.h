@@ -41,8 +41,8 @@ struct RunOptions {
   view::Record* record = nullptr;  // for the page: empty, and filled by the run
 };
 
-// The same scenario and seed give the same outcome on every machine. Touches nothing outside of itself: several threads
-// may run at a time.
+// Runs a scenario. The same scenario and seed give the same outcome on every machine. Touches nothing outside of
+// itself: several threads may run at a time.
 Outcome Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options = {});
 
 }  // namespace grapevine::scenario

@@ -55,7 +55,7 @@ struct Link {
   std::optional<bool> connects;  // whether `from` may open connections to `to`
 };
 
-// In each channel.
+// The load that each channel gets.
 struct Load {
   std::size_t blocks = 30;
   base::Duration every = 1s;

@@ -112,7 +112,7 @@ class Stage {
   static bool HasMember(const ChainState& state, const std::string& organization);
   // Running peers of a channel that lead their organisation.
   std::vector<MachineIndex> Leaders(const std::string& organization, const std::string& channel) const;
-  // Whom the words stand for now; shares are drawn by `random`.
+  // Returns the machines that a group stands for now; shares are drawn with `random`.
   std::vector<MachineIndex> Find(const Group& group, base::Random& random) const;
 
   void Order(const std::string& channel, std::size_t bytes);

@@ -33,7 +33,7 @@ class StateMeter final : public Meter {
   };
   static bool IsMember(const Stage::ChainState& state, const Stage::Machine& machine);
   static Standing StandingOf(const Stage::ChainState& state, node::ChannelPeer& peer, bool is_member);
-  // For each peer in a channel whose transactions are judged.
+  // Visits each peer in each channel whose transactions are judged.
   template <typename Visit>
   void ForEach(Visit visit) const;
 

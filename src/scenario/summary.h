@@ -25,7 +25,7 @@ struct Summary {
   Figures Medians() const;
 };
 
-// Of outcomes in order of seed.
+// Summarises outcomes, which are in order of seed.
 Summary Summarize(const std::vector<Outcome>& outcomes);
 
 }  // namespace grapevine::scenario

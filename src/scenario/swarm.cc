@@ -126,7 +126,7 @@ class Swarm {
     return ends + ", " + (random_.Chance(1, 3) ? "connects: no" : DrawLink(/*passes=*/true));
   }
 
-  // By name.
+  // Draws a group of machines and returns its name.
   std::string DrawMachines() {
     switch (random_.Below(4)) {
       case 0:

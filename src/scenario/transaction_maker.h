@@ -14,10 +14,11 @@
 
 namespace grapevine::scenario {
 
-// Of one channel. Equal arguments and calls give equal transactions.
+// Makes the transactions of one channel. Equal arguments and calls give equal transactions.
 class TransactionMaker {
  public:
-  // Who signs, in all channels: the peers of scenarios have identities of the simulated world.
+  // The identities that sign transactions in all channels. The peers of scenarios have identities of the simulated
+  // world instead.
   static const testnet::Network& Signers();
   static const testnet::Member& EndorsingMember() { return Signers().organizations().front().nodes.front(); }
 
@@ -40,7 +41,7 @@ class TransactionMaker {
     std::string request;  // serialised protos.SignedProposal
   };
   Proposal Propose(std::size_t bytes);
-  // With what an endorser has answered; nothing if that is no endorsement.
+  // Completes a transaction with an endorser's answer. Returns nothing if that is no endorsement.
   std::optional<std::string> Complete(const Proposal& proposal, const base::UnaryResult& answer) const;
 
  private:

@@ -1,6 +1,4 @@
-// Who may use a resource of a channel.
-//
-// Pure functions over immutable configurations: run them on workers.
+// Checks access to the resources of a channel. Pure functions over immutable configurations: run them on workers.
 #pragma once
 
 #include <string>

@@ -28,7 +28,7 @@ class ChannelBlocks {
   virtual base::Handle OnGrowth(std::function<void()> grown) = 0;
   // The serialised common.Block `number`, which is below the height. kNotFound if the chain began after it.
   virtual base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) = 0;
-  // In force after the last block that is shown. Not null.
+  // Returns the configuration in force after the last block that is shown. Not null.
   virtual msp::ChannelConfigPtr config() const = 0;
 };
 

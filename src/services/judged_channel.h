@@ -16,12 +16,12 @@ struct SnapshotBlock {
 };
 
 // The blocks whose transactions are judged and applied to the state, with true codes in slot 2 of their metadata, one
-// for each transaction, and the commit hash in slot 4; blocks above are stored perhaps, but not seen here. Implemented
-// by whoever judges; tests have a given one.
+// for each transaction, and the commit hash in slot 4; blocks above are stored perhaps, but not seen here. The node
+// implements it; tests have a given one.
 class JudgedChannel : public ChannelBlocks {
  public:
-  // As ReadBlock, by the header hash (raw), or by the id of a transaction: the first judged block that has it.
-  // kNotFound if no judged block fits.
+  // These read like ReadBlock, by the header hash (raw), or by the id of a transaction: the first judged block that has
+  // it. kNotFound if no judged block fits.
   virtual base::Handle ReadBlockByHash(std::string header_hash, Done<base::Bytes> done) = 0;
   virtual base::Handle ReadBlockByTransactionId(std::string id, Done<base::Bytes> done) = 0;
   // Number of the block that brought the configuration.

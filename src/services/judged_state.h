@@ -19,7 +19,7 @@ class StateView : public state::StateReader {
  public:
   // Long ones are cut short.
   virtual base::Result<validation::KeyHistory> ReadHistory(base::ByteView chaincode, base::ByteView key) const = 0;
-  // Of private data that this peer may have. Nothing if there is no such key; kUnavailable if there is one and its
+  // Reads private data that this peer may have. Nothing if there is no such key; kUnavailable if there is one and its
   // value is not here.
   virtual base::Result<std::optional<std::string>> ReadPrivate(base::ByteView chaincode, base::ByteView collection,
                                                                base::ByteView key) const = 0;

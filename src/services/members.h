@@ -41,7 +41,7 @@ inline constexpr char kOpeningChannels[] = "the peer is still opening its channe
 class Members {
  public:
   virtual ~Members() = default;
-  // Those who take part in the channel; this peer included, if it has told the others that it does.
+  // Returns the members of a channel, including this peer if it has announced itself there.
   virtual std::vector<Member> OfChannel(const std::string& channel) const = 0;
   // Everybody, in whatever channels.
   virtual std::vector<Member> Known() const = 0;

@@ -13,8 +13,8 @@
 
 namespace grapevine::services {
 
-// To use a resource of a channel, by a signed request. It ends with the identity, and is judged again under each new
-// configuration. One executor.
+// The permission to use a resource of a channel, granted on a signed request. It ends with the identity, and is judged
+// again under each new configuration. One executor.
 class Permission {
  public:
   // `turns` and `channel` are borrowed and must outlive it. Thousands may ask at once, as after a new configuration:

@@ -14,7 +14,7 @@ namespace grapevine::services {
 // One executor. Outlives the turns that it gives.
 class Turns {
  public:
-  // At most `max` at a time. `executor` is borrowed.
+  // Allows at most `max` turns at a time. `executor` is borrowed.
   Turns(base::Executor& executor, std::size_t max) : executor_(executor), max_(max) {}
   Turns(const Turns&) = delete;
   Turns& operator=(const Turns&) = delete;

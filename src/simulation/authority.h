@@ -1,8 +1,9 @@
-// The certificate authorities of a simulated world: who exists, of which organisation, and who has been revoked.
+// The certificate authorities of a simulated world: which identities exist, in which organisation, and which are
+// revoked.
 //
-// Identities are serialised msp.SerializedIdentity with readable id_bytes, for example
-// "name=peer0 ca=Org1MSP expires=1830297600". A signature is a keyed hash under a secret that only the authority
-// knows, so nobody in the simulation can forge one, and checking is cheap. One per world; must outlive every node.
+// Identities are serialised msp.SerializedIdentity with readable id_bytes, for example "name=peer0 ca=Org1MSP
+// expires=1830297600". A signature is a keyed hash under a secret that only the authority knows, so nobody in the
+// simulation can forge one, and checking is cheap. One per world; must outlive every node.
 #pragma once
 
 #include <cstddef>
@@ -32,12 +33,12 @@ class Authority {
                     base::WallTime not_after = base::WallTime(std::chrono::seconds(1830297600)));
   // An identity that claims `msp_id`, but comes from a CA that nobody trusts. It can sign.
   base::Bytes IssueByUnknownCa(const std::string& msp_id, const std::string& name);
-  // From now on validating `identity` fails, as after an update of a revocation list.
+  // Makes validating `identity` fail from now on, as after an update of a revocation list.
   void Revoke(base::ByteView identity);
   // Organisations that the Readers policy of `channel` accepts. A channel without this call does not exist.
   void SetReaders(const std::string& channel, std::set<std::string> organizations);
 
-  // As real identities have it. kInvalid if empty or undecodable.
+  // Computes the PKI-ID as for real identities. kInvalid if empty or undecodable.
   static base::Result<wire::PkiId> PkiIdOf(base::ByteView identity);
   // Does not ask for the PEM form. kDenied names the reason.
   base::Result<msp::IdentityInfo> Validate(base::ByteView identity) const;
@@ -72,7 +73,7 @@ class Authority {
   base::Bytes Register(const std::string& msp_id, const std::string& name, const std::string& ca,
                        base::WallTime not_after);
   const Record* Find(base::ByteView identity) const;
-  // As Validate.
+  // Finds the record of an identity, with the checks of Validate.
   base::Result<const Record*> FindValid(base::ByteView identity) const;
   static base::Result<void> CheckSignatureOf(const Record& signer, base::ByteView signature, base::ByteView message);
 

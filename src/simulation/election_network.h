@@ -58,7 +58,7 @@ class ElectionNetwork {
 
   // Running peers that lead, as they see it themselves, in order.
   std::vector<std::size_t> Leaders() const;
-  // Of one organisation: one peer leads, and every other Grapevine peer that runs follows it.
+  // Whether, in a network of one organisation, one peer leads and every other running Grapevine peer follows it.
   bool Agree();
   // All so far, in order of time, as observers were told.
   const std::vector<Change>& changes() const { return changes_; }

@@ -45,7 +45,7 @@ class GossipNetwork {
   std::size_t size() const { return peers_.size(); }
   GossipPeer& peer(std::size_t index) { return *peers_[index]; }
   const std::string& channel() const { return options_.channel; }
-  // Of the first peer of the organisation (from 0).
+  // Returns the index of the organisation's first peer; organisations count from 0.
   std::size_t first_of(std::size_t organization) const { return firsts_[organization]; }
   // The channel's configuration as all join with it; change it and Join the peers again for an update.
   channel::JoinMessage& join() { return join_; }

@@ -95,7 +95,7 @@ class Host {
 
   // What transport() is, for dialers of orderers.
   SimulatedTransport& dialling();
-  // For the network only: the accepting side of the running process.
+  // The accepting side of the running process. Only the network uses it.
   SimulatedServer& accepting();
 
  private:

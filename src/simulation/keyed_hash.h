@@ -12,7 +12,7 @@ struct HashKey {
   std::uint64_t high = 0;
 };
 
-// Without the key the value cannot be guessed; with it, it costs tens of nanoseconds. The same on every machine.
+// Computes a hash that cannot be guessed without the key, in tens of nanoseconds. The same on every machine.
 std::uint64_t KeyedHash(const HashKey& key, base::ByteView message);
 
 }  // namespace grapevine::simulation

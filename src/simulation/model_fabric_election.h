@@ -12,7 +12,7 @@
 
 namespace grapevine::simulation {
 
-// On the executor of the peer whose gossip it uses, which is borrowed. Destroying it ends it without a word.
+// Runs on the executor of the peer whose gossip it uses, which is borrowed. Destroying it ends it without a word.
 class ModelFabricElection {
  public:
   // `changed`: this peer leads now, or no longer; synchronous, as in Fabric.
@@ -21,7 +21,7 @@ class ModelFabricElection {
   ModelFabricElection(const ModelFabricElection&) = delete;
   ModelFabricElection& operator=(const ModelFabricElection&) = delete;
 
-  // As the finalizer of the deliverer does, without terms.
+  // Gives up leadership as Fabric's deliverer does when it ends, without terms.
   void Yield();
   bool is_leader() const { return is_leader_; }
 

@@ -46,7 +46,7 @@ class ModelFabricPeer {
   const wire::PkiId& pki_id() const { return pki_id_; }
   const base::Endpoint& endpoint() const { return host_.endpoint(); }
 
-  // To the stored connection, or to one made for it.
+  // Sends on the stored connection, or on a new one.
   void Send(const base::Endpoint& endpoint, const wire::PkiId& pki_id, const wire::Envelope& message);
   // Closes and forgets the connection.
   void CloseConn(const wire::PkiId& pki_id);
@@ -90,7 +90,8 @@ class ModelFabricPeer {
   Link* Stored(const wire::PkiId& pki_id) const;
   Link& NewLink(Role role);
   void Retire(Link& link);
-  // As a goroutine of its own would run it: some time later, in any order with what arrives; not if the link is gone.
+  // Runs `action` as a goroutine would: some time later, in any order with arriving messages, and not if the link is
+  // gone.
   void Later(Link& link, void (ModelFabricPeer::*action)(Link&));
 
   Host& host_;

@@ -123,7 +123,7 @@ void ModelOrderer::Accept(std::unique_ptr<base::Stream> stream) {
   streams_[id] = std::make_unique<Delivery>(*this, id, std::move(stream));
 }
 
-// As an event of the orderer's process: whoever orders may be another one.
+// Continues in an event of the orderer's process, since the caller may be another process.
 void ModelOrderer::Grown() {
   host_.executor().Post(lifetime_.Guard([this] {
     for (const auto& [id, delivery] : streams_) delivery->Pump();

@@ -34,7 +34,7 @@ class OrderedChain {
   std::uint64_t height() const { return blocks_.size(); }
   const base::Bytes& block(std::uint64_t number) const { return blocks_[number]; }
   const std::string& channel() const { return channel_; }
-  // A block that follows block `number` - 1 and that only orderers would sign: signed by somebody else.
+  // A block that follows block `number` - 1 and that only orderers would sign: signed by another signer.
   base::Bytes ForgedBlock(std::uint64_t number);
 
  private:
@@ -62,7 +62,7 @@ struct OrdererBehaviour {
   std::optional<base::Bytes> garbage{};             // a message that answers every request
 };
 
-// On a simulated host, from construction to destruction. Refuses nobody.
+// Runs on a simulated host from construction to destruction. Refuses nobody.
 class ModelOrderer {
  public:
   // All are borrowed and must outlive it.
@@ -71,7 +71,7 @@ class ModelOrderer {
   ModelOrderer(const ModelOrderer&) = delete;
   ModelOrderer& operator=(const ModelOrderer&) = delete;
 
-  // For what is sent from now on.
+  // Sets the behaviour for everything that is sent from now on.
   void Behave(OrdererBehaviour behaviour);
 
   // A request as it was received, and the certificate of the client's connection.

@@ -93,7 +93,7 @@ void Network::Partition(const std::set<Host*>& group, bool open) {
       Block({outer->id(), inner->id()}, !open);
     }
   }
-  // In order of name, never of address.
+  // Hosts are visited in order of name, never of address.
   for (const auto& [name, inner] : hosts_) {
     if (!group.contains(inner)) continue;
     ForEachConnectionOf(*inner, [&](SimulatedConnection& connection) {

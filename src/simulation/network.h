@@ -104,7 +104,7 @@ class Network {
   std::map<Pair, LinkModel> links_;
   std::set<Pair> blocked_;
   std::set<Pair> undialable_;
-  // Of each host, in order of their numbers: what happens to one host concerns no others.
+  // The connections of each host in order of their numbers, so that what happens to one host concerns no others.
   std::map<std::uint32_t, std::map<std::uint64_t, std::weak_ptr<SimulatedConnection>>> connections_;
   std::size_t alive_ = 0;
   std::uint64_t next_connection_ = 1;

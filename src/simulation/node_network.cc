@@ -56,7 +56,7 @@ void NodeNetwork::StartAll() {
   }
 }
 
-// On a disk that works neither starting nor joining fails.
+// Neither starting nor joining fails on a disk that works.
 void NodeNetwork::Start(std::size_t index) {
   (void)peers_[index]->Start();
   (void)peers_[index]->Join({.name = kChannel, .genesis = chain_.block(0), .configuration = configuration_});

@@ -58,7 +58,7 @@ class NodePeer {
 
   // Starts the process: opens the ledger of every channel joined so far and takes part in it.
   base::Result<void> Start();
-  // As a user stops a node: everything is destroyed in order, streams are closed.
+  // Stops the node as a user would: everything is destroyed in order, and streams are closed.
   void Stop();
   // The process dies, or the machine with what was not synced.
   void Crash(CrashKind kind);

@@ -11,7 +11,8 @@ struct ReferenceRunResult {
   std::uint64_t messages = 0;
 };
 
-// The same seed gives the same result on every machine, with every compiler and at every optimisation level.
+// Runs the simulation. The same seed gives the same result on every machine, with every compiler and at every
+// optimisation level.
 ReferenceRunResult RunReference(std::uint64_t seed);
 
 }  // namespace grapevine::simulation

@@ -75,7 +75,7 @@ class Scheduler {
   // Runs `task` at `at` (not before Now()) as an event of `owner`; null: of the world. Events of equal time run in the
   // order in which they were scheduled.
   base::Handle Schedule(base::SteadyTime at, SimulatedExecutor* owner, EventInfo info, base::Task task);
-  // The same for an event that nobody cancels.
+  // Schedules an event that cannot be cancelled.
   void ScheduleDetached(base::SteadyTime at, SimulatedExecutor* owner, EventInfo info, base::Task task);
 
   // Executes the next event; false if there is none.
@@ -100,14 +100,14 @@ class Scheduler {
   // Running hash of (kind, time, process, detail) of every executed event, and of MixIntoTrace: equal for equal runs on
   // every machine.
   std::uint64_t trace_hash() const { return trace_hash_; }
-  // For what belongs to an event and is known only after it was scheduled.
+  // Adds a detail of an event to the trace that is known only after the event was scheduled.
   void MixIntoTrace(std::uint64_t detail) { trace_hash_ = MixHash(trace_hash_, detail); }
   // Called before each event, for transcripts. One observer.
   void OnEvent(std::function<void(const TraceEvent&)> observer) { observer_ = std::move(observer); }
 
-  // From now on events with a lane happen when `chooser` says so, without virtual time passing; all other events that
-  // are due come first, and time goes on only when no lane has anything pending. Null: time decides again. Set it
-  // before the first event. Not owned.
+  // Makes events with a lane happen when `chooser` says so, without virtual time passing; all other events that are due
+  // come first, and time goes on only when no lane has anything pending. Null: time decides again. Set it before the
+  // first event. Not owned.
   void SetChooser(Chooser* chooser) { chooser_ = chooser; }
   bool explores() const { return chooser_ != nullptr; }
 

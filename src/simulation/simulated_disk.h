@@ -45,7 +45,7 @@ class SimulatedDisk final : public base::FileSystem {
 
   // An index on this disk. Several objects of one path share its content.
   base::Result<std::unique_ptr<base::KeyValueIndex>> OpenIndex(const std::string& path);
-  // As deleting the index's folder by hand.
+  // Removes an index, as deleting its folder by hand would.
   void RemoveIndex(const std::string& path);
 
   std::uint64_t operations() const { return operations_; }

@@ -39,7 +39,7 @@ class SimulatedStream final : public base::Stream {
   void SetDeadline(base::Duration timeout);
   // Server: answers with `status` alone. The stream may be destroyed afterwards.
   void Reject(base::Status status);
-  // For a stream opened on a connection that is already broken.
+  // Ends a stream that was opened on a connection that is already broken.
   void EndSoon(base::Status status);
 
  private:

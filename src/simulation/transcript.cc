@@ -244,7 +244,7 @@ std::string Transcript::StateInfo(const wire::Envelope& envelope) {
                      properties.left_channel ? " left" : "");
 }
 
-// Of a wall clock in nanoseconds, in milliseconds.
+// Converts a wall clock time in nanoseconds to milliseconds since the start.
 std::int64_t Transcript::SinceStart(std::uint64_t wall) const {
   return (static_cast<std::int64_t>(wall) - wall_start_.time_since_epoch().count()) / 1'000'000;
 }

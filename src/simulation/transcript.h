@@ -49,7 +49,7 @@ class Transcript {
 
   // What happens next, and before it the counts of what was not listed since the last heading.
   void Heading(std::string_view text);
-  // At first all kinds are listed.
+  // Chooses the kinds of messages that are listed; at first all are.
   void Show(Kinds kinds) { shown_ = std::make_unique<Kinds>(std::move(kinds)); }
 
   // The whole text.

@@ -59,7 +59,7 @@ class SimulatedTransport final : public base::Transport {
   SimulatedTransport(Network& network, Host& host) : network_(network), host_(host) {}
 
   base::Handle Dial(base::Endpoint endpoint, base::Duration timeout, OnConnected done) override;
-  // As rpc::GrpcTransport::DialOnce: fails as soon as it is refused.
+  // Dials like rpc::GrpcTransport::DialOnce: it fails as soon as it is refused.
   base::Handle DialOnce(base::Endpoint endpoint, base::Duration timeout, OnConnected done);
   // Hosts of the network count as numeric addresses; for other names a worker asks (SimulatedWorkers::Stall).
   std::optional<base::Handle> LookUp(const base::Endpoint& endpoint, base::Duration timeout,

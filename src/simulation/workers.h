@@ -36,7 +36,7 @@ class SimulatedWorkers final : public base::Workers {
   // Jobs of that kind that begin from now on do not end before `duration` has passed: a disk that hangs, a name server
   // that does not answer. Those that run already end in time.
   void Stall(base::WorkKind kind, base::Duration duration);
-  // Of the jobs that begin from now on.
+  // Sets the costs of the jobs that begin from now on.
   void SetCosts(const WorkCosts& costs) { costs_ = costs; }
   // The process is gone: everything that waits is dropped.
   void Crash();
@@ -66,7 +66,7 @@ class SimulatedWorkers final : public base::Workers {
   std::map<base::WorkKind, base::SteadyTime> stalled_until_;
   std::uint64_t submitted_ = 0;
   base::Duration busy_{};
-  // For handles that outlive this object. Owns nothing.
+  // Lets handles that outlive this object notice that it is gone. Owns nothing.
   std::shared_ptr<SimulatedWorkers> self_{this, [](const SimulatedWorkers*) {}};
 };
 

@@ -10,7 +10,8 @@
 
 namespace grapevine::state {
 
-// As StateReader::Scan of `state`, with `changes` of the same namespace (null: none) in place of what is committed.
+// Scans `state` like StateReader::Scan, with `changes` of the same namespace (null: none) in place of what is
+// committed.
 base::Result<void> ScanChanged(const StateReader& state, const KeyChanges* changes, base::ByteView name_space,
                                base::ByteView start, base::ByteView end,
                                const std::function<bool(base::ByteView key, const StoredValue&)>& visit);

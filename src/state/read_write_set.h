@@ -38,7 +38,7 @@ struct MetadataWrite {
   base::ByteView key;
   std::vector<MetadataEntry> entries;
 
-  // As StoredValue::metadata has it; empty without entries.
+  // Returns the metadata in the format of StoredValue::metadata; empty if there are no entries.
   std::string Stored() const;
 };
 

@@ -170,7 +170,7 @@ Result<void> StateStore::FinishSnapshot(const Savepoint& savepoint) {
 }
 
 Result<void> StateStore::Clear() {
-  // Without its format the store does not open: a crash cannot make half of it look whole.
+  // The format key goes first. The store does not open without it, so a crash cannot make half of it look whole.
   base::IndexBatch batch;
   batch.Delete(std::string(kFormatKey));
   while (!batch.changes.empty()) {

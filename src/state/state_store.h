@@ -52,8 +52,8 @@ class StateStore final : public StateReader {
   // All or none; `blocks` follow the savepoint without gaps. `sync`: they survive a crash once this has succeeded.
   // After an error it is unknown whether they were written: Open, and go on behind the savepoint.
   base::Result<void> Write(std::span<const BlockChanges> blocks, bool sync);
-  // For a new store whose state begins with a snapshot instead of block 0: adds parts of it, in any order. Before
-  // FinishSnapshot they are no state, and the store does not open again.
+  // Adds a part of a snapshot, in any order, to a new store whose state begins with that snapshot instead of block 0.
+  // Before FinishSnapshot they are no state, and the store does not open again.
   base::Result<void> AddSnapshot(const SnapshotPart& part);
   // All parts are there: durably the state after the block of `savepoint`.
   base::Result<void> FinishSnapshot(const Savepoint& savepoint);

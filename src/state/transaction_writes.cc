@@ -11,8 +11,8 @@ namespace {
 using base::ByteView;
 using base::Result;
 
-// What one transaction does to one key. The kinds add up, as a byte: who does the same twice to a key gets what the sum
-// stands for.
+// What one transaction does to one key. The kinds add up, as a byte: a transaction that does the same twice to a key
+// gets what the sum stands for.
 struct KeyOperations {
   static constexpr std::uint8_t kPut = 1;
   static constexpr std::uint8_t kSetMetadata = 2;

@@ -26,8 +26,8 @@ struct ValueChange {
   std::optional<base::ByteView> value;  // nothing: it deletes the key
 };
 
-// By the rules of AddWrites: each key once, by namespace, collection and key, without those whose value stays. Borrows
-// from the set.
+// Returns the changed values by the rules of AddWrites: each key once, ordered by namespace, collection and key,
+// without keys whose value stays. Borrows from the set.
 std::vector<ValueChange> ValueChanges(const ReadWriteSet& set);
 
 }  // namespace grapevine::state

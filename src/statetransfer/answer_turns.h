@@ -1,4 +1,4 @@
-// Whose request is answered next, and how much may be under way to those who ask.
+// Decides which request is answered next, and how much may be under way to the requesting peers.
 #pragma once
 
 #include <cstddef>

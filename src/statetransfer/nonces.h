@@ -1,5 +1,5 @@
-// Two parts of a node ask others for blocks: who lacks them, and who compares their outcome. The nonce, which an answer
-// repeats, tells for whom it is.
+// Two parts of a node ask other peers for blocks: state transfer and the agreement check. The nonce, which an answer
+// repeats, tells which part the answer is for.
 #pragma once
 
 #include <cstdint>

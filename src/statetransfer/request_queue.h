@@ -31,7 +31,7 @@ class RequestQueue {
   std::size_t capacity_per_peer_;
   Queues queues_;
   std::size_t size_ = 0;
-  wire::PkiId last_;  // who had the last turn
+  wire::PkiId last_;  // the peer that had the last turn
 };
 
 }  // namespace grapevine::statetransfer

@@ -15,9 +15,9 @@
 
 namespace grapevine::statetransfer {
 
-// Prefers whoever is expected to answer first: the time that its answers took so far, times the requests that it has
-// already; somebody who was never asked is tried once. Who has failed is left alone for a while, longer each time,
-// until a block that it gave turns out to be good. A pure data structure, bounded by the number of members.
+// Prefers the peer that is expected to answer first: the time that its answers took so far, times the requests that it
+// has already; a peer that was never asked is tried once. A peer that has failed is left alone for a while, longer each
+// time, until a block that it gave turns out to be good. A pure data structure, bounded by the number of members.
 class Sources {
  public:
   struct Choice {
@@ -33,13 +33,14 @@ class Sources {
 
   // The members as they are now; what is known of those that stay is kept.
   void Update(const std::vector<channel::ChannelMember>& members);
-  // Of all members; 0 if there are none.
+  // The greatest height among all members; 0 if there are none.
   std::uint64_t highest() const { return highest_; }
   bool Contains(const wire::PkiId& peer) const { return records_.contains(peer); }
 
-  // Whom to ask for block `first` and those after it; nobody in `avoid` if there is anybody else.
+  // Chooses the peer to ask for block `first` and those after it. Peers in `avoid` are chosen only if there is no
+  // other.
   std::optional<Choice> Choose(std::uint64_t first, const std::set<wire::PkiId>& avoid, base::SteadyTime now) const;
-  // When somebody who has block `first` will not be left alone any more; nothing if nobody has it.
+  // Returns when the next peer that has block `first` may be asked again; nothing if no peer has it.
   std::optional<base::SteadyTime> FreeAt(std::uint64_t first, base::SteadyTime now) const;
   // How long to wait for an answer of it.
   base::Duration Timeout(const wire::PkiId& peer) const;

@@ -27,7 +27,7 @@ constexpr base::Duration kRoomPause = std::chrono::milliseconds(10);
 constexpr base::Duration kOfferPause = std::chrono::milliseconds(100);
 // More blocks are never asked for at once: the responder's limit is its own configuration, and this its default.
 constexpr std::uint64_t kMaxRangeBlocks = 11;
-// For so many check intervals a member counts as lacking what it said it lacks.
+// A member counts as lacking what it said it lacks for this many check intervals.
 constexpr int kMemoryIntervals = 10;
 
 }  // namespace
@@ -189,7 +189,7 @@ void StateTransfer::Impl::Look() {
   }
   for (const wire::PkiId& peer : gone) Forsake(peer);
   const std::uint64_t next = parts_.blocks.next();
-  goal_ = std::min(goal_, sources_.highest());  // who had more may be gone
+  goal_ = std::min(goal_, sources_.highest());  // the peer that had more may be gone
   if (!resting_ && sources_.highest() > next) {
     if (active() || sources_.highest() - next > limits_.small_gap_blocks) {
       Begin();
@@ -278,7 +278,7 @@ bool StateTransfer::Impl::HasRoomFor(const BlockRange& range) const {
          (requests_.empty() && (pending == 0 || range.first == parts_.blocks.next()));
 }
 
-// Sends one request, if there is something to ask for, room for the answer, and somebody to ask.
+// Sends one request, if there is something to ask for, room for the answer, and a peer to ask.
 bool StateTransfer::Impl::AskForMore() {
   // How large blocks are must be known before several answers may come at once.
   if (requests_.size() >= (block_bytes_ == 0 ? 1 : limits_.max_requests)) return false;
@@ -296,7 +296,7 @@ bool StateTransfer::Impl::AskForMore() {
   const auto choice = sources_.Choose(range->first, trouble.sources, now);
   if (!choice) {
     if (const auto free = sources_.FreeAt(range->first, now)) StepLater(*free - now);
-    return false;  // else somebody must come who has the block
+    return false;  // else a peer that has the block must come
   }
   const std::uint64_t last = std::min({range->last, choice->height - 1, range->first + choice->max_blocks - 1});
   Ask({range->first, last}, choice->peer);

@@ -16,7 +16,7 @@ namespace grapevine::statetransfer {
 // Borrowed; must outlive what is made from it. The channel is joined.
 struct StateTransferParts {
   channel::GossipService& gossip;
-  msp::MessageCrypto& crypto;  // /Channel/Application/Readers judges whoever answers
+  msp::MessageCrypto& crypto;  // /Channel/Application/Readers judges the peers that answer
   ledger::BlockSink& blocks;
 };
 

@@ -15,7 +15,7 @@ constexpr std::size_t kTraded = 10;        // of the assets, the first ones
 constexpr std::size_t kTransferEvery = 4;  // transactions
 constexpr std::array kOwners = {"Alice", "Bob", "Carol", "Dave", "Erin", "Frank", "Grace"};
 
-// So many characters that follow from the name, and that LevelDB does not compress.
+// Returns `size` characters that follow from the name, and that LevelDB cannot compress.
 std::string Serial(const std::string& name, std::size_t size) {
   std::string serial;
   serial.reserve(size + 2 * crypto::Digest::kSize);

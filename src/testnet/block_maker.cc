@@ -77,7 +77,7 @@ struct BlockMaker::State {
   std::string MakeUpdate(const std::vector<ConfigChange>& changes);
 };
 
-// Slot 0: who vouches for the block, and where the last configuration stands.
+// Builds slot 0: the block's signatures, and the number of the last configuration block.
 std::string BlockMaker::State::Metadata(const common::BlockHeader& header) const {
   common::OrdererBlockMetadata value;
   value.mutable_last_config()->set_index(last_config);

@@ -25,7 +25,7 @@ struct ChannelOptions {
   std::string name = "mychannel";
   // One per orderer of the network: where it serves, as consenter and for delivery.
   std::vector<Endpoint> orderers;
-  // By MSP id; an organisation without an entry has no anchor peers.
+  // Anchor peers by MSP id; an organisation without an entry has none.
   std::map<std::string, std::vector<Endpoint>> anchor_peers;
   std::uint32_t max_message_count = 10;
   std::string batch_timeout = "500ms";

@@ -73,7 +73,7 @@ class Network {
   explicit Network(NetworkConfig config);
 
   const NetworkConfig& config() const { return config_; }
-  // Those with peers, in order of number.
+  // The organisations that have peers, in order of number.
   const std::vector<Organization>& organizations() const { return organizations_; }
   const Organization& orderer_organization() const { return orderers_; }
   // peer(0, 1) is peer1.org1.
@@ -96,7 +96,7 @@ class Network {
 
 // Subfolder -> file name -> content of an MSP folder; config.yaml stands under "".
 using MspFolder = std::map<std::string, std::map<std::string, std::string>>;
-// Of a member, with its key: what msp::LoadLocalMsp takes.
+// Returns a member's MSP folder with its key, as msp::LoadLocalMsp takes it.
 MspFolder LocalMspFolder(const Organization& organization, const Member& member);
 
 // The files of cryptogen's tree, path -> content: "peerOrganizations/org1.example.com/peers/..." with CAs, MSP folders

@@ -41,7 +41,7 @@ Result<void> CheckMsps(const msp::ChannelConfig& config) {
   return {};
 }
 
-// Of several valid transactions with one id the first one counts.
+// Marks duplicates: among valid transactions with the same id only the first one counts.
 void MarkDuplicates(const ParsedBlock& block, std::vector<Code>& codes) {
   std::set<ByteView> ids;
   for (std::size_t i = 0; i < codes.size(); ++i) {
@@ -162,7 +162,7 @@ Result<void> ChainJudge::JudgeTransaction(Step& step, std::size_t index) {
   return {};
 }
 
-// Who may change what was checked by the orderers, whose signatures the block has.
+// The right to make the change was checked by the orderers, whose signatures the block has.
 Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& transaction) const {
   auto config =
       msp::ChannelConfig::FromEnvelope(position_.config->channel_id(), transaction.data, {&position_.config, 1});

@@ -47,7 +47,8 @@ class ChainJudge {
   // protocol does not define the outcome of this block, so nobody can judge anything behind it; other errors are those
   // of reading, and trying again may help.
   base::Result<state::BlockChanges> Judge(const base::Bytes& block);
-  // The same with the work done that can be done ahead. It is done again if the configuration has changed since.
+  // Judges a block whose preparation was done ahead. The preparation is repeated if the configuration has changed
+  // since.
   base::Result<state::BlockChanges> Judge(const PreparedBlock& block);
 
   const ChainPosition& position() const { return position_; }
@@ -69,7 +70,7 @@ class ChainJudge {
   FindTransactionId find_id_;
   ChainPosition position_;
   SignatureChecker checker_;
-  // Of the configuration in force.
+  // These follow from the configuration in force.
   Rules rules_ = Rules::kV2_0;
   std::unique_ptr<PolicyResolver> policies_;
   std::unique_ptr<ChaincodeDefinitions> definitions_;

@@ -124,7 +124,7 @@ Result<std::string> ChaincodeDefinitions::Value(ByteView name_space, const std::
   return *value ? std::move((*value)->value) : std::string();
 }
 
-// Of a field that does not exist: empty. An integer is in decimal.
+// Reads a field of a definition; empty if it does not exist. An integer is returned in decimal.
 Result<std::string> ChaincodeDefinitions::ReadField(ByteView chaincode, const char* name, std::uint32_t type) const {
   const auto value = Value(kLifecycleNamespace, "namespaces/fields/" + std::string(chaincode) + "/" + name);
   if (!value) return value;

@@ -24,7 +24,7 @@ inline constexpr base::ByteView kBuiltInPlugin = "vscc";  // which judges transa
 struct CollectionDefinition {
   std::string endorsement_policy;   // common.ApplicationPolicy; empty: that of the chaincode
   std::uint64_t block_to_live = 0;  // 0: for ever
-  std::string member_policy{};      // common.SignaturePolicyEnvelope: who may have its data
+  std::string member_policy{};      // common.SignaturePolicyEnvelope: the collection's members
 };
 using CollectionDefinitions = std::map<std::string, CollectionDefinition, std::less<>>;
 
@@ -37,13 +37,14 @@ struct LegacyChaincode {
   base::ByteView version;
   base::ByteView plugin;
   base::ByteView policy;                // common.SignaturePolicyEnvelope
-  base::ByteView instantiation_policy;  // likewise: who may deploy and upgrade it
+  base::ByteView instantiation_policy;  // likewise: the clients that may deploy and upgrade it
 };
 // Nothing if it does not decode.
 std::optional<LegacyChaincode> ParseLegacyChaincode(base::ByteView entry);
 
 struct ChaincodeDefinition {
-  // In `lscc` only: its collections have no policies, and there are no implicit ones.
+  // Whether the chaincode is defined only in `lscc`: then its collections have no policies, and there are no implicit
+  // ones.
   bool is_legacy = false;
   std::string plugin;
   std::string policy;   // common.ApplicationPolicy; of a channel below V2_0 common.SignaturePolicyEnvelope

@@ -17,7 +17,7 @@ namespace {
 
 constexpr ByteView kPolicyEntry = "VALIDATION_PARAMETER";
 
-// Of a serialised kvrwset.KVMetadataWrite.
+// Returns the endorsement policy in a serialised kvrwset.KVMetadataWrite.
 std::string PolicyIn(ByteView metadata) {
   std::string policy;
   ReadFields(metadata, [&](const wire::Field& field) {

@@ -19,13 +19,13 @@
 
 namespace grapevine::validation {
 
-// Of one block, which must outlive it, as must the others. One thread.
+// Judges one block. The block and the other arguments must outlive it. One thread.
 class EndorsementJudge {
  public:
   EndorsementJudge(const PreparedBlock& block, Rules rules, const state::StateReader& state, PolicyResolver& policies);
 
   // Whether the transaction may write what it writes in a namespace whose chaincode has this policy. Transactions in
-  // ascending order: who may write a key depends on those before. kInvalid: the protocol does not define the answer.
+  // ascending order: a key's policy depends on earlier transactions. kInvalid: the protocol does not define the answer.
   base::Result<bool> MayWrite(std::size_t transaction, base::ByteView name_space, const ChaincodeDefinition& definition,
                               const msp::PolicyPtr& policy);
 
@@ -49,7 +49,7 @@ class EndorsementJudge {
   const state::StateReader& state_;
   PolicyResolver& policies_;
   std::map<Key, std::vector<std::size_t>> metadata_writes_;  // by whom, ascending
-  // Of each transaction the namespaces that were asked for, with the answer.
+  // The namespaces that were asked for in each transaction, with the answer.
   std::vector<std::map<base::ByteView, bool>> answers_;
   // The first transactions on whose writes later ones cannot depend, because nobody can tell them.
   std::size_t first_without_action_;

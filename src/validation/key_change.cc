@@ -8,8 +8,8 @@
 namespace grapevine::validation {
 namespace {
 
-// Of common.ChannelHeader and google.protobuf.Timestamp. Not with the protobuf library, which does not read all headers
-// of valid transactions.
+// The field numbers of common.ChannelHeader and google.protobuf.Timestamp. The protobuf library is not used, because it
+// does not read all headers of valid transactions.
 constexpr std::uint32_t kTimestampField = 3;
 constexpr std::uint32_t kSecondsField = 1;
 constexpr std::uint32_t kNanosecondsField = 2;

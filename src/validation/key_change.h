@@ -14,8 +14,7 @@ namespace grapevine::validation {
 struct KeyChange {
   state::Version version;
   std::string transaction_id;
-  // Since 1970, by the clock of whoever made the transaction, who may write what he likes there; nothing if he wrote
-  // nothing.
+  // The transaction's timestamp in seconds since 1970, which its client may set to anything; nothing if it has none.
   std::optional<std::int64_t> seconds;
   std::optional<std::string> value;  // nothing: the key was deleted
   std::int32_t nanoseconds = 0;      // beyond `seconds`
@@ -27,8 +26,8 @@ struct KeyHistory {
   bool is_complete = true;
 };
 
-// Of a valid transaction, a serialised common.Envelope, that wrote the key. Of several writes of one key the first one
-// counts, as in Fabric's history.
+// Finds the change in a valid transaction, a serialised common.Envelope, that wrote the key. If it wrote the key
+// several times, the first write counts, as in Fabric's history.
 KeyChange FindKeyChange(base::ByteView transaction, base::ByteView chaincode, base::ByteView key,
                         const state::Version& version);
 

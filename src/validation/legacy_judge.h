@@ -17,13 +17,14 @@
 
 namespace grapevine::validation {
 
-// Of one block, which must outlive it, as must the others. One thread.
+// Judges one block. The block and the other arguments must outlive it. One thread.
 class LegacyJudge {
  public:
   LegacyJudge(const PreparedBlock& block, const state::StateReader& state, ChaincodeDefinitions& definitions,
               PolicyResolver& policies, EndorsementJudge& endorsements);
 
-  // Of a transaction whose form, creator and id are good; in ascending order. Errors as EndorsementJudge's.
+  // Judges a transaction whose form, creator and id are good. Call it in ascending order. Errors are those of
+  // EndorsementJudge.
   base::Result<Code> Judge(std::size_t transaction);
 
   // Once all are judged: a block that upgrades a chaincode has room for neither a second upgrade nor for invocations.

@@ -31,12 +31,12 @@ class PolicyResolver {
   base::Result<msp::PolicyPtr> Application(base::ByteView policy);
   // A serialised common.SignaturePolicyEnvelope.
   msp::PolicyPtr Signature(base::ByteView policy);
-  // So many of the organisations with these MSP ids, by any member.
+  // Returns the policy that any member of `count` of these organisations satisfies together.
   msp::PolicyPtr Members(std::size_t count, const std::vector<std::string>& msp_ids);
 
-  // Who may write chaincode definitions.
+  // Returns the policy for writing chaincode definitions.
   msp::PolicyPtr Lifecycle();
-  // Who may write the implicit collection of an organisation.
+  // Returns the policy for writing the implicit collection of an organisation.
   msp::PolicyPtr ImplicitCollection(const std::string& msp_id);
 
  private:

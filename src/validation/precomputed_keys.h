@@ -1,4 +1,4 @@
-// The precomputed keys of those who sign much, shared by all channels of the process.
+// The precomputed keys of identities that sign often, shared by all channels of the process.
 #pragma once
 
 #include <cstddef>
@@ -8,12 +8,12 @@
 
 namespace grapevine::validation {
 
-// As many at a time, 150 KiB each.
+// The most precomputed keys at a time, 150 KiB each.
 inline constexpr std::size_t kMaxPrecomputedKeys = 32;
 
-// `key`, precomputed, as long as somebody holds it. Null if its algorithm has nothing to precompute, and while
-// kMaxPrecomputedKeys others are held. Any thread; takes some 20 ms for whoever is the first to ask, and holds up
-// others who ask meanwhile.
+// Returns `key` precomputed, which is shared as long as a caller holds it. Null if its algorithm has nothing to
+// precompute, and while kMaxPrecomputedKeys others are held. Any thread; the first caller needs some 20 ms, and holds
+// up others that ask meanwhile.
 std::shared_ptr<const crypto::PublicKey> Precompute(const crypto::PublicKey& key);
 
 }  // namespace grapevine::validation

@@ -14,7 +14,7 @@
 
 namespace grapevine::validation {
 
-// By the capabilities of the application group.
+// Returns the rules that follow from the capabilities of the application group.
 Rules RulesOf(const msp::ChannelConfig& config);
 
 struct PreparedBlock {
@@ -25,8 +25,8 @@ struct PreparedBlock {
   // Parses a serialised common.Block; its signatures are still to be checked.
   static base::Result<PreparedBlock> Parse(const msp::Block& block, msp::ChannelConfigPtr config);
 
-  // Of the transactions from `begin` on up to `end`. Threads may share a block, each with a checker of its own and
-  // transactions that no other one has.
+  // Checks the signatures of the transactions from `begin` up to `end`. Threads may share a block, each with a checker
+  // of its own and transactions that no other one has.
   void CheckSignatures(SignatureChecker& checker, std::size_t begin, std::size_t end);
   void CheckSignatures(SignatureChecker& checker) { CheckSignatures(checker, 0, signers.size()); }
 };

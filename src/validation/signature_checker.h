@@ -1,4 +1,4 @@
-// Who has signed a transaction: the expensive part of validation, and the one that needs neither state nor order.
+// Finds the signers of a transaction: the expensive part of validation, and the one that needs neither state nor order.
 #pragma once
 
 #include <cstddef>
@@ -15,10 +15,10 @@
 namespace grapevine::validation {
 
 struct TransactionSigners {
-  // Who made the transaction; null unless it is a valid member of the channel and signed it.
+  // The transaction's creator; null unless it is a valid member of the channel and signed it.
   msp::IdentityPtr creator;
-  // Whose endorsements are good, each once, in their order (msp::AcceptedSigners). Looked at only if the creator is
-  // good and the form of the transaction, too.
+  // The endorsers whose signatures are good, each once, in their order (msp::AcceptedSigners). Looked at only if the
+  // creator is good and the form of the transaction, too.
   std::vector<msp::IdentityPtr> endorsers;
   // Rules below V1_3 refuse a transaction with an endorser that is no identity at all.
   bool has_garbage_endorser = false;
@@ -37,8 +37,8 @@ class SignatureChecker {
   static constexpr std::size_t kMaxIdentities = 4096;
   // After as many signatures a signer gets a precomputed key (or asks again for one): the next thousand pay for it.
   static constexpr std::size_t kManySignatures = 400;
-  // After as many of all signers all are forgotten, too: who signs no more shall not keep its precomputed key from
-  // others.
+  // All signers are also forgotten after this many signatures, so that an identity that no longer signs does not keep a
+  // precomputed key from others.
   static constexpr std::size_t kMaxSignatures = 250000;
 
   struct Signer {

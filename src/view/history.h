@@ -35,8 +35,8 @@ class History {
   }
 
   bool is_full() const { return changes_.size() > limit_; }
-  // Of the older half only the last change of each key in a while stays: at the end of each while, everything is as it
-  // was.
+  // Thins out the older half: only the last change of each key in a period stays, so the state at the end of each
+  // period is unchanged.
   void ThinOut() {
     const std::size_t half = changes_.size() / 2;
     if (half == 0) return;

@@ -7,9 +7,9 @@
 
 namespace grapevine::view {
 
-// Without data: it asks its server for network.json.
+// Returns the page without data: it asks its server for network.json.
 const std::string& Page();
-// With a record in it: a file that needs no server.
+// Returns the page with a record in it, as a file that needs no server.
 std::string PageWith(const Record& record);
 // The Content-Security-Policy that both name, for a server that says more of it.
 const std::string& PagePolicy();

@@ -67,7 +67,8 @@ void Record::AddArrival(base::Duration time, const Arrival& arrival) {
   if (arrivals_.size() > limits_.max_arrivals) ForgetOldBlocks();
 }
 
-// A tenth at a time, and whole blocks: half of a way would mislead. Whoever has them may keep them.
+// Forgets a tenth at a time, and whole blocks only, because half of a block's way would mislead. Pages that have them
+// may keep them.
 void Record::ForgetOldBlocks() {
   std::set<std::pair<std::size_t, std::uint64_t>> forgotten;
   for (std::size_t i = 0; i <= limits_.max_arrivals / 10; ++i) {

@@ -112,8 +112,8 @@ class Record {
   // Until then everything is as it was set.
   void Advance(base::Duration time);
 
-  // For the page: everything, or what has changed since an earlier answer, whose "next" is the cursor. With a cursor of
-  // another record, or from before something was thinned out, everything.
+  // Returns JSON for the page: everything, or what has changed since an earlier answer, whose "next" is the cursor.
+  // With a cursor of another record, or from before something was thinned out, everything.
   std::string ToJson(std::string_view cursor = {}) const;
 
  private:
@@ -144,7 +144,7 @@ class Record {
   RecordLimits limits_;
   base::Duration now_{};
   std::uint64_t sequence_ = 0;    // of the last change
-  std::uint64_t thinned_at_ = 0;  // who knows less than this gets everything
+  std::uint64_t thinned_at_ = 0;  // a client with an older cursor gets everything
   std::vector<Entry<Peer>> peers_;
   Names channels_;
   Names types_;

@@ -18,7 +18,7 @@ enum class DecodeError {
   kTooManyElements,  // more list elements than DecodeLimits allows
 };
 
-// As in metrics: "no_timestamp".
+// Returns the reason as a label for metrics: "no_timestamp".
 const char* ToString(DecodeError error);
 
 // Whether the stream that brought it is ended: only for bytes that are no messages at all; everything else is dropped.

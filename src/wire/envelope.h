@@ -27,7 +27,7 @@ class Envelope {
   Envelope() = default;
   // Splits received bytes, at most 4 GiB; looks neither into the payload nor at the signature.
   static std::expected<Envelope, DecodeError> Decode(base::Bytes encoded);
-  // The same in place: this envelope must be new, and is of no use if it returns false.
+  // Decodes in place. This envelope must be new, and is unusable if the result is false.
   bool Read(base::Bytes encoded);
   // Encodes a new one; an empty signature makes an unsigned envelope.
   static Envelope Make(base::ByteView payload, base::ByteView signature = {},
@@ -53,20 +53,20 @@ class Envelope {
 
   // Has a payload and a signature; says nothing about validity.
   bool is_signed() const { return payload_.size > 0 && signature_.size > 0; }
-  // The same for the secret part; true if there is none.
+  // Whether the secret part has a payload and a signature; true if there is no secret part.
   bool is_secret_signed() const { return !has_secret_ || (secret_payload_.size > 0 && secret_signature_.size > 0); }
   // The endpoint in the secret part; empty if there is none or it cannot be decoded.
   std::string internal_endpoint() const;
 
-  // Without the secret part, for receivers of other organisations; the signature stays valid.
+  // Returns a copy without the secret part, for receivers of other organisations. The signature stays valid.
   Envelope WithoutSecret() const;
-  // In a buffer that holds nothing else: for whoever stores one element of a large message for long.
+  // Returns a copy in a buffer of its own, for storing one element of a large message for long.
   Envelope Detached() const;
 
   friend bool operator==(const Envelope& a, const Envelope& b) { return a.encoded_ == b.encoded_; }
 
  private:
-  // Of encoded_.
+  // A slice of encoded_.
   struct Part {
     std::uint32_t begin = 0;
     std::uint32_t size = 0;

@@ -5,7 +5,7 @@
 namespace grapevine::wire {
 
 namespace {
-// As Go's library has them: within an unknown group larger numbers are allowed.
+// The limits of Go's library, which allows larger field numbers within an unknown group.
 constexpr std::uint64_t kMaxFieldNumber = (1U << 29) - 1;
 constexpr std::uint64_t kMaxNumberInGroup = (1U << 31) - 1;
 constexpr std::size_t kMaxGroupDepth = 10'001;

@@ -2,7 +2,7 @@
 //
 // DecodeMessage is the only way from remote bytes to these types: behind it no code asks whether a required part is
 // there. Byte strings are slices of the received buffer. Messages embedded in others stay envelopes: their split is
-// checked, their payload is decoded by whoever wants it, after recognising a duplicate.
+// checked, their payload is decoded by the code that needs it, after recognising a duplicate.
 #pragma once
 
 #include <compare>
@@ -21,7 +21,7 @@
 
 namespace grapevine::wire {
 
-// Who may see a message. A received message may hold a value that is not listed here.
+// Says which peers may see a message. A received message may hold a value that is not listed here.
 enum class Tag : std::int32_t {
   kUndefined = 0,
   kEmpty = 1,
@@ -31,7 +31,7 @@ enum class Tag : std::int32_t {
   kChannelOrOrg = 5
 };
 
-// Also here other values may be received.
+// A received message may hold a value that is not listed here.
 enum class PullType : std::int32_t { kUndefined = 0, kBlock = 1, kIdentity = 2 };
 
 // Logical time: incarnation of the sender's module, then a counter.
@@ -184,7 +184,7 @@ struct PrivateDataResponse {
   std::vector<PrivateDataElement> elements{};
 };
 
-// All empty if it came without a payload: whoever receives it has to answer.
+// All empty if it came without a payload: the receiver still has to answer.
 struct PrivateDataMessage {
   std::string collection{};
   std::string chaincode{};
@@ -223,7 +223,7 @@ struct DecodeLimits {
 
 // Decodes and validates the payload of an envelope. The result shares the payload's buffer.
 std::expected<Message, DecodeError> DecodeMessage(const base::Bytes& payload, const DecodeLimits& limits = {});
-// The same in place: `message` must be new, and is of no use after an error.
+// Decodes in place. `message` must be new, and is unusable after an error.
 std::expected<void, DecodeError> DecodeInto(Message& message, const base::Bytes& payload,
                                             const DecodeLimits& limits = {});
 

@@ -15,11 +15,11 @@
 
 namespace grapevine::wire {
 
-// In order of PKI-ID, and with entries that stay where they are, as std::map. But in a large network nearly every step
+// Keeps its entries in order of PKI-ID and at stable addresses, like std::map. But in a large network nearly every step
 // through a tree misses the processor's cache, and so: a look-up goes by hash, through one table of small places with
-// linear probing; the order is a list of pointers, so that whoever goes through it need not wait for one entry to find
-// the next. Adding and removing one moves the pointers behind it, 160 KB at most with 20,000 entries. The hash
-// influences nothing else.
+// linear probing; the order is a list of pointers, so that an iteration need not wait for one entry to find the next.
+// Adding and removing one moves the pointers behind it, 160 KB at most with 20,000 entries. The hash influences nothing
+// else.
 template <typename Value>
 class PkiIdMap {
  public:
@@ -134,7 +134,7 @@ class PkiIdMap {
     Entry* const* at = first() + place;
     return {at == last() ? nullptr : *at, at, last()};
   }
-  // In the order: of the first entry behind `id`.
+  // Returns the position in the order of the first entry behind `id`.
   std::ptrdiff_t PlaceBehind(const PkiId& id) const {
     return std::ranges::upper_bound(ordered_, id, {}, [](const Entry* entry) -> const PkiId& { return entry->first; }) -
            ordered_.begin();
@@ -169,7 +169,7 @@ class PkiIdMap {
     slots_.assign(size, {});
     for (Entry* entry : ordered_) Put(entry);
   }
-  // Those behind a slot that becomes free move up, unless they would come before their home.
+  // Frees a slot. The entries behind it move up, unless they would come before their home slot.
   void Remove(std::size_t gap) {
     const std::size_t mask = slots_.size() - 1;
     for (std::size_t slot = Next(gap); slots_[slot].tag != 0; slot = Next(slot)) {

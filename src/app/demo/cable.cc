@@ -7,7 +7,7 @@ namespace grapevine::app {
 
 namespace {
 
-// As packets that nobody answers: the dial fails when its time is over.
+// Simulates packets that get no answer: the dial fails at its timeout.
 base::Handle NoAnswer(base::Executor& executor, base::Endpoint endpoint, base::Duration timeout,
                       std::move_only_function<void(base::Result<std::unique_ptr<base::Connection>>)> done) {
   return executor.After(timeout, [endpoint = std::move(endpoint), done = std::move(done)]() mutable {

@@ -12,8 +12,8 @@
 
 namespace grapevine::app {
 
-// In front of a peer's transport, server and dialer of orderers. While cut, nothing new gets through in either
-// direction. Streams to orderers break when it is cut; whoever cuts closes the connections to peers. One executor; what
+// Wraps a peer's transport, server and dialer of orderers. While cut, nothing new gets through in either direction.
+// Streams to orderers break when it is cut; the caller of the cut closes the connections to peers. One executor; what
 // is behind it is borrowed, and must outlive it.
 class Cable final : public base::Transport, public base::Server, public delivery::Dialer {
  public:

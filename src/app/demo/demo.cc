@@ -279,7 +279,7 @@ void Demo::StartPeer(DemoPeer& peer) {
   if (auto started = peer.Start(); !started) Fail(started.error());
 }
 
-// Whom a fault strikes now.
+// Returns the peer that a fault strikes now.
 DemoPeer* Demo::Find(const DemoFault& fault) const {
   if (fault.leader_of == 0) return peers_[fault.peer].get();
   const std::string& organization = world_.anchors[fault.leader_of - 1].organization;

@@ -17,7 +17,7 @@ namespace grapevine::app {
 // What happens to one peer while the demo runs. Times count from the moment at which the blocks begin to flow.
 struct DemoFault {
   std::size_t peer = 0;       // its place in the table, from 0
-  std::size_t leader_of = 0;  // not 0: whoever leads the organisation of this number then, instead of `peer`
+  std::size_t leader_of = 0;  // if not 0: strikes the current leader of this organisation, not `peer`
   base::Duration at{};
   base::Duration lasts{};  // zero: for good
 };
@@ -40,7 +40,7 @@ struct DemoOptions {
   std::vector<DemoFault> cuts;   // cannot reach anybody and cannot be reached
   base::Duration timeout = std::chrono::minutes(5);  // besides the time that the chain takes at its rate
   base::LogLevel log_level = base::LogLevel::kError;
-  bool live = false;    // somebody watches: redraw the table in place, and say what else there is to see
+  bool live = false;    // a person is watching: redraw the table in place, and point to the page
   base::Endpoint page;  // host:port where a browser sees the network as the first node knows it; empty: nowhere
   bool stay = false;    // once the whole chain is everywhere, go on until SIGINT or SIGTERM
 };

@@ -29,7 +29,7 @@ std::string FindOrganization(const msp::ChannelConfig& config, const msp::MspFol
   return {};
 }
 
-// A peer as operators run it, but on loopback and in a hurry, for those who watch.
+// Configures a peer as operators would, but on loopback and with short intervals, so that a viewer need not wait.
 base::Result<config::Configuration> MakeConfiguration(const DemoWorld& world, const PeerFiles& files,
                                                       const std::string& folder, const base::Endpoint& bootstrap) {
   config::Configuration configuration;

@@ -27,7 +27,7 @@ class RecordedChain {
   static base::Result<std::shared_ptr<const RecordedChain>> Open(base::FileSystem& files,
                                                                  const RecordedChainFiles& where);
 
-  // As block 0 says.
+  // The channel's name, taken from block 0.
   const std::string& channel() const { return channel_; }
   std::uint64_t height() const { return places_.size(); }
   bool IsConfigBlock(std::uint64_t number) const { return places_[number].configuration; }

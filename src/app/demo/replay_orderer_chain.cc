@@ -82,7 +82,7 @@ void ReplayChain::Release() {
   pace_ = environment_.executor.After(pause, [this] { Release(); });
 }
 
-// Of the next block, which is released once it is in force.
+// Applies the configuration in the next block, which is released once that configuration is in force.
 void ReplayChain::ApplyConfiguration() {
   is_applying_ = true;
   applying_ = environment_.workers.Run(

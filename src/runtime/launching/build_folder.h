@@ -44,7 +44,7 @@ base::Result<FinishedBuild> FindBuild(const std::string& folder, const std::stri
 // can read it.
 base::Result<std::string> WriteRunFolder(const std::string& folder, const std::string& package_id,
                                          const std::string& chaincode);
-// Those of all packages: no chaincode runs any more.
+// Removes the run folders of all packages. Precondition: no chaincode process is running.
 void RemoveRunFolders(const std::string& folder);
 
 }  // namespace grapevine::runtime

@@ -36,7 +36,7 @@ Result<base::Endpoint> AddressFor(const Configuration& configuration, const base
                     address);
 }
 
-// Without the brackets of an IPv6 address.
+// Returns the endpoint's host, without the brackets of an IPv6 address.
 std::string CertifiedHost(const base::Endpoint& endpoint) {
   const std::string host = HostPart(endpoint);
   return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;

@@ -33,7 +33,7 @@ class ExternalBuilders {
   // own. Destroying the handle gives up.
   base::Handle Build(std::shared_ptr<const chaincode::Package> package,
                      std::move_only_function<void(base::Result<bool>)> built);
-  // The same with what was built earlier. kNotFound: nothing.
+  // Finds what an earlier Build has made of a package. kNotFound if there is nothing.
   base::Handle Find(const std::string& package_id, std::move_only_function<void(base::Result<BuiltPackage>)> found);
 
  private:

@@ -7,7 +7,7 @@ namespace grapevine::runtime {
 
 namespace {
 
-// By then its process has been killed.
+// A chaincode's process has been killed after this time.
 constexpr base::Duration kLongestFarewell = std::chrono::seconds(6);
 
 }  // namespace

@@ -24,7 +24,7 @@ class LaunchAuthority {
   ~LaunchAuthority();
 
   const std::string& certificate() const { return certificate_; }  // PEM
-  // For a server at `host`, a name or an address without brackets.
+  // Issues credentials for a server at `host`, a name or an address without brackets.
   base::Result<LaunchCredentials> IssueForServer(const std::string& host) const;
   base::Result<LaunchCredentials> IssueForClient() const;
 

@@ -77,7 +77,7 @@ void PackageBuild::Run(const ExternalBuilder& builder, const char* program, std:
       std::move(ended));
 }
 
-// The first that says that it is for him.
+// Finds the first builder that accepts the package.
 void PackageBuild::Detect(std::size_t index) {
   if (index == builders_.size()) return End(false);
   const ExternalBuilder& builder = builders_[index];
@@ -118,7 +118,7 @@ void PackageBuild::Keep(const ExternalBuilder& builder) {
       });
 }
 
-// Of what it has said many lines may be missing in the log, but not these.
+// Logs the builder's last lines, since the log may have dropped many of its earlier ones.
 void PackageBuild::Fail(const ExternalBuilder& builder, std::string message) {
   environment_.log.Warn("builder '{}' could not build {}, its last lines: {}", builder.name, package_->id,
                         fmt::join(last_lines_, " | "));

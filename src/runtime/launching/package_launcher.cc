@@ -44,7 +44,7 @@ chaincode::Build BuildWith(ExternalBuilders& builders, chaincode::Build others) 
 }
 
 struct PackageLauncher::Attempt {
-  // The last step: whoever waits may destroy this object.
+  // This must be the last step: the callback may destroy this object.
   void End(Result<std::unique_ptr<base::Stream>> stream) {
     auto told = std::move(launched);
     told(std::move(stream));
@@ -88,7 +88,7 @@ void PackageLauncher::Read(Attempt& attempt, base::Error reason) {
         [this, &attempt, reason](Result<ParsedPackage> parsed) {
           if (!parsed) return attempt.End(std::unexpected(parsed.error()));
           if (parsed->connection) return Dial(attempt, parsed->connection);
-          const bool is_known = reason.code != ErrorCode::kNotFound;  // who has built it, and is gone
+          const bool is_known = reason.code != ErrorCode::kNotFound;  // its builder is no longer there
           Build(attempt, std::move(parsed->package), is_known ? reason : parsed->connection.error());
         });
   });

@@ -48,7 +48,7 @@ class PackageLauncher final : public chaincode::Launcher {
 
   void Start(Attempt& attempt, BuiltPackage built);
   void Dial(Attempt& attempt, const base::Result<chaincode::Connection>& connection);
-  // Of one that nobody has built here: a service, or what was built is lost.
+  // Reads a package that no builder has built here: it is a service, or its build is lost.
   void Read(Attempt& attempt, base::Error reason);
   void Build(Attempt& attempt, std::shared_ptr<const chaincode::Package> package, base::Error reason);
 

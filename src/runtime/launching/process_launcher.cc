@@ -13,7 +13,7 @@ namespace grapevine::runtime {
 using base::ErrorCode;
 using base::Result;
 
-// Owned by whoever waits for the chaincode, who may destroy it in End.
+// The caller that waits for the chaincode owns this, and may destroy it in End.
 struct ProcessLauncher::Attempt {
   void End(Result<std::unique_ptr<base::Stream>> stream) {
     registration.Reset();

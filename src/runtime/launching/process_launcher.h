@@ -30,8 +30,8 @@ class ProcessLauncher {
   ProcessLauncher(const base::Environment& environment, base::Processes& processes,
                   chaincode::Registrations& registrations, ProcessSetup setup);
 
-  // As Launcher::Launch. The process ends with the stream, or when the launch is given up. Whoever destroys the stream
-  // lets the process end first.
+  // Launches like Launcher::Launch. The process ends with the stream, or when the launch is given up. Destroying the
+  // stream lets the process end first.
   base::Handle Launch(BuiltPackage package, chaincode::Launcher::Launched launched);
 
  private:

@@ -19,7 +19,7 @@ class ServiceDialer {
   ServiceDialer(base::IoLoop& loop, base::Workers& workers, rpc::ProxyRules proxies, base::Metrics* metrics = nullptr)
       : loop_(loop), workers_(workers), proxies_(std::move(proxies)), metrics_(metrics) {}
 
-  // As Launcher::Launch. Errors name the address, and say why nobody is there.
+  // Connects, with the contract of Launcher::Launch. Errors name the address, and say why nobody is there.
   base::Handle Dial(const chaincode::Connection& connection, chaincode::Launcher::Launched launched);
 
  private:

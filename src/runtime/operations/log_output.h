@@ -36,7 +36,7 @@ base::Result<LogFormat> ParseLogFormat(std::string_view text);
 // the others are counted, and the count is written when the period is over.
 struct LogLimits {
   std::uint32_t lines_per_cause = 100;
-  std::uint32_t debug_lines_per_cause = 10000;  // whoever switches debugging on wants to see much
+  std::uint32_t debug_lines_per_cause = 10000;  // an operator who debugs wants to see much
   base::Duration period = 10s;
   std::size_t max_causes = 4096;    // remembered in a period; further ones share one bound
   std::size_t serious_lines = 100;  // kept for SeriousAfter
@@ -46,12 +46,12 @@ struct LogOptions {
   LogSpec spec{};
   LogFormat format = LogFormat::kConsole;
   LogLimits limits{};
-  // For tests; empty: standard error, the system's clock.
+  // Tests set these. If empty, standard error and the system's clock are used.
   std::function<void(std::string_view line)> write{};  // with the line feed
   std::function<base::WallTime()> now{};
 };
 
-// From WARN on.
+// A log line of level WARN or above.
 struct SeriousLine {
   std::uint64_t number = 0;  // in order, from 1 on
   base::LogLevel level = base::LogLevel::kWarn;
@@ -69,14 +69,14 @@ class LogOutput final : public base::LogSink {
   bool Admit(base::LogLevel level, std::string_view logger, std::string_view format) override;
   void Write(base::LogLevel level, std::string_view logger, std::string_view line) override;
 
-  // From now on, for all threads.
+  // Sets the specification for all threads.
   void SetSpec(LogSpec spec);
   LogSpec spec() const;
   // Writes how many lines were held back in periods that are over. Every line does that too; call it about once in a
   // period for the time after the last line.
   void WriteSummaries();
 
-  // Of the newest serious lines those after `number`; 0 for all.
+  // Returns the recent serious lines that come after `number`; all of them for 0.
   std::vector<SeriousLine> SeriousAfter(std::uint64_t number) const;
   std::uint64_t LastSerious() const;  // its number; 0: none
   // How many lines there were since the start, as logging_entries_*.

@@ -30,7 +30,7 @@ class LogSpec {
   base::LogLevel LevelOf(std::string_view logger) const;
   // The lowest level of all loggers.
   base::LogLevel lowest() const;
-  // In the specification's syntax, loggers sorted: "gossip=debug:info".
+  // Formats the specification with its loggers sorted: "gossip=debug:info".
   std::string ToString() const;
 
  private:

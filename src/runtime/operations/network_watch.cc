@@ -13,7 +13,7 @@ namespace grapevine::runtime {
 
 using view::PeerIndex;
 
-// From the first question to the end of patience.
+// One period of watching, from the first question until none has come for a while.
 class NetworkWatch::Look {
  public:
   Look(const NetworkWatch& watch)
@@ -164,7 +164,7 @@ class NetworkWatch::Look {
           Now(), index, name,
           {.height = member.properties.ledger_height, .leader = member.peer.pki_id == status.leader_pki_id});
     }
-    // Who is alive and not in the channel has left it.
+    // A peer that is alive but not in the channel has left it.
     for (const auto& [id, index] : peers_) {
       if (index != 0 && states_[index] == view::PeerState::kAlive && !present.contains(index)) {
         record_.SetProgress(Now(), index, name, {});

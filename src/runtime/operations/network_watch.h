@@ -27,7 +27,7 @@ struct NetworkWatchConfig {
   view::RecordLimits limits{.max_changes = 50'000, .max_arrivals = 50'000, .max_events = 2000};
 };
 
-// Looks only while somebody asks, and costs nothing else. One executor, the peer's; what it refers to must outlive it.
+// Looks only while a client asks, and costs nothing else. One executor, the peer's; what it refers to must outlive it.
 class NetworkWatch {
  public:
   NetworkWatch(base::Executor& executor, Peer& peer, const LogOutput& log, std::string version,
@@ -36,7 +36,7 @@ class NetworkWatch {
   NetworkWatch(const NetworkWatch&) = delete;
   NetworkWatch& operator=(const NetworkWatch&) = delete;
 
-  // As view::Record::ToJson.
+  // Returns the record in the format of view::Record::ToJson.
   std::string Answer(std::string_view cursor);
 
  private:

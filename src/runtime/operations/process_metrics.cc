@@ -19,7 +19,7 @@ namespace grapevine::runtime {
 
 namespace {
 
-// Of /proc/self/stat, what is used here.
+// The fields of /proc/self/stat that are used here.
 struct ProcessStatus {
   std::uint64_t cpu_ticks = 0;
   std::uint64_t threads = 0;

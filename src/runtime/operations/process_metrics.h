@@ -23,7 +23,7 @@ class ProcessMetrics {
   explicit ProcessMetrics(base::WallTime now);
   // Reads /proc; without it there is less to tell. What came and went over the network is in `metrics`.
   std::vector<ProcessMetric> Read(const base::Metrics& metrics) const;
-  // The same in Prometheus' text format.
+  // Returns the result of Read in Prometheus' text format.
   std::string ToText(const base::Metrics& metrics) const;
 
  private:

@@ -44,9 +44,9 @@ class StatsdSender {
   void Begin();
   void Connect(const std::vector<rpc::SocketAddress>& addresses);
   void Write();
-  // As much as may go at once: a datagram has whole lines.
+  // Returns as much as may be sent at once; a datagram holds whole lines.
   std::string_view NextPart() const;
-  // Of what was still being sent when the interval was over.
+  // Returns the outcome of what was still being sent when the interval ended.
   base::Result<void> Outcome() const;
   void End(const base::Result<void>& sent);
 

@@ -12,7 +12,7 @@ namespace grapevine::runtime {
 
 namespace {
 
-// Whose second dot stands there; else only the first underscore becomes one.
+// The groups whose names have a second dot. In other names only the first underscore becomes a dot.
 constexpr std::string_view kGroups[] = {
     "gossip.comm.",           "gossip.leader_election.", "gossip.membership.", "gossip.privdata.",
     "gossip.payload_buffer.", "gossip.state.",           "grpc.comm.",         "grpc.server."};

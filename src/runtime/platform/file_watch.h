@@ -21,7 +21,7 @@ namespace grapevine::runtime {
 // Everything happens on the loop; destroying it ends the watch, also inside its callback.
 class FileWatch {
  public:
-  // So long nothing must happen before a change is reported: a certificate and its key are two files.
+  // A change is reported only after this time without further changes, because a certificate and its key are two files.
   static constexpr base::Duration kQuiet = std::chrono::milliseconds(500);
 
   static constexpr base::Duration kPollInterval = std::chrono::minutes(1);

@@ -13,8 +13,8 @@ namespace grapevine::runtime {
 // Removed with everything in it unless it is finished. All calls block on the disk; one thread at a time.
 class FolderDraft {
  public:
-  // An empty folder, with all missing parents; what a crash has left there is removed. kUnavailable while somebody else
-  // works on it. `files` must outlive it.
+  // Makes an empty folder, with all missing parents; what a crash has left there is removed. kUnavailable while another
+  // draft of it is in use. `files` must outlive it.
   static base::Result<std::unique_ptr<FolderDraft>> Make(base::FileSystem& files, std::string path);
   ~FolderDraft();
   FolderDraft(const FolderDraft&) = delete;

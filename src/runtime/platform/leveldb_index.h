@@ -28,7 +28,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
   enum class Damage {
     kDiscard,  // throw it away and begin anew, because everything in it is rebuilt from the block files
     kRepair,   // keep what can be read
-    kReport    // nothing: whoever opens it decides
+    kReport    // nothing: the caller of Open decides
   };
 
   // Opens the database in `folder` or creates it; the folder's parent must exist. See discarded() for damage. kIo if
@@ -74,7 +74,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
   bool write_failed_ = false;              // guarded by mutex_
   std::uint64_t openings_ = 0;             // guarded by mutex_
   mutable std::mutex snapshots_mutex_;     // locked after mutex_
-  // Of database_; guarded by snapshots_mutex_.
+  // The open snapshots of database_; guarded by snapshots_mutex_.
   mutable std::set<const leveldb::Snapshot*> snapshots_;
 };
 

@@ -17,13 +17,13 @@ namespace {
 
 constexpr std::size_t kMaxBatchBytes = 16UL << 20;
 
-// What cannot be looked at is reported by whoever opens it.
+// A path that cannot be examined is reported when it is opened.
 bool Exists(const std::string& path) {
   std::error_code ignored;
   return fs::exists(path, ignored);
 }
 
-// Of RocksDB's files at least one is there, however damaged its database is.
+// Whether the folder is LevelDB's. A RocksDB database has at least one file of its own, however damaged it is.
 bool IsLevelDb(const std::string& folder) {
   bool has_current = false;
   std::error_code error;

@@ -42,7 +42,7 @@ Result<std::string> OnDemandIndex::OpenExisting(std::stop_token stop) {
 }
 
 Result<std::string> OnDemandIndex::FindDamage(const std::stop_token& stop) {
-  // So that a write that must open the database anew does not wait for all of it.
+  // The scan goes in parts, so that a write that must reopen the database does not wait for all of it.
   constexpr std::size_t kPartBytes = 64UL << 20;
   std::string next;
   for (bool more = true; more && !stop.stop_requested();) {

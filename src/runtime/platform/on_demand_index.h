@@ -26,8 +26,8 @@ class OnDemandIndex final : public base::KeyValueIndex {
   // empty if nothing was. `stop` ends the move from LevelDB.
   base::Result<std::string> OpenExisting(std::stop_token stop = {});
 
-  // Reads all that is there, and so finds damage before somebody needs what was there; repairs it. For minutes if there
-  // are many gigabytes; other calls go on. The text says what was damaged, and is empty if nothing was.
+  // Reads all that is there, and so finds damage before the data is needed; repairs it. For minutes if there are many
+  // gigabytes; other calls go on. The text says what was damaged, and is empty if nothing was.
   base::Result<std::string> FindDamage(const std::stop_token& stop = {});
 
   // Whether OpenExisting has come to its end, a bad one too.

@@ -98,7 +98,7 @@ Result<pid_t> Fork(const base::Program& program, int errors) {
     Become(program.path.c_str(), argument_pointers.data(), variable_pointers.data(), errors, parent);
   }
   if (process < 0) return Fail(ErrorCode::kIo, "no process can be started: {}", std::strerror(errno));
-  setpgid(process, process);  // it does so, too; now it has a group whoever comes first
+  setpgid(process, process);  // the child does so, too: the group exists whichever runs first
   return process;
 }
 
@@ -141,7 +141,7 @@ class PosixProcesses::Process {
     ended_ = nullptr;
   }
   bool is_ending() const { return is_ending_; }
-  // To all that it has started, too. False if nobody is left.
+  // Signals the process and all that it has started. Returns false if none of them is left.
   bool Signal(int signal) const { return kill(-number_, signal) == 0; }
   // Whether nothing is left of it.
   bool IsGone() {
@@ -161,7 +161,7 @@ class PosixProcesses::Process {
   base::Handle grace;
 
  private:
-  // As much as a pipe holds: who writes without end keeps nobody else waiting.
+  // Reads at most what a pipe holds, so that a process that writes endlessly delays nothing else.
   void ReadErrors() {
     std::array<char, 4096> bytes;
     for (std::size_t taken = 0; taken < kPipeBytes; taken += bytes.size()) {
@@ -246,7 +246,7 @@ void PosixProcesses::KillAfter(base::Duration pause, Process* process) {
   });
 }
 
-// Of one that is to end: forgets it once nothing is left of it.
+// Forgets a process that is ending, once nothing is left of it.
 void PosixProcesses::End(Process* process) {
   if (!process->IsGone()) return;
   std::erase_if(processes_, [process](const auto& other) { return other.get() == process; });

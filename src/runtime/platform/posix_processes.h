@@ -10,7 +10,7 @@
 namespace grapevine::runtime {
 
 // Belongs to the loop's executor, whose thread must last as long as this process: programs are asked to end when it
-// does. Each program leads a process group of its own. Whoever is to end has five seconds for it.
+// does. Each program leads a process group of its own. A program that is asked to end gets five seconds.
 class PosixProcesses final : public base::Processes {
  public:
   // `loop` must outlive it.

@@ -11,7 +11,7 @@ using base::Result;
 
 namespace {
 
-// As Fabric and Go write it.
+// Words the error as Fabric and Go do.
 std::unexpected<base::Error> CannotRemove(const fs::path& path, const std::error_code& error) {
   std::string text = error.message();
   if (!text.empty()) text[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(text[0])));

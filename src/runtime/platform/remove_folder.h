@@ -7,8 +7,8 @@
 
 namespace grapevine::runtime {
 
-// With all that is in it, also where nobody may write. No error if there is none; kIo names the file that stays. Blocks
-// on the disk.
+// Removes a folder with all that is in it, including read-only subfolders. No error if there is none; kIo names the
+// file that stays. Blocks on the disk.
 base::Result<void> RemoveFolder(const std::string& folder);
 
 }  // namespace grapevine::runtime

@@ -63,7 +63,7 @@ bool HasEntry(const std::string& folder, const char* name) {
   return fs::exists(folder + name, ignored);
 }
 
-// Of reading: a sector that cannot be read, or a file that is gone, is damage as wrong bytes are.
+// Classifies the status of a read: an unreadable sector or a missing file is damage, like wrong bytes.
 rocksdb::Status WithDamage(const rocksdb::Status& status) {
   const bool is_damage =
       status.IsPathNotFound() || (status.IsIOError() && status.ToString().contains(std::strerror(EIO)));
@@ -166,7 +166,7 @@ Result<void> RocksDbIndex::OpenDatabase() {
   database_.reset();
   rocksdb::DB* database = nullptr;
   const rocksdb::Status status = rocksdb::DB::Open(MakeOptions(), folder_, &database);
-  // Without that file there is no database, but perhaps no place for one either.
+  // A missing CURRENT file means that there is no database, and perhaps no place for one either.
   if (!status.ok()) return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);
   database_.reset(database);
   return {};
@@ -186,7 +186,7 @@ Result<void> RocksDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                     const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
   const std::shared_lock lock(mutex_);
   if (database_ == nullptr) return NotOpen(folder_);
-  // So that it does not go through what was removed behind the last key.
+  // An upper bound keeps the iterator from going through removed entries behind the last key.
   const std::string behind = BehindPrefix(prefix);
   const rocksdb::Slice end(behind);
   rocksdb::ReadOptions options;

@@ -23,7 +23,7 @@ namespace grapevine::runtime {
 
 namespace {
 
-// As sched_setattr(2) has it; glibc does not.
+// The argument of sched_setattr(2), which glibc does not declare.
 struct SchedulerAttributes {
   std::uint32_t size = sizeof(SchedulerAttributes);
   std::uint32_t policy = SCHED_OTHER;
@@ -36,7 +36,8 @@ struct SchedulerAttributes {
 };
 
 // The calling thread alone becomes `nicer`, and others interrupt it at once when they wake: from version 6.12 on Linux
-// does so for those whose slices are shorter, before for those who are less nice. Jobs run all the same if it refuses.
+// does so for threads whose slices are shorter, earlier versions for threads that are less nice. Jobs run all the same
+// if it refuses.
 void GiveWay(int nicer) {
   constexpr std::uint64_t kLongSlice = 20'000'000;  // nobody's default
   const SchedulerAttributes attributes{.nice = std::min(getpriority(PRIO_PROCESS, 0) + nicer, 19),
@@ -129,7 +130,7 @@ class WorkerPool::State {
     explicit Crew(int nicer_by = 0) : nicer(nicer_by) {}
 
     const int nicer;
-    std::vector<WakeUp*> sleeping;       // who worked last is the last, and wakes first: its caches are warm
+    std::vector<WakeUp*> sleeping;       // the thread that worked last wakes first: its caches are warm
     bool is_waking = false;              // one of these was told to look for a job, and has not looked yet
     std::deque<WorkQueue::Begun> ready;  // have begun for the queue, and wait only for a thread to wake
     std::size_t running = 0;             // with those
@@ -158,7 +159,8 @@ class WorkerPool::State {
     if (queue_length_ != nullptr) queue_length_->Set(static_cast<std::int64_t>(in_flight_));
   }
 
-  // With the mutex held, as the next. Who must wake; a thread of `awake` takes a job by itself.
+  // Begins jobs and returns the threads to wake; a thread of `awake` takes a job by itself. The mutex must be held, as
+  // for NextToWake.
   std::vector<WakeUp*> BeginJobs(Crew* awake) {
     std::vector<WakeUp*> wanted;
     while (auto begun = queue_.Begin()) {
@@ -173,8 +175,8 @@ class WorkerPool::State {
     }
     return wanted;
   }
-  // Or null. One thread wakes at a time, and has the next one woken if there is more to do by then: of many short jobs
-  // the first threads have done most before others would be awake.
+  // Returns the next thread to wake, or null. One thread wakes at a time, and has the next one woken if there is more
+  // to do by then: of many short jobs the first threads have done most before others would be awake.
   static WakeUp* NextToWake(Crew& crew) {
     if (crew.ready.empty() || crew.sleeping.empty() || std::exchange(crew.is_waking, true)) return nullptr;
     WakeUp* const next = crew.sleeping.back();

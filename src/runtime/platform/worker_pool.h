@@ -13,8 +13,8 @@ namespace grapevine::runtime {
 // Submit belongs to `executor`, where `done` callbacks run. base::WorkQueue says in which order jobs begin and which
 // never wait for each other. Threads start when they are needed first. Destruction drops the jobs that have not begun
 // and waits for the others, except for look-ups, which nothing can interrupt: they end by themselves, unheard. No
-// `done` runs after it. The queue has no bound of its own, because a job that was accepted must not be lost: whoever
-// submits bounds what it has in flight, and the gauge `worker_queue_length` shows the sum.
+// `done` runs after it. The queue has no bound of its own, because a job that was accepted must not be lost: each
+// submitter bounds what it has in flight, and the gauge `worker_queue_length` shows the sum.
 class WorkerPool final : public base::Workers {
  public:
   // `executor` and `metrics` (optional) must outlive the pool. `cores`, at least one: jobs that need a processor and

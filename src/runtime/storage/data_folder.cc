@@ -21,13 +21,13 @@ using base::Result;
 
 namespace {
 
-// In the folder of a channel's blocks.
+// These marks are files in the folder of a channel's blocks.
 constexpr const char* kLeftMark = "grapevine_left";
 constexpr const char* kLeftText =
     "The peer has left this channel on request. Its blocks stay; joining the channel again goes on with them.\n";
 constexpr const char* kIncarnationFile = "incarnation";
 constexpr std::size_t kMaxIncarnationBytes = 32;
-// In the folder of the world states; no channel has such a name.
+// This file is in the folder of the world states; no channel has such a name.
 constexpr const char* kRulesFile = "judged_by";
 constexpr std::size_t kMaxRulesBytes = 100;
 constexpr std::size_t kMaxChannelName = 249;

@@ -24,7 +24,7 @@ namespace grapevine::runtime {
 // Fabric's rule for names of channels; what passes is the name of a folder too.
 bool IsChannelName(std::string_view name);
 
-// In a data folder: a file for each channel with the blocks of which snapshots are asked for.
+// Returns the subfolder that has a file for each channel, with the blocks of which snapshots are requested.
 inline std::string SnapshotRequestsFolder(const std::string& data_folder) {
   return data_folder + "/grapevine/snapshot_requests";
 }
@@ -49,7 +49,7 @@ class DataFolder {
   // Opens the ledger of a channel, or makes one that begins with `start`. kInvalid if the name is none of a channel.
   base::Result<std::unique_ptr<ledger::Ledger>> OpenLedger(base::Environment environment, const std::string& channel,
                                                            ledger::ChainStart start = {});
-  // The same for the executor to go on with. Takes minutes if many blocks are to be indexed.
+  // Opens a ledger on a worker, for the executor to go on with. Takes minutes if many blocks are to be indexed.
   base::Result<ledger::OpenedLedger> OpenLedger(const std::string& channel, ledger::ChainStart start = {},
                                                 const ledger::StopAsked& stop_asked = {});
 
@@ -60,13 +60,13 @@ class DataFolder {
   // Makes a ledger, not open yet, of the folder with what it begins with. kInvalid if there is one already.
   base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
 
-  // For pushed private data of all channels; on the disk from the first of it on.
+  // The index for the private data of all channels. It appears on the disk with its first entry.
   OnDemandIndex& private_data() { return private_data_; }
 
   // World states are judged by the rules of this name from now on: those that were judged by others are removed. Empty:
   // there are none. Before any is used.
   base::Result<void> UseRules(const std::string& name);
-  // For the world state of a channel. One executor.
+  // Returns the folder of a channel's world state. One executor.
   follower::StateFolder& state(const std::string& channel);
 
   // Durable: whether the peer takes part in a channel whose ledger is there. Any thread.
@@ -83,7 +83,7 @@ class DataFolder {
 
   // Blocks behind `last_block` are gone, to be fetched again. ResetHeight tells how many there were.
   base::Result<void> RollBack(const std::string& channel, std::uint64_t last_block);
-  // The same for all ledgers, paused ones too, of which the genesis block is left.
+  // Rolls all ledgers back to their genesis blocks, paused ones too.
   base::Result<void> Reset();
   // Everything of a channel, its private data too.
   base::Result<void> Remove(const std::string& channel);

@@ -21,7 +21,7 @@ using base::Result;
 
 namespace {
 
-// In the folder of a channel's blocks.
+// These marks are files in the folder of a channel's blocks.
 constexpr const char* kPausedMark = "grapevine_paused";
 constexpr const char* kPausedText =
     "The peer does not open this channel until `grapevine node resume` is called for it.\n";
@@ -177,7 +177,7 @@ Result<void> DataFolder::Remove(const std::string& channel) {
   return FinishRemovals();
 }
 
-// Also of those that a crash or the disk has interrupted.
+// Finishes all marked removals, including those that a crash or a disk error has interrupted.
 Result<void> DataFolder::FinishRemovals() {
   const auto channels = files_.List(removals_folder());
   if (!channels && channels.error().code == ErrorCode::kNotFound) return {};

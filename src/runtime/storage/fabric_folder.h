@@ -19,7 +19,7 @@ struct FabricLedger {
   std::string obstacle;  // why nobody else can go on with it; empty: nothing
 };
 
-// Of a committed transaction.
+// The private data of one collection in a committed transaction.
 struct FabricPrivateSet {
   std::uint64_t block = 0;
   std::uint64_t transaction = 0;  // its index in the block
@@ -39,11 +39,11 @@ class FabricFolder {
   FabricFolder(const FabricFolder&) = delete;
   FabricFolder& operator=(const FabricFolder&) = delete;
 
-  // In which the peer is, sorted.
+  // Returns the ledgers of the channels that the peer has joined, sorted.
   base::Result<std::vector<FabricLedger>> Ledgers() const;
   // Copies the block files to an empty folder, durably.
   base::Result<void> CopyBlocks(const std::string& channel, const std::string& to) const;
-  // In the order of blocks and transactions. An error of `visit` ends it.
+  // Visits the private sets in the order of blocks and transactions. An error of `visit` ends it.
   base::Result<void> ForEachPrivateSet(const std::string& channel,
                                        const std::function<base::Result<void>(const FabricPrivateSet&)>& visit) const;
   // Copies installed chaincode packages that are not in the folder `to` yet. Their names.

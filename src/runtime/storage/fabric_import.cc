@@ -84,7 +84,7 @@ class BlockWalk {
   std::uint64_t height_ = 0;
 };
 
-// Of the ledger in this folder: the last file tells, unless nothing complete is in it.
+// Returns the height of the ledger in this folder. The last file that has a complete block tells it.
 Result<std::uint64_t> HeightOf(base::FileSystem& files, const std::string& folder,
                                const std::vector<std::uint64_t>& numbers) {
   for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {

@@ -23,12 +23,12 @@ struct SnapshotLedger {
       folder;  // of the channel's blocks; null: the ledger is there, and began with this snapshot
 };
 
-// For whom it is made.
+// The peer for which the ledger is made.
 struct SnapshotTaker {
   std::string organization;
   std::string chains;                 // folder of all ledgers
   std::vector<std::string> channels;  // that the peer is in
-  // By whose rules it judges transactions; nothing if it does not.
+  // The database whose rules the peer judges transactions by; nothing if it does not judge.
   std::optional<state::StateDatabase> database;
 };
 

@@ -63,7 +63,7 @@ SnapshotStore::SnapshotStore(base::FileSystem& files, const config::Configuratio
 void SnapshotStore::RemoveDrafts(const std::string& channel) {
   for (const char* draft : {"", kRequestedDraft}) {
     const std::string folder = DraftFolder(root_, channel, draft);
-    // Taken up and dropped, unless somebody works on it.
+    // Making a draft and dropping it removes the old one, unless it is in use.
     if (IsTaken(folder)) static_cast<void>(FolderDraft::Make(files_, folder));
   }
 }

@@ -48,7 +48,7 @@ class SnapshotStore final : public node::SnapshotFolder {
   void Stop() { stop_.request_stop(); }
 
  private:
-  // Those that a crash has left, which may be large.
+  // Removes the drafts that a crash has left, which may be large.
   void RemoveDrafts(const std::string& channel);
 
   base::FileSystem& files_;

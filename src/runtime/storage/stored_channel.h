@@ -15,7 +15,7 @@ namespace grapevine::runtime {
 
 struct StoredChannel {
   ledger::OpenedLedger ledger;
-  // Of the snapshot with which the ledger begins; not looked at if a later block has a configuration.
+  // The configuration of the snapshot with which the ledger begins. It is ignored if a later block has one.
   std::optional<base::Result<msp::ChannelConfigPtr>> snapshot_config;
 
   // Neither a block nor a snapshot: it was never joined completely.

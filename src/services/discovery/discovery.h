@@ -17,8 +17,8 @@
 namespace grapevine::services {
 
 struct DiscoveryConfig {
-  bool enabled = true;  // for whoever owns the service
-  // Who may ask for peers whatever their channels: all members of the peer's organisation, or its administrators only.
+  bool enabled = true;  // read by the owner of the service
+  // Whether all members of the peer's organisation may list peers without naming a channel, or only its administrators.
   bool members_see_peers = false;
   // More are answered with gRPC's RESOURCE_EXHAUSTED, as are those of a client that has its share.
   std::size_t max_calls = 2500;
@@ -28,15 +28,16 @@ struct DiscoveryConfig {
 };
 
 struct DiscoverySources {
-  // For queries that concern no channel. Borrowed, and must outlive the service; null: they are answered while a
-  // channel is served.
+  // The members for queries that concern no channel. Borrowed, and must outlive the service; null: they are answered
+  // while a channel is served.
   const Members* everybody = nullptr;
-  // Whether channels are still to come, as while a peer starts: who asks for an unknown one is told to try again.
+  // Whether channels are still to come, as while a peer starts: a client that asks for an unknown one is told to try
+  // again.
   std::function<bool()> opens_channels = {};
 };
 
-// Serves the method from construction to destruction, from what this peer knows itself. It answers whoever may write to
-// the channel. Peers without an external endpoint are not mentioned. One executor.
+// Serves the method from construction to destruction, from what this peer knows itself. It answers clients that may
+// write to the channel. Peers without an external endpoint are not mentioned. One executor.
 class Discovery {
  public:
   // `server` is borrowed and must outlive it. `own` is the MSP of the peer's organisation.
@@ -46,7 +47,7 @@ class Discovery {
   Discovery(const Discovery&) = delete;
   Discovery& operator=(const Discovery&) = delete;
 
-  // From now on; all are borrowed until RemoveChannel or destruction.
+  // Starts serving a channel. All arguments are borrowed until RemoveChannel or destruction.
   void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& state, const Members& members);
   // Calls that ask about it are answered with UNAVAILABLE.
   void RemoveChannel(const std::string& name);

@@ -1,4 +1,4 @@
-// Whom discovery answers. Pure functions: run them on workers.
+// Decides which clients discovery answers. Pure functions: run them on workers.
 #pragma once
 
 #include "base/result.h"
@@ -8,7 +8,7 @@
 
 namespace grapevine::services {
 
-// Whoever may write to the channel, whatever its ACLs say. kDenied with the reason if not.
+// Checks that the signer may write to the channel, whatever its ACLs say. kDenied with the reason if not.
 base::Result<void> CheckWriter(const msp::ChannelConfig& config, const msp::SignedData& request);
 
 // An administrator of the organisation, or any member. kDenied with the reason if not.

@@ -100,7 +100,7 @@ void LayoutFinder::AddSums(Layouts a, Layouts b, Layouts& sums) {
   Shorten(sums, limits_.max_layouts);
 }
 
-// By different endorsers.
+// Whether different endorsers can fill all places of the layout.
 bool LayoutFinder::CanBeFilled(const Layout& layout) const {
   return layout.size() <= groups_.endorsers() && std::ranges::all_of(layout, [&](EndorserGroups::Group group) {
            return CountWithin(layout, group) <= groups_[group].size();
@@ -121,7 +121,8 @@ Layouts LayoutFinder::Both(Layouts a, Layouts b) {
   return both;
 }
 
-// From the narrowest group to the widest, as many endorsements within each as the greater of both needs.
+// Merges two layouts: each group, from the narrowest to the widest, gets as many endorsements as the more demanding
+// layout needs.
 Layout LayoutFinder::Union(const Layout& a, const Layout& b) const {
   Layout groups;
   std::ranges::set_union(a, b, std::back_inserter(groups));
@@ -136,7 +137,7 @@ Layout LayoutFinder::Union(const Layout& a, const Layout& b) const {
   return both;
 }
 
-// All combinations of fewer rules serve better than some of all: whoever fails can be replaced.
+// All combinations of fewer rules serve better than some of all: an endorser that fails can be replaced.
 void LayoutFinder::LeaveOut(std::vector<Layouts>& rules, std::size_t needed) {
   std::size_t kept = needed;
   std::size_t combinations = 1;
@@ -150,7 +151,7 @@ void LayoutFinder::LeaveOut(std::vector<Layouts>& rules, std::size_t needed) {
   rules.resize(kept);
 }
 
-// So that they have no more pairs than there may be layouts.
+// Shortens both lists until they have no more pairs than the limit of layouts.
 void LayoutFinder::Shorten(Layouts& a, Layouts& b) {
   if (a.empty() || b.empty()) return;
   const auto root = static_cast<std::size_t>(std::sqrt(static_cast<double>(limits_.max_layouts)));
@@ -164,7 +165,7 @@ void LayoutFinder::Shorten(Layouts& layouts, std::size_t size) {
   layouts.resize(size);
 }
 
-// Who satisfies a layout also satisfies one that it contains.
+// Keeps only the minimal layouts: endorsers that satisfy a layout also satisfy any that it contains.
 Layouts Smallest(Layouts layouts) {
   RemoveDuplicates(layouts);
   Layouts kept;

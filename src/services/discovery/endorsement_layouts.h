@@ -14,8 +14,8 @@ namespace grapevine::services {
 using Layout = std::vector<EndorserGroups::Group>;
 
 struct LayoutLimits {
-  // Of one answer, at least 1. Where a policy has more, some of its rules are left out, others each time: with a
-  // majority of organisations that is so from sixteen on.
+  // The most layouts in one answer; at least 1. Where a policy has more, some of its rules are left out, others each
+  // time: with a majority of organisations that is so from sixteen on.
   std::size_t max_layouts = 10'000;
   std::size_t max_rules = 10'000;  // of one policy; nobody satisfies one that has more
 };

@@ -43,7 +43,7 @@ class TermsReader {
     }
     if (call.disregard_namespace_policy()) std::erase(needed, *own);
     for (const std::string& policy : call.key_policies()) {
-      // Of a key whose policy was removed that of the chaincode counts again.
+      // A key whose policy was removed falls back to the chaincode's policy.
       needed.push_back(policy.empty() ? *own : policies_.Signature(policy));
     }
     if (needed.empty()) {
@@ -81,7 +81,7 @@ class TermsReader {
     return is_legacy_ ? policies_.Signature(definition.policy) : policies_.Application(definition.policy);
   }
 
-  // Who may have what is written there.
+  // Returns the policy that says which peers may have the collection's data.
   Result<PolicyPtr> MembersOf(const ChaincodeDefinition& definition, const CollectionName& name) {
     if (!definition.HasCollection(name.collection)) {
       return Fail(ErrorCode::kNotFound, "chaincode '{}' has no collection '{}'", name.chaincode, name.collection);
@@ -91,7 +91,7 @@ class TermsReader {
                                                    : policies_.Signature(defined->second.member_policy);
   }
 
-  // Who must endorse it.
+  // Adds a collection, and returns the policy that writes to it must satisfy.
   Result<PolicyPtr> AddCollection(const protos::ChaincodeCall& call, const ChaincodeDefinition& definition,
                                   const std::string& collection, const PolicyPtr& own) {
     const auto members = MembersOf(definition, {.chaincode = call.name(), .collection = collection});
@@ -103,7 +103,7 @@ class TermsReader {
     return definition.is_legacy || policy.empty() ? own : policies_.Application(policy);
   }
 
-  // Of an implicit collection: the MSP id of its organisation.
+  // Returns the MSP id of the organisation that owns an implicit collection.
   static std::string OwnerOf(const std::string& collection) {
     return collection.substr(validation::kImplicitCollectionPrefix.size());
   }

@@ -1,5 +1,5 @@
-// What a channel has agreed upon about the chaincodes that a transaction calls: who can endorse it, and who must
-// (docs/protocol/services.md#endorsers).
+// What a channel has agreed upon about the chaincodes that a transaction calls: which peers can endorse it, and which
+// must (docs/protocol/services.md#endorsers).
 #pragma once
 
 #include <string>

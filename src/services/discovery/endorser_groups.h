@@ -1,4 +1,4 @@
-// Peers that can endorse a transaction, in groups: policies ask for so many endorsements by whoever satisfies a
+// Peers that can endorse a transaction, in groups: policies ask for so many endorsements by peers that satisfy a
 // principal.
 #pragma once
 
@@ -24,13 +24,13 @@ class EndorserGroups {
   EndorserGroups(const msp::MspManager& manager, std::vector<msp::IdentityPtr> endorsers)
       : manager_(manager), endorsers_(std::move(endorsers)) {}
 
-  // Of a serialised common.MSPPrincipal. Nothing if nobody satisfies it.
+  // Finds the group of a serialised common.MSPPrincipal. Returns nothing if no endorser satisfies it.
   std::optional<Group> Find(const std::string& principal);
   const Endorsers& operator[](Group group) const { return *groups_[group].endorsers; }
-  // Whoever is in `narrow` is in `wide` too. Groups that overlap otherwise are within themselves only, so that all
-  // others form trees.
+  // Whether every member of `narrow` is in `wide` too. Groups that overlap otherwise are within themselves only, so
+  // that all others form trees.
   bool IsWithin(Group narrow, Group wide) const;
-  // Of all endorsers.
+  // The number of all endorsers.
   std::size_t endorsers() const { return endorsers_.size(); }
 
  private:

@@ -18,17 +18,17 @@ class Peer;
 
 namespace grapevine::services {
 
-// As applications are told of it.
+// Describes a peer in the form that applications get.
 discovery::Peer DescribePeer(const Member& member);
 
 // A member of the channel, and who it is under the configuration in force.
 struct Candidate {
   Member member;
-  // Null if it is not known yet: whoever needs it fills it in, which takes longer than all else here.
+  // Null if it is not known yet: the code that needs it fills it in, which takes longer than all else here.
   msp::IdentityPtr identity{};
 };
 
-// Those that have all chaincodes and may read the private data. Any thread.
+// Returns the candidates that have all chaincodes and may read the private data. Any thread.
 std::vector<const Candidate*> FindQualified(const EndorsementTerms& terms, const msp::ChannelConfig& config,
                                             std::vector<Candidate>& candidates);
 
@@ -43,7 +43,7 @@ base::Result<Combinations> FindCombinations(const EndorsementTerms& terms, const
                                             std::vector<Candidate>& candidates, const LayoutLimits& limits,
                                             base::Random random);
 
-// The same as applications are told of it.
+// Returns the result of FindCombinations in the form that applications get.
 base::Result<discovery::EndorsementDescriptor> FindEndorsers(const EndorsementTerms& terms,
                                                              const msp::ChannelConfig& config,
                                                              std::vector<Candidate>& candidates,

@@ -1,4 +1,4 @@
-// Who the members of a channel are under its configuration. Internal to the room.
+// Caches the identities of a channel's members under its configuration. Internal to the room.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ namespace grapevine::services {
 // Remembers it, since finding it out takes longer than all else that is asked about them. One executor.
 class MemberIdentities {
  public:
-  // With the identities that are known.
+  // Turns members into candidates, with the identities that are known already.
   std::vector<Candidate> Recognize(std::vector<Member> members, const msp::ChannelConfigPtr& config) const {
     std::vector<Candidate> candidates;
     for (Member& member : members) {

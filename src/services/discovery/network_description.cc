@@ -81,7 +81,7 @@ base::Result<discovery::ConfigResult> DescribeNetwork(base::ByteView config_enve
   if (application != channel.groups().end()) {
     for (const auto& [name, organization] : application->second.groups()) AddMsp(organization, result);
   }
-  // Those of the channel as a whole serve where no organisation has any.
+  // The channel's global addresses are used if no organisation has its own.
   if (std::ranges::all_of(orderers, [](const auto& entry) { return entry.second.empty(); })) {
     for (auto& [msp_id, addresses] : orderers) addresses = ReadAddresses(channel, "OrdererAddresses");
   }

@@ -10,7 +10,7 @@ class ConfigResult;
 
 namespace grapevine::services {
 
-// From a serialised common.ConfigEnvelope. kCorrupt if it is none. Pure function, any thread.
+// Describes the network in a serialised common.ConfigEnvelope. kCorrupt if it is none. Pure function, any thread.
 base::Result<discovery::ConfigResult> DescribeNetwork(base::ByteView config_envelope);
 
 }  // namespace grapevine::services

@@ -15,7 +15,7 @@ namespace grapevine::services {
 
 namespace {
 
-// For those who come a little later than the first.
+// The size of the responses that are kept for clients that come a little later than the first.
 constexpr std::size_t kMaxKeptBytes = 32UL << 20;
 
 struct EventMethod {
@@ -67,7 +67,7 @@ class EventSource : public delivery::DeliverSource {
   const EventMethod& method_;
 };
 
-// The same with private data: every reader has its own responses.
+// An event source with private data, in which every reader has its own responses.
 class PrivateEventSource final : public EventSource {
  public:
   PrivateEventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,

@@ -25,10 +25,10 @@ class BlockEvents {
   BlockEvents(const BlockEvents&) = delete;
   BlockEvents& operator=(const BlockEvents&) = delete;
 
-  // From now on; `channel` and `private_blocks` are borrowed until RemoveChannel or destruction. An unknown channel is
-  // NOT_FOUND, as is one without `private_blocks` for those who want private data.
+  // Starts serving a channel. `channel` and `private_blocks` are borrowed until RemoveChannel or destruction. An
+  // unknown channel is NOT_FOUND; so is one without `private_blocks` for clients that want private data.
   void AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks = nullptr);
-  // Who listens to it is told NOT_FOUND.
+  // Stops serving a channel. Its listeners get NOT_FOUND.
   void RemoveChannel(const std::string& name);
   // Before the server shuts down: everybody is told SERVICE_UNAVAILABLE, as long as this object and the server live.
   void Stop();

@@ -64,7 +64,7 @@ void BlockResponses::Encode(const Key& key, const base::Bytes& block) {
 void BlockResponses::Complete(const Key& key, const base::Result<base::Bytes>& response) {
   const std::shared_ptr<Pending> pending = std::move(pending_.extract(key).mapped());
   if (response) Keep(key, *response);
-  // Whoever is told may make others give up.
+  // A callback may cancel other waiters.
   while (!pending->waiting.empty()) {
     const auto first = pending->waiting.extract(pending->waiting.begin());
     first.mapped()(response);

@@ -21,11 +21,11 @@ enum class ResponseForm : std::uint8_t {
   kOrderedHeader
 };
 
-// One executor; blocks are encoded on the workers. Whoever waits for the same response gets the same buffer, and so
-// does who comes a little later: listeners at the head of a chain cost one read, one encoding and one buffer together.
+// One executor; blocks are encoded on the workers. Clients that wait for the same response, or come a little later, get
+// the same buffer: listeners at the head of a chain cost one read, one encoding and one buffer together.
 class BlockResponses {
  public:
-  // `max_kept_bytes` of responses are kept for those who come later.
+  // `max_kept_bytes` of responses are kept for clients that come later.
   BlockResponses(const base::Environment& environment, std::size_t max_kept_bytes)
       : environment_(environment), max_kept_bytes_(max_kept_bytes) {}
 

@@ -41,7 +41,7 @@ bool AddEvent(base::ByteView action, protos::FilteredTransactionActions& events)
   return true;
 }
 
-// Of a protos.Transaction; nothing of a malformed one.
+// Returns the events of a protos.Transaction; none if it is malformed.
 protos::FilteredTransactionActions EventsOf(base::ByteView transaction) {
   protos::FilteredTransactionActions events;
   FieldReader reader(transaction);

@@ -12,9 +12,9 @@ class FilteredBlock;
 
 namespace grapevine::services {
 
-// Of a serialised common.Block with its codes. Transactions that say nothing of themselves are left out; one whose
-// content is malformed has its code and no events. Pure function, any thread. kCorrupt if there is not a code for each
-// transaction.
+// Filters a serialised common.Block that has its codes. Transactions that say nothing of themselves are left out; one
+// whose content is malformed has its code and no events. Pure function, any thread. kCorrupt if there is not a code for
+// each transaction.
 base::Result<protos::FilteredBlock> FilterBlock(const std::string& channel, base::ByteView block);
 
 }  // namespace grapevine::services

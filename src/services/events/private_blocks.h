@@ -17,10 +17,10 @@ class PrivateBlocks {
  public:
   virtual ~PrivateBlocks() = default;
 
-  // By the index of their transaction: serialised rwset.TxPvtReadWriteSet.
+  // Serialised rwset.TxPvtReadWriteSet messages by the index of their transaction.
   using Sets = std::map<std::uint64_t, std::string>;
-  // What whoever signed `request` may see of a judged block. Data that is on its way to this peer is waited for, though
-  // not for long. `done` runs as an event of its own; destroying the handle suppresses it.
+  // Reads the private data of a judged block that the signer of `request` may see. Data that is on its way to this peer
+  // is waited for, though not for long. `done` runs as an event of its own; destroying the handle suppresses it.
   virtual base::Handle Read(std::uint64_t block, msp::SignedData request,
                             std::move_only_function<void(base::Result<Sets>)> done) = 0;
 };

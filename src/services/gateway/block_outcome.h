@@ -1,4 +1,4 @@
-// What a judged block means for those who wait for a transaction, or for events of a chaincode.
+// What a judged block means for clients that wait for a transaction, or for events of a chaincode.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,8 @@ struct BlockOutcome {
     std::size_t position = 0;  // in the block
     std::uint8_t code = 0;
   };
-  // Of one chaincode, by valid transactions, in the order of the block. Events without name are left out.
+  // The events that one chaincode emitted in valid transactions, in the order of the block. Events without name are
+  // left out.
   struct Events {
     struct Start {
       std::size_t position = 0;  // of the transaction
@@ -35,8 +36,8 @@ struct BlockOutcome {
 };
 using BlockOutcomePtr = std::shared_ptr<const BlockOutcome>;
 
-// Of a serialised common.Block with its codes. Pure function, any thread. kCorrupt if there is not a code for each
-// transaction.
+// Reads the outcome of a serialised common.Block that has its codes. Pure function, any thread. kCorrupt if there is
+// not a code for each transaction.
 base::Result<BlockOutcomePtr> ReadOutcome(base::ByteView block);
 
 // The serialised gateway.ChaincodeEventsResponse with the events of `chaincode` in transactions from `position` on;

@@ -21,7 +21,7 @@ void CommitStatus::Start() {
   channel_name_ = request.channel_id();
   transaction_ = request.transaction_id();
   channel_ = context_.Find(channel_name_);
-  // Not told from a refusal: who may not read a channel does not learn whether it exists.
+  // This looks like a refusal, so that a client that may not read a channel does not learn whether it exists.
   if (channel_ == nullptr) {
     return context_.RefuseChannel(call_,
                                   {.code = StatusCode::kPermissionDenied, .message = "access denied", .details = {}});

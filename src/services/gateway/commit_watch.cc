@@ -55,7 +55,7 @@ void CommitWatch::LookThrough(const BlockOutcome& outcome) {
     for (const std::uint64_t id : ids) {
       const auto waiters = waiting_.find(transaction);
       if (waiters == waiting_.end() || !waiters->second.contains(id)) continue;
-      // Somebody may have used the id again, which is never valid: an earlier block counts if there is one.
+      // A client may have used the id again, which is never valid: an earlier block counts if there is one.
       if (result.code == 0 || waiters->second.at(id).has_searched) {
         Tell(transaction, id, Commit{.block = outcome.number, .code = result.code});
       } else {

@@ -1,4 +1,4 @@
-// Who waits for which transaction of a channel. Internal to the room.
+// Keeps track of the clients that wait for transactions of a channel. Internal to the room.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,8 @@ struct Commit {
   std::uint8_t code = 0;  // protos.TxValidationCode
 };
 
-// Of a transaction that is in no block yet, nothing is asked a second time: each new block is looked through once for
-// all who wait, and not at all while nobody does. One executor.
+// A transaction that is in no block yet is searched for only once. Then each new block is looked through once for all
+// waiting clients, and not at all if there are none. One executor.
 class CommitWatch {
  public:
   // Both are borrowed and must outlive it.

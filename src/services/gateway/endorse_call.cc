@@ -29,7 +29,7 @@ void EndorseCall::Start() {
   request_.organizations.empty() ? AskFirst(std::move(endorsers)) : AskNamed(std::move(endorsers));
 }
 
-// Whoever gets it reads the request again.
+// Passes the call on. RelayedCall parses the request again.
 void EndorseCall::PassOn() { call_.Run(std::make_unique<RelayedCall>(context_, call_, kRelayedEndorse)); }
 
 void EndorseCall::AskFirst(std::vector<Member> endorsers) {

@@ -19,7 +19,7 @@ using base::Fail;
 using base::Result;
 
 constexpr char kImpossible[] = "no combination of peers can be derived which satisfy the endorsement policy";
-// Enough to replace whoever fails: each client waits for their search.
+// This many layouts suffice to replace failing endorsers. The client waits while they are searched.
 constexpr LayoutLimits kLimits{.max_layouts = 1000};
 
 // The collections into which a transaction writes, also those of whose keys the interest names the policies only.
@@ -54,7 +54,7 @@ protos::ChaincodeInterest InterestOf(const EndorsedTransaction& transaction) {
 Result<EndorsementPlan> Combine(const EndorsementTerms& terms, const msp::ChannelConfig& config,
                                 std::vector<Candidate>& candidates, const std::vector<Standing>& standings,
                                 base::Random random) {
-  // Whoever has endorsed has the chaincodes, even if it has not told others yet.
+  // A peer that has endorsed has the chaincodes, even if it has not told others yet.
   for (std::size_t i = 0; i < candidates.size(); ++i) {
     if (standings[i] != Standing::kEndorsed) continue;
     for (const auto& [name, version] : terms.chaincodes) {

@@ -1,4 +1,4 @@
-// Whose endorsements a transaction needs after the first one. Internal to the room.
+// Determines which further endorsements a transaction needs after the first one. Internal to the room.
 #pragma once
 
 #include <string>

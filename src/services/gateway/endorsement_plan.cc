@@ -50,7 +50,8 @@ void EndorsementPlan::ChooseTeam() {
     least = CostOf(team);
     team_ = std::move(team);
   }
-  // Validators take the first endorsement that fits for each part of a policy: whoever fits everywhere comes last.
+  // Validators take the first endorsement that fits for each part of a policy: an endorser that fits everywhere comes
+  // last.
   std::multimap<std::ptrdiff_t, Endorser> by_groups;  // equal ones keep their order
   for (const Endorser endorser : team_) {
     by_groups.emplace(std::ranges::count_if(
@@ -61,8 +62,8 @@ void EndorsementPlan::ChooseTeam() {
   for (const auto& [groups, endorser] : by_groups) team_.push_back(endorser);
 }
 
-// A different endorser for each place of the layout; empty if there are too few. Whoever comes first in `order` is
-// among them unless nobody could take the other places then.
+// Picks a different endorser for each place of the layout; empty if there are too few. The endorser that comes first in
+// `order` is among them unless nobody could take the other places then.
 EndorsementPlan::Endorsers EndorsementPlan::Fill(const Layout& layout, const Endorsers& order) const {
   std::vector<std::optional<Endorser>> places(layout.size());
   std::vector<bool> tried;
@@ -70,7 +71,7 @@ EndorsementPlan::Endorsers EndorsementPlan::Fill(const Layout& layout, const End
     for (std::size_t i = 0; i < places.size(); ++i) {
       if (tried[i] || !std::ranges::binary_search(groups_[layout[i]], endorser)) continue;
       tried[i] = true;
-      if (places[i] && !seat(*places[i])) continue;  // whoever has it finds no other one
+      if (places[i] && !seat(*places[i])) continue;  // its holder finds no other place
       places[i] = endorser;
       return true;
     }
@@ -85,7 +86,7 @@ EndorsementPlan::Endorsers EndorsementPlan::Fill(const Layout& layout, const End
   return team.size() == places.size() ? team : Endorsers();
 }
 
-// One more to ask counts for more than any number of those who are at work already.
+// One more endorser to ask costs more than any number that are already at work.
 std::uint64_t EndorsementPlan::CostOf(const Endorsers& team) const {
   constexpr std::uint64_t kCosts[] = {0, 1, 1UL << 20, 1UL << 40, 0};  // by standing
   std::uint64_t cost = 0;

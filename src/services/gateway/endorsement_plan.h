@@ -1,4 +1,4 @@
-// Whose endorsements are collected for a transaction. Internal to the room.
+// Chooses the peers whose endorsements are collected for a transaction. Internal to the room.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 namespace grapevine::services {
 
-// Of an endorser: the better ones first.
+// The status of an endorser, from the best to the worst.
 enum class Standing : std::uint8_t {
   kEndorsed,
   kAsked,     // and has not answered yet
@@ -18,7 +18,7 @@ enum class Standing : std::uint8_t {
   kFailed,
 };
 
-// Takes the way that needs the fewest more endorsements, and another endorser or another way when somebody fails.
+// Takes the way that needs the fewest more endorsements, and another endorser or another way when an endorser fails.
 // Plain data: any thread, one at a time.
 class EndorsementPlan {
  public:
@@ -28,11 +28,12 @@ class EndorsementPlan {
   // counts.
   EndorsementPlan(std::vector<Standing> endorsers, std::vector<Endorsers> groups, std::vector<Layout> layouts);
 
-  // Who endorses, in the order in which a transaction names them. Empty: nobody is left who could.
+  // The chosen endorsers, in the order in which a transaction names them. Empty if the policy can no longer be
+  // satisfied.
   const Endorsers& team() const { return team_; }
   // All of them have.
   bool is_complete() const;
-  // Those of them who have not been asked. Now they are.
+  // Returns the endorsers to ask next, and marks them as asked.
   Endorsers Ask();
   void Endorsed(Endorser endorser) { standings_[endorser] = Standing::kEndorsed; }
   void Failed(Endorser endorser);

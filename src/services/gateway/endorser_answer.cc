@@ -40,7 +40,7 @@ EndorserAnswer Understand(const base::Result<base::UnaryResult>& answer, bool is
   }
   const int status = response.response().status();
   if (status >= kFirstSuccess && status < kFirstFailure) return understood;
-  // Without payload no chaincode has answered.
+  // A response without payload did not come from a chaincode.
   if (status == kInternalFailure && response.payload().empty()) {
     return Failure(StatusCode::kAborted, response.response().message());
   }

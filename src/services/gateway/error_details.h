@@ -19,7 +19,7 @@ inline PeerFailure FailureOf(const Member& peer, base::Status status) {
   return {.address = peer.endpoint, .organization = peer.organization, .status = std::move(status)};
 }
 
-// With a gateway.ErrorDetail for each failure, followed by the details that the peer gave itself.
+// Returns a status with a gateway.ErrorDetail for each failure, each followed by the details that the peer gave itself.
 base::Status WithDetails(base::StatusCode code, std::string message, const std::vector<PeerFailure>& failures);
 
 }  // namespace grapevine::services

@@ -94,7 +94,7 @@ class Gateway::Impl {
     call.Run(std::make_unique<EndorseCall>(context_, call, *channel, std::move(*request)));
   }
 
-  // By the TLS CAs that its organisation has in any of the channels.
+  // Checks a peer's TLS certificate against the TLS CAs that its organisation has in any of the channels.
   base::Result<void> CheckPeer(const std::string& organization, const base::PeerInfo& peer) const {
     std::vector<msp::CertificatePtr> authorities;
     bool is_known = false;

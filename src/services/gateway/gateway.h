@@ -49,14 +49,16 @@ struct GatewayParts {
   base::Server& server;
   base::Transport& transport;       // to other peers
   LocalQueries* queries = nullptr;  // null: all are passed on
-  // Whether channels are still to come, as while a peer starts: who asks for an unknown one is told to try again.
+  // Whether channels are still to come, as while a peer starts: a client that asks for an unknown one is told to try
+  // again.
   std::function<bool()> opens_channels = {};
   delivery::Dialer* orderers = nullptr;  // to the ordering service; null: transactions are passed on
 };
 
-// By which the gateway does more for a channel than to pass calls on.
+// The sources that let the gateway do more for a channel than forward calls.
 struct GatewaySources {
-  // Of the channel, borrowed as long: it tells whose endorsements a transaction needs. Null: Endorse is passed on.
+  // The channel's state, borrowed as long as the channel. It tells which endorsements a transaction needs. Null:
+  // Endorse is passed on.
   JudgedState* state = nullptr;
   std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
 };
@@ -74,8 +76,8 @@ class Gateway {
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
-  // From now on; `channel` and `members` are borrowed until RemoveChannel or destruction. Without members nothing can
-  // be passed on.
+  // Starts serving a channel. `channel` and `members` are borrowed until RemoveChannel or destruction. Without members
+  // nothing can be passed on.
   void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources = {});
   // Calls that concern it end with UNAVAILABLE.
   void RemoveChannel(const std::string& name);

@@ -5,7 +5,7 @@
 namespace grapevine::services {
 namespace {
 
-// Bytes in a second: who takes an answer more slowly may be cut off.
+// A client that reads an answer at fewer bytes per second may be cut off.
 constexpr std::size_t kSlowestClient = 64UL << 10;
 
 }  // namespace

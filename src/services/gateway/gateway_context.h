@@ -58,7 +58,7 @@ struct GatewayContext {
   SharedLimit running{config.max_calls};  // but for those that wait and event streams
   SharedLimit waiting{config.max_waiting};
   SharedLimit event_streams{config.max_event_streams};
-  Turns checks{environment.executor, 100};  // of those who wait and listen
+  Turns checks{environment.executor, 100};  // access checks of clients that wait and listen
 
   // Ends a call about a channel that is not served: with `status`, unless it may be served soon.
   void RefuseChannel(GatewayCall& call, base::Status status) const {

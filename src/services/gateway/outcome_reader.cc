@@ -40,7 +40,7 @@ void OutcomeReader::Complete(std::uint64_t number, const base::Result<BlockOutco
     kept_.push_back(*outcome);
     if (kept_.size() > kKept) kept_.pop_front();
   }
-  // Whoever is told may make others give up.
+  // A callback may cancel other waiters.
   while (!pending->waiting.empty()) {
     const auto first = pending->waiting.extract(pending->waiting.begin());
     first.mapped()(outcome);

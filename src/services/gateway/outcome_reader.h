@@ -14,17 +14,17 @@
 
 namespace grapevine::services {
 
-// One executor; blocks are parsed on the workers. The last few outcomes are kept for those who come a little later.
+// One executor; blocks are parsed on the workers. The last few outcomes are kept for callers that come a little later.
 class OutcomeReader {
  public:
   // `channel` is borrowed and must outlive it.
   OutcomeReader(const base::Environment& environment, JudgedChannel& channel)
       : environment_(environment), channel_(channel) {}
 
-  // Of block `number`, below the channel's height. `done` runs as an event of its own; destroying the handle suppresses
-  // it.
+  // Reads the outcome of block `number`, which is below the channel's height. `done` runs as an event of its own;
+  // destroying the handle suppresses it.
   base::Handle Read(std::uint64_t number, Done<BlockOutcomePtr> done);
-  // Of the first judged block that has the transaction, which is among its transactions; kNotFound if none does.
+  // Finds the outcome of the first judged block that has the transaction; kNotFound if none does.
   base::Handle Find(const std::string& transaction, Done<BlockOutcomePtr> done);
 
  private:

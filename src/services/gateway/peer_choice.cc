@@ -10,8 +10,8 @@ namespace grapevine::services {
 
 namespace {
 
-// From so many blocks on peers are equal. While some of them are ahead, who has the most blocks knows the most.
-// Otherwise all who have those of a while ago share the work.
+// Returns the height from which peers count as equal. While some peers are ahead, only the highest count. Otherwise all
+// peers that have the blocks of a while ago share the work.
 std::uint64_t SufficientHeight(const std::vector<Member>& members, GatewayChannel& channel) {
   std::uint64_t highest = 0;
   for (const Member& member : members) highest = std::max(highest, member.is_self ? 0 : member.height);

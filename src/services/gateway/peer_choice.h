@@ -1,4 +1,4 @@
-// Whom a gateway can ask. Internal to the room.
+// Lists the peers that a gateway can ask. Internal to the room.
 #pragma once
 
 #include <string>
@@ -20,7 +20,7 @@ struct ChannelPeers {
   Member self;                 // without chaincodes while the others have not been told of it
   std::vector<Member> others;  // the best first, equal ones in random order
 };
-// Those that can be reached come first, then those with the chaincode, then the highest ledgers.
+// Lists a channel's peers: reachable ones first, then those with the chaincode, then those with the highest ledgers.
 ChannelPeers ListPeers(GatewayContext& context, GatewayChannel& channel, const std::string& chaincode);
 
 // It can be reached, and has blocks that are not judged here yet.

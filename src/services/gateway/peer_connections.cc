@@ -81,7 +81,8 @@ void PeerConnections::Complete(const PeerAddress& address, std::uint64_t id, Ans
   done(std::move(answer));
 }
 
-// The last one to go leaves the connection for those who come soon; nobody waits for one that is being made.
+// Forgets a call. After the last one an open connection is kept for later calls, but one that is still being made is
+// dropped.
 void PeerConnections::Forget(const PeerAddress& address, std::uint64_t id) {
   const auto peer = peers_.find(address);
   if (peer == peers_.end() || peer->second.calls.erase(id) == 0 || !peer->second.calls.empty()) return;
@@ -106,7 +107,7 @@ void PeerConnections::Lose(PeerAddress address, std::string reason) {  // NOLINT
     return;
   }
   environment_.log.Warn("calls of applications do not reach {}: {}", address.endpoint, reason);
-  // Whoever is told may make others give up.
+  // A callback may cancel other calls.
   for (auto left = peers_.find(address); left != peers_.end(); left = peers_.find(address)) {
     Complete(address, left->second.calls.begin()->first, base::Fail(base::ErrorCode::kUnavailable, "{}", reason));
   }

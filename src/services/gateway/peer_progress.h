@@ -22,12 +22,12 @@ class PeerProgress {
     transaction_ = transaction;
     confirmed_.clear();  // nobody has said so much yet
   }
-  // Of the peer's own account and of what it has answered, the higher one.
+  // Whether the peer is behind, going by the higher of its announced height and the height that its answers confirm.
   bool IsBehind(const Member& peer) const {
     const auto confirmed = confirmed_.find(peer.endpoint);
     return std::max(peer.height, confirmed == confirmed_.end() ? 0 : confirmed->second) < height_;
   }
-  // Who has committed it is not behind.
+  // A peer that has committed this transaction is not behind.
   const std::string& transaction() const { return transaction_; }
   std::uint64_t height() const { return height_; }
   void Confirmed(const base::Endpoint& peer, std::uint64_t height) {

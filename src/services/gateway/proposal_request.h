@@ -14,7 +14,7 @@ struct ProposalRequest {
   base::Bytes signed_proposal;  // serialised protos.SignedProposal
   std::string channel;          // empty if it names none
   std::string chaincode;
-  std::vector<std::string> organizations;  // MSP ids: who shall answer; empty: whoever can, or must
+  std::vector<std::string> organizations;  // MSP ids of the organisations to ask; empty: any that can, or must
   // Which no transaction has: it is for the chaincode only, and may be private.
   bool has_transient_data = false;
 

@@ -20,7 +20,7 @@ namespace {
 
 // Every peer answers them, each as much as it knows. Fabric's gateways ask the one with the most blocks.
 constexpr std::array kSharedChaincodes = {"qscc", "cscc", "_lifecycle"};
-// Those that other peers do not have, or not in each release.
+// Other peers do not have these chaincodes, or not in every release.
 constexpr std::array kOwnChaincodes = {"lscc", kStateChaincode};
 // An ordering service that did not answer is no longer the first choice for so long.
 constexpr base::Duration kOrderersAvoided = std::chrono::minutes(5);

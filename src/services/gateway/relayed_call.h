@@ -80,7 +80,7 @@ class RelayedCall final : public GatewayTask {
   void TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer);
   void AskEndorser(const Member& endorser);
   void TakeEvaluation(const Member& endorser, EndorserAnswer answer);
-  // Or ends the call if nobody is left.
+  // Asks the next peer, or ends the call if none is left.
   void AskNext();
   void AskGateway();
   void TakeGatewaysAnswer(PeerConnections::Answer answer);

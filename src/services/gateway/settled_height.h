@@ -8,7 +8,7 @@
 
 namespace grapevine::services {
 
-// Peers say how far they are each few seconds only: whoever had these blocks then may have the newest ones by now.
+// Peers say how far they are each few seconds only: a peer that had these blocks then may have the newest ones by now.
 class SettledHeight {
  public:
   // Both are borrowed and must outlive it.
@@ -19,7 +19,7 @@ class SettledHeight {
         sample_(channel.height()),
         settled_(sample_) {}
 
-  // Of 10 to 30 s ago if it has been asked for since then, else of now.
+  // Returns the height of 10 to 30 s ago if it has been asked for since then, otherwise the current height.
   std::uint64_t Get() {
     const base::Duration age = executor_.Now() - sampled_at_;
     if (age >= kAge) {

@@ -18,7 +18,7 @@ using base::Fail;
 using base::Result;
 using Payload = std::move_only_function<void(Result<std::string>)>;
 
-// As the block's only transaction says.
+// Returns the channel that the block's only transaction names.
 Result<std::string> ChannelOf(const std::string& serialized) {
   const auto block = msp::ParseBlock(serialized);
   if (!block) return base::Wrap(block.error(), "Failed to reconstruct the genesis block");

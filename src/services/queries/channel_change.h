@@ -20,7 +20,7 @@ struct ChannelChange {
                std::move_only_function<void(base::Result<std::string>)> done);
 };
 
-// For administrators of the peer's organisation. Null if it is none of these.
+// Finds a function that only administrators of the peer's organisation may call. Returns null for other functions.
 const ChannelChange* FindChannelChange(const std::string& function);
 
 }  // namespace grapevine::services

@@ -17,14 +17,15 @@ class ChannelControl {
   using Done = std::move_only_function<void(base::Result<void>)>;
 
   virtual ~ChannelControl() = default;
-  // Those that the peer is in, in order of name; some may not be served yet.
+  // Returns the joined channels in order of name; some may not be served yet.
   virtual std::vector<std::string> Channels() const = 0;
-  // By a serialised configuration block, given by an administrator and trusted. When it is done the channel is served.
+  // Joins by a serialised configuration block, which comes from an administrator and is trusted. When it is done the
+  // channel is served.
   virtual void Join(base::Bytes block, Done done) = 0;
-  // By the snapshot in a folder of the peer's machine. Takes long: `done` runs when that has begun and nothing was
-  // wrong for some seconds.
+  // Joins by the snapshot in a folder of the peer's machine. Takes long: `done` runs when that has begun and nothing
+  // was wrong for some seconds.
   virtual void JoinBySnapshot(std::string folder, Done done) = 0;
-  // By which a channel is being joined; empty: by none.
+  // Returns the snapshot by which a channel is being joined; empty if there is none.
   virtual std::string joining_snapshot() const = 0;
   // Whether ledgers were rolled back and are not complete again: nobody shall rely on their state.
   virtual bool is_incomplete() const = 0;

@@ -27,7 +27,7 @@ std::string TextOf(std::string argument) {
   return argument;
 }
 
-// On a worker: whoever has signed the proposal belongs to the peer's organisation.
+// Checks that the signer of the proposal belongs to the peer's organisation. Runs on a worker.
 Result<void> CheckMember(const msp::Msp& own, const msp::SignedData& request) {
   const auto parsed = msp::ParseSerializedIdentity(request.identity);
   if (!parsed) return std::unexpected(parsed.error());

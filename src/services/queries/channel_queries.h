@@ -19,7 +19,7 @@ class ChannelQueries final : public endorsement::SystemChaincode {
   ChannelQueries(const base::Environment& environment, msp::MspPtr own, std::string name)
       : environment_(environment), own_(std::move(own)), name_(std::move(name)) {}
 
-  // From now on; borrowed until RemoveChannel.
+  // Starts answering for a channel, which is borrowed until RemoveChannel.
   void AddChannel(const std::string& name, JudgedChannel& channel) { channels_[name] = &channel; }
   void RemoveChannel(const std::string& name) { channels_.erase(name); }
 

@@ -70,7 +70,7 @@ Result<std::string> ChainInfo(const JudgedChannel& channel, const std::string&, 
   return info.Take();
 }
 
-// The same from the snapshot.
+// Builds the chain info from the snapshot with which the ledger begins.
 std::string ChainInfoOfSnapshot(const JudgedChannel& channel) {
   const SnapshotBlock last = channel.snapshot_block().value_or(SnapshotBlock());
   return wire::FieldWriter()

@@ -28,11 +28,11 @@ struct ChannelQuery {
   // What goes before the reason of a failure, and the reason if there is no such block; {} stands for the argument.
   const char* failure;
   const char* not_found;
-  // From that block: the payload of the response.
+  // Builds the payload of the response from that block.
   base::Result<std::string> (*answer)(const JudgedChannel& channel, const std::string& argument,
                                       const base::Bytes& block);
-  // From the world state, on a worker: instead of the block, which may lie before the ledger. Null: only the block
-  // tells.
+  // Builds the payload from the world state, on a worker, since the block may lie before the ledger. Null: only the
+  // block tells.
   base::Result<std::string> (*answer_by_state)(const state::StateReader& state) = nullptr;
   // Before the first block behind a snapshot. Null: the block is read as ever, and is not there.
   std::string (*answer_without_blocks)(const JudgedChannel& channel) = nullptr;

@@ -22,7 +22,7 @@ namespace {
 
 constexpr char kProcessProposal[] = "/protos.Endorser/ProcessProposal";
 
-// Whoever waits for an answer within the process, as long as it waits.
+// A caller within the process, while it waits for its answer.
 struct LocalAnswer {
   std::move_only_function<void(base::UnaryResult)> done;
   base::Handle event;
@@ -140,7 +140,7 @@ class Endorser::Impl {
   base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
     auto answer = std::make_shared<LocalAnswer>(std::move(done));
     const std::uint64_t id = next_id_;
-    // Whoever asks within the process has a limit of his own for his clients.
+    // A caller within the process limits its own clients.
     Process(std::make_unique<LocalCall>(context_.environment.executor, std::move(signed_proposal), answer), {});
     return base::Handle(
         [answer = std::move(answer), give_up = lifetime_.Guard([this, id] { calls_.erase(id); })]() mutable {

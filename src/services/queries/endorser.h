@@ -48,8 +48,8 @@ class Endorser final : public LocalQueries {
   Endorser(const Endorser&) = delete;
   Endorser& operator=(const Endorser&) = delete;
 
-  // From now on; `channel` and `state` are borrowed until RemoveChannel or destruction. Without `state` only queries
-  // about blocks are answered.
+  // Starts serving a channel. `channel` and `state` are borrowed until RemoveChannel or destruction. Without `state`
+  // only queries about blocks are answered.
   void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState* state = nullptr);
   // Calls that ask it are answered with UNAVAILABLE.
   void RemoveChannel(const std::string& name);

@@ -12,7 +12,7 @@ namespace grapevine::services {
 base::Result<std::string> QueryChaincodeDefinition(const StateQuestion& question);
 base::Result<std::string> QueryChaincodeDefinitions(const StateQuestion& question);
 base::Result<std::string> CheckCommitReadiness(const StateQuestion& question);
-// From the private data of the peer's own organisation.
+// These read the private data of the peer's own organisation.
 base::Result<std::string> QueryApprovedChaincodeDefinition(const StateQuestion& question);
 base::Result<std::string> QueryApprovedChaincodeDefinitions(const StateQuestion& question);
 // `lscc`: protos.ChaincodeQueryResponse, for explorers that know no other way to list chaincodes. No arguments.

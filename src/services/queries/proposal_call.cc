@@ -24,7 +24,8 @@ constexpr int kSuccess = 200;
 constexpr int kNotFound = 404;
 constexpr int kError = 500;
 
-// Who signs for a channel is of one of its organisations, who asks the peer itself is of the peer's own.
+// The creator of a proposal for a channel must belong to one of its organisations; without a channel, to the peer's
+// own.
 Result<msp::IdentityPtr> FindCreator(const msp::ChannelConfig* config, const msp::Msp& own, base::ByteView identity) {
   if (config != nullptr) return config->msp_manager().Deserialize(identity);
   const auto parsed = msp::ParseSerializedIdentity(identity);
@@ -33,7 +34,7 @@ Result<msp::IdentityPtr> FindCreator(const msp::ChannelConfig* config, const msp
   return own.Deserialize(parsed->id_bytes);
 }
 
-// On a worker.
+// Checks the signer of a request. Runs on a worker.
 Result<void> CheckSigner(const msp::ChannelConfig* config, const msp::Msp& own, const msp::SignedData& request,
                          base::WallTime now) {
   const std::string channel = config == nullptr ? "" : config->channel_id();
@@ -168,7 +169,7 @@ void ProposalCall::Ask() {
          fmt::format("this peer does not answer '{}' of {}", Printable(function), proposal_.chaincode));
 }
 
-// For members or administrators of the peer's own organisation.
+// Answers only members, or only administrators, of the peer's own organisation.
 void ProposalCall::AskPeer(bool admins_only, std::string answer) {
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kVerify,
@@ -190,7 +191,7 @@ std::vector<std::string> ProposalCall::ListChannels() const {
   return names;
 }
 
-// For administrators of the peer's own organisation.
+// Changes the peer's channels for an administrator of its own organisation.
 void ProposalCall::ChangeChannels(const ChannelChange& change) {
   std::string argument;
   if (change.check != nullptr) {

@@ -49,7 +49,7 @@ class ProposalCall {
 
   // Call it once; it may be over within it.
   void Start();
-  // Of the proposal itself or of what it asks about.
+  // Whether the proposal names this channel in its header or as an argument.
   bool Concerns(const std::string& channel) const;
   void Refuse(base::StatusCode code, std::string message);
 

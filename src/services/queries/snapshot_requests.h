@@ -20,7 +20,7 @@ class SnapshotRequests {
   // Durable when `done` runs; the snapshot is made when the block is there. Block 0: the newest one.
   virtual void Submit(const std::string& channel, std::uint64_t block, Done done) = 0;
   virtual void Cancel(const std::string& channel, std::uint64_t block, Done done) = 0;
-  // In order, also the one that is being made.
+  // Returns the requested block numbers in order, including that of the snapshot being made.
   virtual base::Result<std::vector<std::uint64_t>> Pending(const std::string& channel) const = 0;
 };
 

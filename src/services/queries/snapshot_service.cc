@@ -22,7 +22,7 @@ struct SnapshotService::Request {
   std::uint64_t block = 0;
   msp::SignedData signed_data;
 
-  // Of a protos.SignedSnapshotRequest.
+  // Parses a protos.SignedSnapshotRequest.
   static Result<Request> Parse(const base::Bytes& serialized);
 };
 
@@ -43,7 +43,7 @@ SnapshotRequests::Done Answering(std::shared_ptr<base::UnaryCall> call) {
   };
 }
 
-// On a worker.
+// Checks that an administrator has signed the request. Runs on a worker.
 Result<void> CheckRequest(const msp::Msp& own, const msp::SignedData& request, base::WallTime now) {
   auto allowed = endorsement::CheckAdmin(own, request.identity, endorsement::SignedPart::kData);
   if (!allowed) return allowed;

@@ -19,7 +19,7 @@ using base::Fail;
 using base::Result;
 using nlohmann::json;
 
-// Of one answer. Whoever wants more goes on with `next`.
+// The limits of one answer. A client that wants more goes on with `next`.
 constexpr std::size_t kMaxEntries = 1000;
 constexpr std::size_t kMaxEntryBytes = 16UL << 20;
 

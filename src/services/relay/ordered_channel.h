@@ -19,7 +19,7 @@ class OrderedChannel : public ChannelBlocks {
  public:
   // Whether new blocks reach this node. OnGrowth's function runs when that changes, too.
   virtual bool is_supplied() const = 0;
-  // In force now.
+  // Returns the ordering service of the configuration in force.
   virtual const OrderingService& ordering_service() const = 0;
 };
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr char kDeliver[] = "/orderer.AtomicBroadcast/Deliver";
 
-// For peers that come a little later than the first.
+// The size of the responses that are kept for peers that come a little later than the first.
 constexpr std::size_t kMaxSharedBytes = 64UL << 20;
 
 class OrderedSource final : public delivery::DeliverSource {

@@ -17,9 +17,9 @@ namespace grapevine::services {
 using CheckReader = std::function<base::Result<base::WallTime>(
     const msp::ChannelConfig& config, const std::string& policy, const msp::SignedData& request)>;
 
-// Serves the method from construction to destruction, with limits of its own. Who satisfies /Channel/Readers may read;
-// while the ordering service is in maintenance, /Channel/Orderer/Readers. Where no new blocks come, streams end with
-// SERVICE_UNAVAILABLE, so that peers go to another orderer. One executor.
+// Serves the method from construction to destruction, with limits of its own. Clients that satisfy /Channel/Readers may
+// read; while the ordering service is in maintenance, /Channel/Orderer/Readers. Where no new blocks come, streams end
+// with SERVICE_UNAVAILABLE, so that peers go to another orderer. One executor.
 class OrdererBlocks {
  public:
   // `server` is borrowed and must outlive it.
@@ -29,9 +29,9 @@ class OrdererBlocks {
   OrdererBlocks(const OrdererBlocks&) = delete;
   OrdererBlocks& operator=(const OrdererBlocks&) = delete;
 
-  // From now on; `channel` is borrowed until RemoveChannel or destruction. An unknown channel is NOT_FOUND.
+  // Starts serving a channel, which is borrowed until RemoveChannel or destruction. An unknown channel is NOT_FOUND.
   void AddChannel(const std::string& name, OrderedChannel& channel);
-  // Who reads it is told NOT_FOUND.
+  // Stops serving a channel. Its readers get NOT_FOUND.
   void RemoveChannel(const std::string& name);
   // Before the server shuts down: everybody is told SERVICE_UNAVAILABLE, as long as this object and the server live.
   void Stop();

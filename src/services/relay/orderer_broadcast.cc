@@ -128,7 +128,8 @@ class OrdererBroadcast::Impl::Client final : public base::StreamHandler {
   void Submit(const std::string& name) {
     const auto channel = service_.channels_.find(name);
     if (channel == service_.channels_.end()) return Answer(common::SERVICE_UNAVAILABLE, "this node leaves the channel");
-    // Without blocks from there the orderers are gone for longer: gateways need not wait for another attempt.
+    // No blocks come from the orderers either, so the outage is a longer one: gateways need not wait for another
+    // attempt.
     if (!channel->second->is_supplied() && service_.unreached_.contains(name)) {
       return Answer(common::SERVICE_UNAVAILABLE, "no orderer takes envelopes from this node at the moment");
     }

@@ -17,16 +17,17 @@ struct OrdererBroadcastConfig {
   // Fabric's gateways open one for each envelope. More are ended with gRPC's RESOURCE_EXHAUSTED, as are those of a
   // client that has its share.
   std::size_t max_streams = 5000;
-  // Of envelopes that wait for their answer; more are answered with SERVICE_UNAVAILABLE. One is always taken.
+  // The total size of envelopes that wait for their answer; more are answered with SERVICE_UNAVAILABLE. One is always
+  // taken.
   std::size_t max_pending_bytes = 256UL << 20;
   bool mutual_tls = true;  // clients are told apart by their certificates, not by their addresses
   OrdererLinksConfig links{};
 };
 
-// Serves the method from construction to destruction: what somebody has signed who satisfies /Channel/Writers goes to
-// the real orderers as it is, and their answer goes back. FORBIDDEN for others; SERVICE_UNAVAILABLE for whatever
-// another orderer may do better: an unknown channel, or orderers that this node does not reach. As from an orderer, any
-// other answer than SUCCESS ends the stream. One executor.
+// Serves the method from construction to destruction: an envelope whose signer satisfies /Channel/Writers goes to the
+// real orderers as it is, and their answer goes back. FORBIDDEN for others; SERVICE_UNAVAILABLE for whatever another
+// orderer may do better: an unknown channel, or orderers that this node does not reach. As from an orderer, any other
+// answer than SUCCESS ends the stream. One executor.
 class OrdererBroadcast {
  public:
   // `server` and `dialer` are borrowed and must outlive it.
@@ -36,7 +37,7 @@ class OrdererBroadcast {
   OrdererBroadcast(const OrdererBroadcast&) = delete;
   OrdererBroadcast& operator=(const OrdererBroadcast&) = delete;
 
-  // From now on; `channel` is borrowed until RemoveChannel or destruction.
+  // Starts serving a channel, which is borrowed until RemoveChannel or destruction.
   void AddChannel(const std::string& name, const OrderedChannel& channel);
   void RemoveChannel(const std::string& name);
 

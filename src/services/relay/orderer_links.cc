@@ -149,7 +149,7 @@ void OrdererLinks::Link::Break(const base::Error& reason) {
   const std::vector<std::uint64_t> waiting(ids.begin(), ids.end());
   const std::unique_ptr<base::Connection> broken = std::move(connection_);
   for (const std::uint64_t id : waiting) {
-    // Whoever is told may make others give up.
+    // A callback may cancel other exchanges.
     if (const auto exchange = exchanges_.extract(id)) exchange.mapped()->Complete(std::unexpected(reason));
   }
 }

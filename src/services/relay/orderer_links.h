@@ -16,7 +16,7 @@ namespace grapevine::services {
 
 struct OrdererLinksConfig {
   base::Duration dial_timeout = std::chrono::seconds(3);
-  // From the envelope's way out to the orderer's answer. After that the connection counts as dead.
+  // The longest time from sending an envelope to the orderer's answer. After that the connection counts as dead.
   base::Duration answer_timeout = std::chrono::seconds(10);
   // A connection that no envelope has used for so long is closed.
   base::Duration idle_timeout = std::chrono::minutes(5);
@@ -30,7 +30,7 @@ struct BroadcastAnswer {
   std::string info;         // why, if it is no success
 };
 
-// One executor. Whoever sends bounds it: there is a connection for each address in use, and a stream for each envelope.
+// One executor. The caller bounds it: there is a connection for each address in use, and a stream for each envelope.
 class OrdererLinks {
  public:
   // `dialer` is borrowed and must outlive it.

@@ -24,7 +24,7 @@ std::string Quote(std::string text) {
 }
 
 bool IsSuccess(const BroadcastAnswer& answer) { return answer.status == kSuccessStatus; }
-// The envelope is wrong, whoever looks at it.
+// Whether the answer says that the envelope is wrong, so that every orderer would refuse it.
 bool IsRefusal(const BroadcastAnswer& answer) {
   return answer.status >= kBadRequestStatus && answer.status < kFirstServerError;
 }
@@ -67,7 +67,7 @@ void Submission::TakeAnswer(const delivery::OrdererAddress& orderer, Result<Broa
   SendToNext();
 }
 
-// Those that are not needed for the quorum get it, too: the leader may be among them.
+// Sends to all orderers, even beyond the quorum: the leader may be any of them.
 void Submission::SendToAll() {
   for (const delivery::OrdererAddress& orderer : orderers_) {
     links_
