@@ -169,7 +169,7 @@ void AdminService::GetInfo(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
   ledger::Ledger* ledger = peer_.FindLedger(channel);
   if (ledger == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
-  // After a join by snapshot there is no block yet.
+  // A ledger that was joined by snapshot may have no block yet.
   if (ledger->height() == ledger->first_block()) {
     json info = DescribeChannel(peer_, channel);
     node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;

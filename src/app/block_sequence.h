@@ -23,7 +23,7 @@ class BlockSequence {
   // which may be a record that was interrupted. Errors name file and offset of what is damaged.
   base::Result<std::optional<base::Bytes>> Next();
 
-  // After an error: the block that decodes and yet is not the next one.
+  // The block that caused the error, if it decodes but is not the next one.
   const std::optional<base::Bytes>& refused() const { return refused_; }
   // The size of the incompletely written record at the end, if there is one.
   std::uint64_t unfinished_bytes() const { return unfinished_bytes_; }
@@ -40,7 +40,7 @@ class BlockSequence {
   std::size_t next_path_ = 0;
   std::optional<ledger::RecordReader> reader_;
   std::uint64_t total_bytes_ = 0;
-  std::uint64_t bytes_before_ = 0;  // of the files that are read to their end
+  std::uint64_t bytes_before_ = 0;  // the size of the files that are read to their end
   std::uint64_t height_ = 0;
   std::string previous_hash_;
   std::optional<base::Bytes> refused_;

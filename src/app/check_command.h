@@ -10,7 +10,7 @@ namespace grapevine::app {
 struct CheckOptions {
   std::string config;  // a file, or its folder; empty: as runtime::LoadConfiguration finds it
   bool json = false;   // one JSON object
-  std::map<std::string, std::string> environment;  // of the process
+  std::map<std::string, std::string> environment;  // the process's variables
 };
 
 // Prints the findings, errors first, each with key, value, what is wrong and what would be right. Returns the exit

@@ -17,8 +17,8 @@ namespace grapevine::app {
 
 // Lives as long as the command line is parsed and run. Commands add themselves with callbacks that set `status`.
 struct CommandContext {
-  std::string version;  // of the program
-  std::string commit;   // of its sources; empty: not known
+  std::string version;  // the program's version
+  std::string commit;   // the commit of its sources; empty: not known
   std::ostream& out;
   std::ostream& err;
   int status = 0;  // exit status
@@ -27,7 +27,7 @@ struct CommandContext {
   void Fail(const base::Error& error);
 };
 
-// Which node a command talks to.
+// The node that a command talks to.
 struct NodeTarget {
   std::string socket;  // --socket
   std::string config;  // --config

@@ -9,7 +9,7 @@ namespace grapevine::app {
 
 struct ProgramInfo {
   std::string version;
-  std::string commit;  // of the sources; empty: not known
+  std::string commit;  // the commit of the sources; empty: not known
 };
 
 // Parses the arguments, without the program's name, runs what they say and returns the exit status.

@@ -173,7 +173,7 @@ class Auditor {
     return batch;
   }
 
-  // Which transactions of a block that is not as it was ordered are not as they were signed.
+  // Names the transactions that differ from what was signed, in a block that differs from what was ordered.
   std::string ChangedTransactions(const Bytes& bytes) {
     if (judge_.position().height == 0) return {};
     auto block = PreparedBlock::Parse(bytes, judge_.position().config);
@@ -295,8 +295,8 @@ class Auditor {
   const AuditOptions& options_;
   validation::ChainJudge judge_;
   std::vector<Lane> lanes_;
-  msp::ChannelConfigPtr lanes_config_;  // whose signers they remember
-  std::string damage_;                  // of the files, behind what was read
+  msp::ChannelConfigPtr lanes_config_;  // the configuration whose signers they remember
+  std::string damage_;                  // damage in the files, behind what was read
   AuditReport report_;
 };
 

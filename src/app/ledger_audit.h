@@ -14,7 +14,7 @@ namespace grapevine::app {
 
 struct AuditOptions {
   base::Bytes genesis;  // what block 0 must be; empty: it is trusted as it is
-  state::StateDatabase database = state::StateDatabase::kLevelDb;  // of the channel's peers
+  state::StateDatabase database = state::StateDatabase::kLevelDb;  // the database of the channel's peers
   // Called after some blocks with the part of the files that is done, 0 to 1. False ends the audit with kCancelled.
   std::function<bool(std::uint64_t height, double part)> progress;
 };
@@ -24,7 +24,7 @@ struct AuditReport {
   std::uint64_t height = 0;  // blocks below it are judged and right
   std::uint64_t transactions = 0;
   std::uint64_t valid_transactions = 0;
-  std::string commit_hash;  // of the last judged block, raw
+  std::string commit_hash;  // the raw hash of the last judged block
   // Blocks for which the files say what became of their transactions, and those with a commit hash. Others were stored
   // by a node that does not judge.
   std::uint64_t blocks_with_codes = 0;

@@ -22,7 +22,7 @@ int RunLedgerVerify(const LedgerOptions& options, std::ostream& out, std::ostrea
 int RunLedgerInfo(const LedgerOptions& options, std::ostream& out, std::ostream& err);
 
 struct LedgerAuditOptions {
-  std::string folder;  // as above
+  std::string folder;  // see LedgerOptions::folder
   bool json = false;
   std::string genesis;  // file with the genesis block; empty: the ledger's own one is trusted
   bool couchdb = false;

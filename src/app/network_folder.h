@@ -13,7 +13,7 @@ namespace grapevine::app {
 
 struct PeerFiles {
   std::string name;    // "peer0.org1"
-  std::string folder;  // of this peer, with msp/ and tls/; for messages
+  std::string folder;  // the peer's folder with msp/ and tls/, for messages
   msp::MspFolder msp;
   std::string tls_certificate;  // PEM, as TLS server and client
   std::string tls_key;          // PEM
@@ -25,7 +25,7 @@ base::Result<std::vector<PeerFiles>> ReadPeers(const std::string& network, std::
 
 // The TLS files of an ordering service node.
 struct OrdererFiles {
-  std::string folder;           // for messages
+  std::string folder;           // named in messages
   std::string tls_certificate;  // PEM
   std::string tls_key;          // PEM
 };

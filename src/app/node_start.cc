@@ -274,7 +274,7 @@ class NodeProcess {
   base::Logger log_{&sink_, "node"};
   runtime::PosixFileSystem file_system_;
   runtime::EventLoop loop_;
-  // Before the first thread.
+  // These must be constructed before the first thread starts.
   std::optional<runtime::SignalWatch> terminate_{std::in_place, loop_, SIGTERM, [this] { Stop(SIGTERM); }};
   std::optional<runtime::SignalWatch> interrupt_{std::in_place, loop_, SIGINT, [this] { Stop(SIGINT); }};
   runtime::SignalWatch hang_up_{loop_, SIGHUP, [this] { PrepareReload(); }};

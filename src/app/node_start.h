@@ -8,10 +8,10 @@ namespace grapevine::app {
 
 struct NodeStartOptions {
   std::string config;           // core.yaml; empty: where Fabric looks for it
-  bool is_development = false;  // as chaincode.mode: dev
+  bool is_development = false;  // has the effect of chaincode.mode: dev
   int ready_fd = -1;            // a line is written to this descriptor, and it is closed, when the node takes part
   std::string version;
-  std::string commit;  // of the program's sources
+  std::string commit;  // the commit of the program's sources
 };
 
 // Returns the exit status: 0 after SIGTERM or SIGINT, 1 if the node cannot start; `err` says why. A second such signal

@@ -12,9 +12,9 @@
 
 namespace grapevine::app {
 
-// While it lives, the first SIGINT or SIGTERM and a pipe that nobody reads any more do not kill the process, but are
-// told here; the second signal has its default effect, so that a reader who takes nothing holds nobody up. One at a
-// time in a process.
+// Catches the first SIGINT or SIGTERM and a pipe that has no reader, so that they do not kill the process but are
+// reported here. The second signal has its default effect, so that a stalled reader cannot hold the command up. One at
+// a time in a process.
 class OutputEnd {
  public:
   // `out` is what the command prints to.
@@ -26,7 +26,7 @@ class OutputEnd {
   // These descriptors are the arguments of AdminClient::EndWith.
   int stop() const { return stop_; }
   int output() const { return output_; }
-  // Until it is told to end (true), or `duration` has passed.
+  // Waits until the command is told to end (true), or `duration` has passed.
   bool Await(base::Duration duration) const;
 
   // Prints all of `text`, and returns when it has left the process; in a file, when it is durable. False if nobody
@@ -36,7 +36,7 @@ class OutputEnd {
  private:
   std::ostream& out_;
   int stop_;
-  std::array<struct sigaction, 3> before_{};  // of the three signals
+  std::array<struct sigaction, 3> before_{};  // the earlier actions of the three signals
   int output_ = -1;                           // standard output, if it is a pipe or socket
 };
 

@@ -29,7 +29,7 @@ char32_t TakeCharacter(ByteView& text) {
 }
 
 bool IsControl(char32_t character) {
-  return character < 0x20 || (character >= 0x7f && character < 0xa0) ||  // of terminals
+  return character < 0x20 || (character >= 0x7f && character < 0xa0) ||  // terminal controls
          character == 0x061c || (character >= 0x200e && character <= 0x200f) ||
          (character >= 0x2028 && character <= 0x202e) || (character >= 0x2066 && character <= 0x2069);
 }

@@ -13,11 +13,11 @@ using nlohmann::json;
 namespace {
 
 constexpr std::size_t kMaxLooked = 100'000;  // missing sets of a channel whose times are compared
-constexpr std::size_t kMaxShown = 100;       // of a collection
+constexpr std::size_t kMaxShown = 100;       // per collection
 
 struct MissingSets {
   json shown = json::array();
-  base::WallTime since = base::WallTime::max();  // of the one that is missing longest
+  base::WallTime since = base::WallTime::max();  // the time of the set that is missing longest
 };
 
 }  // namespace

@@ -23,7 +23,7 @@ struct StateOptions {
   NodeTarget target;
   std::string channel;
   std::string chaincode;
-  std::string key;  // as typed
+  std::string key;  // the text that the user typed
   bool history = false;
 };
 

@@ -28,7 +28,7 @@ constexpr base::Duration kPauseBetweenTries = std::chrono::seconds(1);
 struct TailOptions {
   NodeTarget target;
   std::string channel;
-  std::string from;       // as typed
+  std::string from;       // the text that the user typed
   std::string resume;     // path
   std::string chaincode;  // empty: all
   bool no_wait = false;

@@ -20,11 +20,11 @@ struct TestnetOptions {
   std::size_t users = 1;  // per organisation, besides the admin
   std::size_t orderers = 1;
   std::uint16_t base_port = 17050;  // ten ports per node: orderers, then peers by organisation
-  std::uint64_t blocks = 0;        // of endorser transactions, after the genesis block; the first defines the chaincode
-  std::uint64_t config_every = 0;  // every how many of them a configuration block stands in between; 0: never
-  std::uint64_t updates = 0;       // configuration updates that go on from there, for a running ordering service
-  std::size_t transactions = 1;    // per block after that one
-  std::size_t value_bytes = 1000;  // written by each transaction
+  std::uint64_t blocks = 0;         // blocks after the genesis block; the first defines the chaincode
+  std::uint64_t config_every = 0;   // every how many of them a configuration block stands in between; 0: never
+  std::uint64_t updates = 0;        // configuration updates that go on from there, for a running ordering service
+  std::size_t transactions = 1;     // per block after that one
+  std::size_t value_bytes = 1000;   // written by each transaction
   std::uint64_t block_file_bytes = 64 << 20;  // a block file that would be larger is followed by another, as in Fabric
 };
 

@@ -26,7 +26,7 @@ struct TransactionFeedConfig {
 // One executor; destroying it refuses the calls that wait.
 class TransactionFeed {
  public:
-  // Both are borrowed and must outlive it.
+  // `executor` and `peer` are borrowed and must outlive this object.
   TransactionFeed(base::Executor& executor, runtime::Peer& peer, TransactionFeedConfig config = {})
       : executor_(executor), peer_(peer), config_(config) {}
   ~TransactionFeed();

@@ -19,7 +19,7 @@ struct FeedQuestion {
 // The limits of one answer. A line that is longer comes alone.
 struct FeedBounds {
   std::size_t answer_bytes = 1UL << 20;
-  std::size_t read_bytes = 16UL << 20;  // of blocks, where few of their transactions are wanted
+  std::size_t read_bytes = 16UL << 20;  // bounds the blocks read where few transactions match
 };
 
 struct FeedLines {

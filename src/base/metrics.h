@@ -40,10 +40,10 @@ class Sample {
   static constexpr std::size_t kMost = 100;
 
   void Add(std::uint64_t value);
-  // Since the last time.
+  // The observations since they were last taken.
   struct Taken {
     std::vector<std::uint64_t> values;
-    std::uint64_t observed = 0;  // of which these are some
+    std::uint64_t observed = 0;  // all observations; `values` holds some
   };
   Taken Take();
 

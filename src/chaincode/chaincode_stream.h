@@ -83,7 +83,7 @@ class ChaincodeStream final : private base::StreamHandler {
     AnswerRequest answer;
     std::shared_ptr<Ended> ended;
     base::Handle timer;
-    base::Handle request;           // that is being answered
+    base::Handle request;           // the request that is being answered
     std::optional<Message> asking;  // what the answer to it begins with; nothing: the chaincode does not wait
   };
 

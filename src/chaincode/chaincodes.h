@@ -17,7 +17,7 @@ namespace grapevine::chaincode {
 
 struct ChaincodeConfig {
   StreamConfig stream;
-  base::Duration execute_timeout = std::chrono::seconds(30);   // of each invocation, without its launch
+  base::Duration execute_timeout = std::chrono::seconds(30);   // per invocation, without the launch
   base::Duration startup_timeout = std::chrono::seconds(300);  // until a launched chaincode has registered
 };
 
@@ -38,7 +38,8 @@ class Chaincodes {
   // end once nobody uses them.
   void Keep(std::set<std::string> package_ids);
   bool IsRunning(const std::string& package_id) const;
-  // Why the last launch has failed, or what became of the stream since; empty if it runs, or has never been launched.
+  // Returns why the last launch failed, or what became of the stream since; empty if the chaincode runs or was never
+  // launched.
   std::string FailureOf(const std::string& package_id) const;
 
  private:

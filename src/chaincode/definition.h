@@ -33,7 +33,7 @@ struct Definition {
   Parameters parameters;
 };
 
-// Behind this prefix stand the names of all chaincodes that are defined.
+// The keys with this prefix name all chaincodes that are defined.
 inline constexpr base::ByteView kDefinitionPrefix = "namespaces/metadata/";
 
 // These read the public state. Sequence 0 means that the chaincode is not defined.

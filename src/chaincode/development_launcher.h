@@ -21,7 +21,7 @@ class DevelopmentLauncher final : public Launcher {
     Registrations& registrations;
     const InstalledPackages& packages;
     Launcher& installed;     // launches those packages
-    base::Endpoint address;  // of the peer, for chaincodes
+    base::Endpoint address;  // the peer's address for chaincodes
   };
 
   // What `parts` borrows must outlive it. It must outlive the streams.
@@ -45,7 +45,7 @@ class DevelopmentLauncher final : public Launcher {
   const Parts parts_;
   Arrived arrived_;
   std::set<std::string> registered_;                         // and still connected
-  std::map<std::string, std::unique_ptr<Waiting>> waiting_;  // of these, those that nobody has launched yet
+  std::map<std::string, std::unique_ptr<Waiting>> waiting_;  // registered, but not launched yet
   base::Lifetime lifetime_;
 };
 

@@ -28,7 +28,7 @@ class HeldStream final : public base::Stream, private base::StreamHandler {
   // Sets the function that gets the stream if it is still open when this object is destroyed. It runs after the
   // stream's resources are released.
   void LeaveTo(Heir heir) { heir_ = std::move(heir); }
-  // Before there is a handler: says what the first message is. The handler gets it all the same.
+  // Reports the first message before there is a handler. The handler still gets it.
   void HearFirst(Heard heard);
 
   void SetHandler(base::StreamHandler& handler) override { handler_ = &handler; }
@@ -53,7 +53,7 @@ class HeldStream final : public base::Stream, private base::StreamHandler {
   base::StreamHandler* handler_ = nullptr;
   Heard heard_;
   Heir heir_;
-  std::optional<base::Bytes> first_;  // which the handler has not got yet
+  std::optional<base::Bytes> first_;  // not given to the handler yet
   base::Lifetime lifetime_;
 };
 

@@ -17,7 +17,7 @@
 
 namespace grapevine::chaincode {
 
-// Which packages there are. Immutable, any thread.
+// The list of installed packages. Immutable, any thread.
 class PackageList {
  public:
   PackageList() = default;

@@ -153,7 +153,7 @@ void BlockExchange::Finish(const BlockCandidate& candidate, const base::Result<v
     is_new = true;
   }
   repair_.Changed();
-  if (is_new && on_accepted_) on_accepted_(candidate.received);  // which may destroy this
+  if (is_new && on_accepted_) on_accepted_(candidate.received);  // may destroy this object
 }
 
 void BlockExchange::Accept(const BlockCandidate& candidate) {

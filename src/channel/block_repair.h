@@ -88,8 +88,8 @@ class BlockRepair {
 
   State state_ = State::kIdle;
   std::uint64_t highest_ = 0;                   // the greatest height that is known of
-  std::map<wire::PkiId, std::uint64_t> hints_;  // of this cycle: peer -> height, beside those in the state infos
-  std::map<std::uint64_t, Attempts> attempts_;  // of this cycle, by number
+  std::map<wire::PkiId, std::uint64_t> hints_;  // peers' heights learned in this cycle, beside the state infos
+  std::map<std::uint64_t, Attempts> attempts_;  // this cycle's attempts by block number
   std::set<std::uint64_t> fetching_;
   base::Handle timer_;  // the jitter, or how long an answer is awaited
   base::Handle fetch_;

@@ -26,9 +26,9 @@ class BlockWindow {
   BlockWindow(std::uint64_t window, std::uint64_t max_uncommitted, base::Duration time_to_live)
       : window_(window), max_uncommitted_(max_uncommitted), time_to_live_(time_to_live) {}
 
-  // Not below the ledger's height, not below the window, and not held.
+  // Whether the block is neither below the ledger's height, nor below the window, nor held already.
   bool WouldAccept(std::uint64_t number) const { return number >= height_ && Fits(number); }
-  // Like WouldAccept, but ignores the ledger's height, for blocks that come from the ledger. The largest possible
+  // Works like WouldAccept, but ignores the ledger's height, for blocks that come from the ledger. The largest possible
   // number has no successor and never fits.
   bool Fits(std::uint64_t number) const {
     return number >= begin() && number < UINT64_MAX && !blocks_.contains(number);

@@ -1,4 +1,4 @@
-// Which of the joined channels a MAC stands for. Internal to the room.
+// Finds the joined channel that a MAC stands for. Internal to the room.
 #pragma once
 
 #include <cstddef>
@@ -36,7 +36,7 @@ class ChannelMacs {
   std::uint64_t computed() const { return computed_; }
 
  private:
-  using Macs = std::map<crypto::Digest, std::size_t>;  // of the first ones of channels_: their indexes
+  using Macs = std::map<crypto::Digest, std::size_t>;  // indexes of the first entries of channels_
 
   std::function<bool(const wire::PkiId&)> is_known_;
   std::vector<std::string> channels_;

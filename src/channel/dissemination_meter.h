@@ -26,7 +26,7 @@ class DisseminationMeter {
   base::Environment environment_;
   base::Histogram& duration_;
   std::uint64_t known_ = 0;                               // height
-  std::map<std::uint64_t, base::SteadyTime> first_sign_;  // of blocks that have not arrived by gossip
+  std::map<std::uint64_t, base::SteadyTime> first_sign_;  // blocks that have not arrived by gossip yet
 };
 
 }  // namespace grapevine::channel

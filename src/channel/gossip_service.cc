@@ -48,7 +48,7 @@ GossipConfig Consistent(GossipConfig config) {
   constexpr std::size_t kPeersAskedPerExpiration = 12;
   constexpr base::Duration kSoon = std::chrono::seconds(10);
   const membership::MembershipConfig& membership = config.membership;
-  // While a member is overdue, all sync_peers are asked. Compared with zero first: the products are unsigned.
+  // All sync_peers are asked while a member is overdue. Compared with zero first: the products are unsigned.
   const base::Duration time = membership.alive_expiration - membership::OverdueAfter(membership);
   const bool sync_completes = time > base::Duration::zero() &&
                               membership.sync_peers * time >= kPeersAskedPerExpiration * membership.sync_interval;
@@ -156,7 +156,7 @@ class GossipService::Impl final : public gossip::ChannelDirectory {
   comm::Demultiplexer<ReceivedMessagePtr> accepted_;
   gossip::Dispatcher dispatcher_;
   std::map<std::string, Joined> channels_;
-  ChannelMacs macs_;  // of channels_
+  ChannelMacs macs_;  // the MACs of channels_
   base::Handle purges_;
   comm::AcceptedMessages transfers_;
   base::Handle membership_changes_;
@@ -284,7 +284,7 @@ void GossipService::Impl::Leave(const std::string& name) {
     const auto removed = channels_.extract(name);
     macs_.Remove(name);
     relay_.Clear();
-    mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, [] {});
+    mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, [] {});  // some were trusted only for it
   });
 }
 

@@ -32,7 +32,7 @@ struct GossipConfig {
   ChannelConfig channel;
   gossip::IntakeConfig intake;               // messages other than liveness
   std::size_t max_relayed = 20000;           // state infos of channels that the node is not in
-  std::size_t max_relayed_of_subject = 200;  // of these of one peer, each in a channel of its own
+  std::size_t max_relayed_of_subject = 200;  // per peer, each in a channel of its own
 };
 
 // Borrowed; must outlive the service.

@@ -16,7 +16,7 @@ namespace grapevine::channel {
 struct StateInfoRelayConfig {
   base::Duration time_to_live;
   std::size_t capacity;                 // state infos remembered
-  std::size_t max_channels_of_subject;  // of these about one peer: it can make up any number of channel MACs
+  std::size_t max_channels_of_subject;  // per peer, which can make up any number of channel MACs
 };
 
 // Keyed by subject and channel MAC, so that a peer in several foreign channels is relayed in each. Duplicates
@@ -41,7 +41,7 @@ class StateInfoRelay {
   using Key = std::pair<wire::PkiId, base::Bytes>;  // subject, channel MAC
   struct Nothing {};
 
-  // Why it is not passed on, apart from its signature; null if it may be.
+  // Returns why a state info is not passed on, apart from its signature; null if it may be.
   const char* Objection(const wire::StateInfo& state_info) const;
   void Refuse(const char* reason);
   void Accept(const comm::ReceivedMessagePtr& message);

@@ -76,7 +76,7 @@ class StateInfoExchange::Impl {
   // An encoded answer to pull requests.
   struct Answer {
     wire::Envelope envelope;
-    std::uint64_t version = 0;  // of the cache
+    std::uint64_t version = 0;  // the cache's version
     base::SteadyTime made{};
     bool valid = false;
   };
@@ -160,7 +160,7 @@ void StateInfoExchange::Impl::Start() {
 
 // --- accepting state infos -------------------------------------------------------------------------------------------
 
-// Why a state info of the channel, newer than what is cached, is refused; null if it is not.
+// Returns why a state info that is newer than the cached one is refused; null if it is not.
 const char* StateInfoExchange::Impl::Objection(const wire::StateInfo& info, const wire::Envelope& envelope) const {
   if (info.timestamp.incarnation == 0) return "no_timestamp";
   if (envelope.encoded().size() > config_.max_state_info_bytes) return "too_large";
@@ -293,7 +293,7 @@ void StateInfoExchange::Impl::Publish(const wire::StateInfo& info, const wire::E
 
 void StateInfoExchange::Impl::HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket) {
   answered_ = true;
-  // While the ledger is idle all peers send the same snapshot, and Grapevine peers send it byte for byte as this node
+  // All peers send the same snapshot while the ledger is idle, and Grapevine peers send it byte for byte as this node
   // does.
   const Answer& answer = answers_[1];
   if (answer.valid && answer.version == cache_.version() && answer.envelope == message->envelope()) {

@@ -32,7 +32,7 @@ class Acceptor {
 
  private:
   struct Entry {
-    std::string address;  // of the connection's other end
+    std::string address;  // the connection's remote address
     std::unique_ptr<Handshake> handshake;
     std::unique_ptr<OwnedStream> refused;  // until the status has been delivered
     base::Handle timer;

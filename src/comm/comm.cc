@@ -305,7 +305,7 @@ void Comm::Impl::Dialled(const std::optional<wire::PkiId>& expected, const base:
     if (!verdict.has_value()) return DialEnded(expected, endpoint, verdict.error());
     IdentitySwitched(*expected);
   }
-  // Between the check of the identity and now it may have been purged.
+  // The identity may have been purged since it was checked.
   PeerLink* const link = context_.mapper.OrganizationOf(found).empty() ? nullptr : LinkFor(found);
   if (link == nullptr) {
     return DialEnded(expected, endpoint, {base::ErrorCode::kDenied, "too many peers, or the identity was purged"});
@@ -316,7 +316,7 @@ void Comm::Impl::Dialled(const std::optional<wire::PkiId>& expected, const base:
 }
 
 void Comm::Impl::Incoming(std::unique_ptr<OwnedStream> stream, const std::shared_ptr<const ConnectionInfo>& info) {
-  // Between the check of the identity and now it may have been purged.
+  // The identity may have been purged since it was checked.
   const bool known = !context_.mapper.OrganizationOf(info->pki_id).empty();
   PeerLink* const link = known ? LinkFor(info->pki_id) : nullptr;
   if (link != nullptr) return link->Accept(std::move(stream), info);
@@ -339,7 +339,7 @@ void Comm::Impl::LeaveToDrain(std::unique_ptr<PeerStream> stream) {
   const std::uint64_t id = next_id_++;
   PeerStream& draining = *draining_.emplace(id, std::move(stream)).first->second;
   draining.End([this, id] {
-    // Not at once: it may be in the middle of an event.
+    // The stream is destroyed later, because it may be in the middle of an event.
     environment_.executor.Post([drained = std::move(draining_.extract(id).mapped())] {});
   });
   if (draining_.size() <= kMaxDraining) return;

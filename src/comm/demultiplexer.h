@@ -27,7 +27,7 @@ template <typename T>
 class Recipient {
  public:
   virtual bool HasRoom() const = 0;
-  // While it has room. May destroy the subscription and the demultiplexer.
+  // Takes a message; called only while there is room. May destroy the subscription and the demultiplexer.
   virtual void Take(const T& message) = 0;
 
  protected:

@@ -17,7 +17,7 @@ struct PendingPublication : std::enable_shared_from_this<PendingPublication<T>> 
   T message;
   std::move_only_function<void(bool open)> resumed;       // null until Publish has seen all subscribers
   std::vector<std::weak_ptr<SubscriberQueue<T>>> queues;  // where it waits or has waited
-  std::size_t waiting_for = 1;                            // of these, and Publish while it runs
+  std::size_t waiting_for = 1;                            // waiting queues, plus Publish while it runs
   base::Handle complaint;
 
   // One subscriber has taken the message or has gone.

@@ -17,7 +17,7 @@ namespace grapevine::comm {
 
 enum class HandshakeRole : std::uint8_t { kInitiator, kResponder };
 
-// Why a stream was refused: the checks in their order, then what else can go wrong.
+// The reasons for refusing a stream: the checks in their order, then what else can go wrong.
 enum class HandshakeFailure : std::uint8_t {
   kNoTlsCertificate,  // TLS without a certificate of the other side
   kNothingReceived,   // no message within connTimeout
@@ -54,12 +54,12 @@ class Handshake final : public base::StreamHandler {
   Handshake(const Handshake&) = delete;
   Handshake& operator=(const Handshake&) = delete;
 
-  // After success.
+  // These describe the remote once the handshake has succeeded.
   const std::shared_ptr<const ConnectionInfo>& remote() const { return remote_; }
   bool remote_probes() const { return claim_.probe; }
-  // After success: takes the stream out; the initiator's message is sent in the same step (R3).
+  // Takes the stream out after success; the initiator's message is sent in the same step (R3).
   std::unique_ptr<OwnedStream> Commit();
-  // After a failure: takes the stream out, to end it with a status.
+  // Takes the stream out after a failure, to end it with a status.
   std::unique_ptr<OwnedStream> TakeStream();
 
   void OnMessage(base::Bytes message) override;

@@ -1,4 +1,4 @@
-// Which type of message it is, before decoding and after: for lanes and metrics. Internal to the room.
+// The type of a message, before decoding and after, for lanes and metrics. Internal to the room.
 #pragma once
 
 #include <cstddef>

@@ -55,7 +55,7 @@ class PeerDialer {
   const Context& context_;
   base::Transport& transport_;
   std::uint64_t next_id_ = 1;
-  Attempts nameless_;  // whose address is being looked up
+  Attempts nameless_;  // attempts whose address is being looked up
   Attempts waiting_;   // in order of Connect
   Attempts active_;
   base::Lifetime lifetime_;

@@ -122,7 +122,7 @@ class PeerStream final : public base::StreamHandler {
   std::shared_ptr<const ReceivedMessage::Responder> responder_;
   bool publishing_ = false;  // a message that is not in `lanes_`
   std::array<LaneState, 2> lanes_;
-  base::Task done_;               // of End
+  base::Task done_;               // the callback of End
   std::size_t handshake_unsent_;  // the own handshake message, until the transport reports it
   base::RingQueue<OutgoingMessage, 0> unsent_;
   std::size_t unsent_bytes_ = 0;

@@ -21,7 +21,7 @@ struct ConnectionInfo {
   wire::PkiId pki_id;
   base::Bytes identity;            // serialised msp.SerializedIdentity
   std::string organization;        // MSP id of the identity
-  std::string remote_address;      // of the socket, for logs: never assume that it can be dialled
+  std::string remote_address;      // the socket's address, for logs: it may not be dialable
   base::Bytes evidence_payload;    // handshake message and
   base::Bytes evidence_signature;  // its signature: what channel policies are evaluated on later
 };

@@ -134,7 +134,7 @@ class Checker {
     std::set<std::string_view> seen;
     for (const base::Endpoint& peer : gossip.bootstrap) {
       if (!IsWellFormed("peer.gossip.bootstrap", peer)) continue;
-      // Both are harmless: the peer is contacted once, and not by itself.
+      // These two mistakes are harmless: a peer is contacted once, and never by itself.
       if (!seen.insert(peer).second)
         Add(Severity::kWarning, "peer.gossip.bootstrap", peer, "is listed twice", "remove one");
       if (peer == gossip.endpoint || peer == gossip.external_endpoint) {

@@ -77,9 +77,9 @@ struct Configuration {
   std::string data_folder;       // peer.fileSystemPath: ledgers and what else must survive a restart
   std::string snapshots_folder;  // ledger.snapshots.rootDir; empty: SnapshotsFolder tells
   base::Duration authentication_time_window = 15min;
-  bool has_time_window_check = true;             // of proposals: peer.handlers.authFilters, unless it names others only
-  base::Duration connection_timeout = 5s;        // of a handshake with a client
-  std::uint64_t max_receive_bytes = 100U << 20;  // of one message
+  bool has_time_window_check = true;             // checks proposals, unless peer.handlers.authFilters omits it
+  base::Duration connection_timeout = 5s;        // bounds the handshake with a client
+  std::uint64_t max_receive_bytes = 100U << 20;  // the largest message
   std::uint64_t max_send_bytes = 100U << 20;
   TlsConfig tls;
   KeepaliveConfig keepalive;

@@ -56,7 +56,7 @@ class Reader {
       if (const NotApplicablePart* part = FindNotApplicablePart(name)) {
         not_applicable_.insert(part->name);
       } else if (const ReplacedPart* replaced = FindReplacedPart(name)) {
-        // Once for all of them.
+        // One warning serves all keys of a rule.
         if (replaced_.insert(replaced->rule).second) {
           Add(Severity::kWarning, name, text, std::string(replaced->rule), std::string(replaced->remedy));
         }
@@ -275,7 +275,8 @@ class Reader {
         "set a positive value, or remove the key");
   }
 
-  // Under Z Fabric's default is safe. Otherwise Fabric takes zero or false, which nobody who wrote a value has meant.
+  // Handles an unreadable value. Fabric's default is safe for keys with the rule Z. Otherwise Fabric takes zero or
+  // false, which nobody who wrote a value has meant.
   void Unreadable(const ConfigKey& key, const std::string& text, const base::Error& error) {
     if (key.rule != ReadingRule::kUnlessPositive)
       return Refuse(key, text, error.message, "correct it, or remove the key");

@@ -52,7 +52,7 @@ struct ValidationConfig {
 struct ExternalBuilder {
   std::string name;
   std::string path;
-  std::vector<std::string> variables;  // of the peer's environment, which they get
+  std::vector<std::string> variables;  // names of the peer's variables that they get
 
   friend bool operator==(const ExternalBuilder&, const ExternalBuilder&) = default;
 };

@@ -225,7 +225,7 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
     std::string key = name.substr(kPrefix.size());
     std::ranges::replace(key, '_', '.');
     const ConfigKey* known = FindConfigKey(key);
-    if (known != nullptr) key = known->name;  // as people write it
+    if (known != nullptr) key = known->name;  // the usual spelling
     const std::string clean = CleanVariable(text);
     if (clean.empty()) {
       if (known != nullptr) empty.push_back(known);

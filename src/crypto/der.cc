@@ -79,7 +79,7 @@ base::ByteView Order(KeyAlgorithm algorithm) {
   return kOrders[static_cast<std::size_t>(algorithm)];
 }
 
-// Both without leading zeros.
+// Compares two numbers that have no leading zeros.
 bool Less(base::ByteView a, base::ByteView b) { return a.size() != b.size() ? a.size() < b.size() : a < b; }
 
 // a - b for a > b, without leading zeros.

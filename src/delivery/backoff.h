@@ -9,8 +9,8 @@
 
 namespace grapevine::delivery {
 
-// After `failures` (at least 1) in a row: 100 ms x 1.2^(failures - 1) in whole milliseconds, at most `longest`. More
-// than three days count as three days.
+// Returns the pause after `failures` (at least 1) in a row: 100 ms x 1.2^(failures - 1) in whole milliseconds, at most
+// `longest`. More than three days count as three days.
 base::Duration GrowingPause(std::uint64_t failures, base::Duration longest);
 
 // `first` x 2^doublings, at most `longest`; at least `first`.

@@ -67,7 +67,7 @@ class BlockReceiver final : public OrdererStreamUser {
   bool reading_ = false;  // the next block has been asked for
   base::Handle retry_;
   std::unique_ptr<OrdererStream> stream_;
-  std::optional<DeliverFailure> ending_;  // of the stream; verdicts are outstanding
+  std::optional<DeliverFailure> ending_;  // the stream's end, while verdicts are outstanding
 };
 
 }  // namespace grapevine::delivery

@@ -47,7 +47,7 @@ struct DeliverLimits {
   // BFT.
   std::size_t max_header_streams = 32;       // endpoints whose headers are watched
   std::uint64_t max_header_lead = 1024;      // headers are read so far ahead of the source's blocks
-  std::size_t max_header_bytes = 4UL << 20;  // of one header with its signatures, or of a configuration block
+  std::size_t max_header_bytes = 4UL << 20;  // one header with its signatures, or a configuration block
 };
 
 }  // namespace grapevine::delivery

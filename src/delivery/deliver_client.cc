@@ -38,7 +38,7 @@ base::Environment Named(base::Environment environment) {
 
 }  // namespace
 
-// Which orderer is asked when. The attempt itself is a BlockReceiver.
+// Decides which orderer is asked when. The attempt itself is a BlockReceiver.
 class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUser {
  public:
   Impl(base::Environment environment, DeliverParts parts, DeliverOptions options, OrdererSources sources,
@@ -225,8 +225,8 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   bool stopped_ = false;
 
   std::vector<OrdererAddress> addresses_;
-  std::size_t current_ = 0;            // of the addresses: the source
-  std::optional<std::size_t> failed_;  // likewise: the last one, if it failed
+  std::size_t current_ = 0;            // the source's index in the addresses
+  std::optional<std::size_t> failed_;  // the index of the last source, if it failed
   std::uint64_t failures_ = 0;         // in a row
   base::Duration paused_{};            // in all, after these
   base::SteadyTime heard_;             // when the connection was made, or has last brought a block

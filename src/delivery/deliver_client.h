@@ -47,7 +47,7 @@ struct DeliverSuspicion {
 struct DeliverState {
   base::Endpoint endpoint;     // connected to; empty: to nobody
   std::uint64_t failures = 0;  // in a row
-  std::string last_failure;    // of the last attempt that failed, with its endpoint
+  std::string last_failure;    // the last failed attempt's error, with its endpoint
   std::optional<DeliverSuspicion> suspicion{};
   bool has_all = false;  // connected for a second, and without a new block since then: there are no more
 };

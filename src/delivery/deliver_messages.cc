@@ -65,7 +65,7 @@ base::Bytes MakeRequestEnvelope(base::ByteView payload, base::ByteView signature
 }
 
 base::Result<DeliverResponse> ParseDeliverResponse(const base::Bytes& message) {
-  std::optional<DeliverResponse> response;  // of several the last one counts
+  std::optional<DeliverResponse> response;  // the last one counts
   wire::FieldReader reader(message);
   while (reader.Next()) {
     const wire::Field& field = reader.field();

@@ -59,7 +59,7 @@ class DeliverSource {
 };
 
 struct DeliverServiceConfig {
-  base::Duration time_window = std::chrono::minutes(15);  // of a request's timestamp around now
+  base::Duration time_window = std::chrono::minutes(15);  // how far a request's timestamp may be from now
   bool mutual_tls = true;                                 // the request's tls_cert_hash must be the client's
   // More are ended with gRPC's RESOURCE_EXHAUSTED: those of the client that has the most, so that one client cannot
   // keep the others out.
@@ -75,7 +75,7 @@ struct DeliverServiceConfig {
   std::size_t max_client_unsent_bytes = 64UL << 20;
   std::size_t max_total_unsent_bytes = 256UL << 20;
   base::Duration stall_timeout = std::chrono::seconds(10);
-  base::Duration room_retry = std::chrono::milliseconds(250);  // of a stream that waits for the others
+  base::Duration room_retry = std::chrono::milliseconds(250);  // the pause of a stream that waits for room
 };
 
 }  // namespace grapevine::delivery

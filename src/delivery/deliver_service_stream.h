@@ -23,7 +23,7 @@ struct DeliverContext {
   base::Environment environment;
   DeliverServiceConfig config;
   base::LogLimit refusals;  // lines about refused requests
-  SendBudget budget;        // of all clients
+  SendBudget budget;        // shared by all clients
 };
 
 // A method with its channels. Outlives its streams.
@@ -35,7 +35,7 @@ struct ServedMethod {
 
 // The things that a stream gets from its owner.
 struct StreamOwner {
-  SendBudget& budget;             // of its client; outlives it
+  SendBudget& budget;             // the client's budget; outlives the stream
   std::function<void()> no_room;  // it waits for a budget; may end other streams
   std::function<void()> over;     // it has ended; may destroy it
 };
@@ -51,10 +51,11 @@ class DeliverStream final : public base::StreamHandler {
 
   // Ends it with the protocol's status, unless that has happened.
   void Stop(const SeekRefusal& refusal);
-  // Its place is needed: the client hears of it if it has taken everything. Destroy the stream next.
+  // Ends the stream because its place is needed. The client hears of it if it has taken everything. Destroy the stream
+  // next.
   void CutOff();
   bool Reads(const std::string& channel) const { return request_ && request_->envelope.channel == channel; }
-  // Its client could have taken something since `when`, and has not.
+  // Whether the client could have taken something since `when`, and has not.
   bool HasStalledSince(base::SteadyTime when) const { return !unsent_.empty() && last_taken_ <= when; }
 
   void OnMessage(base::Bytes message) override;

@@ -61,7 +61,7 @@ class DeliverStreams::Impl {
   struct Client {
     SendBudget budget;
     std::vector<std::uint64_t> streams{};  // oldest first
-    base::SteadyTime next_look{};          // for stalled ones
+    base::SteadyTime next_look{};          // the next search for stalled streams
   };
   using Clients = std::map<std::string, Client>;
   struct Open {
@@ -140,7 +140,7 @@ class DeliverStreams::Impl {
   bool stopped_ = false;
   std::map<std::string, ServedMethod> methods_;  // by path
   std::uint64_t next_id_ = 0;
-  Clients clients_;  // those with streams
+  Clients clients_;  // the clients that have streams
   std::map<std::uint64_t, Open> streams_;
 };
 

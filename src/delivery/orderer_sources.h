@@ -23,7 +23,7 @@ struct OrdererOrganization {
 
 // What a channel configuration says. One value per applied configuration.
 struct OrdererSources {
-  std::vector<base::Endpoint> addresses;                     // of the channel; used if no organisation has any
+  std::vector<base::Endpoint> addresses;                     // the channel's own; used if no organisation has any
   std::map<std::string, OrdererOrganization> organizations;  // by the name of its group
   std::string consensus_type;                                // "etcdraft", "BFT"; decides on the deliverer
 

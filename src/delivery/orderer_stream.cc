@@ -14,7 +14,7 @@ namespace grapevine::delivery {
 namespace {
 
 constexpr char kDeliverMethod[] = "/orderer.AtomicBroadcast/Deliver";
-constexpr std::size_t kMaxReasonLength = 256;  // of what a remote gives as its reason
+constexpr std::size_t kMaxReasonLength = 256;  // cuts the reason that a remote gives
 
 // What an orderer means by the status with which it ends the delivery of a request that is well-formed.
 std::string Explain(std::int32_t status, base::WallTime now) {

@@ -14,7 +14,7 @@
 
 namespace grapevine::delivery {
 
-// Why an attempt to be delivered to ended.
+// The reason why an attempt to get blocks ended.
 struct DeliverFailure {
   const char* reason = "";  // label of a counter
   std::string message;

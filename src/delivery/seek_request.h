@@ -24,7 +24,7 @@ enum class DeliverStatus : std::uint16_t {
 
 const char* ToString(DeliverStatus status);
 
-// Why a request is not served. `reason` is a label of a counter.
+// The reason why a request is not served. `reason` is a label of a counter.
 struct SeekRefusal {
   DeliverStatus status = DeliverStatus::kBadRequest;
   const char* reason = "";
@@ -38,8 +38,8 @@ using SeekResult = std::expected<T, SeekRefusal>;
 
 // A deliver request and its sender, before anything is checked.
 struct SeekEnvelope {
-  std::int64_t seconds = 0;      // of the timestamp
-  std::int32_t nanoseconds = 0;  // likewise
+  std::int64_t seconds = 0;      // the timestamp's seconds
+  std::int32_t nanoseconds = 0;  // the timestamp's nanoseconds
   std::string channel;
   std::string tls_cert_hash;  // empty: none claimed
   base::Bytes identity;       // serialised msp.SerializedIdentity

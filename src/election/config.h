@@ -16,7 +16,7 @@ struct ElectionConfig {
   bool org_leader = false;
   base::Duration startup_grace_period = 15s;
   base::Duration membership_sample_interval = 1s;
-  base::Duration leader_alive_threshold = 10s;  // the same on all peers of an organisation
+  base::Duration leader_alive_threshold = 10s;  // must be equal on all peers of an organisation
   base::Duration leader_election_duration = 5s;
 
   // A node whose ledger lacks more blocks than this of what half of its organisation has does not stand while a better
@@ -28,7 +28,7 @@ struct ElectionConfig {
   base::Duration yield_period() const { return 6 * leader_alive_threshold; }
   // A declaration that is so late makes a follower look whether its leader is still there.
   base::Duration late_declaration() const { return declaration_period() + declaration_period() / 5; }
-  // Within so long of its proposal a peer that nobody outbids declares itself.
+  // A peer that no other outbids declares itself within this time of its proposal.
   base::Duration proposal_lifetime() const { return leader_election_duration + declaration_period() / 5; }
   // The longest time from a leader's last declaration until an organisation of Fabric peers has a new leader: two
   // windows and an election. A node that is far behind waits so long for others.

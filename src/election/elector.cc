@@ -9,7 +9,7 @@ namespace {
 
 // What a leader needs to answer a proposal, and this node to read what has waited while it did not run.
 constexpr base::Duration kAnswerTime = 500ms;
-// Between two declarations, or two proposals, that messages of others cause.
+// The least time between two declarations, or two proposals, that other peers' messages cause.
 constexpr base::Duration kMinDeclarationGap = 100ms;
 constexpr base::Duration kMinProposalGap = 1s;
 
@@ -136,8 +136,8 @@ void Elector::Decide() {
     timer_ = environment_.executor.After(kAnswerTime, [this] { Decide(); });
     return;
   }
-  // Not a whole window: should the better one die now, this node stands again as soon as it must have
-  // declared itself.
+  // The wait is shorter than a window: should the better peer die now, this node stands again as soon as that one must
+  // have declared itself.
   state_ = State::kFollowing;
   const base::Duration left = *better + config_.proposal_lifetime() - environment_.executor.Now();
   timer_ = environment_.executor.After(left, [this] { Stand(); });
@@ -203,7 +203,7 @@ void Elector::HandleProposal(const wire::PkiId& from) {
     proposed_ = now;
     return host_.SendProposal();
   }
-  // Before that its own timer decides: where many propose at once, each would look at all for each proposal.
+  // Earlier the node's own timer decides: when many propose at once, each would look at all for each proposal.
   if (now - election_began_ >= kAnswerTime) DecideEarly();
 }
 

@@ -44,7 +44,7 @@ class ElectorHost {
   virtual void Gained() = 0;
   virtual void Lost() = 0;
 };
-using Surroundings = ElectorHost;  // for programs that know it by this name
+using Surroundings = ElectorHost;  // the former name, kept for programs
 
 // Dynamic election of one node in one channel. One executor; events and timers only. Destroying it ends it without a
 // word.
@@ -112,7 +112,7 @@ class Elector {
   base::SteadyTime election_began_;             // with a proposal
   base::SteadyTime proposed_;                   // own last proposal
   bool is_new_ = false;  // in the view since less than a leader needs to be heard: asks once more before it leads
-  std::map<wire::PkiId, base::SteadyTime> proposals_;  // of others, when
+  std::map<wire::PkiId, base::SteadyTime> proposals_;  // when other peers last proposed
   bool stands_in_ = false;                             // leads although it is far behind, because nobody else did
 
   base::Handle timer_;   // what the state waits for

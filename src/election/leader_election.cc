@@ -42,7 +42,7 @@ class LeaderElection::Impl final : public ElectorHost {
   std::function<std::uint64_t()> own_height_;
   Observers observers_;
   base::Gauge& gauge_;
-  wire::PeerTime timestamp_;  // of the last own message
+  wire::PeerTime timestamp_;  // the last own message's timestamp
   bool leads_ = false;
   Term term_ = 0;
   std::optional<Elector> elector_;  // dynamic mode only

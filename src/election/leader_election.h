@@ -1,4 +1,4 @@
-// Which peer of an organisation pulls a channel's blocks from the ordering service (docs/protocol/election.md).
+// Decides which peer of an organisation pulls a channel's blocks from the ordering service (docs/protocol/election.md).
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ class LeaderElection {
   LeaderElection& operator=(const LeaderElection&) = delete;
 
   // The delivery of this term could not start or gave up: another peer should lead. Ignored for terms that are over,
-  // and for static leaders, who never give up.
+  // and for static leaders, which never give up.
   void Yield(Term term);
 
   bool is_leader() const;

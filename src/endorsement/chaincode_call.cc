@@ -28,7 +28,7 @@ ChaincodeCall::~ChaincodeCall() = default;
 void ChaincodeCall::Start(const std::string& request) {
   auto spec = wire::Decode<protos::ChaincodeSpec>(request);
   if (!spec) return respond_(base::Wrap(spec.error(), "unmarshal failed"));
-  if (!spec->has_chaincode_id()) return respond_(Fail(ErrorCode::kInvalid, "panic during execution"));  // as others say
+  if (!spec->has_chaincode_id()) return respond_(Fail(ErrorCode::kInvalid, "panic during execution"));  // Fabric's text
   input_ = std::move(*spec->mutable_input());
   input_.clear_decorations();
   // name:version/channel, of which the version says nothing.

@@ -33,7 +33,7 @@ class Collections {
 
   // Errors are those that the chaincode gets.
   base::Result<void> CheckExists(const std::string& collection);
-  // Whether the client may do it, who has signed `request`. First of all.
+  // These check the rights of the client that signed `request`. Call them first.
   base::Result<void> CheckRead(const std::string& collection, const msp::SignedData& request);
   base::Result<void> CheckWrite(const std::string& collection, const msp::SignedData& request);
 

@@ -33,9 +33,9 @@ struct EndorserConfig {
 
 // Borrowed; must outlive the endorser.
 struct EndorserParts {
-  msp::MspPtr msp;       // of the peer's own organisation
-  base::Bytes identity;  // of the peer, serialised
-  msp::Signer sign;      // for it
+  msp::MspPtr msp;       // the peer's own organisation
+  base::Bytes identity;  // the peer's serialised identity
+  msp::Signer sign;      // signs with that identity
   chaincode::Chaincodes& chaincodes;
   chaincode::InstalledPackages& packages;
   PrivateSetSink& private_sets;

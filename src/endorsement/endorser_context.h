@@ -42,9 +42,9 @@ struct Scope {
       : config(std::move(of)), simulation(std::move(in)), jobs(workers, base::WorkKind::kDisk) {}
 
   const msp::ChannelConfigPtr config;
-  std::vector<msp::IdentityPtr> signers;  // of the proposal, as this configuration has them
+  std::vector<msp::IdentityPtr> signers;  // the proposal's signers under this configuration
   const std::shared_ptr<Simulation> simulation;
-  base::JobSequence jobs;  // that use it
+  base::JobSequence jobs;  // the jobs that use it
 };
 
 }  // namespace grapevine::endorsement

@@ -32,7 +32,7 @@ class InterestBuilder {
  private:
   struct Calls {
     bool is_written = false;
-    bool needs_policy = false;  // of the chaincode
+    bool needs_policy = false;  // the chaincode's own policy applies
     std::vector<std::string> key_policies;
     std::map<std::string, bool> collections;  // whether they are read by value
   };

@@ -20,7 +20,7 @@ using validation::kLifecycleNamespace;
 
 namespace {
 
-// Behind all composite keys, so that no range of a chaincode shows it.
+// This key sorts behind all composite keys, so that no range of a chaincode shows it.
 constexpr base::ByteView kInitKey("\0\U0010ffffinitialized", 16);
 
 chaincode::ReadKey PublicKeys(const state::StateReader& state) {

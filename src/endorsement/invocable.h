@@ -19,7 +19,7 @@ struct InvocableChaincode {
   std::string version;
   std::string endorsement_plugin;
   bool init_required = false;
-  std::int64_t sequence = 0;  // of the definition
+  std::int64_t sequence = 0;  // the definition's sequence
 
   friend bool operator==(const InvocableChaincode&, const InvocableChaincode&) = default;
 };

@@ -44,7 +44,7 @@ class RequestAnswer {
   void Run(std::move_only_function<Result<QueryAnswer>()> job) {
     pending_ = scope_->jobs.Run(std::move(job), [this](Result<QueryAnswer> answer) {
       if (answer && !*answer) return Run([requests = requests_] { return requests->Continue(); });
-      auto respond = std::move(respond_);  // which may destroy this object
+      auto respond = std::move(respond_);  // may destroy this object
       respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     });
   }
@@ -118,7 +118,7 @@ void Invocation::Run(const std::string& package_id) {
 }
 
 void Invocation::End(Result<Message> message) {
-  auto ended = std::move(ended_);  // which may destroy this object
+  auto ended = std::move(ended_);  // may destroy this object
   ended(std::move(message));
 }
 

@@ -13,7 +13,7 @@ namespace grapevine::endorsement {
 
 struct KnownChaincode {
   std::string name;
-  std::uint64_t height = 0;  // of the chain whose state says so
+  std::uint64_t height = 0;  // the height of the state that says so
   std::shared_ptr<const chaincode::PackageList> packages;
   InvocableChaincode invocable;
 

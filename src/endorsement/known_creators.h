@@ -15,7 +15,7 @@ namespace grapevine::endorsement {
 
 struct KnownCreator {
   std::string serialized;
-  msp::IdentityPtr identity;  // as the configuration has it; null: not known
+  msp::IdentityPtr identity;  // deserialised by the configuration; null: not known
   bool asks_much = false;     // its key is worth being precomputed now
 };
 
@@ -41,9 +41,9 @@ class KnownCreators {
   void Forget(const std::string& channel) { channels_.erase(channel); }
 
  private:
-  // Beyond it all are forgotten.
+  // All creators are forgotten when there are more than this.
   static constexpr std::size_t kMaxKnown = 5'000;
-  // After as many, and again after as many more if there was no room for its key.
+  // A creator gets a precomputed key after this many proposals, or tries again if there was no room for it.
   static constexpr std::size_t kManyProposals = 400;
 
   struct Creator {

@@ -292,7 +292,7 @@ Result<std::string> Call(LifecycleCall& call, const std::string& function, const
 
 struct Function {
   const char* name;
-  bool for_admins;  // of the peer's organisation; else for writers of the channel
+  bool for_admins;  // only for the peer's administrators; else for writers of the channel
   // Null: about the packages of the peer.
   Result<std::string> (*invoke)(LifecycleCall& call, const std::string& function, const std::string& arguments);
 };

@@ -19,7 +19,7 @@ void PackageCall::Start(const std::string& function, const std::string& argument
 }
 
 void PackageCall::Respond(protos::Response response) {
-  const auto respond = std::move(respond_);  // which may destroy this object
+  const auto respond = std::move(respond_);  // may destroy this object
   respond(std::move(response));
 }
 

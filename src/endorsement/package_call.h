@@ -38,8 +38,8 @@ class PackageCall {
   const EndorserContext& context_;
   std::function<void(protos::Response)> respond_;
   std::string function_;
-  std::string package_id_;                                                      // that is asked about; empty: all
-  std::vector<std::string> channels_;                                           // that are to be looked at
+  std::string package_id_;                                                      // the package asked about; empty: all
+  std::vector<std::string> channels_;                                           // still to be looked at
   std::map<std::string, std::map<std::string, InvocableChaincode>> invocable_;  // by channel and name
   base::Handle pending_;
 };

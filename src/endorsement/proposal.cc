@@ -89,7 +89,7 @@ Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& te
   if (stated >= since_1970(terms.now - terms.time_window) && stated <= since_1970(terms.now + terms.time_window)) {
     return {};
   }
-  constexpr std::int64_t kLast = 9'223'372'036;  // that nanoseconds reach
+  constexpr std::int64_t kLast = 9'223'372'036;  // the last second that nanoseconds reach
   const base::WallTime shown{std::chrono::seconds(std::clamp<std::int64_t>(stated, 0, kLast))};
   return Refuse(
       fmt::format("request unauthorized due to incorrect timestamp {}, peer time {}, peer.authentication.timewindow {}",

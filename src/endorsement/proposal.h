@@ -24,8 +24,8 @@ struct Proposal {
   base::Bytes bytes;    // the serialised protos.SignedProposal
   std::string channel;  // empty: the peer itself is asked
   std::string transaction_id;
-  std::string chaincode;          // that is invoked
-  std::string invoked_chaincode;  // as the invocation itself says; only qscc and cscc look at it
+  std::string chaincode;          // the invoked chaincode
+  std::string invoked_chaincode;  // the name inside the invocation; only qscc and cscc look at it
   protos::ChaincodeInput input;
   msp::SignedData request;    // by its creator
   msp::IdentityPtr creator;   // the signer, which is valid
@@ -40,8 +40,8 @@ struct Refusal {
 };
 
 struct ProposalTerms {
-  msp::MspPtr own;               // whose members may ask what concerns no channel
-  msp::ChannelConfigPtr config;  // of the named channel; null if the peer has not joined it
+  msp::MspPtr own;               // its members may ask what concerns no channel
+  msp::ChannelConfigPtr config;  // the named channel's; null if the peer has not joined it
   base::WallTime now;            // by the peer's clock
   base::Duration time_window{};  // around now, for the timestamps of proposals; zero: any
   KnownCreator known{};          // under this configuration, by chance that of the proposal

@@ -90,12 +90,12 @@ class ProposalRun {
   const base::SteadyTime since_;
   base::Bytes signed_proposal_;
   std::move_only_function<void(base::UnaryResult)> answer_;
-  std::string channel_;           // that it names
-  msp::ChannelConfigPtr config_;  // of it
+  std::string channel_;           // the channel that it names
+  msp::ChannelConfigPtr config_;  // that channel's configuration
   msp::IdentityPtr known_;        // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;
   std::shared_ptr<Scope> scope_;  // null without a simulation
-  std::uint64_t height_ = 0;      // of the chain by which it is simulated
+  std::uint64_t height_ = 0;      // the height at which it is simulated
   InvocableChaincode invocable_;
   std::unique_ptr<Invocation> invocation_;
   std::unique_ptr<PackageCall> package_call_;

@@ -68,7 +68,7 @@ class RichRows final : public RowSource {
   Result<std::string> Bookmark() override {
     if (last_) return query::WriteBookmark(*last_);
     if (find_.keys().is_empty) return std::string();
-    return find_.bookmark().empty() ? "nil" : find_.bookmark();  // as CouchDB says it
+    return find_.bookmark().empty() ? "nil" : find_.bookmark();  // CouchDB's text
   }
 
  private:
@@ -138,7 +138,7 @@ class RichRows final : public RowSource {
     std::ranges::push_heap(ranked_, IsBefore());
   }
 
-  // Their values are read only now: there may be many.
+  // Reads the values of the ranked rows only now, because there may be many.
   Result<void> ReadRanked() {
     std::size_t bytes = 0;
     while (ranked_taken_ < ranked_.size() && rows_.size() < kRowsAhead && bytes < kBytesOfPart) {
@@ -187,10 +187,10 @@ class RichRows final : public RowSource {
   bool is_scanned_ = false;
   std::vector<Place> ranked_;  // a heap until all are seen, then in order
   std::size_t ranked_taken_ = 0;
-  std::deque<Row> rows_;  // that are found, and not given
+  std::deque<Row> rows_;  // found, and not given out yet
   std::uint64_t to_skip_;
   std::uint64_t found_ = 0;
-  std::optional<Place> last_;  // that was given
+  std::optional<Place> last_;  // the last row given out
 };
 
 }  // namespace

@@ -24,7 +24,7 @@ namespace grapevine::endorsement {
 
 struct SimulationResults {
   std::string results;                 // serialised rwset.TxReadWriteSet
-  protos::ChaincodeInterest interest;  // whose endorsements the transaction needs
+  protos::ChaincodeInterest interest;  // the endorsements that the transaction needs
   std::vector<PrivateSet> private_sets;
 };
 
@@ -83,7 +83,7 @@ class Simulation {
   const std::string transaction_id_;
   ReadWriteSetBuilder sets_;
   std::set<Key> written_;
-  std::map<Key, std::string> new_policies_;                         // of keys
+  std::map<Key, std::string> new_policies_;                         // by key
   std::set<std::pair<std::string, std::string>> read_collections_;  // by value
   bool has_page_ = false;
   bool has_private_query_ = false;

@@ -57,7 +57,7 @@ class PublicRange final : public RowSource {
   Result<std::string> Bookmark() override {
     if (auto read = Read(); !read) return std::unexpected(read.error());
     if (!rows_.empty()) return rows_.front().key;
-    return database_ == StateDatabase::kCouchDb ? end_ : std::string();  // as Fabric's peers say that there is none
+    return database_ == StateDatabase::kCouchDb ? end_ : std::string();  // Fabric's way to say that there is none
   }
 
  private:
@@ -84,7 +84,7 @@ class PublicRange final : public RowSource {
   const std::string chaincode_;
   std::string next_;
   const std::string end_;
-  std::deque<StoredRow> rows_;  // that are read, and not given
+  std::deque<StoredRow> rows_;  // read, and not given out yet
   bool is_over_ = false;        // there are no others
 };
 
@@ -170,7 +170,7 @@ class History final : public RowSource {
   const std::string key_;
   const std::size_t max_;
   std::optional<std::vector<state::Version>> versions_;
-  std::size_t read_ = 0;  // of them
+  std::size_t read_ = 0;  // how many of them were read
   std::deque<std::string> rows_;
 };
 

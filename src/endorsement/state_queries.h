@@ -82,7 +82,7 @@ class StateQueries {
 
   const std::size_t total_limit_;
   std::uint64_t last_id_ = 0;
-  std::string current_;  // that is being answered
+  std::string current_;  // the query that is being answered
   std::map<std::string, Query> queries_;
 };
 

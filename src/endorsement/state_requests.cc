@@ -262,7 +262,7 @@ Result<void> StateRequests::Purge(const protos::DelState& request) {
 
 Result<void> StateRequests::PutMetadata(const protos::PutStateMetadata& request) {
   if (auto allowed = CheckMetadata(); !allowed) return allowed;
-  if (!request.has_metadata()) return Fail(ErrorCode::kInvalid, "panic during execution");  // as others say
+  if (!request.has_metadata()) return Fail(ErrorCode::kInvalid, "panic during execution");  // Fabric's text
   if (auto fits = CheckWrite(request.key(), {}); !fits) return fits;
   const std::string& name = request.metadata().metakey();
   const std::string& value = request.metadata().value();

@@ -22,7 +22,7 @@ struct Caller {
   std::string chaincode;
   bool is_init = false;
   std::shared_ptr<const PackageIndexes> indexes;  // null: there are no rich queries
-  msp::ChannelConfigPtr config;                   // of the channel in which it runs
+  msp::ChannelConfigPtr config;                   // the channel in which it runs
   msp::SignedData proposal;                       // by the client
 };
 

@@ -19,7 +19,7 @@ namespace grapevine::endorsement {
 // A value of a collection as this peer holds it.
 struct HeldValue {
   std::string value;
-  state::Version version;  // that of the hashed key, unless the value is an older one
+  state::Version version;  // the hashed key's version, unless the value is an older one
 };
 
 // The state after one block, whatever is committed while the snapshot is held. One thread at a time; all calls may

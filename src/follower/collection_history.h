@@ -1,4 +1,4 @@
-// Which private data collections a chaincode had at what time.
+// The private data collections that a chaincode had at each time.
 #pragma once
 
 #include <cstdint>

@@ -28,7 +28,7 @@ struct FollowerConfig {
   // Pauses between attempts while the disk refuses: doubled from the first to the last.
   base::Duration first_retry = std::chrono::milliseconds(100);
   base::Duration last_retry = std::chrono::seconds(30);
-  // Not further behind the ledger than this counts as up to date.
+  // A follower that is at most this many blocks behind the ledger counts as up to date.
   std::uint64_t near_blocks = 20;
 };
 

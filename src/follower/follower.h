@@ -141,7 +141,7 @@ class Follower {
   std::shared_ptr<StateBuilder> builder_;   // used by job_ only; null unless open
   std::unique_ptr<ReadAhead> read_ahead_;
   base::Handle job_;       // opening, judging or removing
-  std::stop_source stop_;  // of opening
+  std::stop_source stop_;  // cancels opening
   bool judging_ = false;
   std::uint64_t reach_ = 0;  // where what is being judged ends
   std::uint64_t hold_ = std::numeric_limits<std::uint64_t>::max();

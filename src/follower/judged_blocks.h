@@ -28,7 +28,7 @@ struct OpenState {
   OpenState(std::shared_ptr<const OpenState> whole, std::unique_ptr<base::KeyValueIndex> snapshot)
       : origin(std::move(whole)), index(std::move(snapshot)), store(*index) {}
 
-  std::shared_ptr<const OpenState> origin;  // which outlives its snapshots
+  std::shared_ptr<const OpenState> origin;  // outlives its snapshots
   std::unique_ptr<base::KeyValueIndex> index;
   state::StateStore store;
   std::optional<SnapshotInfo> beginning{};  // the snapshot before the first block; nothing: there is none

@@ -26,7 +26,7 @@ Result<KeyHistory> ReadKeyHistory(const JudgedBlocks& blocks, base::ByteView cha
   KeyHistory history{.changes = {}, .is_complete = genesis && *genesis};
   std::size_t value_bytes = 0;
   base::Bytes block;
-  std::optional<ledger::BlockView> view;  // of it
+  std::optional<ledger::BlockView> view;  // the parsed block
   for (const state::Version& version : versions) {
     if (history.changes.size() == limits.max_changes || value_bytes > limits.max_value_bytes) {
       history.is_complete = false;

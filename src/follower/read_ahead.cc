@@ -26,7 +26,7 @@ void ReadAhead::SetEnd(std::uint64_t end) {
 }
 
 void ReadAhead::SetConfiguration(msp::ChannelConfigPtr configuration) {
-  // Behind a configuration block: idle checkers would keep the old one and its identities.
+  // New checkers follow a configuration block: idle ones would keep the old configuration and its identities.
   if (configuration_ == nullptr) checkers_ = std::make_shared<validation::SignatureCheckers>();
   configuration_ = std::move(configuration);
   Work();

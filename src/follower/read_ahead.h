@@ -77,7 +77,7 @@ class ReadAhead {
   std::uint64_t first_;                  // number of items_.front()
   std::uint64_t end_ = 0;
   std::deque<Item> items_;
-  std::size_t bytes_ = 0;  // of these
+  std::size_t bytes_ = 0;  // their total size
   bool failed_ = false;
   bool read_pending_ = false;
   base::Handle read_;

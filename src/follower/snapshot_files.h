@@ -28,7 +28,7 @@ class SnapshotFileWriter {
   static base::Result<SnapshotFileWriter> Create(base::FileSystem& files, const std::string& path);
 
   base::Result<void> AddBytes(base::ByteView content);  // with its length
-  base::Result<void> Add(base::ByteView content);       // as it is
+  base::Result<void> Add(base::ByteView content);       // writes the bytes unchanged
   // Makes it durable, and gives its SHA-256 in hexadecimal.
   base::Result<std::string> Finish();
 

@@ -33,7 +33,7 @@ class SnapshotImport {
     auto done = ReadIds();
     if (done) done = ReadCollections();
     if (done) done = ReadPublicState();
-    if (done) done = Write();  // which says how long private data lives
+    if (done) done = Write();  // it says how long private data lives
     if (done) done = ReadHashedState();
     if (done) done = Write();
     if (!done) return done;
@@ -96,7 +96,7 @@ class SnapshotImport {
 
   Result<void> ReadHashedState() {
     if (!info_.files.contains(std::string(kHashedStatePair) + ".data")) return {};
-    // Under an older configuration there are legacy definitions only, which are found as well.
+    // An older configuration has only legacy definitions, which are found as well.
     validation::ChaincodeDefinitions definitions(store_, info_.database, /*legacy_only=*/false);
     return ReadSnapshotState(
         snapshot_, kHashedStatePair,

@@ -15,12 +15,12 @@ namespace grapevine::follower {
 struct SnapshotInfo {
   std::string channel;
   std::uint64_t last_block = 0;
-  std::string last_block_hash;      // of its header, raw
-  std::string previous_block_hash;  // likewise
+  std::string last_block_hash;      // the raw header hash
+  std::string previous_block_hash;  // the raw header hash
   // SHA-256 of each other file, by its name, in hexadecimal. A file without content is not there.
   std::map<std::string, std::string> files;
-  state::StateDatabase database = state::StateDatabase::kLevelDb;  // of the peer that made it
-  std::string commit_hash;                                         // of the last block, raw; empty if there is none
+  state::StateDatabase database = state::StateDatabase::kLevelDb;  // the database of the peer that made it
+  std::string commit_hash;                                         // the last block's, raw; empty if there is none
 
   friend bool operator==(const SnapshotInfo&, const SnapshotInfo&) = default;
 };
@@ -30,7 +30,7 @@ inline constexpr const char* kAdditionalFile = "_snapshot_additional_metadata.js
 
 // The content of kSignableFile, which is the same for all peers of a channel: everything but the commit hash.
 std::string SignableText(const SnapshotInfo& info);
-// Its SHA-256 in hexadecimal, by which people compare snapshots.
+// Returns the snapshot's SHA-256 in hexadecimal, by which people compare snapshots.
 std::string SnapshotHash(const SnapshotInfo& info);
 // The content of kAdditionalFile.
 std::string AdditionalText(const SnapshotInfo& info);

@@ -208,7 +208,7 @@ Result<void> ReadSnapshotState(const SnapshotSource& snapshot, const std::string
 
 Result<msp::ChannelConfigPtr> ReadSnapshotConfig(const SnapshotSource& snapshot, const std::string& channel) {
   std::string envelope;
-  // Its namespace is the first one.
+  // The configuration's namespace is the first one.
   const auto read = ReadSnapshotState(
       snapshot, kPublicStatePair,
       [&](const std::string& name_space, ByteView key, const state::StoredValue& value) -> Result<void> {

@@ -53,7 +53,7 @@ class SnapshotFileReader {
   std::unique_ptr<base::File> file_;
   std::string path_;
   std::string buffer_;
-  std::size_t used_ = 0;      // of the buffer
+  std::size_t used_ = 0;      // bytes of the buffer that were consumed
   std::uint64_t offset_ = 0;  // in the file, of what follows the buffer
 };
 

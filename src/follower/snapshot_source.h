@@ -7,7 +7,7 @@
 
 namespace grapevine::follower {
 
-// Its files do not change. `files` is borrowed.
+// The folder of a snapshot, whose files do not change. `files` is borrowed.
 struct SnapshotSource {
   base::FileSystem* files = nullptr;
   std::string folder;

@@ -32,7 +32,7 @@ std::string ToBase64(ByteView bytes) {
   constexpr unsigned kMask = (1U << kBits) - 1;
   std::string text;
   unsigned pending = 0;
-  unsigned count = 0;  // of bits in it
+  unsigned count = 0;  // the number of bits in it
   for (const char byte : bytes) {
     pending = pending << 8 | static_cast<unsigned char>(byte);
     for (count += 8; count >= kBits; count -= kBits) text += kDigits[pending >> (count - kBits) & kMask];

@@ -52,8 +52,8 @@ class StateBuilder {
   struct Outcome {
     JudgedChain chain;
     std::map<TransactionKind, std::uint64_t> transactions;
-    // Why the next block is not judged. kInvalid: nobody can judge it; kCorrupt as for Open; after others the builder
-    // is of no use any more, and a new one goes on.
+    // The reason why the next block is not judged. kInvalid: nobody can judge it; kCorrupt as for Open; after others
+    // the builder is of no use any more, and a new one goes on.
     std::optional<base::Error> error;
   };
   // The next blocks of the chain. They are durable together; `judged` runs before they are written.

@@ -37,7 +37,7 @@ struct EmitterConfig {
   std::size_t propagate_iterations = 1;                              // peer.gossip.propagateIterations; 0: push is off
   std::size_t max_burst_size = 10;                                   // peer.gossip.maxPropagationBurstSize
   base::Duration max_burst_latency = std::chrono::milliseconds(10);  // peer.gossip.maxPropagationBurstLatency
-  std::size_t max_patient_burst = 16;  // as max_burst_size, of emissions with patience, which do not count there
+  std::size_t max_patient_burst = 16;  // max_burst_size for emissions with patience, counted apart
   std::size_t max_pending = 10000;     // emissions that wait; the oldest makes room and is counted
 };
 
@@ -69,10 +69,10 @@ class Emitter {
   Route route_;
   base::Counter& dropped_;
   std::vector<Emission> pending_;  // the next batch
-  std::size_t oldest_ = 0;         // of pending_: where its order begins
-  std::size_t patient_ = 0;        // of pending_
+  std::size_t oldest_ = 0;         // the index in pending_ at which its order begins
+  std::size_t patient_ = 0;        // how many of pending_ have patience
   base::Handle timer_;
-  base::SteadyTime deadline_ = base::SteadyTime::max();  // of the timer
+  base::SteadyTime deadline_ = base::SteadyTime::max();  // when the timer fires
   bool due_ = false;                                     // an event that emits is under way
   base::Lifetime lifetime_;
 };

@@ -48,7 +48,7 @@ class EnvelopeVerifier {
     wire::PkiId signer;
     wire::Envelope envelope;
     std::string channel;          // empty: the identity's signature alone
-    std::uint64_t configuration;  // of the channel
+    std::uint64_t configuration;  // the channel's configuration
     Done done;
     std::vector<Done> joined{};  // later callers that asked for the same
     bool with_secret = false;    // still to be verified

@@ -27,7 +27,7 @@ struct PullConfig {
   // Hellos of one peer that are remembered, each for request_wait, whether its request has come or not: a peer's budget
   // of digests and updates. More are refused.
   std::size_t max_sessions_per_peer = 8;
-  std::size_t max_sessions = 4096;       // of all peers
+  std::size_t max_sessions = 4096;       // all peers together
   std::size_t max_digest_items = 20000;  // ids looked at in one digest or request
 };
 
@@ -36,7 +36,7 @@ struct PullConfig {
 class PullItems {
  public:
   virtual ~PullItems() = default;
-  // Initiator: up to `count` of those whom a round may ask, by lot (SelectPeers).
+  // Initiator: returns up to `count` randomly chosen peers that a round may ask (SelectPeers).
   virtual std::vector<const Peer*> Partners(base::Random& random, std::size_t count) const = 0;
   // Initiator: whether an id that was announced is to be asked for: not held, and past the ingress filter.
   virtual bool Wants(const base::Bytes& id) const = 0;
@@ -78,7 +78,7 @@ class PullEngine {
   base::Handle Fetch(const comm::RemotePeer& peer, std::vector<base::Bytes> ids,
                      std::move_only_function<void(bool)> done);
 
-  std::size_t sessions() const;  // of both roles, for invariants
+  std::size_t sessions() const;  // counts both roles, for invariants
 
  private:
   class Impl;

@@ -20,7 +20,7 @@ std::uint64_t SeedOf(base::ByteView key) {
   return seed;
 }
 
-// Both ends included; empty by default.
+// A range that includes both ends; empty by default.
 struct PointRange {
   std::uint64_t first = 1;
   std::uint64_t last = 0;
@@ -104,7 +104,7 @@ class RingPush final : public PushStrategy {
     bool first = own > greatest;
     bool second = config_.trees == 1 || ~own > greatest;
     if (!first || !second) return false;
-    // Unless it is the root, which has the smallest point.
+    // The node is a leaf in both trees unless it is a root, which has the smallest point.
     first = false;
     second = config_.trees == 1;
     for (const std::uint64_t word : candidates.words()) {
@@ -130,7 +130,7 @@ class RingPush final : public PushStrategy {
   }
 
   RingConfig config_;
-  std::vector<std::uint64_t> points_;  // of one call; kept for its memory
+  std::vector<std::uint64_t> points_;  // scratch space of one call
 };
 
 class RandomPush final : public PushStrategy {

@@ -45,7 +45,7 @@ class Rounds {
   struct Participant {
     base::Duration interval{};
     base::Duration phase{};         // its own
-    base::Duration common_phase{};  // of its group
+    base::Duration common_phase{};  // its group's phase
     Round round;
     bool suspicious = true;  // its next round is not quiet
     base::Handle timer;

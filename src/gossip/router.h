@@ -61,7 +61,7 @@ class Router {
   // The view, divided as routing wants it.
   struct Division {
     Candidates own;      // the own organisation
-    Candidates visible;  // those of it with an external endpoint
+    Candidates visible;  // the members of it with an external endpoint
     bool has_others = false;
   };
 

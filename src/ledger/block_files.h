@@ -36,7 +36,7 @@ enum class ReadState {
 // One attempt to read a record. The views borrow from the reader and die with the next call.
 struct ReadRecord {
   ReadState state = ReadState::kEnd;
-  std::uint64_t offset = 0;  // of its length
+  std::uint64_t offset = 0;  // where the record's length is
   base::ByteView record;     // with its length, when kRecord
   BlockView block;           // when kRecord
   std::string problem;       // when kIncomplete or kMalformed

@@ -140,7 +140,7 @@ Result<std::optional<TransactionLocation>> BlockIndex::FindTransaction(ByteView 
     const auto block = TakeOrderPreserving(rest);
     const auto index = TakeOrderPreserving(rest);
     malformed = !block || !index;
-    // Beyond the height: left over from a block that recovery has dropped.
+    // An entry beyond the height is left over from a block that recovery has dropped.
     if (malformed || *block >= height) return false;
     found = TransactionLocation{*block, *index, static_cast<std::int32_t>(VarintField(value, 3))};
     return false;

@@ -38,7 +38,7 @@ struct BlockFilesInfo {
 struct TransactionLocation {
   std::uint64_t block = 0;
   std::uint64_t index = 0;           // within the block
-  std::int32_t validation_code = 0;  // of slot 2: what this node or its source believed, not verified
+  std::int32_t validation_code = 0;  // what slot 2 says; not verified
 
   friend bool operator==(const TransactionLocation&, const TransactionLocation&) = default;
 };

@@ -225,8 +225,8 @@ class Recovery {
     out_.info = Info();
     out_.height = expected_;
     out_.current_hash = previous_hash_;
-    // That nothing is recorded as durable must itself be durable before the first record is written: what the index
-    // shows may be in memory only, and without it a torn first record could not be told from a damaged one.
+    // The fact that nothing is recorded as durable must itself be durable before the first record is written: what the
+    // index shows may be in memory only, and without it a torn first record could not be told from a damaged one.
     const bool unchanged = recorded_ == out_.info && out_.report.indexed_blocks == 0 && out_.report.cut_reason.empty();
     if (unchanged && !out_.info.no_blocks) return {};
     for (const std::uint64_t number : numbers_) {
@@ -256,12 +256,12 @@ class Recovery {
   const BlockFilesLimits& limits_;
   const StopAsked& stop_asked_;
 
-  std::vector<std::uint64_t> numbers_;  // of the files
+  std::vector<std::uint64_t> numbers_;  // the files' numbers
   std::optional<BlockFilesInfo> recorded_;
   RecordLocation scan_from_;
   std::uint64_t indexed_until_ = 0;  // blocks below are in the index
 
-  RecordLocation end_;          // of the last accepted record
+  RecordLocation end_;          // the end of the last accepted record
   std::uint64_t expected_ = 0;  // number of the next block
   std::string previous_hash_;
   base::IndexBatch batch_;

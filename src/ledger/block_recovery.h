@@ -21,7 +21,7 @@ namespace grapevine::ledger {
 // What recovery found and did, for the log.
 struct RecoveryReport {
   std::uint64_t indexed_blocks = 0;  // read from the files because the index did not know them
-  std::uint64_t cut_bytes = 0;       // of incomplete or wrong records at the end
+  std::uint64_t cut_bytes = 0;       // incomplete or wrong records at the end
   std::string cut_reason;            // empty if nothing was cut
   bool dropped_last = false;         // the last durable block was wrong and is gone: the height has fallen by one
 };
@@ -29,7 +29,7 @@ struct RecoveryReport {
 struct RecoveredFiles {
   BlockFilesInfo info;
   std::uint64_t height = 0;
-  std::string current_hash;  // of block height - 1, or the hash that the first block must follow
+  std::string current_hash;  // the last block's hash, or the one that the first block must follow
   RecoveryReport report;
 };
 

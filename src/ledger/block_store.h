@@ -22,7 +22,7 @@
 namespace grapevine::ledger {
 
 struct BlockStoreConfig {
-  std::string folder;   // of this channel's block files; made if missing
+  std::string folder;   // holds this channel's block files; made if missing
   std::string channel;  // prefix of its keys in the index
   BlockFilesLimits limits;
   // The beginning of a new store that starts after a snapshot. An existing store keeps its own.

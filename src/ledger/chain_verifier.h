@@ -24,14 +24,14 @@ struct ChainVerifierConfig {
 
 struct ChainProblem {
   std::string file;
-  std::uint64_t offset = 0;  // of the record
+  std::uint64_t offset = 0;  // the record's offset
   std::string message;
 
   friend bool operator==(const ChainProblem&, const ChainProblem&) = default;
 };
 
 struct ChainReport {
-  std::string channel;  // as the first block's transaction says; empty without blocks
+  std::string channel;  // taken from the first block's transaction; empty without blocks
   std::uint64_t files = 0;
   std::uint64_t bytes = 0;
   std::uint64_t blocks = 0;

@@ -51,7 +51,7 @@ class Ledger {
  public:
   // What recovery did is logged.
   Ledger(base::Environment environment, OpenedLedger opened, LedgerConfig config = {});
-  // Both in one. Blocks on the disk: call it at start.
+  // Opens the store and makes the ledger in one step. Blocks on the disk: call it at start.
   static base::Result<std::unique_ptr<Ledger>> Open(base::Environment environment, base::FileSystem& files,
                                                     base::KeyValueIndex& index, BlockStoreConfig store,
                                                     LedgerConfig config = {});

@@ -24,8 +24,8 @@ namespace grapevine::membership {
 struct AliveOffer {
   Source source = Source::kGossip;
   bool direct = false;                              // it came on the connection of the peer that it is about
-  comm::ReceivedMessagePtr message;                 // that brought it
-  gossip::Ticket ticket;                            // of that message
+  comm::ReceivedMessagePtr message;                 // the message that brought it
+  gossip::Ticket ticket;                            // that message's ticket
   const wire::Envelope* envelope = nullptr;         // a part of that message
   std::shared_ptr<const wire::AliveMessage> alive;  // what the envelope says
 };
@@ -56,7 +56,8 @@ class AliveAdmission {
   void Check(AliveOffer&& offer, Done&& done);
 
  private:
-  // Why the message is of no interest; nothing if it is. `known`: the record of the peer that it is about, or null.
+  // Returns why the message is of no interest; nothing if it is. `known` is the record of the peer that it is about, or
+  // null.
   std::optional<Refusal> Test(Source source, const wire::Envelope& envelope, const wire::AliveMessage& alive,
                               bool direct, const MemberRecord* known) const;
   std::optional<Refusal> TestOwn(const wire::Envelope& envelope, const wire::AliveMessage& alive) const;

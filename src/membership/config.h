@@ -33,7 +33,7 @@ struct MembershipConfig {
   // on, but at most a fifth of alive_interval, and not while the view is in motion. Zero where alive messages do not
   // share a tree (gossip/router.h).
   base::Duration gathering = 1s;
-  base::Duration response_wait = 5s;  // for the response to a membership request that must arrive
+  base::Duration response_wait = 5s;  // the wait for a membership response that must arrive
 
   // The greatest incarnation that this peer is known to have used; the new one is greater also if the clock is not. The
   // code that stores it gets it from Discovery::incarnation().
@@ -49,7 +49,7 @@ struct MembershipConfig {
   base::Duration connect_pause_max = 25s;
 
   std::size_t max_members = 20000;          // alive and dead; more are refused
-  std::size_t max_alive_bytes = 64 * 1024;  // of one alive message, certificate included
+  std::size_t max_alive_bytes = 64 * 1024;  // the largest alive message, certificate included
   std::size_t max_tombstones = 20000;       // timestamps of the forgotten; the oldest makes room
   gossip::IntakeConfig intake{.max_in_work = 128, .max_in_work_per_peer = 64};  // liveness messages
 };

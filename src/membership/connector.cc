@@ -30,7 +30,7 @@ struct Target {
   Phase phase = Phase::kIdle;
   base::Duration pause{};                 // the next one, before jitter
   std::set<std::string_view> failures{};  // results that the log has, since nothing was under way
-  base::Handle operation{};               // of the phase
+  base::Handle operation{};               // the phase's work
 
   bool AllMade() const {
     return std::ranges::all_of(owners, [](const auto& owner) { return owner.second.met.has_value(); });
@@ -149,7 +149,7 @@ base::Duration Connector::Impl::NextPause(Target& target) {
   return pause;
 }
 
-// Until the next attempt.
+// Pauses until the next attempt.
 void Connector::Impl::Pause(const base::Endpoint& endpoint, Target& target, base::Duration pause) {
   Leave(endpoint, target);
   target.phase = Phase::kPause;

@@ -32,7 +32,8 @@ struct Contact {
 class Connector {
  public:
   static constexpr std::size_t kMaxAttempts = 16;  // under way at a time; other endpoints wait for their turn
-  // Between two attempts at one endpoint, whatever is configured: no failure makes a tight loop.
+  // The least pause between two attempts at one endpoint, whatever is configured, so that no failure makes a tight
+  // loop.
   static constexpr base::Duration kLeastPause = std::chrono::milliseconds(100);
 
   // Sends a membership request to the identified peer, and reports, as an event of its own, whether its response came.

@@ -148,7 +148,7 @@ class Discovery final : public gossip::PeerView {
   Reconnector reconnector_;
   std::unique_ptr<Connector> connector_;  // once the own identity is accepted
   std::uint64_t tree_period_ = 0;
-  base::Bytes tree_key_;  // of that period; nearly always the one that is needed
+  base::Bytes tree_key_;  // that period's key; nearly always the one that is needed
   base::Handle own_identity_;
   base::Handle heartbeat_;
   base::Handle synchronization_;

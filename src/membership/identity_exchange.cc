@@ -76,7 +76,7 @@ class RefusedIdentities {
   const base::Executor& executor_;
   base::Duration duration_;
   std::size_t capacity_;
-  std::deque<wire::PkiId> order_;  // as added, so as they run out
+  std::deque<wire::PkiId> order_;  // the order in which they were added, and expire
   std::map<wire::PkiId, base::SteadyTime> until_;
 };
 
@@ -146,7 +146,7 @@ class IdentityExchange::Impl {
   mutable std::size_t next_asked_ = 0;                   // place in ids_
   RefusedIdentities refused_;
   std::map<std::uint64_t, Update> updates_;
-  std::uint64_t next_id_ = 1;  // of updates
+  std::uint64_t next_id_ = 1;  // the next update's id
   base::Handle signing_;
   base::Handle purges_;
   gossip::PullEngine engine_;

@@ -22,10 +22,10 @@ struct MemberRecord {
   // First what every message and every response looks at.
   bool alive = false;
   bool doubted = false;        // dead only because its newest message is old by its own account
-  bool is_own = false;         // of this node's organisation
+  bool is_own = false;         // belongs to this node's organisation
   base::SteadyTime last_seen;  // when a newer message came, whichever way
-  wire::PeerTime timestamp;    // of the newest alive message; equal and older ones have been seen
-  wire::Envelope envelope;     // that message, in a buffer of its own
+  wire::PeerTime timestamp;    // the newest alive message's; equal and older ones have been seen
+  wire::Envelope envelope;     // the newest alive message, in a buffer of its own
   base::Bytes metadata;
   gossip::Peer peer;
   std::string internal_endpoint;                // empty: unknown

@@ -43,7 +43,7 @@ class OwnAlive {
   const base::Bytes& metadata() const { return metadata_; }
   // The newest one; empty before the first.
   const wire::Envelope& latest() const { return latest_; }
-  const wire::PeerTime& timestamp() const { return timestamp_; }  // of the newest that was begun
+  const wire::PeerTime& timestamp() const { return timestamp_; }  // the newest that was begun
 
  private:
   void Begin();
@@ -57,7 +57,7 @@ class OwnAlive {
   wire::PkiId pki_id_;
   base::Bytes identity_;
   base::SteadyTime start_;
-  base::SteadyTime identity_until_;  // for peers that meet this one only now
+  base::SteadyTime identity_until_;  // until then new peers get the identity, too
   std::string external_endpoint_;
   base::Bytes metadata_;
   wire::PeerTime timestamp_;

@@ -102,7 +102,7 @@ void Responder::Respond(const comm::ReceivedMessage& message, const gossip::Peer
   response.alive.reserve(roster_.table().alive() + 1);
   response.dead.reserve(roster_.table().dead());
   for (const auto& [pki_id, record] : roster_.table().members()) {
-    // Within the organisation everything is shown of everybody, as of this node.
+    // Members of the own organisation see everything about each other, as they do about this node.
     const bool everything = own == Disclosure::kEverything && record.is_own;
     Show(record.envelope, everything ? Disclosure::kEverything : Disclose(self_.organization, record.peer, requester),
          record.alive ? response.alive : response.dead);

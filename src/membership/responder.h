@@ -37,8 +37,8 @@ class Responder {
     comm::ReceivedMessagePtr message;
     gossip::Ticket ticket;
     std::size_t next = 0;      // alive entries, then dead ones
-    wire::PkiId last{};        // of the element before; all zero: none yet
-    std::size_t checking = 0;  // whose signatures are being checked
+    wire::PkiId last{};        // the previous element's; all zero: none yet
+    std::size_t checking = 0;  // elements whose signatures are being checked
     bool posted = false;       // an event that goes on is under way
   };
 

@@ -41,7 +41,7 @@ class Roster {
   void AdoptDead(const Sighting& sighting);
   // No effect unless it is alive.
   void PresumeDead(const wire::PkiId& pki_id);
-  // Its identity is gone or was replaced.
+  // Removes a member whose identity is gone or was replaced.
   void Purge(const wire::PkiId& pki_id, const char* reason);
 
   // Calls `observer` when a member became alive, dead or forgotten, or moved: once per event, however much changed.
@@ -63,7 +63,7 @@ class Roster {
   base::Counter& resurrections_;
   base::Counter& deaths_;
   MemberTable table_;
-  std::uint64_t version_ = 0;  // of the table
+  std::uint64_t version_ = 0;  // the table's version
   base::SteadyTime unchanged_since_;
   std::optional<base::SteadyTime> armed_;
   base::Handle timer_;

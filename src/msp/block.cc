@@ -75,7 +75,7 @@ base::Result<Payload> ReadPayload(base::ByteView envelope) {
   return payload;
 }
 
-// Not with the protobuf library: it writes to stderr about every text that is not UTF-8, and refuses lengths that Go
+// The protobuf library is not used: it writes to stderr about every text that is not UTF-8, and refuses lengths that Go
 // accepts.
 bool ReadChannelHeader(base::ByteView encoded, TransactionInfo& info) {
   FieldReader reader(encoded);

@@ -29,7 +29,7 @@ struct AnchorPeer {
 // An organisation of /Channel/Application. Gossip knows it by its MSP id, not by the name of its group.
 struct ApplicationOrganization {
   std::string msp_id;
-  std::vector<AnchorPeer> anchor_peers;  // those with a host and a port
+  std::vector<AnchorPeer> anchor_peers;  // only entries with a host and a port
   std::string group;                     // the last one with this MSP id, in order of name
 
   friend bool operator==(const ApplicationOrganization&, const ApplicationOrganization&) = default;

@@ -22,7 +22,7 @@ struct Deserializers {
 struct IdentityVerdict {
   std::string organization;            // MSP id of the MSP that can deserialise it, valid or not; else empty
   base::Result<IdentityPtr> identity;  // validated
-  std::string channel;                 // that validated it; empty: the local MSP
+  std::string channel;                 // the channel that validated it; empty: the local MSP
 };
 
 IdentityVerdict JudgeIdentity(const Deserializers& deserializers, base::ByteView serialized);

@@ -17,7 +17,7 @@ using base::Fail;
 // Timers are steady, certificates expire by the wall clock, which may jump: look again at least this often.
 constexpr base::Duration kLongestExpiryTimer = std::chrono::hours(24);
 constexpr base::Duration kExpirySlack = std::chrono::milliseconds(1);
-// Until a suspect is validated again for which the crypto had no room.
+// The pause before a suspect is validated again if the crypto service had no room for it.
 constexpr base::Duration kBusyPause = std::chrono::milliseconds(10);
 
 }  // namespace
@@ -26,7 +26,7 @@ struct IdentityMapper::State : std::enable_shared_from_this<State> {
   struct Record {
     // First what every verification looks at.
     base::SteadyTime last_used;
-    std::uint64_t last_use = 0;  // of all uses, in their order
+    std::uint64_t last_use = 0;  // counts all uses, in their order
     base::Bytes identity;
     std::string organization;
     base::WallTime not_after{};
@@ -286,7 +286,7 @@ void IdentityMapper::State::Pump(std::uint64_t sweep_id) {
 
 void IdentityMapper::State::OnSuspectValidated(std::uint64_t sweep_id, const wire::PkiId& pki_id,
                                                const base::Result<IdentityInfo>& info) {
-  if (!info && info.error().code == ErrorCode::kExhausted) {  // which says nothing about the identity
+  if (!info && info.error().code == ErrorCode::kExhausted) {  // says nothing about the identity
     sweeps.at(sweep_id).running[pki_id] = environment.executor.After(kBusyPause, [this, sweep_id, pki_id] {
       Sweep& sweep = sweeps.at(sweep_id);
       const auto pause = sweep.running.extract(pki_id);  // holds what runs here

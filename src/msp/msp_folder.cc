@@ -62,7 +62,7 @@ const std::string* FindFile(const MspFolder& folder, std::string_view config_pat
   return it == files.end() ? nullptr : &it->second;
 }
 
-// Why the files of a subfolder are no PEM: " (ca.der: it is DER...)"; nothing if there are none.
+// Explains why the files of a subfolder are no PEM: " (ca.der: it is DER...)"; nothing if there are none.
 std::string Reasons(const MspFolder& folder, const std::string& subfolder) {
   std::vector<std::string> reasons;
   for (const auto& [name, content] : FilesOf(folder, subfolder)) {
@@ -101,7 +101,7 @@ class FolderReader {
     for (const auto& [name, content] : FilesOf(folder_, subfolder)) {
       if (DecodePem(content)) {
         field.Add(std::string(content));
-      } else if (!name.starts_with('.')) {  // as file managers and version control leave them
+      } else if (!name.starts_with('.')) {  // file managers and version control leave such files
         warnings_.push_back(fmt::format("{}/{}: skipped, {}", subfolder, name, DescribeNonPem(content)));
       }
     }

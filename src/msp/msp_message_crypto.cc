@@ -189,7 +189,7 @@ struct MspMessageCrypto::State {
   LocalMsp local;
   MspMessageCryptoConfig config;
   DeserializersPtr deserializers;
-  std::uint64_t generation = 0;  // of deserializers: a job begun before a change has nothing to say after it
+  std::uint64_t generation = 0;  // counts changes of deserializers: a job from before one is void
   VerdictCache verdicts;
   IdentityDigests digests;
   using SignersByChannel = std::map<std::string, BlockSigners>;

@@ -19,7 +19,7 @@ namespace grapevine::msp {
 // How an error begins that a folder of files can explain better.
 inline constexpr const char* kNoAdministrators = "admins is empty and no OU means admin";
 
-// One of NodeOUs: the name of an OU and, if the configuration names a certificate, who must have issued it.
+// One of NodeOUs: the name of an OU and, if the configuration names a certificate, the CA that must have issued it.
 struct NodeOu {
   std::string name;
   std::optional<std::string> certifiers_identifier;

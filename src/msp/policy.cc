@@ -53,7 +53,7 @@ class ImplicitMetaPolicy : public RuledPolicy {
 
  private:
   std::size_t threshold_;
-  std::string name_;  // of the sub-policies
+  std::string name_;  // the sub-policies' name
   std::vector<PolicyPtr> sub_policies_;
   MspManagerPtr manager_;
 };

@@ -39,7 +39,7 @@ class Policy {
 };
 using PolicyPtr = std::shared_ptr<const Policy>;
 
-// Which versions of a common.SignaturePolicyEnvelope are good: policies of chaincodes ignore them.
+// The accepted versions of a common.SignaturePolicyEnvelope. Policies of chaincodes ignore the version.
 enum class PolicyVersions { kZero, kAll };
 // `envelope` is a serialised common.SignaturePolicyEnvelope, nested as deep as Go's library allows. kInvalid for a
 // refused version, a missing rule or an index out of range.

@@ -21,7 +21,7 @@ constexpr std::uint32_t kIdBytesField = 2;
 
 Result<SerializedIdentity> ParseSerializedIdentity(base::ByteView serialized) {
   if (serialized.empty()) return Fail(ErrorCode::kInvalid, "the identity is empty");
-  // Not with the protobuf library: it writes to stderr about every text that is not UTF-8.
+  // The protobuf library is not used: it writes to stderr about every text that is not UTF-8.
   base::ByteView msp_id;
   base::ByteView id_bytes;
   wire::FieldReader reader(serialized);

@@ -144,7 +144,7 @@ class SignaturePolicy : public RuledPolicy {
   }
 
  private:
-  // Which signers a rule has taken already: each counts once.
+  // The signers that a rule has taken already: each counts once.
   using Used = std::vector<bool>;
 
   // Greedy, in order, without going back. On success `used` has what the rule took, otherwise it is unchanged.

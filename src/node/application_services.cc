@@ -31,7 +31,7 @@ base::Handle ApplicationServices::Offer(const std::string& channel, follower::Fo
                                                    .private_blocks = private_blocks,
                                                    .more = std::move(more)})
                          .first->second;
-  // Before any listener, so that they see the height that has been reached.
+  // This observer comes before any listener, so that they see the height that has been reached.
   offered.growth = follower.OnGrowth([this, channel] { Grown(channel); });
   if (snapshots_) snapshots_->AddChannel(channel, follower);
   Grown(channel);

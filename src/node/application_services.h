@@ -106,7 +106,7 @@ class ApplicationServices {
   bool stopped_ = false;
   std::unique_ptr<ChaincodeSupport> chaincodes_;
   std::unique_ptr<SnapshotQueue> snapshots_;                     // null: none are made
-  std::unique_ptr<services::SnapshotService> snapshot_service_;  // likewise, and after Stop
+  std::unique_ptr<services::SnapshotService> snapshot_service_;  // null in the same case, and after Stop
   std::map<std::string, Offered> channels_;
   // Null before the first channel.
   std::unique_ptr<services::BlockEvents> events_;

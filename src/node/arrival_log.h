@@ -25,18 +25,18 @@ struct BlockArrival {
   std::uint64_t number = 0;
   ArrivalWay way = ArrivalWay::kUnknown;
   wire::PkiId peer{};        // the sender, if it came by gossip
-  base::Endpoint orderer{};  // likewise from the ordering service
+  base::Endpoint orderer{};  // the sender, if it came from the ordering service
 };
 
 struct ArrivalLogConfig {
   base::Duration patience = std::chrono::minutes(1);  // without a reader: then it writes no more, and forgets
-  std::size_t max_arrivals = 2000;                    // of more the newest
+  std::size_t max_arrivals = 2000;                    // only the newest are kept
 };
 
 // Records only while it has a reader. One executor.
 class ArrivalLog {
  public:
-  // Both must outlive it.
+  // `executor` and `gossip` must outlive this object.
   ArrivalLog(base::Executor& executor, channel::GossipService& gossip, ArrivalLogConfig config = {})
       : executor_(executor), gossip_(gossip), config_(config) {}
   ArrivalLog(const ArrivalLog&) = delete;
@@ -44,7 +44,7 @@ class ArrivalLog {
 
   struct News {
     std::vector<BlockArrival> arrivals;
-    std::uint64_t next = 0;  // for the next Read
+    std::uint64_t next = 0;  // the cursor for the next Read
   };
   // Everything from `next` on, in order of time; 0: all that is kept.
   News Read(std::uint64_t next);

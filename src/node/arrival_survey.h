@@ -21,8 +21,8 @@ struct ArrivalSurveyConfig {
   base::Duration patience = std::chrono::seconds(30);          // without a call of Take: then it asks nobody any more
   base::Duration interval = std::chrono::seconds(1);           // between two questions to one peer, if they are few
   base::Duration least_pause = std::chrono::milliseconds(40);  // between any two questions
-  base::Duration timeout = std::chrono::seconds(3);            // of connecting, and of an answer
-  base::Duration retry = std::chrono::seconds(10);             // of a peer that did not answer
+  base::Duration timeout = std::chrono::seconds(3);            // bounds connecting, and an answer
+  base::Duration retry = std::chrono::seconds(10);             // the pause for a peer that did not answer
   std::size_t max_peers = 200;                                 // asked, each over a connection of its own
   std::size_t max_kept = 50'000;                               // arrivals that wait for Take; of more the newest
 };
@@ -48,7 +48,8 @@ class ArrivalSurvey {
   ArrivalSurvey(const ArrivalSurvey&) = delete;
   ArrivalSurvey& operator=(const ArrivalSurvey&) = delete;
 
-  // What has become known since the last call; for one caller, who calls again and again. The first call begins.
+  // Returns what has become known since the last call. There is one caller, which polls; its first call starts the
+  // survey.
   std::vector<Sighting> Take();
   // It was asked, and is no node.
   bool IsForeign(const wire::PkiId& peer) const;
@@ -61,7 +62,7 @@ class ArrivalSurvey {
     bool is_foreign = false;
     bool is_silent = false;  // a node that does not tell us
     base::SteadyTime not_before{};
-    base::Duration ahead{};  // of the peer's clock: this one's
+    base::Duration ahead{};  // this node's clock minus the peer's
     base::Duration doubt = base::Duration::max();
     base::SteadyTime compared{};
     base::Handle step{};  // connecting, signing, asking; under way until `is_busy` ends
@@ -81,7 +82,7 @@ class ArrivalSurvey {
   base::Bytes identity_;
   const ArrivalSurveyConfig config_;
   bool is_asking_ = false;
-  std::size_t place_ = 0;  // of the next one among the members
+  std::size_t place_ = 0;  // the next one's index among the members
   std::uint64_t own_next_ = 0;
   std::map<wire::PkiId, Asked> asked_;
   std::vector<Sighting> found_;

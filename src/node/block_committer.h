@@ -70,7 +70,7 @@ class BlockCommitter final : public ledger::BlockSink {
   // Whether the newest verified block is a configuration block that is not durable yet; none follows it before it is.
   bool is_storing_configuration() const { return configuration_.has_value(); }
 
-  // Not set: why verified blocks cannot be stored at the moment.
+  // Holds an error while verified blocks cannot be stored.
   const base::Result<void>& health() const { return writer_.health(); }
   // The newest verdict against a block: which one and why. Others may offer a good copy of it.
   const std::optional<base::Error>& last_refusal() const { return last_refusal_; }

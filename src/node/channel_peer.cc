@@ -230,7 +230,7 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
 void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool is_config) {
   if (is_config) {
     if (const auto applied = ApplyConfiguration(block); !applied) {
-      const auto stopped = setup_.stopped;  // which destroys this
+      const auto stopped = setup_.stopped;  // destroys this object
       return stopped(base::Wrap(applied.error(), "the configuration of block {} cannot be applied", number).error());
     }
   }
@@ -238,7 +238,7 @@ void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool
   if (follower_) follower_->HeightChanged();
   if (private_data_ && !follower_) private_data_->HeightChanged();  // else when the block is judged
   if (ordered_) ordered_->HeightChanged();
-  const auto committed = setup_.committed;  // which may destroy this
+  const auto committed = setup_.committed;  // may destroy this object
   if (committed) committed(number);
 }
 

@@ -85,7 +85,7 @@ struct ChannelPeerParts {
   delivery::Dialer& orderers;
   ApplicationServices* services;               // null: nothing is offered to applications
   base::Bytes identity;                        // own serialised identity
-  const services::Members* members = nullptr;  // for `services`
+  const services::Members* members = nullptr;  // passed to `services`
   OrdererServices* relay = nullptr;            // null: other peers get nothing in the place of an orderer
   ArrivalLog* arrivals = nullptr;              // hears of the blocks that gossip has not brought; null: nobody does
 };

@@ -31,7 +31,7 @@ class EndorsedChannel final : public endorsement::Channel {
  private:
   // A pending request for the state.
   struct Question {
-    std::uint64_t height = 0;  // of the chain when it came
+    std::uint64_t height = 0;  // the chain's height when it came
     UseState use;
     base::Task done;
     base::Handle growth{};

@@ -39,7 +39,7 @@ class LedgerWriter {
 
   std::size_t pending() const { return pending_.size(); }
   std::size_t pending_bytes() const { return pending_bytes_; }
-  // Not set: why blocks cannot be stored at the moment.
+  // Holds an error while blocks cannot be stored.
   const base::Result<void>& health() const { return health_; }
 
  private:

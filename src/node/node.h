@@ -54,7 +54,8 @@ class Node {
   ChannelPeer* FindChannel(const std::string& channel);
   std::vector<std::string> Channels() const;
 
-  // Why discovery does not list this peer, for people; empty if it does or if the configuration alone decides it.
+  // Explains why discovery does not list this peer, for people; empty if it does or if the configuration alone decides
+  // it.
   const std::string& listing_obstacle() const { return listing_obstacle_; }
   const wire::PkiId& pki_id() const { return gossip_.Self().pki_id; }
   channel::GossipService& gossip() { return gossip_; }

@@ -29,7 +29,7 @@ class OrdererServices {
   OrdererServices(const OrdererServices&) = delete;
   OrdererServices& operator=(const OrdererServices&) = delete;
 
-  // Until the handle is destroyed, which comes before the end of `ledger` and of this object.
+  // Serves a channel until the handle is destroyed, which must happen before the end of `ledger` and of this object.
   base::Handle Offer(const std::string& channel, services::OrderedChannel& ledger);
   // Peers hear that the node stops, as long as this object and the server live.
   void Stop();
@@ -45,7 +45,7 @@ class OrdererServices {
   std::size_t channels_ = 0;
   base::Handle farewell_;                                  // while nothing is offered any more
   std::unique_ptr<services::OrdererBlocks> blocks_;        // null: the methods do not exist
-  std::unique_ptr<services::OrdererBroadcast> envelopes_;  // likewise, and after Stop
+  std::unique_ptr<services::OrdererBroadcast> envelopes_;  // null in the same case, and after Stop
 };
 
 }  // namespace grapevine::node

@@ -40,12 +40,12 @@ class SnapshotQueue final : public services::SnapshotRequests {
     Channel(base::Workers& workers, follower::Follower& of) : follower(of), changes(workers, base::WorkKind::kDisk) {}
 
     follower::Follower& follower;
-    base::JobSequence changes;  // of the requests on the disk
+    base::JobSequence changes;  // changes of the requests on the disk
     bool is_read = false;
     std::set<std::uint64_t> pending;
     std::optional<std::uint64_t> making;
     base::Handle growth;
-    base::Handle job;  // that makes it
+    base::Handle job;  // the job that makes it
   };
 
   void WasRead(const std::string& name, base::Result<std::set<std::uint64_t>> pending);

@@ -12,7 +12,7 @@ namespace grapevine::node {
 class SupplyMonitor {
  public:
   using Find = std::function<Supply()>;                   // asked at each look
-  using Changed = std::function<void(bool is_supplied)>;  // as an event of its own; may be null
+  using Changed = std::function<void(bool is_supplied)>;  // runs as an event of its own; may be null
 
   SupplyMonitor(base::Executor& executor, SupplyConfig config, Find find, Changed changed);
 

@@ -14,10 +14,10 @@ struct SupplyConfig {
 
 // What is found at a look.
 struct Supply {
-  std::uint64_t height = 0;    // of the own ledger
+  std::uint64_t height = 0;    // the own ledger's height
   std::uint64_t known = 0;     // the greatest that others advertise
   bool has_source = false;     // an orderer is connected, or others bring blocks
-  std::uint64_t failures = 0;  // of connections to orderers in a row
+  std::uint64_t failures = 0;  // failed connections to orderers in a row
 };
 
 // A pure state machine: its owner polls it at each interval.

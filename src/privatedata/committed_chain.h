@@ -19,7 +19,7 @@ namespace grapevine::privatedata {
 struct HashedKey {
   std::string key_hash;
   std::string value_hash;
-  std::uint64_t block = 0;  // of the transaction that wrote it last
+  std::uint64_t block = 0;  // the block of the transaction that wrote it last
   std::uint64_t transaction = 0;
 };
 

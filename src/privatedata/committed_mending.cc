@@ -40,7 +40,7 @@ Result<std::string> CommittedStore::DamageMark() const {
   return std::move(*mark).value_or("");
 }
 
-// After a crash on the way the earlier progress is there, and all of this is done again.
+// A crash on the way leaves the earlier progress, so that all of this is done again.
 Result<void> CommittedStore::Mend(const FindEnd& find_end, const GatherProgress& progress) {
   progress_ = progress;  // IsOver needs it
   expired_to_ = 0;

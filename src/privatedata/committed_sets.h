@@ -17,7 +17,7 @@ struct CommittedSet {
   base::ByteView collection;
   base::ByteView hash;                         // SHA-256 of the private read-write set
   std::vector<const state::KeyWrite*> writes;  // with hashes instead of key and value
-  std::string key_hashes;                      // of all keys that the private set names, 32 bytes each
+  std::string key_hashes;                      // all keys that the private set names, 32 bytes each
 
   bool Names(base::ByteView key_hash) const;
 };

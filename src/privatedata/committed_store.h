@@ -56,10 +56,10 @@ struct GatherProgress {
 // A value of a key that a purge has removed.
 struct PurgedValue {
   SetPlace place;   // where it was written
-  std::string key;  // as chaincodes have it
+  std::string key;  // the unhashed key
 };
 
-// Both included.
+// A range that includes both ends.
 struct BlockRange {
   std::uint64_t first = 0;
   std::uint64_t last = 0;
@@ -183,8 +183,9 @@ class CommittedStore : public CommittedReader {
 
   // What the index says of its damage; empty: nothing.
   base::Result<std::string> DamageMark() const;
-  // After damage: records may be gone, and removed ones may be back. Puts in order what is left, and counts it; the
-  // blocks have to tell what is not. `progress` is that from now on. Takes as long as reading everything.
+  // Mends the store after damage, when records may be gone, and removed ones may be back. Puts in order what is left,
+  // and counts it; the blocks have to tell what is not. `progress` is that from now on. Takes as long as reading
+  // everything.
   base::Result<void> Mend(const FindEnd& find_end, const GatherProgress& progress);
 
  private:
@@ -208,7 +209,7 @@ class CommittedStore : public CommittedReader {
   std::set<CollectionName> changed_uses_;
   base::IndexBatch batch_;
   std::uint64_t expired_to_ = 0;       // nothing is left that goes with blocks up to this one
-  std::optional<BlockRange> garbage_;  // as the index says
+  std::optional<BlockRange> garbage_;  // the range that the index records
   std::optional<BlockRange> new_garbage_;
   std::vector<PurgedValue> purged_values_;
 };

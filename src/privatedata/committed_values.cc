@@ -65,7 +65,7 @@ Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteVi
 
 Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
                                    const std::function<bool(ByteView, ByteView)>& visit) const {
-  // Which keys were written last by each transaction; what many have written is read once.
+  // Groups the keys by the transaction that wrote them last, so that each transaction's set is read once.
   std::map<state::Version, std::map<std::string, std::string>> by_version;  // hash of the key, of the value
   const auto scanned = state_.Scan(state::HashedNamespace(chaincode, collection), {}, {},
                                    [&](ByteView key_hash, const state::StoredValue& value) {

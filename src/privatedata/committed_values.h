@@ -14,14 +14,14 @@ namespace grapevine::privatedata {
 
 struct KeyValue {
   std::string value;
-  state::Version version;  // that of the hashed key, unless the value is an older one
+  state::Version version;  // the hashed key's version, unless the value is an older one
 };
 
 // The world state says which keys there are, and what their values hash to; the values are in the sets that are held.
 // Any thread; all calls block on the disk.
 class CommittedValues {
  public:
-  // Both must outlive it.
+  // `sets` and `state` must outlive this object.
   CommittedValues(const CommittedReader& sets, const state::StateReader& state) : sets_(sets), state_(state) {}
 
   // The newest value that is here of a key that exists; nothing if there is none.

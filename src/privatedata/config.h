@@ -27,32 +27,32 @@ struct StoreConfig {
 struct PrivateDataLimits {
   std::size_t max_set_bytes = 100UL << 20;     // one set with its names and configuration; what gRPC lets through
   std::size_t max_name_bytes = 4096;           // transaction id, chaincode and collection together
-  std::size_t max_config_bytes = 1UL << 20;    // of the collection's configuration
+  std::size_t max_config_bytes = 1UL << 20;    // the largest collection configuration
   std::uint64_t max_bytes = 64ULL << 30;       // kept for one channel
   std::size_t max_waiting_bytes = 1UL << 30;   // received and not durable yet
   std::size_t max_group_bytes = 16UL << 20;    // written together, but at least one set
   std::size_t max_purged = 1000;               // sets removed at a time
-  std::size_t max_digests = 100'000;           // of one request; the first ones are answered
-  std::size_t max_blocks = 500;                // that these name; the first ones are answered
-  std::size_t max_requests = 1000;             // that wait for an answer
-  std::size_t max_requests_per_peer = 50;      // of these of one peer
+  std::size_t max_digests = 100'000;           // per request; the first ones are answered
+  std::size_t max_blocks = 500;                // blocks named per request; the first ones are answered
+  std::size_t max_requests = 1000;             // requests that wait for an answer
+  std::size_t max_requests_per_peer = 50;      // waiting requests per peer
   std::size_t max_answers = 4;                 // being read at a time, for all peers
   std::size_t max_answers_per_peer = 2;        // being read or on their way to one peer
-  std::size_t max_answer_bytes = 64UL << 20;   // of one response, but at least one set
-  std::size_t max_unsent_bytes = 256UL << 20;  // of responses on their way; the larger ones become shorter
-  std::size_t max_gathered_blocks = 5;         // whose private data is brought together by one job, while pushes wait
+  std::size_t max_answer_bytes = 64UL << 20;   // per response, but at least one set is sent
+  std::size_t max_unsent_bytes = 256UL << 20;  // responses on their way; the larger ones become shorter
+  std::size_t max_gathered_blocks = 5;         // blocks that one job gathers, while pushes wait
 
-  std::size_t max_snapshot_keys = 1000;  // of the state with which a ledger begins, likewise
+  std::size_t max_snapshot_keys = 1000;  // keys of a snapshot's state that one job looks at
 
   // Asking others for missing sets.
-  std::size_t max_wanted = 10'000;                           // at a time
-  std::size_t max_asked_peers = 8;                           // at a time; each has one request
-  std::size_t first_request_sets = 16;                       // asked of a peer that has not answered yet
-  std::size_t max_request_sets = 1000;                       // asked of one that answers quickly
-  std::size_t good_answer_bytes = 16UL << 20;                // after a larger answer a peer is asked for less
-  std::size_t max_unjudged_bytes = 256UL << 20;              // of answers; beyond it nobody is asked
-  std::size_t max_variants = 100;                            // of one set in one answer; the first ones are looked at
-  base::Duration request_timeout = std::chrono::seconds(1);  // then others are asked
+  std::size_t max_wanted = 10'000;                                // at a time
+  std::size_t max_asked_peers = 8;                                // at a time; each has one request
+  std::size_t first_request_sets = 16;                            // asked of a peer that has not answered yet
+  std::size_t max_request_sets = 1000;                            // asked of one that answers quickly
+  std::size_t good_answer_bytes = 16UL << 20;                     // after a larger answer a peer is asked for less
+  std::size_t max_unjudged_bytes = 256UL << 20;                   // answers not checked yet; beyond it no peer is asked
+  std::size_t max_variants = 100;                                 // per set in one answer; the first ones are looked at
+  base::Duration request_timeout = std::chrono::seconds(1);       // then others are asked
   base::Duration late_answer_timeout = std::chrono::seconds(10);  // after that, then nothing more is expected
 };
 

@@ -239,7 +239,7 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
   if (height == 0) return Gathered();
   if (!store_.progress()) store_.SetProgress({.next = height, .older = 0, .older_end = height});
   GatherProgress progress = *store_.progress();
-  if (progress.next < chain.first_block()) {  // of an earlier ledger, which ended before this one begins
+  if (progress.next < chain.first_block()) {  // left by an earlier ledger, which ended before this one
     progress.next = chain.first_block();
     progress.older = 0;
     progress.older_end = progress.next;
@@ -313,7 +313,7 @@ Result<std::vector<bool>> Gatherer::Complete(CommittedChain& chain, std::span<co
     auto missing = store_.FindMissing(place);
     if (!missing) return std::unexpected(missing.error());
     if (!*missing) {
-      right.push_back(true);  // of no use any more
+      right.push_back(true);  // no longer needed
       continue;
     }
     auto content = (*missing)->hash.empty() ? CheckBySnapshot(chain, place, **missing, set.rwset)

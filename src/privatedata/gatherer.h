@@ -25,7 +25,7 @@ namespace grapevine::privatedata {
 struct Gathered {
   std::vector<MissingSet> missing;  // noted just now
   std::size_t wrong = 0;            // pushed sets that are not what the transactions say
-  std::size_t blocks = 0;           // that were looked at
+  std::size_t blocks = 0;           // blocks that were looked at
   bool more = false;                // there are more of them
 };
 
@@ -51,10 +51,10 @@ class Gatherer {
   base::Result<Gathered> Gather(CommittedChain& chain, base::WallTime now);
   // A set of this transaction was pushed just now: too late, if the transaction is committed.
   base::Result<Gathered> LookAgain(CommittedChain& chain, const std::string& tx_id, base::WallTime now);
-  // Which of these sets are what was committed, or are not missing any more. Those are kept.
+  // Tells for each set whether it is what was committed, or is no longer missing. The right ones are kept.
   base::Result<std::vector<bool>> Complete(CommittedChain& chain, std::span<const ReceivedSet> sets);
 
-  // After an error, before anything else: reads again what is there.
+  // Reads again what is there. Call it after an error, before anything else.
   void Reload() {
     store_.Reload();
     pushed_.Reload();

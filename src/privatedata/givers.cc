@@ -7,7 +7,7 @@
 namespace grapevine::privatedata {
 namespace {
 
-// After so many requests without an answer in a row a peer is left out for so long.
+// A peer is left out for kAlone after this many unanswered requests in a row.
 constexpr std::uint32_t kMaxSilences = 5;
 constexpr base::Duration kAlone = std::chrono::seconds(30);
 

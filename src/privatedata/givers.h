@@ -28,7 +28,7 @@ class PeersAsked {
  public:
   AskedPeer* Find(const wire::PkiId& peer);
   const AskedPeer* Find(const wire::PkiId& peer) const;
-  // Unless it is there.
+  // Adds a peer unless it is there already.
   void Add(const wire::PkiId& peer);
   std::vector<wire::PkiId> All() const;
 
@@ -47,7 +47,7 @@ class Givers {
  public:
   struct Choice {
     wire::PkiId peer;
-    std::size_t max_sets = 0;  // of the request in which the set may be
+    std::size_t max_sets = 0;  // the limit of the request that the set may join
     bool busy = false;         // has no room now, and is worth waiting for
   };
 
@@ -82,8 +82,8 @@ class Givers {
     std::uint64_t lot = 0;  // decides between equally good ones
     State state = State::kFree;
     std::size_t capacity = 0;  // while collecting: of the request
-    std::size_t room = 0;      // of it, what is left
-    std::size_t max_sets = 0;  // of the next request
+    std::size_t room = 0;      // what is left of that limit
+    std::size_t max_sets = 0;  // the next request's limit
     std::uint32_t silences = 0;
     bool wrong = false;  // what it gave last
     base::SteadyTime alone_until{};

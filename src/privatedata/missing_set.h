@@ -11,7 +11,7 @@
 
 namespace grapevine::privatedata {
 
-// Which private read-write set of the chain it is.
+// The place of a private read-write set in the chain.
 struct SetPlace {
   std::uint64_t block = 0;
   std::uint64_t transaction = 0;  // its index in the block
@@ -34,7 +34,7 @@ struct MissingSet {
   std::string tx_id;
   std::string hash;                        // SHA-256 of the set, as the block has it
   std::vector<std::string> organizations;  // MSP ids of the collection's members
-  std::vector<wire::PkiId> endorsers;      // of these organisations: had it first
+  std::vector<wire::PkiId> endorsers;      // the endorsers in these organisations, which had it first
 };
 
 }  // namespace grapevine::privatedata

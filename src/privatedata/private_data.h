@@ -103,7 +103,7 @@ class PrivateData {
   void OnChange(std::function<void()> changed) { writer_.OnChange(std::move(changed)); }
   // What is there in detail. Any thread, as long as the index is there.
   CommittedReader reader() const { return reader_; }
-  // Both are null if nothing is judged here.
+  // These are null if nothing is judged here.
   BlockCompanion* companion() { return companion_ ? &*companion_ : nullptr; }
   const AskedPeers* asked() const { return collector_ ? &collector_->asked() : nullptr; }
 

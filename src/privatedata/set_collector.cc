@@ -14,7 +14,7 @@ constexpr int kPausesPerRound = 10;
 constexpr std::size_t kPageSets = 1000;
 // Rounds whose pauses are shorter may come before everybody is there.
 constexpr base::Duration kPatience = std::chrono::seconds(16);
-// After that the log tells that something is missing, unless the configuration says when.
+// The log reports missing data after this time, unless the configuration sets another.
 constexpr base::Duration kUntold = std::chrono::seconds(60);
 // Then a loss ends even if nobody is there who could be asked.
 constexpr base::Duration kLongestLoneliness = std::chrono::hours(1);

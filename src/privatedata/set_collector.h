@@ -61,18 +61,18 @@ class SetCollector {
   base::Histogram& round_durations_;
   SetRequester requester_;
   AskedPeers asked_;
-  std::set<wire::PkiId> members_;  // of the channel, when it was looked last
+  std::set<wire::PkiId> members_;  // the channel's members at the last look
 
   // A round goes through everything that is missing, a page at a time.
   bool active_ = false;      // a round is under way or due
   bool has_news_ = false;    // sets went missing since it began
   bool is_in_vain_ = false;  // since the last round began nothing has come, and nothing else is missing
-  bool is_alone_ = false;    // for some of it nobody was there who could have been asked
+  bool is_alone_ = false;    // no peer could be asked for some of it
   base::Duration pause_;
   base::SteadyTime due_;
   base::SteadyTime since_;
   base::SteadyTime page_since_;
-  std::optional<SetPlace> last_;  // of the page before
+  std::optional<SetPlace> last_;  // the end of the previous page
   base::Handle step_;
 };
 

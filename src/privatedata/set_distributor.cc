@@ -13,7 +13,7 @@ using base::Result;
 
 namespace {
 
-// Until then a node that has just joined a channel may not have met its members.
+// A node that has just joined a channel may need this long to meet its members.
 constexpr base::Duration kMeetingOthers = std::chrono::seconds(15);
 constexpr base::Duration kNextLook = std::chrono::milliseconds(200);
 
@@ -108,7 +108,7 @@ bool SetDistributor::MayStillMeetOthers() const {
   return environment_.executor.Now() + kNextLook < since_ + kMeetingOthers;
 }
 
-// Before anything is sent, so that what cannot be endorsed is nowhere.
+// Plans everything before anything is sent, so that data that cannot be endorsed reaches no peer.
 Result<void> SetDistributor::Plan(Distribution& distribution) {
   const auto peers = parts_.gossip.PeersOfChannel(channel_);  // some may have gone since they were judged
   std::size_t bytes = 0;

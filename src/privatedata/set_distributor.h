@@ -57,7 +57,7 @@ class SetDistributor {
   struct Share {
     EndorsedSet set;
     CollectionTerms terms{};
-    std::set<wire::PkiId> members{};  // whom the collection admits
+    std::set<wire::PkiId> members{};  // the peers that the collection admits
     std::vector<comm::RemotePeer> receivers{};
 
     // The number of receivers that must acknowledge the set. A collection may require more than it lets have the set.

@@ -35,7 +35,7 @@ std::optional<SetPlace> TakeNewestFirst(base::ByteView in);
 std::string CollectionKey(const CollectionName& name);
 std::optional<CollectionName> TakeCollection(base::ByteView in);
 
-// Behind the number of the block with which the set goes.
+// Returns a set's key below the number of the block with which it expires.
 std::string ExpiryKey(std::uint64_t block, const SetPlace& place);
 
 // A version is a block and the index of a transaction in it.

@@ -83,10 +83,10 @@ class SetRequester::Impl {
 
   Givers givers_;
   std::map<SetPlace, WantedPtr> wanted_;
-  std::set<WantedPtr, InChainOrder> waiting_;  // of these: to be asked for
+  std::set<WantedPtr, InChainOrder> waiting_;  // the sets still to be asked for
   std::map<wire::PkiId, Request> requests_;
   std::map<std::uint64_t, Answer> unjudged_;
-  std::size_t unjudged_bytes_ = 0;  // of these
+  std::size_t unjudged_bytes_ = 0;  // their total size
   std::uint64_t next_answer_ = 1;
   bool step_soon_ = false;
   base::Handle late_step_;
@@ -140,7 +140,7 @@ void SetRequester::Impl::Release(const WantedPtr& wanted) {
 void SetRequester::Impl::NotFound(const SetPlace& place) {
   const WantedPtr wanted = wanted_.at(place);
   Remove(wanted);
-  const auto tell = observers_.not_found;  // which may destroy this object
+  const auto tell = observers_.not_found;  // may destroy this object
   tell(wanted->set, wanted->asked.All());
 }
 
@@ -279,12 +279,12 @@ void SetRequester::Impl::Tell(Answer answer, std::vector<ReceivedSet> received) 
        destroyed = base::Handle(lifetime_.Guard([this, id] { Judged(id, {}); }))](
           const std::vector<bool>& right) mutable { judge(right); };
   environment_.executor.Post(lifetime_.Guard([this, received = std::move(received), done = std::move(done)]() mutable {
-    const auto tell = observers_.received;  // which may destroy this object
+    const auto tell = observers_.received;  // may destroy this object
     tell(std::move(received), std::move(done));
   }));
 }
 
-// Once for each answer; what comes after that finds nothing.
+// Takes the verdicts on an answer. A second call for the same answer does nothing.
 void SetRequester::Impl::Judged(std::uint64_t id, const std::vector<bool>& right) {
   const auto judged = unjudged_.extract(id);
   if (judged.empty()) return;

@@ -153,7 +153,7 @@ class SetResponder::Impl {
   using Id = statetransfer::AnswerTurns::Id;
   struct Answer {
     std::map<std::uint64_t, WantedSets> wanted;  // by block
-    std::vector<FoundSet> found;                 // of the block that is being looked at
+    std::vector<FoundSet> found;                 // the sets of the block that is being looked at
     std::map<std::string, bool> admits;          // by policy, whether it admits the requester
     ReadSets read;
     std::size_t max_bytes = 0;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t kPurgesPerRetention = 100;
 // Compared with what is kept by one job.
 constexpr std::uint64_t kMaxBlocksPerJob = 100;
-// After a job that the disk refused.
+// The pause after a job that the disk refused.
 constexpr base::Duration kRetryPause = std::chrono::seconds(1);
 
 }  // namespace

@@ -26,7 +26,7 @@ namespace grapevine::privatedata {
 // Borrowed; must outlive the writer and the workers' jobs.
 struct SetWriterParts {
   base::KeyValueIndex& index;
-  ledger::BlockReader blocks;  // of the ledger, which has `height` of them
+  ledger::BlockReader blocks;  // the ledger's blocks, `height` of them
   std::uint64_t height = 0;
   std::string organization;  // own MSP id
   GetCommittedChain chain;   // empty: nothing is judged here, and sets are kept as they were pushed
@@ -119,7 +119,7 @@ class SetWriter {
   std::vector<Comparison> comparisons_;
   std::optional<Job> job_;
   std::size_t waiting_bytes_ = 0;                // with those that are being written
-  std::map<wire::PkiId, std::size_t> bytes_of_;  // of these, by sender; none is 0
+  std::map<wire::PkiId, std::size_t> bytes_of_;  // their size by sender; no entry is 0
   std::uint64_t height_;
   std::uint64_t checked_to_;  // without a chain: blocks below it have been compared with what is kept
   std::uint64_t purged_at_ = 0;

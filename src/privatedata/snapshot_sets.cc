@@ -148,7 +148,7 @@ Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, CommittedC
     left -= std::min(left, keys->size());
     if (!keys->empty()) progress.snapshot_key = CollectionKey(*next) + keys->back().key_hash;
   }
-  if (left > 0) progress.snapshot_key.clear();  // that was all
+  if (left > 0) progress.snapshot_key.clear();  // all keys are done
   return notes.Write();
 }
 

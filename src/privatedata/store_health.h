@@ -18,7 +18,7 @@ class StoreHealth {
   StoreHealth(const StoreHealth&) = delete;
   StoreHealth& operator=(const StoreHealth&) = delete;
 
-  // After each job of the store.
+  // Call this after each job of the store.
   void Update(const StoreOutcome& outcome);
 
   // Describes the problem for people; empty if there is none. The text stays the same while nothing changes.

@@ -38,7 +38,7 @@ struct StoreWork {
 
 // Private data that was here and is being looked for.
 struct StoreLoss {
-  std::uint64_t end = 0;  // of blocks below it
+  std::uint64_t end = 0;  // the loss concerns blocks below this one
   base::WallTime since{};
 
   friend bool operator==(const StoreLoss&, const StoreLoss&) = default;

@@ -138,7 +138,7 @@ Result<void> TransientStore::Load() {
   return {};
 }
 
-// After an error it is unknown what the index holds: it is read again before the next change.
+// Writes a batch. An error leaves unknown what the index holds, so it is read again before the next change.
 Result<void> TransientStore::Write(const base::IndexBatch& batch, bool sync) {
   if (batch.changes.empty()) return {};
   auto written = index_.Write(batch, sync);

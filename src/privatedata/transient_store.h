@@ -36,7 +36,7 @@ struct PushedSet {
   SetName name;
   base::Bytes rwset;               // serialised kvrwset.KVRWSet
   base::Bytes collection_configs;  // serialised protos.CollectionConfigPackage
-  std::uint64_t height = 0;        // from which its age counts
+  std::uint64_t height = 0;        // its age counts from this height
   wire::PkiId sender;
 
   std::size_t size() const {
@@ -55,7 +55,7 @@ struct StoreUse {
 
 // A set as a reader finds it, without its content.
 struct StoredSet {
-  std::string id;  // for TransientReader::Read
+  std::string id;  // the argument for TransientReader::Read
   base::Bytes collection_configs;
   std::size_t bytes = 0;
 };
@@ -114,7 +114,7 @@ class TransientStore {
   base::Result<Taken> Take(const SetName& name, base::ByteView hash, base::IndexBatch& batch);
   void Reload() { loaded_ = false; }
 
-  // After damage of the index: of a set without content or configuration the rest goes, too.
+  // Mends the store after damage of the index: a set that lacks its content or configuration is removed entirely.
   base::Result<void> Mend();
 
   const StoreUse& use() const { return use_; }

@@ -16,8 +16,8 @@ namespace grapevine::query {
 class Collator {
  public:
   Collator();
-  // That of selectors for what the field `_id` says: numbers, false, null, true, objects, arrays, texts; texts by
-  // bytes.
+  // Returns the order that selectors use for the field `_id`: numbers, false, null, true, objects, arrays, texts; texts
+  // by bytes.
   static Collator ForIds() { return Collator(nullptr); }
 
   // Below 0: `a` is first.

@@ -16,7 +16,7 @@ namespace {
 
 struct Steps {
   std::size_t left;
-  std::size_t place = 0;  // of the last one
+  std::size_t place = 0;  // the last step's place
 };
 
 // PCRE2 calls it before each part of the pattern that it tries. Its own limit is for each place where a match may

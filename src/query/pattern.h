@@ -26,7 +26,7 @@ class Pattern {
   static constexpr std::size_t kStride = 16;
   // Patterns of many thousand characters have as many steps from each place of the text instead.
   static constexpr std::uint32_t kMaxStepsOfLong = 10'000;
-  static constexpr std::uint32_t kMaxKilobytes = 16 << 10;  // of memory for them; a match that needs more fails
+  static constexpr std::uint32_t kMaxKilobytes = 16 << 10;  // their memory; a match that needs more fails
 
   // kInvalid, and why.
   static base::Result<Pattern> Compile(const std::string& text);

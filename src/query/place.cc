@@ -269,7 +269,7 @@ class TermReader {
   ByteView rest_;
 };
 
-// Behind the version and the tag: the size, and what zlib has made.
+// Unpacks what follows the version and the tag: the size, and zlib's output.
 std::optional<std::string> Unpack(ByteView packed) {
   if (packed.size() < 4) return std::nullopt;
   std::uint32_t size = 0;

@@ -15,7 +15,7 @@ using base::Result;
 
 namespace {
 
-constexpr ByteView kTypes[] = {"null", "boolean", "number", "string", "array", "object"};  // as in Value
+constexpr ByteView kTypes[] = {"null", "boolean", "number", "string", "array", "object"};  // in Value's order
 
 // Evaluates conditions. What CouchDB cannot evaluate fails all around it, up to the next condition on elements.
 class Matcher {
@@ -163,7 +163,7 @@ class Matcher {
   }
 
   const Collator id_order_ = Collator::ForIds();
-  const Collator* order_;  // of the field that is looked at, and of all in it
+  const Collator* order_;  // the order for the current field, and all in it
   bool has_failed_ = false;
 };
 

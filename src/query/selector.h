@@ -1,5 +1,5 @@
-// Which documents a query wants: CouchDB's selectors (Mango), with all their operators but $text, and with what is
-// peculiar about them. The words of its errors are CouchDB's.
+// Selects the documents that a query wants: CouchDB's selectors (Mango), with all their operators but $text, and with
+// what is peculiar about them. The words of its errors are CouchDB's.
 #pragma once
 
 #include <cstdint>
@@ -48,8 +48,8 @@ struct Condition {
   FieldPath field = {};
   Value argument = {};
   std::optional<Pattern> pattern = {};
-  bool is_inverted = false;              // of a field that exists
-  std::vector<Condition> children = {};  // of conditions, and one for elements
+  bool is_inverted = false;              // inverts the test of a field that exists
+  std::vector<Condition> children = {};  // the combined conditions, or the one for elements
 };
 
 // One thread at a time.

@@ -17,7 +17,7 @@ namespace {
 struct FieldOperator {
   std::string_view name;
   Operator op;
-  Operator opposite;  // the same one: there is none
+  Operator opposite;  // equal to the operator if there is none
 };
 
 constexpr std::array kFieldOperators = {

@@ -28,7 +28,7 @@ std::optional<std::string> EncodeMetadataValue(base::ByteView key, base::ByteVie
 class HeaderBlock {
  public:
   explicit HeaderBlock(std::size_t max_bytes) : max_bytes_(max_bytes) {}
-  // Beyond max_bytes fields are dropped and `too_large` is set.
+  // Adds a field. Fields beyond max_bytes are dropped, and `too_large` is set.
   void Add(base::ByteView name, base::ByteView value);
 
   bool too_large = false;

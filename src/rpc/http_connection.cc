@@ -15,7 +15,7 @@ using base::StatusCode;
 namespace {
 constexpr std::size_t kBatchBytes = 64UL << 10;  // one write to the socket
 constexpr std::size_t kTurnBytes = 512UL << 10;  // per turn of the loop, so that others have theirs
-constexpr base::Duration kFarewell = 1s;         // for a client to close after GOAWAY
+constexpr base::Duration kFarewell = 1s;         // a client's time to close after GOAWAY
 // The time for which an answer waits to go out with other data. gRPC's libraries ping with every message that they
 // receive, to measure the connection, and need no answer to each.
 constexpr base::Duration kAnswerDelay = 10ms;
@@ -122,7 +122,7 @@ void HttpConnection::Flush() {
   std::size_t budget = kTurnBytes;
   while (WriteBatch(budget)) {
     if (budget > 0) continue;
-    // Until then what handlers add schedules nothing: BeforeWait would go on in this turn.
+    // Output that handlers add schedules nothing until this runs: BeforeWait would go on in this turn.
     loop_.Post([weak = weak_from_this()] {
       const auto self = weak.lock();
       if (!self) return;

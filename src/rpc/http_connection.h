@@ -39,7 +39,7 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   ~HttpConnection() override;
 
   void Start(Callbacks callbacks);
-  // After `secured`.
+  // These may be used after `secured`.
   std::shared_ptr<StreamCore> Open(std::string_view method, const base::CallOptions& options);
   const base::PeerInfo& peer() const { return *peer_; }
   // Replaces Callbacks::closed.
@@ -73,12 +73,12 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   Link link_;
   Callbacks callbacks_;
   std::shared_ptr<const base::PeerInfo> peer_ = std::make_shared<base::PeerInfo>();
-  std::unique_ptr<Session> session_;  // from OnSecured on
+  std::unique_ptr<Session> session_;  // exists from OnSecured on
   bool closed_ = false;
   bool flush_scheduled_ = false;
   bool leaving_ = false;  // alive_timer_ waits for the client to close
   base::Handle flush_;
-  bool answer_waits_ = false;  // for other output, until answer_
+  bool answer_waits_ = false;  // waits for other output, until answer_
   base::Handle answer_;
   base::SteadyTime last_received_{};
   base::SteadyTime pinged_at_{};

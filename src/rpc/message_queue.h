@@ -23,7 +23,7 @@ class MessageQueue {
 
  private:
   base::RingQueue<base::Bytes> messages_;
-  std::size_t front_written_ = 0;  // of the first message, prefix included
+  std::size_t front_written_ = 0;  // bytes of the first message, prefix included
   std::size_t bytes_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Which handler serves which method.
+// The table of methods and the handlers that serve them.
 #pragma once
 
 #include <cstdint>

@@ -28,7 +28,7 @@ struct SessionLimits {
   // Client: after so many calls a connection ends in good order, for a new one. HTTP/2 has no numbers for more.
   std::uint32_t max_calls = 1U << 30;
   std::size_t max_header_list_bytes = 16UL << 10;
-  std::size_t max_kept_header_bytes = 64UL << 20;  // of the requests whose streams are open
+  std::size_t max_kept_header_bytes = 64UL << 20;  // all requests whose streams are open
   // What the remote may send on a stream before the consumer reads: the initial window until a second message has been
   // read, and the maximum once a message larger than the window is being received for a consumer that waits for it.
   std::uint32_t initial_window_bytes = 64U << 10;
@@ -57,7 +57,7 @@ struct ClientOptions {
   bool allow_unix = false;
   SessionLimits limits;
   Keepalive keepalive{.interval = 60s, .timeout = 20s};
-  // Between attempts of one dial: doubled from the first to the last.
+  // The pause between attempts of one dial doubles from the first value to the last.
   base::Duration first_retry = 50ms;
   base::Duration last_retry = 1s;
   // The time that an address gets to answer while the name has further addresses. The last one gets the rest of the

@@ -1,4 +1,4 @@
-// Which connections go through an HTTP proxy, as Go's programs read it from HTTPS_PROXY and NO_PROXY.
+// Decides which connections go through an HTTP proxy, as Go's programs read it from HTTPS_PROXY and NO_PROXY.
 //
 // Pure functions.
 #pragma once

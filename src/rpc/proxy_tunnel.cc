@@ -17,7 +17,7 @@ using base::Fail;
 namespace {
 
 constexpr std::size_t kMaxAnswerBytes = 64UL << 10;
-constexpr std::size_t kMaxReasonLength = 100;  // of what a remote gives as its reason
+constexpr std::size_t kMaxReasonLength = 100;  // cuts the reason that a remote gives
 constexpr std::string_view kAnswerEnd = "\r\n\r\n";
 
 // "200 OK" of "HTTP/1.1 200 OK"; empty if it is another protocol.

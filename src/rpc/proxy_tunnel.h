@@ -13,7 +13,7 @@ namespace grapevine::rpc {
 // What is said to a proxy for a way to `target`.
 std::string TunnelRequest(const Proxy& proxy, const base::Endpoint& target);
 
-// Its answer, which comes in pieces.
+// The proxy's answer, which comes in pieces.
 class TunnelAnswer {
  public:
   // Reads what has come, and nothing behind the answer: that belongs to the server behind the proxy. True when the way

@@ -23,7 +23,7 @@ class Resolver {
   using Found = std::move_only_function<void(Addresses)>;
   static constexpr base::Duration kRemembered = std::chrono::seconds(5);
 
-  // Both must outlive it.
+  // `loop` and `workers` must outlive this object.
   Resolver(base::IoLoop& loop, base::Workers& workers) : loop_(loop), workers_(workers) {}
   Resolver(const Resolver&) = delete;
   Resolver& operator=(const Resolver&) = delete;

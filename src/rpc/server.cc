@@ -35,7 +35,7 @@ std::string DialableHost(const std::string& host) {
 
 struct Listener {
   Socket socket;
-  std::unique_ptr<UnixSocketFile> file;  // of a unix socket only
+  std::unique_ptr<UnixSocketFile> file;  // only a unix socket has one
   Endpoint address;                      // where it can be dialled
 };
 
@@ -119,7 +119,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     std::shared_ptr<HttpConnection> connection;
     std::string client;  // its address, for ServerOptions::refused
     Handle timeout;      // until it is ready
-    Handle open;         // from then on: counts its end
+    Handle open;         // set once it is ready: counts its end
   };
 
   void AcceptAvailable() {
@@ -237,13 +237,13 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   TlsContext tls_{TlsContext::Role::kServer};
   std::shared_ptr<SharedBuffers> buffers_ = std::make_shared<SharedBuffers>(loop_);
   Socket listener_;
-  std::unique_ptr<UnixSocketFile> file_;  // of a unix socket only
+  std::unique_ptr<UnixSocketFile> file_;  // only a unix socket has one
   Endpoint address_;
   std::unique_ptr<base::IoWatch> watch_;
   MethodTable methods_;
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, Entry> connections_;
-  std::set<std::uint64_t> unauthenticated_;  // of these, whose handshake is not over
+  std::set<std::uint64_t> unauthenticated_;  // connections whose handshake is not over
   Handle accept_pause_;
   base::Task drained_;
   Handle drain_;

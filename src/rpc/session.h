@@ -137,12 +137,12 @@ class Session {
   std::size_t held_ = 0;  // received, not yet read by consumers
   std::size_t owed_ = 0;  // window of the connection held back
 
-  std::size_t kept_header_bytes_ = 0;  // of the requests whose streams are open
+  std::size_t kept_header_bytes_ = 0;  // all requests whose streams are open
 
   static constexpr std::size_t kPingBytes = 8;
-  std::optional<std::array<std::uint8_t, kPingBytes>> ping_;  // of the remote, not yet answered
+  std::optional<std::array<std::uint8_t, kPingBytes>> ping_;  // the remote's ping, not yet answered
   FloodGuard idle_frames_;
-  std::uint32_t long_calls_over_ = 0;  // whose clients may give them up at the same moment
+  std::uint32_t long_calls_over_ = 0;  // ended calls that clients may cancel at the same moment
   base::SteadyTime last_ping_{};
   bool ping_seen_ = false;
   bool sent_since_ping_ = false;

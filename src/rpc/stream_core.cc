@@ -349,7 +349,7 @@ void StreamCore::GrowWindow(std::uint32_t bytes) {
 void StreamCore::DeliverEnd() {
   if (!remote_ended || ended_ || handler_ == nullptr || delivering_ || finish_) return;
   auto self = shared_from_this();
-  if (!held_.empty()) return;  // for lack of credit
+  if (!held_.empty()) return;  // they wait for credit
   if (reader_.mid_message() && (!trailers_ || trailers_->ok())) {
     Violated(MakeStatus(StatusCode::kInternal, "the stream ended inside a message"));
     return;

@@ -72,7 +72,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
 
   // Kept for the session.
   std::int32_t id = 0;      // 0 as soon as HTTP/2 has closed the stream
-  std::int32_t number = 0;  // the same, but for ever
+  std::int32_t number = 0;  // the stream's id, which is never reset
   bool headers_sent = false;
   bool deferred = false;  // HTTP/2 waits to be told of more output
   bool remote_ended = false;
@@ -104,7 +104,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
 
   MessageQueue queue_;
   std::size_t unsent_ = 0;
-  std::size_t prepared_ = 0;  // of queue_, already announced in a frame header
+  std::size_t prepared_ = 0;  // bytes of queue_ already announced in a frame header
   bool half_closed_ = false;
   std::optional<base::Status> finish_;
   bool dropping_ = false;

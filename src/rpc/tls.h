@@ -69,7 +69,7 @@ using TlsTrustSource = std::function<std::shared_ptr<const TlsTrust>()>;
 struct TlsClientConfig {
   TlsIdentitySource identity;  // may return null: no certificate is shown
   TlsTrustSource trust;
-  std::string server_name = {};  // that certificates of servers must have; empty: the host that is dialled
+  std::string server_name = {};  // the name that servers' certificates must have; empty: the dialled host
 };
 
 struct TlsServerConfig {

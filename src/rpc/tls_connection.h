@@ -49,7 +49,7 @@ class TlsConnection {
   // The farewell, so that the other side can tell an end from an attack.
   void WriteCloseNotify(std::string& out);
 
-  // After the handshake. DER; empty when the other side showed none.
+  // Returns the remote's certificate in DER, after the handshake; empty if it showed none.
   base::Bytes remote_certificate() const;
   const base::Bytes& local_certificate() const { return local_certificate_; }
 
@@ -62,6 +62,6 @@ class TlsConnection {
   std::unique_ptr<Native> native_;
   base::Bytes local_certificate_;
 };
-using TlsChannel = TlsConnection;  // for programs that know it by this name
+using TlsChannel = TlsConnection;  // the former name, kept for programs
 
 }  // namespace grapevine::rpc

@@ -63,7 +63,7 @@ std::string SubjectText(const X509_NAME* name) {
   return text;
 }
 
-// Why a certificate that is shown is refused.
+// Explains why a certificate is refused.
 std::string Explain(X509_STORE_CTX* verification, TlsRole role) {
   const int error = X509_STORE_CTX_get_error(verification);
   X509* const certificate = X509_STORE_CTX_get_current_cert(verification);

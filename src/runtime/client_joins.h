@@ -28,7 +28,7 @@ follower::Follower* FindBeginning(Peer& peer, const std::string& channel);
 // One executor.
 class ClientJoins final : public services::ChannelControl {
  public:
-  // Both are borrowed and must outlive it.
+  // `executor` and `peer` are borrowed and must outlive this object.
   ClientJoins(base::Executor& executor, Peer& peer, base::Logger log)
       : executor_(executor), peer_(peer), log_(std::move(log)), resets_(peer) {}
 

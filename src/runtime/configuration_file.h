@@ -16,7 +16,7 @@ ProcessEnvironment ReadProcessEnvironment();
 std::string ReadVariable(const ProcessEnvironment& environment, const std::string& name);
 
 struct LoadedConfiguration {
-  std::string path;  // of the file that was read
+  std::string path;  // the file that was read
   config::ConfigReading
       reading;  // paths absolute or relative to the process; peer.address detected where Fabric does so
 };

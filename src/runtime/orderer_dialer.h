@@ -32,7 +32,7 @@ class OrdererDialer final : public delivery::Dialer {
                 base::Metrics* metrics = nullptr);
   ~OrdererDialer() override;
 
-  // Besides the errors of rpc::GrpcTransport::DialOnce: kInvalid for authorities that are no certificates.
+  // Fails like rpc::GrpcTransport::DialOnce, and with kInvalid for authorities that are no certificates.
   base::Handle Dial(const delivery::OrdererAddress& address, base::Duration timeout,
                     std::move_only_function<void(base::Result<std::unique_ptr<base::Connection>>)> done) override;
   base::Bytes client_certificate() const override;

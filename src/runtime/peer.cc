@@ -354,7 +354,7 @@ void Peer::Kill() {
 }
 
 void Peer::Stop(base::Task done) {
-  if (services_) services_->Stop();  // which tells listeners while the server shuts down
+  if (services_) services_->Stop();  // tells listeners while the server shuts down
   if (relay_) relay_->Stop();
   membership_changes_.Reset();
   channels_->SetNode(nullptr, nullptr, nullptr);

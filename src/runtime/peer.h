@@ -63,7 +63,7 @@ struct PeerOptions {
   PeerFiles files;
   PeerHooks hooks;
   std::string log_name = "gossip";
-  std::optional<std::uint64_t> seed;  // of its randomness; nothing: the operating system's
+  std::optional<std::uint64_t> seed;  // seeds its randomness; nothing: the operating system's
   // Open waits neither for the ledgers, so that each channel is joined when its own is open (OpeningChannels), nor for
   // the store of private data.
   bool opens_in_background = false;
@@ -201,8 +201,8 @@ class Peer {
   std::unique_ptr<node::Node> node_;
   base::Handle membership_changes_;
   std::uint64_t durable_incarnation_ = 0;
-  std::uint64_t reserved_incarnation_ = 0;  // for the next node: durable, and used by none yet; 0: none is
-  std::stop_source stop_;                   // of jobs that take long
+  std::uint64_t reserved_incarnation_ = 0;  // the next node's: durable, and not used yet; 0: none
+  std::stop_source stop_;                   // cancels long jobs
   base::Lifetime lifetime_;
 };
 

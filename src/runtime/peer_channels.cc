@@ -100,7 +100,7 @@ std::unexpected<base::Error> NotIn(const std::string& channel) {
   return Fail(ErrorCode::kNotFound, "the peer is not in channel '{}'", channel);
 }
 
-// Before it leaves, so that a crash in between does not join it again.
+// Marks the channel before leaving it, so that a crash in between does not join it again.
 Result<void> MarkLeft(DataFolder& data, const std::string& channel) {
   return data.HasLedger(channel) ? data.MarkLeft(channel) : Result<void>();  // it may have been removed
 }
@@ -111,7 +111,7 @@ std::vector<std::string> PemOf(const std::vector<msp::CertificatePtr>& certifica
   return texts;
 }
 
-// Not an error: a later configuration may know the certificate, and an earlier one, by which a channel is joined, need
+// Only warns: a later configuration may know the certificate, and an earlier one, by which a channel is joined, need
 // not.
 void CheckOwnIdentity(const PeerChannelsParts& parts, const std::string& name, const msp::ChannelConfig& config) {
   const auto own = config.msp_manager().Deserialize(parts.identity.serialized_identity);
@@ -325,7 +325,7 @@ Result<void> PeerChannels::Take(const std::string& name, Result<StoredChannel> s
   return {};
 }
 
-// Before gossip hears of it: what it asks about identities, and whom TLS trusts.
+// Updates identities and TLS trust with a configuration before gossip hears of it.
 Result<void> PeerChannels::UseConfig(const std::string& name, msp::ChannelConfigPtr config) {
   if (config->channel_id() != name) {
     return Fail(ErrorCode::kCorrupt, "the configuration is that of channel '{}'", config->channel_id());

@@ -35,7 +35,7 @@ struct PeerChannelsParts {
   const msp::LocalMsp& identity;  // in force, as are the files
   const PeerFiles& files;
   base::FileSystem& disk;
-  std::stop_token stop;  // of jobs that take long
+  std::stop_token stop;  // cancels long jobs
   // The node takes part in a channel, also after it was replaced.
   std::function<void(const std::string& channel)> taking_part;
 };
@@ -89,12 +89,12 @@ class PeerChannels {
   };
   struct Channel {
     State state = State::kLeft;
-    bool is_leaving = false;                 // as soon as the disk has it
+    bool is_leaving = false;                 // set once the disk has the mark
     msp::ChannelConfigPtr config;            // by which others are trusted; null when the ledger is closed
     std::unique_ptr<ledger::Ledger> ledger;  // until nothing is written any more
-    std::size_t users = 0;                   // of its folder: jobs, and the ledger
+    std::size_t users = 0;                   // users of its folder: jobs, and the ledger
     std::vector<base::Task> waiting;         // until there are none
-    std::stop_source stop;                   // of opening its ledger
+    std::stop_source stop;                   // cancels opening its ledger
     base::Handle opening;                    // what is open goes with it: nobody else could open it
   };
   using OpenFolder = std::move_only_function<base::Result<StoredChannel>()>;

@@ -111,7 +111,7 @@ class Checker {
     }
   }
 
-  // Not errors: the peer starts, and takes the renewed one up when it comes.
+  // These are only warnings: the peer starts, and takes up the renewed certificate when it comes.
   void CheckExpiry(std::string_view key, const std::string& path, const msp::Certificate& certificate) {
     if (now_ > certificate.not_after()) {
       Warn(key, path,
@@ -260,7 +260,7 @@ class Checker {
 
 }  // namespace
 
-// Not std::stable_sort, whose library code clang refuses as deprecated.
+// This avoids std::stable_sort, whose library code clang refuses as deprecated.
 void SortBySeverity(ConfigFindings& findings) {
   ConfigFindings sorted;
   for (const auto severity : {config::Severity::kError, config::Severity::kWarning, config::Severity::kNote}) {

@@ -32,7 +32,7 @@ constexpr std::string_view kOverrides = "peer.deliveryclient.addressOverrides";
 
 constexpr std::string_view kCertificate = "CERTIFICATE";  // also TRUSTED CERTIFICATE, as openssl writes it
 constexpr const char* kKeys = "keystore";
-constexpr std::size_t kMaxNames = 5;  // of entries, in one message
+constexpr std::size_t kMaxNames = 5;  // entries named in one message
 constexpr const char* kWantedFolder = "it must be the folder with signcerts, keystore, cacerts";
 
 // Describes a folder that contains nothing of an MSP.

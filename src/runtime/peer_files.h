@@ -20,7 +20,7 @@ inline constexpr msp::MspVersion kLocalMspVersion = msp::MspVersion::kV3_0;
 struct PeerFiles {
   msp::MspFolder msp;          // with the keys of key_store_folder, if that is set, as "keystore"
   TlsMaterial tls;             // TLS off: empty
-  TlsMaterial operations_tls;  // as server only; TLS off: empty
+  TlsMaterial operations_tls;  // used as a server only; empty if TLS is off
   std::vector<delivery::OrdererOverride> overrides;
   // What is to be said though it works: entries that are skipped, TLS that is off.
   config::ConfigFindings warnings;

@@ -34,7 +34,7 @@ class Application {
   // The transactions of the next block. Those with private data were endorsed meanwhile, so that it must reach all
   // members; if there are none, one without.
   std::vector<std::string> TakeNext(std::size_t bytes);
-  // That went with transactions so far.
+  // The number of private sets that went with transactions so far.
   std::uint64_t private_sets() const { return private_sets_; }
 
  private:

@@ -1,4 +1,4 @@
-// How blocks get along: how long they take to everybody, who stands still, how long it takes to catch up.
+// Measures blocks: how long they take to reach all peers, which peers stand still, and how long it takes to catch up.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class BlockMeter final : public Meter {
  private:
   struct Block {
     base::SteadyTime ordered;
-    std::optional<base::Duration> slowest{};  // of those that had everything before it
+    std::optional<base::Duration> slowest{};  // among the peers that had everything before it
   };
   // A peer in a channel.
   struct Follower {

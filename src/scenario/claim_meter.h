@@ -22,7 +22,7 @@ class ClaimMeter final : public Meter {
 
  private:
   static constexpr std::size_t kLooksApart = 10;
-  static constexpr std::size_t kMostClaims = 100;  // that are looked at each time, so that large networks stay quick
+  static constexpr std::size_t kMostClaims = 100;  // looked at each time, so that large networks stay quick
 
   void TakeHeights();
   void LookAt(MachineIndex listener);

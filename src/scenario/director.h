@@ -41,7 +41,7 @@ class Director {
   base::Task AddHostilePeers(const Event& event);
 
   Stage& stage_;
-  base::Random random_;  // of its own, so that chosen machines do not depend on what the nodes do
+  base::Random random_;  // separate, so that chosen machines do not depend on what the nodes do
   OnEvent on_event_;
   std::function<void()> happened_;
   base::SteadyTime begun_{};

@@ -16,7 +16,7 @@ struct EventKind {
   std::string_view name;
   Action action;
   Targets targets;
-  Need lasts;  // for
+  Need lasts;  // the field `for`
   Need by = Need::kNo;
   Need every = Need::kNo;
   Need from = Need::kNo;

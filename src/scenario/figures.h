@@ -14,7 +14,7 @@ enum class Unit { kTime, kBytes, kCount };
 struct FigureKind {
   std::string_view name;  // in scenarios and JSON
   Unit unit;
-  std::string_view meaning;  // for people; the figure follows
+  std::string_view meaning;  // shown to people before the figure
 };
 
 // Returns all kinds of figures in the order of reports.
@@ -25,7 +25,7 @@ const FigureKind* FindFigure(std::string_view name);
 struct Figure {
   std::int64_t value = 0;  // nanoseconds, bytes, or a number
   bool is_open = false;    // it was still growing when the run ended
-  std::string where = {};  // whom it was measured at, if that says something
+  std::string where = {};  // the machine where it was measured, if that matters
 };
 
 using Figures = std::map<std::string, Figure, std::less<>>;

@@ -7,7 +7,7 @@
 namespace grapevine::scenario {
 
 struct LibraryScenario {
-  std::string_view name;  // of the file, without .yaml
+  std::string_view name;  // the file's name without .yaml
   std::string_view text;
 };
 

@@ -14,7 +14,7 @@ namespace grapevine::scenario {
 std::string PeerName(const Organization& organization, std::size_t index);  // peer0.org1
 std::string OrdererName(std::size_t index);                                 // orderer0
 
-// Which machines a word stands for.
+// The machines that a word stands for.
 struct Meaning {
   enum class Kind {
     kNamed,   // `machines`

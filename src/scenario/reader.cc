@@ -28,7 +28,7 @@ config::ConfigValues CoreOf(Supply supply) {
   const bool elects = supply == Supply::kLeader;
   return {{"peer.gossip.useLeaderElection", elects ? "true" : "false"},
           {"peer.gossip.orgLeader", elects ? "false" : "true"},
-          {"peer.gossip.sendBuffSize", "200"},  // as in Fabric's sample file
+          {"peer.gossip.sendBuffSize", "200"},  // the value in Fabric's sample file
           {"peer.gossip.state.enabled", elects ? "true" : "false"},
           {"peer.deliveryclient.blockGossipEnabled", elects ? "true" : "false"}};
 }

@@ -53,7 +53,7 @@ class Recorder final : public Meter {
   std::map<wire::PkiId, MachineIndex> by_id_;
   std::map<std::string, view::Traffic> traffic_;  // by type
   Streams streams_;                               // open ones
-  // Which peer sent a block to whom first.
+  // The peer that first sent each block to each machine.
   std::map<std::tuple<MachineIndex, std::string, std::uint64_t>, Bringer> bringers_;
 };
 

@@ -30,7 +30,7 @@ struct Outcome {
   std::uint64_t seed = 0;
   Figures figures;
   std::vector<Violation> violations;  // empty: all is as expected
-  std::vector<Event> events;          // as they happened, with the machines that were chosen
+  std::vector<Event> events;          // in order of time, with the machines that were chosen
   std::vector<Remark> remarks;        // after a violation: the last log lines of those involved
   base::Duration simulated{};
   bool interrupted = false;  // figures are as of then, and nothing is judged
@@ -38,7 +38,7 @@ struct Outcome {
 
 struct RunOptions {
   std::function<bool()> stop{};    // asked every virtual tenth of a second; true interrupts the run
-  view::Record* record = nullptr;  // for the page: empty, and filled by the run
+  view::Record* record = nullptr;  // an empty record that the run fills, for the page
 };
 
 // Runs a scenario. The same scenario and seed give the same outcome on every machine. Touches nothing outside of

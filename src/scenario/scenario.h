@@ -43,12 +43,12 @@ struct Region {
   Group members;
 };
 
-// Between every machine of one group and every machine of another. What is not set stays as it was.
+// The link between every machine of one group and every machine of another. What is not set stays as it was.
 struct Link {
   std::vector<Group> between;  // each with each, in both directions
   Group from;                  // or one direction only
   Group to;
-  std::optional<base::Duration> latency;  // of one direction
+  std::optional<base::Duration> latency;  // one way
   std::optional<base::Duration> jitter;   // on top of the latency; a tenth of it if not set
   std::optional<std::uint64_t> bytes_per_second;
   std::optional<std::uint32_t> loss_per_million;
@@ -59,7 +59,7 @@ struct Link {
 struct Load {
   std::size_t blocks = 30;
   base::Duration every = 1s;
-  std::uint64_t bytes = 20'000;  // of transactions in a block
+  std::uint64_t bytes = 20'000;  // transaction bytes per block
 };
 
 enum class Action {
@@ -85,7 +85,7 @@ struct Event {
   Action action = Action::kStop;
   base::Duration at{};
   Group who{};
-  std::optional<base::Duration> lasts{};  // for; nothing: to the end
+  std::optional<base::Duration> lasts{};  // the field `for`; nothing: to the end
   base::Duration every{};                 // not zero: one after the other, so long apart
   base::Duration by{};                    // kSlowDisk, kSlowReader, kClock: how much
   Group from{};                           // kCut: only from these; empty: from everybody else

@@ -1,4 +1,4 @@
-// Why a run failed: the shortest list of events that still makes it fail.
+// Finds why a run failed: the shortest list of events that still makes it fail.
 #pragma once
 
 #include <cstddef>

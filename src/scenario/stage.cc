@@ -14,7 +14,7 @@ namespace {
 
 constexpr char kOrdererOrganization[] = "OrdererOrg";
 
-std::string EndpointOf(const std::string& machine) { return machine + ":7051"; }  // as simulation::Host
+std::string EndpointOf(const std::string& machine) { return machine + ":7051"; }  // simulation::Host's rule
 
 // Relays give blocks only of channels whose configuration they know. Of this one the simulated world looks at nothing.
 msp::ChannelConfigPtr ConfigOf(const std::string& channel) {

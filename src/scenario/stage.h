@@ -74,7 +74,7 @@ class Stage {
     simulation::Host* host = nullptr;
     std::unique_ptr<simulation::NodePeer> peer{};  // null: an orderer
     std::unique_ptr<Orderer> orderer{};            // null: a peer, or it does not run
-    std::unique_ptr<EndorsingPeer> endorser{};     // of a peer with private data, while it runs
+    std::unique_ptr<EndorsingPeer> endorser{};     // exists while a peer with private data runs
     Orderer::Withheld withheld{};                  // by an orderer
     bool joins_later = false;
     bool was_started = false;
@@ -95,7 +95,7 @@ class Stage {
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;
 
-  // Before the start; must outlive it.
+  // Adds an observer, which must outlive the stage. Call it before the start.
   void Observe(StageObserver& observer) { observers_.push_back(&observer); }
   // Everybody who does not join later.
   void StartAll();

@@ -7,7 +7,7 @@
 namespace grapevine::scenario {
 namespace {
 
-constexpr base::Duration kShortestRetransmission = 200ms;  // of Linux
+constexpr base::Duration kShortestRetransmission = 200ms;  // Linux's minimum
 
 void Change(simulation::LinkModel& model, const Link& link) {
   if (link.latency) {

@@ -68,7 +68,7 @@ class Swarm {
   }
 
   std::string DrawOrganizations() {
-    constexpr std::size_t kMostPeers = 9;  // of all
+    constexpr std::size_t kMostPeers = 9;  // all organisations together
     std::string text = "organizations:\n";
     const std::size_t count = 1 + random_.Below(3);
     for (std::size_t i = 1; i <= count; ++i) {
@@ -115,7 +115,7 @@ class Swarm {
       parts.push_back(fmt::format("bandwidth: {}", OneOf({"2 Mbit/s", "50 Mbit/s"})));
     return fmt::format("{}", fmt::join(parts, ", "));
   }
-  // Between some of the machines, perhaps in one direction only.
+  // Draws an event for the links between some machines, perhaps in one direction only.
   std::string DrawLinkEvent() {
     if (random_.Chance(1, 3)) return DrawLink(/*passes=*/true);
     const std::string from = DrawMachines();
@@ -211,7 +211,7 @@ class Swarm {
   Words peers_;
   Words channels_;
   std::size_t orderers_ = 0;
-  std::size_t joining_ = 0;  // of peers_, the last ones; 0: none
+  std::size_t joining_ = 0;  // how many of the last peers_ join late
 };
 
 }  // namespace

@@ -22,7 +22,7 @@ class TrafficMeter final : public Meter {
  private:
   const Stage& stage_;
   bool has_begun_ = false;
-  std::vector<std::size_t> regions_;  // of each machine; 0: none
+  std::vector<std::size_t> regions_;  // each machine's region; 0: none
   std::vector<std::uint64_t> sent_;   // bytes of each machine
   std::uint64_t messages_ = 0;
   std::uint64_t bytes_ = 0;

@@ -29,7 +29,7 @@ namespace {
 
 constexpr std::uint32_t kMaxBatch = 10;
 
-constexpr int kFirstFailure = 400;  // of the statuses of responses
+constexpr int kFirstFailure = 400;  // the first response status that is a failure
 
 const testnet::Member& Client() { return TransactionMaker::Signers().organizations().front().users.back(); }
 

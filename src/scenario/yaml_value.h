@@ -21,7 +21,7 @@ class Complaint : public std::runtime_error {
  public:
   Complaint(const YAML::Mark& mark, const std::string& text)
       : std::runtime_error(text), line_(mark.line + 1), column_(mark.column + 1) {}
-  int line() const { return line_; }  // from 1
+  int line() const { return line_; }  // counts from 1
   int column() const { return column_; }
 
  private:

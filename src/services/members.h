@@ -25,8 +25,8 @@ struct Member {
   base::Endpoint endpoint;   // where this peer reaches it
   // Where everybody does; empty: hidden from other organisations and from applications.
   std::string external_endpoint;
-  std::uint64_t height = 0;                   // of its ledger; 0 in Members::Known
-  std::vector<wire::Chaincode> chaincodes{};  // which it can execute
+  std::uint64_t height = 0;                   // its ledger's height; 0 in Members::Known
+  std::vector<wire::Chaincode> chaincodes{};  // the chaincodes that it can execute
   // Serialised gossip.Envelope: its newest alive message, without the part for its own organisation, and its newest
   // state info, which is empty in Members::Known.
   base::Bytes alive{};

@@ -44,7 +44,7 @@ class Permission {
   std::string resource_;
   msp::SignedData request_;
   bool granted_ = false;
-  std::uint64_t sequence_ = 0;  // of the configuration that granted it
+  std::uint64_t sequence_ = 0;  // the configuration that granted it
   base::WallTime expires_{};
   base::Handle turn_;
   base::Handle verdict_;

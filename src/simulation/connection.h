@@ -81,7 +81,7 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
     return (ends_[0].host == &a && ends_[1].host == &b) || (ends_[0].host == &b && ends_[1].host == &a);
   }
   std::uint64_t id() const { return id_; }
-  // Their numbers, which stay when the hosts are gone: client, server.
+  // The numbers of the client's and the server's host, which stay when the hosts are gone.
   std::pair<std::uint32_t, std::uint32_t> hosts() const { return hosts_; }
   bool open(Side side) const { return ends_[side].open; }
   const base::PeerInfo& peer(Side side) const { return ends_[side].info; }
@@ -92,7 +92,7 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
  private:
   struct End {
     Host* host = nullptr;
-    SimulatedExecutor* executor = nullptr;  // of the process that made this end
+    SimulatedExecutor* executor = nullptr;  // belongs to the process that made this end
     bool open = true;
     bool vanished = false;  // the machine died without a word
     base::PeerInfo info;

@@ -21,7 +21,7 @@ namespace grapevine::simulation {
 
 struct GossipNetworkOptions {
   std::vector<std::size_t> peers = {4};  // per organisation: Org1MSP, Org2MSP, ...
-  std::string channel = "mychannel";     // which all are in; empty: none
+  std::string channel = "mychannel";     // all peers join it; empty: none
   std::set<std::size_t> hidden{};        // indexes of peers without external endpoint
   bool anchors = true;                   // the first peer of each organisation is its anchor peer
   channel::GossipConfig gossip{};

@@ -17,9 +17,9 @@
 namespace grapevine::simulation {
 
 struct GossipPeerOptions {
-  std::string name;                   // of the host
+  std::string name;                   // the host's name
   std::string organization;           // MSP id
-  bool has_external_endpoint = true;  // as the internal one
+  bool has_external_endpoint = true;  // equal to the internal one
   channel::GossipConfig gossip;       // endpoints are filled in
   HostOptions host;
 };

@@ -51,7 +51,7 @@ class ModelFabricElection {
   std::set<wire::PkiId> proposals_;
   bool yield_ = false;
   base::Handle yield_timer_;
-  void (ModelFabricElection::*woken_)() = nullptr;  // of an interruptible wait
+  void (ModelFabricElection::*woken_)() = nullptr;  // continues an interruptible wait
   base::Handle wait_;
   comm::AcceptedMessages messages_;
 };

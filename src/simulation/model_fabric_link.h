@@ -19,7 +19,7 @@ class ModelFabricPeer::Link final : public base::StreamHandler {
   void Dial(const base::Endpoint& endpoint, const wire::PkiId& expected);
   // Server: authenticates; the peer's Register is called after success.
   void Accept(std::unique_ptr<base::Stream> stream);
-  // After authentication: reads and writes from now on.
+  // Starts reading and writing, after authentication.
   void Serve();
   // Non-blocking sends are dropped on a full queue, blocking ones (replies) wait.
   void Enqueue(const wire::Envelope& message, bool blocking);

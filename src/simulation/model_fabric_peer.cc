@@ -27,7 +27,7 @@ ModelFabricPeer::Link& ModelFabricPeer::NewLink(Role role) {
   return *(links_[id] = std::make_unique<Link>(*this, id, role));
 }
 
-// Not within a callback of the link.
+// Destroys a link later, because this may be within one of its callbacks.
 void ModelFabricPeer::Retire(Link& link) {
   auto retired = links_.extract(link.id());
   if (!retired.empty()) host_.executor().Post([link = std::move(retired.mapped())] {});

@@ -57,7 +57,7 @@ class ModelFabricPeer {
   }
 
   enum class Role { kClient, kServer };
-  // Which kind of connection is stored for the peer and still carries messages; nothing: none, or a dead one.
+  // Returns which kind of connection is stored for the peer and still carries messages; nothing: none, or a dead one.
   std::optional<Role> LiveConnection(const wire::PkiId& pki_id) const;
   // Raised so far, in order.
   const std::vector<wire::PkiId>& presumed_dead() const { return presumed_dead_; }
@@ -103,7 +103,7 @@ class ModelFabricPeer {
   std::map<std::uint64_t, std::unique_ptr<Link>> links_;
   std::map<wire::PkiId, Link*> store_;
   std::map<wire::PkiId, Waiting> waiting_;
-  std::map<wire::PkiId, std::string> organizations_;  // of the identities learned
+  std::map<wire::PkiId, std::string> organizations_;  // the organisations of the known identities
   std::vector<wire::PkiId> presumed_dead_;
   std::vector<wire::PkiId> identity_switches_;
   std::uint64_t received_ = 0;

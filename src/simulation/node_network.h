@@ -25,10 +25,10 @@ struct NodeNetworkOptions {
   std::size_t orderers = 1;
   std::string consensus_type = "etcdraft";
   channel::GossipConfig gossip{};
-  node::ChannelPeerConfig channel = Elected();  // of every peer; AddPeer may give another one
+  node::ChannelPeerConfig channel = Elected();  // every peer's, unless AddPeer gives another
   NetworkConfig network{};
   HostOptions host{};
-  std::function<std::unique_ptr<privatedata::CommittedChain>(const ledger::Ledger& ledger)> judge{};  // of every peer
+  std::function<std::unique_ptr<privatedata::CommittedChain>(const ledger::Ledger& ledger)> judge{};
 
   // Dynamic election and state transfer.
   static node::ChannelPeerConfig Elected();

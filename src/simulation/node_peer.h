@@ -23,7 +23,7 @@
 namespace grapevine::simulation {
 
 struct NodePeerOptions {
-  std::string name;          // of the host
+  std::string name;          // the host's name
   std::string organization;  // MSP id
   bool has_external_endpoint = true;
   std::vector<base::Endpoint> bootstrap{};
@@ -82,7 +82,7 @@ class NodePeer {
 
   Host& host() { return host_; }
   SimulatedDisk& disk() { return disk_; }
-  // While it runs.
+  // The index of private data, valid while the peer runs.
   base::KeyValueIndex& private_data() { return *private_data_; }
   const base::Endpoint& endpoint() const { return host_.endpoint(); }
   const std::string& name() const { return options_.name; }

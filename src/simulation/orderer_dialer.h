@@ -8,7 +8,8 @@
 
 namespace grapevine::simulation {
 
-// Over the transport of a host. The network verifies no certificates: whom to trust is handed to the observer only.
+// Dials over the transport of a host. The network verifies no certificates: the trusted CAs are handed to the observer
+// only.
 class OrdererDialer final : public delivery::Dialer {
  public:
   // `host` must outlive it; belongs to the host's process.

@@ -179,7 +179,7 @@ class SimulatedExecutor final : public base::Executor {
 
   // Difference of this process's wall clock to the world's; setting another value is a clock jump.
   void SetWallOffset(base::Duration offset) { wall_offset_ = offset; }
-  // While paused nothing runs; what became due runs at Resume, in its order.
+  // Pauses the executor. What becomes due meanwhile runs at Resume, in its order.
   void Pause() { paused_ = true; }
   void Resume();
   // The process is gone: everything pending is dropped and nothing is accepted any more.

@@ -71,7 +71,7 @@ struct SimulatedDisk::Content {
 struct SimulatedDisk::IndexContent {
   using Map = std::map<std::string, std::string, std::less<>>;
   std::shared_ptr<Map> now = std::make_shared<Map>();  // shared with snapshots, which never change
-  std::vector<base::IndexBatch> undo;                  // of the unsynced batches, oldest first
+  std::vector<base::IndexBatch> undo;                  // undoes the unsynced batches, oldest first
 
   void Apply(const base::IndexBatch& batch) {
     base::IndexBatch before;

@@ -32,7 +32,7 @@ class SimulatedStream final : public base::Stream {
   void Deliver(Packet packet);
   // The stream ends at once; what was not read is lost. In an event of this end.
   void End(base::Status status);
-  // Its connection was destroyed by its user: nothing happens any more.
+  // Silences the stream after its user has destroyed the connection.
   void Detach();
   // The host reads again.
   void ScheduleDrain(base::Duration delay);

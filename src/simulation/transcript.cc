@@ -13,7 +13,7 @@
 namespace grapevine::simulation {
 namespace {
 
-constexpr std::size_t kShortDigits = 8;  // of PkiId::Short
+constexpr std::size_t kShortDigits = 8;  // the length of PkiId::Short
 
 std::string PullKind(wire::PullType type) {
   switch (type) {
@@ -132,7 +132,7 @@ void Transcript::Line(const std::string& who, const std::string& text) {
 
 // ---- Decisions
 
-// Before each event the counters of the node whose event was the last one are compared with what they were.
+// Compares the counters of the node that had the last event with what they were before.
 void Transcript::BeforeEvent(const TraceEvent& event) {
   for (Watched& watched : watched_) {
     if (!watched.peer->running()) {

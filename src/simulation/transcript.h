@@ -37,7 +37,7 @@ class Transcript {
   // followed by the type: "alive_msg", "hello identity", "data_req block".
   using Kinds = std::set<std::string>;
 
-  // Before any peer is started.
+  // Construct it before any peer is started.
   explicit Transcript(GossipNetwork& network);
   // Stops the peers.
   ~Transcript();
@@ -60,7 +60,7 @@ class Transcript {
   struct Watched {
     GossipPeer* peer;
     std::unique_ptr<Sink> sink;
-    std::map<std::string, std::int64_t> counters;  // as they were when last looked at
+    std::map<std::string, std::int64_t> counters;  // their values at the last look
   };
 
   void Line(const std::string& who, const std::string& text);
@@ -82,14 +82,14 @@ class Transcript {
 
   GossipNetwork& network_;
   base::SteadyTime start_;
-  base::SteadyTime now_;  // of the event that is being told
+  base::SteadyTime now_;  // the time of the event that is being told
   base::WallTime wall_start_;
   std::vector<Watched> watched_;
-  std::uint32_t last_process_ = 0;  // whose event was the last one
+  std::uint32_t last_process_ = 0;  // the process that had the last event
   std::unique_ptr<Kinds> shown_;    // null: all
   std::map<std::string, std::size_t> counts_;
   std::map<std::string, std::string> names_;       // by the short form of the PKI-ID
-  std::map<std::string, std::size_t> identities_;  // of each host
+  std::map<std::string, std::size_t> identities_;  // the number that each host knows
   std::map<std::uint64_t, std::size_t> nonces_;
   std::string text_;
 };

@@ -18,14 +18,14 @@ namespace grapevine::state {
 
 // A transaction as the checks that need no state database leave it. Everything is borrowed.
 struct CheckedTransaction {
-  std::uint8_t code = kValid;             // of those checks; nothing below matters unless it is kValid
-  const ReadWriteSet* results = nullptr;  // of an endorser transaction; null for a configuration
-  base::ByteView configuration;           // of a configuration transaction: its payload's data
+  std::uint8_t code = kValid;             // the result of those checks; nothing below matters unless it is kValid
+  const ReadWriteSet* results = nullptr;  // an endorser transaction's; null for a configuration
+  base::ByteView configuration;           // a configuration transaction's payload data
 };
 
 struct CheckedBlock {
   std::uint64_t number = 0;
-  base::ByteView hash;  // of its header
+  base::ByteView hash;  // the header hash
   std::vector<CheckedTransaction> transactions;
   base::ByteView previous_commit_hash;  // empty if it is not known: then this block has none either
 };

@@ -77,7 +77,7 @@ class JsonReader {
 
   char Closing() const { return open_.back() == '{' ? '}' : ']'; }
 
-  // Behind a value: what closes those around it, then the comma before the next one.
+  // Reads what follows a value: the brackets that close its containers, then the comma before the next one.
   bool CloseValues(std::vector<std::string>& members) {
     while (!open_.empty()) {
       SkipSpace();

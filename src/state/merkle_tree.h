@@ -31,7 +31,7 @@ class MerkleTree {
   void CompleteLeaf();
 
   std::uint32_t max_degree_;
-  std::string rows_;  // of the leaf that is not complete, serialised
+  std::string rows_;  // the serialised rows of the incomplete leaf
   std::uint32_t row_count_ = 0;
   std::vector<std::vector<std::string>> levels_ = std::vector<std::vector<std::string>>(1);
 };

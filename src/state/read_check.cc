@@ -20,9 +20,9 @@ class RowComparison {
   virtual ~RowComparison() = default;
   // False if the outcome is clear.
   virtual bool Add(ByteView key, const Version& version) = 0;
-  // After the last row, unless Add has returned false: whether all are the same.
+  // Returns whether all rows were the same. Call it after the last row, unless Add has returned false.
   virtual bool Finish() = 0;
-  // Not empty if the protocol does not define the outcome: why.
+  // Tells why the protocol does not define the outcome; empty if it does.
   const char* undefined() const { return undefined_; }
 
  protected:

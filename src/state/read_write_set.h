@@ -22,9 +22,9 @@ struct KeyRead {
 
 struct KeyWrite {
   base::ByteView key;
-  base::ByteView value;    // of collections: SHA-256 of the value
+  base::ByteView value;    // in collections: SHA-256 of the value
   bool is_delete = false;  // also true for an empty value, whatever the transaction says
-  bool is_purge = false;   // of collections only
+  bool is_purge = false;   // only in collections
 };
 
 struct MetadataEntry {
@@ -46,7 +46,7 @@ struct MetadataWrite {
 struct MerkleSummary {
   std::uint32_t max_degree = 0;
   std::uint32_t max_level = 0;
-  std::vector<base::ByteView> hashes;  // of the nodes on that level
+  std::vector<base::ByteView> hashes;  // the nodes on that level
 };
 
 struct RangeQuery {

@@ -22,8 +22,8 @@ struct CollectionPackage {
 // Any part of it.
 struct SnapshotPart {
   UpdateBatch values;
-  std::vector<std::pair<std::uint64_t, ExpiringKey>> expiring;  // as BlockChanges has them
-  std::vector<std::string> transaction_ids;                     // of the blocks before
+  std::vector<std::pair<std::uint64_t, ExpiringKey>> expiring;  // see BlockChanges
+  std::vector<std::string> transaction_ids;                     // the ids in the earlier blocks
   std::vector<CollectionPackage> collections;
 };
 

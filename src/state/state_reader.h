@@ -13,7 +13,7 @@
 
 namespace grapevine::state {
 
-// Which transaction wrote a key last.
+// The transaction that wrote a key last.
 struct Version {
   std::uint64_t block = 0;
   std::uint64_t transaction = 0;  // its index in the block

@@ -148,7 +148,7 @@ Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync) 
 }
 
 Result<void> StateStore::AddSnapshot(const SnapshotPart& part) {
-  // Until it is complete the store does not open.
+  // The store must not open until it is complete.
   base::IndexBatch batch;
   batch.Delete(std::string(kFormatKey));
   AddUpdates(part.values, batch);

@@ -20,7 +20,7 @@ struct KeyOperations {
   static constexpr std::uint8_t kDelete = 8;
 
   std::uint8_t sum = 0;
-  ByteView value;                                 // of the last put
+  ByteView value;                                 // the last put's value
   const MetadataWrite* metadata_write = nullptr;  // the last one with entries
 
   std::string Metadata() const { return metadata_write == nullptr ? std::string() : metadata_write->Stored(); }

@@ -22,7 +22,7 @@ base::Result<void> AddWrites(const ReadWriteSet& set, const Version& version, co
 struct ValueChange {
   base::ByteView name_space;
   base::ByteView collection;            // empty: a public key
-  base::ByteView key;                   // as KeyWrite has it, and so the value
+  base::ByteView key;                   // key and value are in KeyWrite's form
   std::optional<base::ByteView> value;  // nothing: it deletes the key
 };
 

@@ -42,7 +42,7 @@ struct HistoryEntry {
 // Everything that applying a block does to the state.
 struct BlockChanges {
   std::uint64_t number = 0;
-  std::string block_hash;   // of its header
+  std::string block_hash;   // the header hash
   std::string codes;        // final, one byte per transaction: slot 2 of the block's metadata
   std::string commit_hash;  // slot 4; empty if there is none
   UpdateBatch updates;

@@ -14,12 +14,12 @@
 namespace grapevine::statetransfer {
 
 struct AnswerLimits {
-  std::size_t max_requests;           // that wait for their turn
-  std::size_t max_requests_per_peer;  // of these of one peer
+  std::size_t max_requests;           // requests that wait for their turn
+  std::size_t max_requests_per_peer;  // waiting requests per peer
   std::size_t max_answers;            // being made at a time, for all peers
   std::size_t max_answers_per_peer;   // being made or on their way to one peer
-  std::size_t max_answer_bytes;       // of one answer
-  std::size_t max_unsent_bytes;       // of answers on their way; see Reserve
+  std::size_t max_answer_bytes;       // the largest answer
+  std::size_t max_unsent_bytes;       // answers on their way; see Reserve
 };
 
 // The turns of everybody who asks one responder. Each request is one turn, and peers take turns, so that no peer takes
@@ -60,7 +60,7 @@ class AnswerTurns {
   std::map<Id, Turn> turns_;
   Id next_id_ = 1;
   std::map<wire::PkiId, std::size_t> unsent_;  // answers on their way; none is 0
-  std::size_t unsent_bytes_ = 0;               // of these, and reserved
+  std::size_t unsent_bytes_ = 0;               // their size, and what is reserved
   bool goes_on_soon_ = false;
   base::Lifetime lifetime_;
 };

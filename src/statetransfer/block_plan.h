@@ -1,4 +1,4 @@
-// Which blocks of a transfer nobody has been asked for yet, or must be asked for again. Internal to the room.
+// The blocks of a transfer that have not been asked for yet, or must be asked for again. Internal to the room.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ class BlockPlan {
 
  private:
   std::uint64_t next_ = 0;
-  std::uint64_t fresh_ = 0;  // from here on nothing has been handed out
+  std::uint64_t fresh_ = 0;  // no block from here on has been handed out
   std::set<std::uint64_t> returned_;
 };
 

@@ -41,7 +41,7 @@ class StateResponder::Impl {
   base::LogLimit log_limit_;
 
   AnswerTurns turns_;
-  std::map<Id, base::Handle> steps_;  // of each turn: the check of the requester, then the reading
+  std::map<Id, base::Handle> steps_;  // each turn's step: checking the requester, then reading
   base::Handle requests_;
 };
 

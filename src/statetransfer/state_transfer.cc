@@ -105,10 +105,10 @@ class StateTransfer::Impl {
   Sources sources_;
   BlockPlan plan_;
   std::uint64_t goal_ = 0;         // the height that is being fetched; 0: none
-  std::uint64_t block_bytes_ = 0;  // as large as a block may well be, from what has come; 0: nothing has
+  std::uint64_t block_bytes_ = 0;  // a block's likely size, from what has come; 0: nothing has
   std::map<std::uint64_t, Request> requests_;
   std::map<std::uint64_t, Offered> offered_;  // by number
-  std::set<std::uint64_t> put_off_;           // of these: the sink had no room
+  std::set<std::uint64_t> put_off_;           // blocks for which the sink had no room
   std::map<std::uint64_t, Trouble> troubles_;
 
   bool look_armed_ = false;
@@ -226,7 +226,7 @@ void StateTransfer::Impl::Begin() {
   goal_ = sources_.highest();
 }
 
-// Until the next regular look: what is asked now is answered no better.
+// Gives up until the next regular look: asking again now would get no better answer.
 void StateTransfer::Impl::GiveUp(std::uint64_t number) {
   if (log_limit_.Allow()) {
     environment_.log.Warn("channel {}: no valid block {} came in {} attempts; trying again within {} s", channel_,
@@ -345,7 +345,7 @@ void StateTransfer::Impl::Answered(const ReceivedMessagePtr& message) {
                                       Checked(nonce, message, verdict);
                                       Step();
                                     });
-  // Its other answers come behind this one.
+  // The peer's other answers come behind this one.
   for (auto& [other, request] : requests_) {
     if (request.peer == sender.pki_id && !request.answered) ReplaceTimeout(other, request);
   }

@@ -11,7 +11,7 @@
 namespace grapevine::testnet {
 namespace {
 
-constexpr std::size_t kTraded = 10;        // of the assets, the first ones
+constexpr std::size_t kTraded = 10;        // the first assets are traded
 constexpr std::size_t kTransferEvery = 4;  // transactions
 constexpr std::array kOwners = {"Alice", "Bob", "Carol", "Dave", "Erin", "Frank", "Grace"};
 
@@ -53,7 +53,7 @@ std::vector<Invocation> Assets::Trade(std::uint64_t block, std::size_t transacti
 Invocation Assets::Write(std::size_t asset, Version now, std::size_t value_bytes) {
   const bool is_new = asset == written_.size();
   const std::string name = fmt::format("asset{}", asset + 1);
-  const std::uint64_t transfer = is_new ? 0 : 1 + transfers_++ / kTraded;  // of this asset
+  const std::uint64_t transfer = is_new ? 0 : 1 + transfers_++ / kTraded;  // counts per asset
   const std::string owner = kOwners[(asset + transfer) % kOwners.size()];
   Results results;
   results["_lifecycle"].reads[SequenceKey(kChaincode)] = defined_;

@@ -32,7 +32,7 @@ struct ConfigChange {
 // them: five metadata items, validation codes and commit hash empty. Not shared between threads.
 class BlockMaker {
  public:
-  // Both are copied.
+  // Copies both arguments.
   BlockMaker(const Network& network, const ChannelOptions& options);
   ~BlockMaker();
 

@@ -30,7 +30,7 @@ struct CertificateRequest {
   base::WallTime not_before{};
   base::WallTime not_after{};
   std::vector<std::string> dns_names;
-  std::vector<std::string> ip_addresses;  // of 4 or 16 bytes each
+  std::vector<std::string> ip_addresses;  // each has 4 or 16 bytes
 };
 
 struct Issuer {

@@ -78,7 +78,7 @@ Invocation CommitDefinition(const std::string& chaincode, const std::vector<std:
                                                                  {FieldKey(approved, "ValidationInfo"), {}},
                                                                  {FieldKey(approved, "Collections"), {}}};
   }
-  lifecycle::CheckCommitReadinessArgs arguments;  // those of CommitChaincodeDefinition have the same fields
+  lifecycle::CheckCommitReadinessArgs arguments;  // CommitChaincodeDefinition has the same fields
   arguments.set_sequence(kSequence);
   arguments.set_name(chaincode);
   arguments.set_version(kVersion);

@@ -28,11 +28,11 @@ struct NetworkConfig {
   // Start and length of every certificate's validity.
   base::WallTime not_before = std::chrono::sys_days(std::chrono::January / 1 / 2025);
   base::Duration lifetime = std::chrono::hours(24 * 365 * 20);
-  std::string domain = "example.com";  // of the orderers; organisation N has orgN.example.com
+  std::string domain = "example.com";  // the orderers' domain; organisation N has orgN.example.com
   std::size_t organizations = 2;       // with peers: Org1MSP, Org2MSP, ...
   std::size_t peers = 2;               // per organisation
   std::size_t users = 1;               // per organisation, besides the admin
-  std::size_t orderers = 1;            // of OrdererMSP
+  std::size_t orderers = 1;            // all in OrdererMSP
 };
 
 // A certificate authority: for identities or for TLS.
@@ -46,7 +46,7 @@ struct Member {
   std::string name;  // "peer0.org1.example.com", "Admin@org1.example.com"
   Role role = Role::kPeer;
   std::string msp_id;
-  std::string serial;  // of the identity's certificate, big-endian
+  std::string serial;  // the certificate's serial number, big-endian
   EcKey key;
   std::string certificate;  // PEM
   EcKey tls_key;

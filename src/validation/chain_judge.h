@@ -25,7 +25,7 @@ namespace grapevine::validation {
 // Where a chain stands after the blocks that the world state has.
 struct ChainPosition {
   std::uint64_t height = 0;      // number of the next block
-  std::string commit_hash;       // of the block before; empty if there is none
+  std::string commit_hash;       // the previous block's; empty if there is none
   msp::ChannelConfigPtr config;  // in force; null before block 0
 };
 

@@ -19,7 +19,7 @@ namespace grapevine::validation {
 inline constexpr base::ByteView kLifecycleNamespace = "_lifecycle";
 inline constexpr base::ByteView kLegacyNamespace = "lscc";  // where definitions were before application capability V2_0
 inline constexpr base::ByteView kImplicitCollectionPrefix = "_implicit_org_";
-inline constexpr base::ByteView kBuiltInPlugin = "vscc";  // which judges transactions by these rules
+inline constexpr base::ByteView kBuiltInPlugin = "vscc";  // judges transactions by these rules
 
 struct CollectionDefinition {
   std::string endorsement_policy;   // common.ApplicationPolicy; empty: that of the chaincode
@@ -37,7 +37,7 @@ struct LegacyChaincode {
   base::ByteView version;
   base::ByteView plugin;
   base::ByteView policy;                // common.SignaturePolicyEnvelope
-  base::ByteView instantiation_policy;  // likewise: the clients that may deploy and upgrade it
+  base::ByteView instantiation_policy;  // the clients that may deploy and upgrade it
 };
 // Nothing if it does not decode.
 std::optional<LegacyChaincode> ParseLegacyChaincode(base::ByteView entry);
@@ -48,7 +48,7 @@ struct ChaincodeDefinition {
   bool is_legacy = false;
   std::string plugin;
   std::string policy;   // common.ApplicationPolicy; of a channel below V2_0 common.SignaturePolicyEnvelope
-  std::string version;  // as peers advertise it: of legacy ones their version, else the sequence of the definition
+  std::string version;  // what peers advertise: a legacy chaincode's version, else the sequence
   CollectionDefinitions collections;
 
   bool HasCollection(base::ByteView name) const {

@@ -27,7 +27,7 @@ class LegacyJudge {
   // EndorsementJudge.
   base::Result<Code> Judge(std::size_t transaction);
 
-  // Once all are judged: a block that upgrades a chaincode has room for neither a second upgrade nor for invocations.
+  // Call this once all are judged: a block that upgrades a chaincode allows neither a second upgrade nor invocations.
   void MarkUpgradeConflicts(std::vector<Code>& codes) const;
 
  private:

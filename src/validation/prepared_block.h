@@ -20,7 +20,7 @@ Rules RulesOf(const msp::ChannelConfig& config);
 struct PreparedBlock {
   ParsedBlock block;
   msp::ChannelConfigPtr config;             // under which its signatures were checked
-  std::vector<TransactionSigners> signers;  // of each transaction
+  std::vector<TransactionSigners> signers;  // one entry for each transaction
 
   // Parses a serialised common.Block; its signatures are still to be checked.
   static base::Result<PreparedBlock> Parse(const msp::Block& block, msp::ChannelConfigPtr config);

@@ -33,9 +33,9 @@ class SignatureChecker {
   TransactionSigners Check(const msp::ChannelConfigPtr& config, Rules rules, const Transaction& transaction);
 
  private:
-  // Beyond this all are forgotten and parsed again; some 10 KiB each.
+  // All identities are forgotten and parsed again when there are more than this; each takes some 10 KiB.
   static constexpr std::size_t kMaxIdentities = 4096;
-  // After as many signatures a signer gets a precomputed key (or asks again for one): the next thousand pay for it.
+  // A signer gets a precomputed key, or asks again for one, after this many signatures: the next thousand pay for it.
   static constexpr std::size_t kManySignatures = 400;
   // All signers are also forgotten after this many signatures, so that an identity that no longer signs does not keep a
   // precomputed key from others.
@@ -57,7 +57,7 @@ class SignatureChecker {
 
   msp::ChannelConfigPtr config_;
   std::unordered_map<std::string, Signer, Hash, std::equal_to<>> signers_;
-  std::size_t signatures_ = 0;  // of these
+  std::size_t signatures_ = 0;  // their signatures so far
 };
 
 }  // namespace grapevine::validation

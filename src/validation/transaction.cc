@@ -256,7 +256,7 @@ class TransactionParser {
   Actions actions_;
   ProposalResponse response_;
   bool payload_is_known_ = false;
-  bool payload_decodes_ = false;  // that of the action
+  bool payload_decodes_ = false;  // the action's payload
   bool has_action_ = false;
   bool response_decodes_ = false;
 };

@@ -47,14 +47,14 @@ struct Transaction {
   base::ByteView channel_header;
   std::int32_t type = 0;  // common.HeaderType
   base::ByteView channel_id;
-  base::ByteView id;  // as the header claims it
+  base::ByteView id;  // the id that the header claims
   std::uint64_t epoch = 0;
   base::ByteView extension;
   // The signature header, likewise.
   base::ByteView creator;
   base::ByteView nonce;
 
-  base::ByteView data;  // of a configuration transaction a common.ConfigEnvelope
+  base::ByteView data;  // a common.ConfigEnvelope in a configuration transaction
 
   // The action, as far as it can be followed.
   ActionState action = ActionState::kMissing;
@@ -76,7 +76,8 @@ struct Transaction {
   bool form_is_undefined = false;
 };
 
-// Which rules hold for transactions, by the capabilities of a channel's application group. Each implies those before.
+// The rules that hold for transactions, by the capabilities of a channel's application group. Each implies those
+// before.
 enum class Rules : std::uint8_t { kV1_0, kV1_1, kV1_2, kV1_3, kV2_0 };
 
 Transaction ParseTransaction(base::ByteView envelope, Rules rules = Rules::kV2_0);

@@ -35,7 +35,7 @@ enum class Code : std::uint8_t {
 const char* CodeName(std::uint8_t code);
 // The rule behind a code in a sentence, for people.
 const char* Explain(std::uint8_t code);
-// Why a transaction got the code, for people who know the application and not Fabric: "it ...".
+// Explains why a transaction got the code, for people who know the application and not Fabric: "it ...".
 const char* DescribeOutcome(std::uint8_t code);
 
 }  // namespace grapevine::validation

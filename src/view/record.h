@@ -16,10 +16,10 @@
 namespace grapevine::view {
 
 struct Source {
-  std::string title;         // of a simulation: its scenario; else the node that tells what it knows
+  std::string title;         // a simulation's scenario, or the node that tells what it knows
   bool live = false;         // told by a running node, the first peer that is added
-  std::uint64_t seed = 0;    // of a simulation
-  std::string version = {};  // of this program
+  std::uint64_t seed = 0;    // a simulation's seed
+  std::string version = {};  // this program's version
   base::WallTime started{};  // all other times count from here; tells one live record from the next
 };
 
@@ -73,7 +73,7 @@ struct Event {
   Severity severity = Severity::kInfo;
   PeerIndex peer = kNobody;
   bool is_fault = false;   // one that the scenario makes: marked on the time line
-  base::Duration lasts{};  // of a fault
+  base::Duration lasts{};  // a fault's duration
 };
 
 // What a scenario demands, and what became of it.
@@ -83,9 +83,9 @@ struct Expectation {
   std::string found = {};  // what was measured
 };
 
-// Beyond them old changes are thinned out, and the oldest arrivals and events go.
+// The limits beyond which old changes are thinned out, and the oldest arrivals and events go.
 struct RecordLimits {
-  std::size_t max_changes = 400'000;   // of each kind
+  std::size_t max_changes = 400'000;   // per kind
   std::size_t max_arrivals = 600'000;  // blocks times peers
   std::size_t max_events = 20'000;
 };
@@ -109,7 +109,7 @@ class Record {
   void AddArrival(base::Duration time, const Arrival& arrival);
   void AddEvent(base::Duration time, Event event);
   void SetExpectations(std::vector<Expectation> expectations);
-  // Until then everything is as it was set.
+  // Advances the time; until then everything stays as it was set.
   void Advance(base::Duration time);
 
   // Returns JSON for the page: everything, or what has changed since an earlier answer, whose "next" is the cursor.
@@ -143,7 +143,7 @@ class Record {
   Source source_;
   RecordLimits limits_;
   base::Duration now_{};
-  std::uint64_t sequence_ = 0;    // of the last change
+  std::uint64_t sequence_ = 0;    // the last change's number
   std::uint64_t thinned_at_ = 0;  // a client with an older cursor gets everything
   std::vector<Entry<Peer>> peers_;
   Names channels_;

@@ -1,4 +1,5 @@
-// Which message replaces which (docs/protocol/messages.md#replacement). Pure functions; the stores are gossip's.
+// Decides which message replaces which (docs/protocol/messages.md#replacement). Pure functions; the stores are
+// gossip's.
 #pragma once
 
 #include <cstdint>

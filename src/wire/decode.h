@@ -1,5 +1,5 @@
 // Decodes messages of Fabric's schemas, and says in the words of Go's protobuf library why one does not decode: these
-// words reach clients and chaincodes, who may put them into what endorsers sign.
+// words reach clients and chaincodes, which may put them into what endorsers sign.
 //
 // Pure functions, any thread.
 #pragma once

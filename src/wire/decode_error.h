@@ -1,4 +1,5 @@
-// Why received bytes are no message (docs/protocol/messages.md#required-parts). Each reason is a label of a counter.
+// The reasons why received bytes are no message (docs/protocol/messages.md#required-parts). Each reason is a label of a
+// counter.
 #pragma once
 
 namespace grapevine::wire {

@@ -194,7 +194,7 @@ struct PrivateDataMessage {
   base::Bytes collection_configs{};  // serialised protos.CollectionConfigPackage, not looked into
 };
 
-// Not sent by current peers.
+// Current peers do not send this message.
 struct Empty {};
 
 // One alternative per member of the oneof `content`, in the order of their field numbers 5 to 25.
@@ -218,7 +218,7 @@ struct Message {
 
 // What one message may make a receiver allocate.
 struct DecodeLimits {
-  std::size_t max_elements = 100000;  // of all lists of one message together
+  std::size_t max_elements = 100000;  // all lists of one message together
 };
 
 // Decodes and validates the payload of an envelope. The result shares the payload's buffer.

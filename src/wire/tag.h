@@ -1,4 +1,4 @@
-// Which tag a message may have, and what a message is about (docs/protocol/messages.md#tags). Pure functions.
+// Tells which tag a message may have, and what a message is about (docs/protocol/messages.md#tags). Pure functions.
 #pragma once
 
 #include "wire/message.h"

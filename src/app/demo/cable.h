@@ -20,7 +20,7 @@ class Cable final : public base::Transport, public base::Server, public delivery
   Cable(base::Executor& executor, base::Transport& transport, base::Server& server, delivery::Dialer& orderers)
       : executor_(executor), transport_(transport), server_(server), orderers_(orderers) {}
 
-  // Not within a call of the peer.
+  // Cuts or restores the connection. Do not call it from within a call of the peer.
   void SetCut(bool cut);
   bool cut() const { return cut_; }
 

@@ -39,11 +39,11 @@ using base::ErrorCode;
 
 namespace {
 
-// After the blocks begin to flow.
+// Late peers start this long after the blocks begin to flow.
 constexpr base::Duration kLateBy = std::chrono::seconds(3);
 constexpr std::size_t kDemoWorkers = 2;
-constexpr std::uint64_t kDemoBlocks = 200;  // of a network that is made for the run
-constexpr int kInterrupted = 130;           // as shells say it
+constexpr std::uint64_t kDemoBlocks = 200;  // the length of a chain that is made for the run
+constexpr int kInterrupted = 130;           // the exit status that shells use
 constexpr base::Duration kForever = std::chrono::hours(24 * 365);
 
 // The first of `candidates` below `folder` that exists; the first one if none does, for the error message.
@@ -90,7 +90,7 @@ class Demo {
   const DemoOptions& options_;
   runtime::EventLoop loop_;
   bool interrupted_ = false;
-  // Before the first thread.
+  // These must be constructed before the first thread starts.
   runtime::SignalWatch interrupt_{loop_, SIGINT, [this] { interrupted_ = true; }};
   runtime::SignalWatch terminate_{loop_, SIGTERM, [this] { interrupted_ = true; }};
   runtime::LogOutput log_;
@@ -113,7 +113,7 @@ class Demo {
   std::vector<base::SteadyTime> released_;  // by block number, as far as they are
   std::vector<std::unique_ptr<DemoPeer>> peers_;
   std::unique_ptr<runtime::OperationsServer> page_;
-  std::set<const DemoPeer*> first_;  // of each organisation: whom the others know
+  std::set<const DemoPeer*> first_;  // each organisation's bootstrap peer
   std::set<const DemoPeer*> late_;
   base::Handle tick_;
   std::vector<base::Handle> faults_;

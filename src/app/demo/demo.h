@@ -35,7 +35,7 @@ struct DemoOptions {
   std::string blocks;   // the chain of `network` that the ordering service replays: a block file, or a folder of them
   std::string ledgers;  // where the ledgers go; empty: a temporary folder that is removed at the end
   std::uint64_t rate = 40;       // blocks per second of the ordering service; 0: all at once
-  std::size_t late = 0;          // of the last peers, who start 3 s after the blocks begin to flow
+  std::size_t late = 0;          // the number of peers that start 3 s after the first block
   std::vector<DemoFault> kills;  // die without a word; start again with their ledger if the fault ends
   std::vector<DemoFault> cuts;   // cannot reach anybody and cannot be reached
   base::Duration timeout = std::chrono::minutes(5);  // besides the time that the chain takes at its rate

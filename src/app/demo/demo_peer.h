@@ -60,7 +60,7 @@ class DemoPeer {
   bool cut() const { return cable_ != nullptr && cable_->cut(); }
   // Whether it leads its organisation: pulls blocks from the orderer.
   bool leads() const;
-  // Why it cannot go on: a block was refused, or cannot be stored.
+  // Returns why the peer cannot go on: a block was refused, or cannot be stored.
   std::optional<base::Error> trouble() const;
 
   std::uint64_t height() const;
@@ -73,7 +73,7 @@ class DemoPeer {
 
   // How long the block was under way.
   void ObserveLatency(base::Duration latency);
-  // Since the last call with `elapsed` before it.
+  // Returns the peer's figures since the last call, which was `elapsed` ago.
   DemoRow Row(base::Duration elapsed);
 
  private:
@@ -87,7 +87,7 @@ class DemoPeer {
   base::Histogram latency_;
   std::uint64_t last_height_ = 0;
   std::optional<base::Error> join_failure_;
-  std::unique_ptr<Cable> cable_;  // of the running node
+  std::unique_ptr<Cable> cable_;  // exists while the node runs
   std::unique_ptr<runtime::Peer> peer_;
 };
 

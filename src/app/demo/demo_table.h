@@ -11,12 +11,12 @@
 namespace grapevine::app {
 
 struct DemoRow {
-  std::string peer;          // as peer0.org1
+  std::string peer;          // for example peer0.org1
   std::string state;         // "leader", "late", "down", "cut off"; empty: an ordinary running peer
   std::size_t alive = 0;     // members that it sees alive
-  std::uint64_t height = 0;  // of its ledger
+  std::uint64_t height = 0;  // the ledger's height
   std::uint64_t blocks_per_second = 0;
-  base::Duration latency_p50{};  // from the block's release by the orderer to its durable commit here
+  base::Duration latency_p50{};  // time from the orderer's release of a block to its durable commit here
   base::Duration latency_p99{};
 };
 

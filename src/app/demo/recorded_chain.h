@@ -16,7 +16,7 @@ namespace grapevine::app {
 struct RecordedChainFiles {
   // The first block file of a chain, a channel's folder of block files, a peer's `ledgersData` or an orderer's folder.
   std::string path;
-  std::string channel;  // which of the channels in the folder; empty: the only one
+  std::string channel;  // the channel to read from the folder; empty: the only one
   base::Bytes genesis;  // serialised block 0; empty: the files begin with it. If they do, too, it must be theirs.
 };
 
@@ -50,7 +50,7 @@ class RecordedChain {
   base::Result<void> InspectFirst();
 
   base::FileSystem& files_;
-  base::Bytes genesis_;  // as given
+  base::Bytes genesis_;  // the block that the caller gave
   std::vector<std::string> paths_;
   std::vector<Place> places_;  // by block number
   std::string channel_;

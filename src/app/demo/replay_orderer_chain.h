@@ -29,7 +29,7 @@ class ReplayChain final : public delivery::BlockChain {
   // block takes effect as it is passed.
   void Grow(std::uint64_t rate);
   bool complete() const { return height_ == recorded_->height(); }
-  // Why the chain does not grow any more before it is complete.
+  // The reason why the chain stopped growing before it was complete.
   const std::optional<base::Error>& failure() const { return failure_; }
   const RecordedChain& recorded() const { return *recorded_; }
 

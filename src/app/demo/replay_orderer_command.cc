@@ -87,14 +87,14 @@ void Announce(const ReplayOrderer& orderer, const Options& options, std::ostream
   out.flush();
 }
 
-// Until SIGTERM or SIGINT.
+// Runs the orderer until SIGTERM or SIGINT.
 Result<void> Run(const Options& options, std::ostream& out) {
   const auto orderer_options = ReadFiles(options);
   if (!orderer_options) return std::unexpected(orderer_options.error());
   runtime::LogOutput log;
   runtime::PosixFileSystem files;
   runtime::EventLoop loop;
-  // Before the first thread.
+  // These must be constructed before the first thread starts.
   const runtime::SignalWatch terminate(loop, SIGTERM, [&] { loop.Stop(); });
   const runtime::SignalWatch interrupt(loop, SIGINT, [&] { loop.Stop(); });
   base::Metrics metrics;

@@ -16,7 +16,7 @@
 
 namespace grapevine::runtime {
 
-// Until a package is built: folders of one attempt.
+// The folders of one attempt to build a package.
 struct BuildScratch {
   std::string folder;
 

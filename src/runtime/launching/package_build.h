@@ -58,7 +58,7 @@ class PackageBuild {
   const BuildPlace place_;
   const std::shared_ptr<const chaincode::Package> package_;
   Done done_;
-  std::deque<std::string> last_lines_;  // of the program that runs
+  std::deque<std::string> last_lines_;  // the running program's output
   base::Handle running_;
   base::Handle timer_;
 };

@@ -16,7 +16,7 @@ namespace {
 
 struct ParsedPackage {
   std::shared_ptr<const Package> package;
-  Result<Connection> connection;  // of a service
+  Result<Connection> connection;  // set if it is a service
 };
 
 Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values) {

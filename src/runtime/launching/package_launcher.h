@@ -29,7 +29,7 @@ class PackageLauncher final : public chaincode::Launcher {
     ExternalBuilders& builders;
     ServiceDialer services;
     std::unique_ptr<ProcessLauncher> processes;  // null: no builder starts any
-    std::string values;                          // for places in connection.json
+    std::string values;                          // fills the placeholders in connection.json
   };
 
   // What `parts` borrows must outlive it and the streams.

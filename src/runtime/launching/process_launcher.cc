@@ -23,7 +23,7 @@ struct ProcessLauncher::Attempt {
 
   BuiltPackage package;
   chaincode::Launcher::Launched launched;  // null: it has been told
-  base::Bytes certificate{};               // which the chaincode has to show
+  base::Bytes certificate{};               // the chaincode has to show it
   base::Handle pending{};
   base::Handle registration{};
   base::Handle process{};

@@ -17,7 +17,7 @@ namespace grapevine::runtime {
 
 // What chaincodes are told.
 struct ProcessSetup {
-  base::Endpoint address;  // of the peer, for them
+  base::Endpoint address;  // the peer's address for chaincodes
   std::string organization;
   std::shared_ptr<const LaunchAuthority> authority;  // null: they connect without TLS
   std::string folder;                                // externalbuilder in that of the peer

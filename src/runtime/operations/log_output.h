@@ -106,7 +106,7 @@ class LogOutput final : public base::LogSink {
   mutable std::mutex mutex_;  // guards what follows
   LogSpec spec_;
   base::WallTime period_start_;
-  std::map<CauseKey, Cause> causes_;  // of this period
+  std::map<CauseKey, Cause> causes_;  // the causes seen in this period
   std::deque<SeriousLine> serious_;
   std::uint64_t last_serious_ = 0;
   std::array<std::uint64_t, kLevels> written_{};

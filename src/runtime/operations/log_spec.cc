@@ -78,7 +78,7 @@ Result<LogSpec> ParseLogSpec(std::string_view text) {
     return Fail(ErrorCode::kInvalid, "invalid logging specification '{}': bad segment '{}': {}", text, segment, why);
   };
   for (const std::string_view segment : Split(text, ':')) {
-    if (segment.empty()) {  // as in Fabric
+    if (segment.empty()) {  // Fabric does the same
       spec.default_level_ = LogSpec().default_level_;
       continue;
     }

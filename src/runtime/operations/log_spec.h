@@ -37,7 +37,7 @@ class LogSpec {
   friend base::Result<LogSpec> ParseLogSpec(std::string_view text);
 
   struct Level {
-    std::string name;  // as shown
+    std::string name;  // the displayed name
     base::LogLevel threshold;
   };
   static base::Result<Level> ParseLevel(std::string_view name);

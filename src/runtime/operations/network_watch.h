@@ -22,7 +22,7 @@ struct NetworkWatchConfig {
                                    // asks once a minute
   std::size_t max_peers = 20'000;  // ever seen; with more the record begins anew
   std::size_t max_event_bytes = 1000;
-  std::uint64_t max_new_blocks = 10'000;  // of one look, counted at each peer; of more the newest
+  std::uint64_t max_new_blocks = 10'000;  // per look and peer; only the newest count
   std::size_t max_orderers = 200;         // ever seen; further ones are left out
   view::RecordLimits limits{.max_changes = 50'000, .max_arrivals = 50'000, .max_events = 2000};
 };

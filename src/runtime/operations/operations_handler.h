@@ -46,7 +46,7 @@ struct OperationsResponse {
   unsigned status = 200;
   std::string content_type = "application/json";
   std::string body;
-  std::string allow;                                              // of 405
+  std::string allow;                                              // the Allow header of a 405
   std::vector<std::pair<std::string, std::string>> headers = {};  // further ones
 };
 

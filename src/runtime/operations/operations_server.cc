@@ -216,7 +216,7 @@ class OperationsServer::Impl {
   std::string priorities_ = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
   base::Endpoint address_;
   MHD_Daemon* daemon_ = nullptr;
-  std::map<MHD_Connection*, base::Handle> deadlines_;  // of all connections; looked up only
+  std::map<MHD_Connection*, base::Handle> deadlines_;  // every connection's deadline; looked up only
   std::unique_ptr<base::IoWatch> watch_;
   base::Handle again_;
   bool made_room_ = false;  // MHD looks at the listening socket again, after the limit was reached, in its next run

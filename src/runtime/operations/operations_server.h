@@ -28,8 +28,8 @@ struct OperationsTls {
 
 struct OperationsLimits {
   unsigned max_connections = 64;              // further ones wait until one has gone
-  base::Duration connection_time = 10s;       // from its acceptance to its end; each carries one request
-  std::size_t max_body_bytes = 4096;          // of a request
+  base::Duration connection_time = 10s;       // the time from accepting to closing; each carries one request
+  std::size_t max_body_bytes = 4096;          // the largest request body
   std::size_t connection_bytes = 32UL << 10;  // memory for one request's head, and for sending
 };
 

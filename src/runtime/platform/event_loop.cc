@@ -31,8 +31,8 @@ namespace {
 
 constexpr std::uint64_t kWakeId = 0;
 constexpr std::size_t kEventsPerWait = 128;
-// After a wait shorter than kBusy and a turn shorter than kShortTurn the loop looks for events for kLookAgain before it
-// sleeps; less often when that is in vain.
+// The loop looks for events for kLookAgain before it sleeps, after a wait shorter than kBusy and a turn shorter than
+// kShortTurn; less often when that is in vain.
 constexpr base::Duration kBusy = std::chrono::microseconds(200);
 constexpr base::Duration kShortTurn = std::chrono::microseconds(20);
 constexpr base::Duration kLookAgain = std::chrono::microseconds(50);

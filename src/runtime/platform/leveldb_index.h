@@ -36,7 +36,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
   static base::Result<std::unique_ptr<LevelDbIndex>> Open(const std::string& folder, Damage damage = Damage::kDiscard);
   ~LevelDbIndex() override;
 
-  // Why the content found at Open was thrown away or repaired; empty if it was not. Worth a line in the log.
+  // Tells why the content found at Open was thrown away or repaired; empty if it was not. Worth a line in the log.
   const std::string& discarded() const { return discarded_; }
 
   base::Result<std::optional<std::string>> Get(base::ByteView key) const override;
@@ -47,7 +47,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
   base::Result<void> ScanFrom(
       base::ByteView prefix, base::ByteView start,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
-  // After a failed write the next one opens the database anew: LevelDB's log must not go on behind a torn record.
+  // The write after a failed one opens the database anew: LevelDB's log must not go on behind a torn record.
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
   base::Result<std::unique_ptr<base::KeyValueIndex>> TakeSnapshot() const override;
 
@@ -55,7 +55,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
   class SnapshotIndex;
 
   LevelDbIndex(std::string folder, Damage damage);
-  // Both need mutex_. Null: the content of this moment.
+  // These need mutex_. A null snapshot means the current content.
   base::Result<std::optional<std::string>> Get(base::ByteView key, const leveldb::Snapshot* snapshot) const;
   base::Result<void> ScanFrom(base::ByteView prefix, base::ByteView start,
                               const std::function<bool(base::ByteView key, base::ByteView value)>& visit,

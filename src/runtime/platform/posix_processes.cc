@@ -31,7 +31,7 @@ constexpr base::Duration kGrace = std::chrono::seconds(5);
 constexpr base::Duration kBetweenKills = std::chrono::milliseconds(100);
 constexpr std::size_t kMaxLine = std::size_t{64} << 10;  // what a longer one has besides is left out
 constexpr std::size_t kPipeBytes = std::size_t{64} << 10;
-constexpr int kNotStarted = 127;  // as shells have it
+constexpr int kNotStarted = 127;  // the exit status that shells use
 
 class OwnedDescriptor {
  public:
@@ -237,7 +237,7 @@ base::Handle PosixProcesses::Start(base::Program program, Said said, Ended ended
   }));
 }
 
-// Until nothing is left: in a container this process has to take note of the end of each.
+// Kills repeatedly until nothing is left: in a container this process has to reap each one.
 void PosixProcesses::KillAfter(base::Duration pause, Process* process) {
   process->grace = loop_.After(pause, [this, process] {
     process->Signal(SIGKILL);

@@ -31,7 +31,7 @@ class RocksDbIndex final : public base::KeyValueIndex {
   // Keeps what can be read, and changes base::kDamageMark. Takes as long as reading everything; other calls wait. After
   // a crash on the way the next Open goes on.
   base::Result<void> Repair();
-  // Why it was repaired last, at Open or later; empty if it never was. Worth a line in the log.
+  // Tells why it was repaired last, at Open or later; empty if it never was. Worth a line in the log.
   std::string repaired() const;
 
   base::Result<std::optional<std::string>> Get(base::ByteView key) const override;
@@ -42,7 +42,7 @@ class RocksDbIndex final : public base::KeyValueIndex {
   base::Result<void> ScanFrom(
       base::ByteView prefix, base::ByteView start,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
-  // After a failed write the next one opens the database anew: its log must not go on behind a torn record.
+  // The write after a failed one opens the database anew: its log must not go on behind a torn record.
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
   base::Result<void> Compact(base::ByteView first, base::ByteView end) override;
 

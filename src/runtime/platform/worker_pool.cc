@@ -30,7 +30,7 @@ struct SchedulerAttributes {
   std::uint64_t flags = 0;
   std::int32_t nice = 0;
   std::uint32_t priority = 0;
-  std::uint64_t runtime = 0;  // of a slice, in nanoseconds
+  std::uint64_t runtime = 0;  // a slice's length in nanoseconds
   std::uint64_t deadline = 0;
   std::uint64_t period = 0;
 };
@@ -252,7 +252,7 @@ class WorkerPool::State {
   std::uint64_t next_id_ = 1;
   std::unordered_map<std::uint64_t, Task> reports_;  // `done` of the jobs that nobody has cancelled
 
-  std::mutex mutex_;  // of all below
+  std::mutex mutex_;  // guards all below
   std::weak_ptr<State> self_;
   WorkQueue queue_;
   Crew workers_;

@@ -31,7 +31,7 @@ constexpr std::size_t kMaxIncarnationBytes = 32;
 constexpr const char* kRulesFile = "judged_by";
 constexpr std::size_t kMaxRulesBytes = 100;
 constexpr std::size_t kMaxChannelName = 249;
-constexpr std::size_t kMaxDeletions = 10'000;  // from the index at a time
+constexpr std::size_t kMaxDeletions = 10'000;  // index entries deleted at a time
 
 Result<bool> Contains(base::FileSystem& files, const std::string& folder, std::string_view name) {
   const auto names = files.List(folder);

@@ -37,7 +37,8 @@ class DataFolder {
   // Makes what is missing. Errors: kUnavailable if another process has it, kInvalid if it is a Fabric peer's, kIo.
   static base::Result<std::unique_ptr<DataFolder>> Open(base::FileSystem& files, const std::string& folder);
 
-  // Why the index of blocks found at Open was thrown away; it is rebuilt from the block files. Empty if it was not.
+  // Tells why the index of blocks found at Open was thrown away; it is rebuilt from the block files. Empty if it was
+  // not.
   const std::string& discarded_index() const { return discarded_index_; }
 
   // Channels with a ledger that the peer has not left, sorted. One that was never begun has no block.
@@ -121,8 +122,8 @@ class DataFolder {
   std::unique_ptr<base::KeyValueIndex> index_;
   OnDemandIndex private_data_;
   std::map<std::string, LevelDbStateFolder> states_;  // by channel
-  std::mutex marking_;      // of channels as left: a job and the executor may do it at the same time
-  std::mutex incarnation_;  // of writing its file
+  std::mutex marking_;      // guards the marks of left channels: a job and the executor may both write
+  std::mutex incarnation_;  // guards writing its file
 };
 
 }  // namespace grapevine::runtime

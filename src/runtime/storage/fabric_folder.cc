@@ -142,7 +142,7 @@ std::string FabricFolder::NewestSnapshotOf(const std::string& channel) const {
   const std::string folder = folder_ + "/snapshots/completed/" + channel;
   const auto names = files_.List(folder);
   if (!names || names->empty()) return "FOLDER";
-  // Their names are numbers of blocks.
+  // The folders' names are block numbers.
   const auto by_number = [](const std::string& name) { return std::pair(name.size(), name); };
   return folder + "/" + *std::ranges::max_element(*names, {}, by_number);
 }

@@ -23,7 +23,7 @@ using base::Result;
 
 namespace {
 
-constexpr std::size_t kGroupBytes = std::size_t{16} << 20;  // of private data written together
+constexpr std::size_t kGroupBytes = std::size_t{16} << 20;  // private data that is written together
 
 // Reads block files from the first record on.
 class BlockWalk {
@@ -80,7 +80,7 @@ class BlockWalk {
   const std::vector<std::uint64_t> numbers_;
   std::size_t next_file_ = 0;
   std::optional<ledger::RecordReader> reader_;
-  std::vector<std::string> ids_;  // of the last block
+  std::vector<std::string> ids_;  // the last block's transaction ids
   std::uint64_t height_ = 0;
 };
 

@@ -18,8 +18,8 @@ class ResetWatch {
   // Borrowed, and must outlive it.
   explicit ResetWatch(Peer& peer) : peer_(peer) {}
 
-  // Once, before the peer runs: looks for marks in the ledgers' folders. `data` and `workers` are borrowed; these must
-  // have ended their jobs when `data` goes.
+  // Looks for marks in the ledgers' folders. Call it once, before the peer runs. `data` and `workers` are borrowed; the
+  // workers must have ended their jobs when `data` goes.
   void Begin(DataFolder& data, base::Workers& workers);
   // The peer takes part in a channel from now on, for the first time or again.
   void Follow(const std::string& channel);
@@ -28,7 +28,7 @@ class ResetWatch {
 
  private:
   struct Reset {
-    std::uint64_t height = 0;  // that the ledger had
+    std::uint64_t height = 0;  // the height that the ledger had
     base::Handle next;         // growth, then the removal of the mark
   };
 

@@ -18,16 +18,15 @@ namespace grapevine::runtime {
 
 struct SnapshotLedger {
   follower::SnapshotInfo info;
-  msp::ChannelConfigPtr config;  // in force after its last block
-  std::unique_ptr<FolderDraft>
-      folder;  // of the channel's blocks; null: the ledger is there, and began with this snapshot
+  msp::ChannelConfigPtr config;         // in force after its last block
+  std::unique_ptr<FolderDraft> folder;  // the channel's blocks; null: the ledger exists, and began with this snapshot
 };
 
 // The peer for which the ledger is made.
 struct SnapshotTaker {
   std::string organization;
   std::string chains;                 // folder of all ledgers
-  std::vector<std::string> channels;  // that the peer is in
+  std::vector<std::string> channels;  // the channels that the peer is in
   // The database whose rules the peer judges transactions by; nothing if it does not judge.
   std::optional<state::StateDatabase> database;
 };

@@ -23,7 +23,7 @@ struct DiscoveryConfig {
   // More are answered with gRPC's RESOURCE_EXHAUSTED, as are those of a client that has its share.
   std::size_t max_calls = 2500;
   bool mutual_tls = true;           // clients are told apart by their certificates, else by their hosts
-  std::size_t max_questions = 100;  // of one call: queries, and the interests in them
+  std::size_t max_questions = 100;  // per call: queries, and the interests in them
   LayoutLimits layouts{};
 };
 

@@ -107,7 +107,7 @@ void DiscoveryCall::AnswerNext() {
       });
 }
 
-// Which peers it knows, whatever their channels.
+// Answers which peers this one knows, whatever their channels.
 void DiscoveryCall::AnswerAboutPeer() {
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kVerify,

@@ -51,7 +51,7 @@ class LayoutFinder {
 Layouts LayoutFinder::Satisfying(const msp::SignatureRules& policy) {
   if (policy.rules.size() > limits_.max_rules) return {};
   std::vector<Layouts> found(policy.rules.size());
-  for (std::size_t i = found.size(); i-- > 0;) {  // those that a rule refers to stand behind it
+  for (std::size_t i = found.size(); i-- > 0;) {  // a rule refers only to later ones
     const SignatureRule& rule = policy.rules[i];
     if (rule.kind == SignatureRule::Kind::kSignedBy) {
       found[i] = SignedBy(policy.principals[static_cast<std::size_t>(rule.number)]);

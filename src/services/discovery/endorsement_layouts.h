@@ -17,7 +17,7 @@ struct LayoutLimits {
   // The most layouts in one answer; at least 1. Where a policy has more, some of its rules are left out, others each
   // time: with a majority of organisations that is so from sixteen on.
   std::size_t max_layouts = 10'000;
-  std::size_t max_rules = 10'000;  // of one policy; nobody satisfies one that has more
+  std::size_t max_rules = 10'000;  // per policy; one with more cannot be satisfied
 };
 
 // Ways to satisfy all `policies` at once, the smallest first; none contains another. An endorsement counts for each

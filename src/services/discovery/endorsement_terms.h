@@ -19,10 +19,10 @@ namespace grapevine::services {
 struct EndorsementTerms {
   struct Chaincode {
     std::string name;
-    std::string version;  // as peers advertise it
+    std::string version;  // the version that peers advertise
   };
   std::vector<Chaincode> chaincodes;      // all of which an endorser must have
-  std::vector<msp::PolicyPtr> readers;    // of private data that is read: an endorser satisfies each by itself
+  std::vector<msp::PolicyPtr> readers;    // policies of private data that is read: an endorser satisfies each
   std::vector<msp::PolicyPtr> endorsers;  // all of which the endorsements must satisfy together; each once
 };
 

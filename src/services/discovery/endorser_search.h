@@ -1,4 +1,4 @@
-// Which peers can endorse a transaction.
+// Finds the peers that can endorse a transaction.
 #pragma once
 
 #include <string>
@@ -35,7 +35,7 @@ std::vector<const Candidate*> FindQualified(const EndorsementTerms& terms, const
 // The ways in which they can satisfy the policies.
 struct Combinations {
   std::vector<const Candidate*> endorsers;
-  std::vector<EndorserGroups::Endorsers> groups;  // of indices of `endorsers`
+  std::vector<EndorserGroups::Endorsers> groups;  // groups of indices into `endorsers`
   std::vector<Layout> layouts;                    // the smallest first; at least one
 };
 // kNotFound with the reason if there is none. Any thread.

@@ -20,7 +20,7 @@ constexpr std::size_t kMaxKeptBytes = 32UL << 20;
 
 struct EventMethod {
   const char* path;
-  const char* resource;  // of the channel's ACLs
+  const char* resource;  // its name in the channel's ACLs
   const char* data_type;
   bool filtered;
 };

@@ -30,7 +30,8 @@ class BlockEvents {
   void AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks = nullptr);
   // Stops serving a channel. Its listeners get NOT_FOUND.
   void RemoveChannel(const std::string& name);
-  // Before the server shuts down: everybody is told SERVICE_UNAVAILABLE, as long as this object and the server live.
+  // Tells all clients SERVICE_UNAVAILABLE for as long as this object and the server live. Call it before the server
+  // shuts down.
   void Stop();
 
  private:

@@ -17,7 +17,7 @@ enum class ResponseForm : std::uint8_t {
   kBlock,
   kHeader,  // whole, if it is a configuration block
   kFilteredBlock,
-  kOrderedBlock,  // as kBlock and kHeader, without what peers have found out about the transactions
+  kOrderedBlock,  // kBlock and kHeader without what peers have found out about the transactions
   kOrderedHeader
 };
 

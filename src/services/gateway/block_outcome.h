@@ -23,8 +23,8 @@ struct BlockOutcome {
   // left out.
   struct Events {
     struct Start {
-      std::size_t position = 0;  // of the transaction
-      std::size_t offset = 0;    // of its event in `response`
+      std::size_t position = 0;  // the transaction's position
+      std::size_t offset = 0;    // its event's offset in `response`
     };
     base::Bytes response;  // serialised gateway.ChaincodeEventsResponse
     std::vector<Start> starts;

@@ -61,7 +61,7 @@ void ChaincodeEvents::AskPermission(void (ChaincodeEvents::*next)()) {
   });
 }
 
-// Behind a transaction that is known, with an event or without; else where the request says.
+// Begins after the named transaction if that is known, with an event or without; otherwise where the request says.
 void ChaincodeEvents::Begin() {
   if (after_transaction_.empty()) return Continue();
   busy_ = true;

@@ -23,7 +23,7 @@ struct Commit {
 // waiting clients, and not at all if there are none. One executor.
 class CommitWatch {
  public:
-  // Both are borrowed and must outlive it.
+  // `channel` and `outcomes` are borrowed and must outlive this object.
   CommitWatch(JudgedChannel& channel, OutcomeReader& outcomes) : channel_(channel), outcomes_(outcomes) {}
 
   // `done` runs as soon as a judged block has the transaction, as an event of its own; of several the first counts.
@@ -33,7 +33,7 @@ class CommitWatch {
  private:
   struct Waiter {
     Done<Commit> done;
-    base::Handle search{};      // for an earlier block that has it
+    base::Handle search{};      // looks for an earlier block that has it
     bool has_searched = false;  // in vain
   };
   using Waiters = std::map<std::uint64_t, Waiter>;
@@ -49,7 +49,7 @@ class CommitWatch {
   OutcomeReader& outcomes_;
   std::uint64_t next_id_ = 0;
   std::unordered_map<std::string, Waiters> waiting_;  // by transaction
-  // While anybody waits:
+  // These are in use while any client waits.
   std::uint64_t next_block_ = 0;
   base::Handle growth_;
   bool reading_ = false;

@@ -118,7 +118,7 @@ void EndorseCall::Continue() {
                                                    "details for more info");
   }
   if (plan_->is_complete()) {
-    // Under another configuration others may be needed, too.
+    // Another configuration may require other endorsers, too.
     const bool is_settled = !request_.organizations.empty() || config_ == channel_.judged.config();
     return is_settled ? Finish() : FindOthers();
   }

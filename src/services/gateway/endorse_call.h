@@ -39,7 +39,7 @@ class EndorseCall final : public GatewayTask {
   void Continue();
   void Ask(std::size_t endorser);
   void TakeAnswer(std::size_t endorser, EndorserAnswer answer);
-  // Why it is no endorsement of the transaction; OK: it is.
+  // Returns why the answer is no endorsement of the transaction; OK if it is one.
   base::Status Check(EndorserAnswer& answer);
   void Finish();
   void Fail(base::StatusCode code, std::string message);
@@ -53,11 +53,11 @@ class EndorseCall final : public GatewayTask {
   ProposalRequest request_;
   bool can_pass_on_ = false;
   std::vector<Member> endorsers_;        // by index, as the plan has them
-  std::optional<EndorsementPlan> plan_;  // of the first endorser alone, then of all
+  std::optional<EndorsementPlan> plan_;  // first for one endorser, then for all
   msp::ChannelConfigPtr config_;         // by whose policies they are chosen; null: by none yet
   std::map<std::size_t, std::unique_ptr<EndorserQuestion>> asked_;
-  protos::ChaincodeInterest interest_;  // of the first answer
-  std::string payload_;                 // likewise: all must endorse the same
+  protos::ChaincodeInterest interest_;  // the first answer's interest
+  std::string payload_;                 // the first answer's payload: all must endorse the same
   std::map<PeerAddress, protos::Endorsement> endorsements_;
   std::set<PeerAddress> failed_;
   std::vector<PeerFailure> failures_;

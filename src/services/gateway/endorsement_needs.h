@@ -16,13 +16,13 @@ namespace grapevine::services {
 
 // What its first endorser has found out.
 struct EndorsedTransaction {
-  std::string chaincode;               // that was invoked
+  std::string chaincode;               // the invoked chaincode
   protos::ChaincodeInterest interest;  // whatever else it touched
-  std::string payload;                 // that was endorsed: protos.ProposalResponsePayload
+  std::string payload;                 // the endorsed protos.ProposalResponsePayload
   bool has_transient_data = false;     // only members of the collections that it writes get that
 };
 
-// Among the `candidates`, the best first, with their `standings`. An error is for the client. Any thread.
+// Plans among the `candidates`, which come best first, with their `standings`. An error is for the client. Any thread.
 base::Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction, const state::StateReader& state,
                                                const msp::ChannelConfigPtr& config, std::vector<Candidate>& candidates,
                                                const std::vector<Standing>& standings, base::Random random);

@@ -14,7 +14,7 @@ enum class Standing : std::uint8_t {
   kEndorsed,
   kAsked,     // and has not answered yet
   kNew,       // can be asked
-  kDoubtful,  // likewise, but could not be reached a short time ago
+  kDoubtful,  // not asked either, and recently unreachable
   kFailed,
 };
 

@@ -7,7 +7,7 @@ namespace grapevine::services {
 EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
                                    const base::Bytes& signed_proposal, Done done)
     : is_own_(endorser.is_self), done_(std::move(done)) {
-  if (is_own_) {  // as in Fabric's gateways, its chaincodes have no other limits than their own
+  if (is_own_) {  // its chaincodes have only their own limits, as in Fabric's gateways
     own_ = context.queries->Answer(signed_proposal, [this](base::UnaryResult answer) { End(std::move(answer)); });
     return;
   }

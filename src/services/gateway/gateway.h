@@ -22,8 +22,8 @@ namespace grapevine::services {
 
 using namespace std::chrono_literals;  // NOLINT: 3s in the defaults below
 
-// Its methods that have one answer; the other one is /gateway.Gateway/ChaincodeEvents. The server gets them all as
-// streams.
+// The gateway's methods that have one answer; the other one is /gateway.Gateway/ChaincodeEvents. The server gets them
+// all as streams.
 inline constexpr std::array kUnaryGatewayMethods = {"/gateway.Gateway/Evaluate", "/gateway.Gateway/Endorse",
                                                     "/gateway.Gateway/Submit", "/gateway.Gateway/CommitStatus"};
 
@@ -32,14 +32,14 @@ struct GatewayConfig {
   bool mutual_tls = true;
   std::size_t max_calls = 500;             // being answered; 0: any number
   std::size_t max_waiting = 20000;         // until a transaction is committed
-  std::size_t max_event_streams = 2500;    // of chaincodes
+  std::size_t max_event_streams = 2500;    // streams of chaincode events
   std::size_t max_unsent = 8;              // messages on one event stream; then it waits for its client
-  std::size_t max_unsent_bytes = 1 << 18;  // likewise; one message is always sent
-  base::Duration finish_timeout = 30s;     // for a client to take its answer
+  std::size_t max_unsent_bytes = 1 << 18;  // per event stream; one message is always sent
+  base::Duration finish_timeout = 30s;     // a client's time to take its answer
   base::Duration dial_timeout = 3s;        // to another peer
   base::Duration idle_timeout = 5min;      // then the connection to it is closed
   base::Duration avoid_time = 10s;         // others come first after a peer could not be reached
-  base::Duration state_wait = 2s;          // for a peer to commit what a client here has been told
+  base::Duration state_wait = 2s;          // a peer's time to commit what a client here has been told
   // peer.gateway.endorsementTimeout: for one endorser to answer; then another one is asked. Not for this peer itself.
   base::Duration endorsement_timeout = 30s;
 };
@@ -81,8 +81,8 @@ class Gateway {
   void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources = {});
   // Calls that concern it end with UNAVAILABLE.
   void RemoveChannel(const std::string& name);
-  // Before the server shuts down: every call, and every later one, ends with UNAVAILABLE, as long as this object and
-  // the server live.
+  // Ends every call, and every later one, with UNAVAILABLE for as long as this object and the server live. Call it
+  // before the server shuts down.
   void Stop();
 
  private:

@@ -43,7 +43,7 @@ void PeerConnections::Dialled(const PeerAddress& address, base::Result<std::uniq
   Peer& peer = peers_.at(address);
   peer.connection = std::move(*connection);
   peer.checked_at = environment_.executor.Now();
-  // Its calls hear of it by themselves, and may do so later.
+  // The connection's calls hear of its end by themselves, and may do so later.
   peer.connection->OnClosed([this, address](const base::Status& status) {
     peers_.at(address).is_lost = true;
     peers_.at(address).dial =

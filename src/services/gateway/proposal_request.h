@@ -15,7 +15,7 @@ struct ProposalRequest {
   std::string channel;          // empty if it names none
   std::string chaincode;
   std::vector<std::string> organizations;  // MSP ids of the organisations to ask; empty: any that can, or must
-  // Which no transaction has: it is for the chaincode only, and may be private.
+  // Transient data is for the chaincode only, may be private, and never enters a transaction.
   bool has_transient_data = false;
 
   bool Names(const std::string& organization) const {
@@ -23,7 +23,7 @@ struct ProposalRequest {
   }
 };
 
-// Both have the same fields. kInvalid with the reason.
+// Reads a request of Evaluate or Endorse, which have the same fields. kInvalid with the reason.
 base::Result<ProposalRequest> ReadProposalRequest(base::ByteView request);
 
 }  // namespace grapevine::services

@@ -90,8 +90,8 @@ class RelayedCall final : public GatewayTask {
   GatewayContext& context_;
   GatewayCall& call_;
   const RelayedMethod& method_;
-  ProposalRequest request_;  // of Submit the channel only
-  base::Bytes envelope_;     // of Submit
+  ProposalRequest request_;  // Submit sets only the channel
+  base::Bytes envelope_;     // Submit's envelope
   GatewayChannel* channel_ = nullptr;
   Member self_;
   bool may_answer_ = false;              // this peer itself, which has not been asked yet

@@ -11,7 +11,7 @@ namespace grapevine::services {
 // Peers say how far they are each few seconds only: a peer that had these blocks then may have the newest ones by now.
 class SettledHeight {
  public:
-  // Both are borrowed and must outlive it.
+  // `executor` and the channel are borrowed and must outlive this object.
   SettledHeight(const base::Executor& executor, const JudgedChannel& channel)
       : executor_(executor),
         channel_(channel),

@@ -38,7 +38,7 @@ struct ChannelQuery {
   std::string (*answer_without_blocks)(const JudgedChannel& channel) = nullptr;
 };
 
-// Why the block could not be read, for the client.
+// Tells the client why the block could not be read.
 std::string DescribeFailure(const ChannelQuery& query, const std::string& argument, const base::Error& error);
 
 // Null if it is not served.

@@ -168,7 +168,7 @@ class OrdererBroadcast::Impl::Client final : public base::StreamHandler {
   std::uint64_t id_;
   base::Handle place_;
   std::unique_ptr<base::Stream> stream_;
-  base::Bytes envelope_;  // that waits for its answer; empty: none does
+  base::Bytes envelope_;  // waits for its answer; empty: none does
   base::Handle check_;
   std::optional<Submission> submission_;
   bool half_closed_ = false;

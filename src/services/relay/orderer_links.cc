@@ -51,7 +51,7 @@ class OrdererLinks::Link {
   std::unique_ptr<base::Connection> connection_;
   base::Handle idle_;
   std::uint64_t next_id_ = 0;
-  std::map<std::uint64_t, std::unique_ptr<Exchange>> exchanges_;  // whose streams end before the connection
+  std::map<std::uint64_t, std::unique_ptr<Exchange>> exchanges_;  // their streams end before the connection
   base::Lifetime lifetime_;
 };
 
@@ -89,7 +89,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
   void OnEnd(const base::Status& status) override {
     auto done = std::exchange(done_, nullptr);
     if (done != nullptr) link_.failed_ = link_.executor().Now();
-    link_.Forget(id_);  // which destroys this
+    link_.Forget(id_);  // destroys this object
     if (done == nullptr) return;
     done(Fail(ErrorCode::kUnavailable, "it ended the stream without an answer: {} {}", ToString(status.code),
               status.message));

@@ -14,7 +14,7 @@ namespace {
 constexpr std::int32_t kSuccessStatus = 200;
 constexpr std::int32_t kBadRequestStatus = 400;
 constexpr std::int32_t kFirstServerError = 500;
-constexpr std::size_t kMaxQuoted = 256;  // of what an orderer gives as its reason
+constexpr std::size_t kMaxQuoted = 256;  // cuts the reason that an orderer gives
 
 // The answer to clients must be text.
 std::string Quote(std::string text) {
