@@ -227,7 +227,8 @@ class NodeProcess {
     reload_.Reset();
     const auto& next_identity = peer_->next_identity_from();
     if (taken && !next_identity) return;
-    const base::Duration pause = taken ? std::max(*next_identity - loop_.WallNow(), {}) + 1s : kReloadAgain;
+    constexpr base::Duration kMargin = std::chrono::seconds(1);
+    const base::Duration pause = taken ? std::max(*next_identity - loop_.WallNow(), {}) + kMargin : kReloadAgain;
     reload_ = loop_.After(pause, [this] { PrepareReload(); });
   }
 
