@@ -58,6 +58,7 @@ grapevine_test(endorsement DEPENDS endorsement node simulation runtime SOURCES v
 grapevine_test(statetransfer DEPENDS statetransfer simulation LABELS unit)
 grapevine_test(election DEPENDS election simulation LABELS unit)
 grapevine_test(delivery DEPENDS delivery simulation LABELS unit)
+grapevine_test(ordering DEPENDS ordering simulation testnet LABELS unit)
 grapevine_test(config DEPENDS config LABELS unit)
 grapevine_test(node DEPENDS node simulation testnet SOURCES validation/golden_folder.cc LABELS unit)
 grapevine_test(simulation DEPENDS simulation LABELS unit)

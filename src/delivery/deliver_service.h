@@ -31,8 +31,10 @@ class DeliverService {
   DeliverService(const DeliverService&) = delete;
   DeliverService& operator=(const DeliverService&) = delete;
 
-  // Starts serving a channel. `chain` is borrowed and must outlive the service. An unknown channel is NOT_FOUND.
+  // Starts serving a channel. `chain` is borrowed and must outlive its use. An unknown channel is NOT_FOUND.
   void AddChannel(std::string channel, BlockChain& chain);
+  // Streams that read the channel end with NOT_FOUND, and its chain is no longer used.
+  void RemoveChannel(const std::string& channel) { streams_.RemoveChannel(channel); }
 
  private:
   DeliverStreams streams_;

@@ -139,7 +139,7 @@ Result<void> PosixFileSystem::Rename(const std::string& from, const std::string&
 }
 
 Result<void> PosixFileSystem::Remove(const std::string& path) {
-  if (::unlink(path.c_str()) != 0) return Refused("remove", path);
+  if (std::remove(path.c_str()) != 0) return Refused("remove", path);  // An empty folder is removed, too.
   return {};
 }
 

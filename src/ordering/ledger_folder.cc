@@ -1,0 +1,104 @@
+#include "ordering/ledger_folder.h"
+
+#include <array>
+#include <string_view>
+
+#include "ordering/names.h"
+
+namespace grapevine::ordering {
+
+using base::Result;
+
+namespace {
+
+constexpr std::string_view kRemovalSuffix = ".remove";
+
+}  // namespace
+
+Result<std::vector<ledger::OpenedLedger>> LedgerFolder::OpenAll() const {
+  const auto removals = NamesIn(RemovalsFolder());
+  if (!removals) return std::unexpected(removals.error());
+  for (const std::string& mark : *removals) {
+    if (!mark.ends_with(kRemovalSuffix)) continue;
+    const std::string channel = mark.substr(0, mark.size() - kRemovalSuffix.size());
+    if (!CheckChannelName(channel)) continue;
+    if (const auto erased = Erase(channel); !erased) return std::unexpected(erased.error());
+  }
+  const auto channels = NamesIn(ChainsFolder());
+  if (!channels) return std::unexpected(channels.error());
+  std::vector<ledger::OpenedLedger> ledgers;
+  for (const std::string& channel : *channels) {
+    if (!CheckChannelName(channel)) continue;
+    auto opened = ledger::OpenLedger(*files_, *index_, StoreOf(channel));
+    if (!opened) return base::Wrap(opened.error(), "channel {}", channel);
+    if (opened->store->height() > opened->store->first_block()) {
+      ledgers.push_back(std::move(*opened));
+      continue;
+    }
+    opened->store.reset();
+    if (const auto erased = Erase(channel); !erased) return std::unexpected(erased.error());
+  }
+  return ledgers;
+}
+
+Result<ledger::OpenedLedger> LedgerFolder::Create(const std::string& channel, const msp::Block& first) const {
+  if (const auto erased = Erase(channel); !erased) return std::unexpected(erased.error());
+  const msp::BlockHeader& header = first.view()->header;
+  ledger::BlockStoreConfig config = StoreOf(channel);
+  if (header.number > 0)
+    config.start = {.first_block = header.number, .previous_hash = std::string(header.previous_hash)};
+  auto store = ledger::BlockStore::Open(*files_, *index_, std::move(config));
+  if (!store) return std::unexpected(store.error());
+  if (const auto outcome = (*store)->Append(std::array{first}); outcome.error) {
+    store->reset();
+    (void)Erase(channel);  // The block may have been stored after all.
+    return std::unexpected(*outcome.error);
+  }
+  return ledger::OpenedLedger{.store = std::move(*store),
+                              .config_block = ledger::ConfigBlock{.number = header.number, .block = first.bytes()}};
+}
+
+Result<void> LedgerFolder::Remove(const std::string& channel) const {
+  auto marked = files_->MakeFolder(RemovalsFolder());
+  if (marked) marked = ledger::WriteFileOnce(*files_, RemovalsFolder(), channel + std::string(kRemovalSuffix), "");
+  return marked ? Erase(channel) : marked;
+}
+
+// A folder that does not exist is empty.
+Result<std::vector<std::string>> LedgerFolder::NamesIn(const std::string& folder) const {
+  auto names = files_->List(folder);
+  if (!names && names.error().code == base::ErrorCode::kNotFound) return {};
+  return names;
+}
+
+// Deletes the channel's keys in the index, its files, and last the mark of its removal.
+Result<void> LedgerFolder::Erase(const std::string& channel) const {
+  base::IndexBatch keys;
+  auto scanned = index_->Scan(channel + '\0', [&](base::ByteView key, base::ByteView) {
+    keys.Delete(std::string(key));
+    return true;
+  });
+  if (!scanned) return scanned;
+  if (!keys.changes.empty()) {
+    if (auto written = index_->Write(keys, true); !written) return written;
+  }
+  const std::string folder = StoreOf(channel).folder;
+  const auto names = NamesIn(folder);
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    if (auto removed = files_->Remove(folder + "/" + name); !removed) return removed;
+  }
+  if (!names->empty()) {
+    if (auto synced = files_->SyncFolder(folder); !synced) return synced;
+    (void)files_->Remove(folder);  // An empty folder is no channel, so it may stay.
+  }
+  const auto unmarked = files_->Remove(RemovalsFolder() + "/" + channel + std::string(kRemovalSuffix));
+  if (unmarked) return files_->SyncFolder(RemovalsFolder());
+  return unmarked.error().code == base::ErrorCode::kNotFound ? Result<void>() : unmarked;
+}
+
+ledger::BlockStoreConfig LedgerFolder::StoreOf(const std::string& channel) const {
+  return {.folder = ChainsFolder() + "/" + channel, .channel = channel, .limits = {}, .start = {}};
+}
+
+}  // namespace grapevine::ordering

@@ -1,0 +1,67 @@
+// An ordering service of one node in the real world: ports, TLS and a folder around ordering::OrderingService. It is
+// meant for development (docs/protocol/ordering.md).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/metrics.h"
+#include "base/transport.h"
+#include "msp/msp_folder.h"
+#include "runtime/peer.h"
+
+namespace grapevine::runtime {
+
+struct OrdererOptions {
+  std::string msp_id = {};
+  msp::MspFolder msp = {};
+  // The certificate and the key are PEM, and serve both ports. If both are empty, the ports are plaintext.
+  std::string tls_certificate = {};
+  std::string tls_key = {};
+  // Clients of the admin port must show a certificate of one of these authorities (PEM), as osnadmin does. Without
+  // authorities that port is plaintext and open to all, so its address must be a loopback address.
+  std::vector<std::string> admin_client_authorities = {};
+  base::Endpoint listen_address = {};        // port 0: any. Clients need no TLS certificate here
+  base::Endpoint admin_listen_address = {};  // empty: there is no admin port
+  std::string data_folder = {};              // its channels are served again after a restart
+  // Without a block time a transaction is in a block at once. With one it waits so long for others, as in Fabric.
+  std::optional<base::Duration> block_time = std::nullopt;
+  bool durable = true;  // false: blocks are not synced, so a power failure may damage the folder
+};
+
+// The orderer belongs to the loop's executor. Destroying it closes its ports and ledgers, so that it can be opened
+// again at once in the same process.
+class Orderer {
+ public:
+  // Opens the data folder and the ports, and serves as soon as the loop runs. It blocks on the disk. Errors name the
+  // folder, address or certificate that is wrong.
+  static base::Result<std::unique_ptr<Orderer>> Open(PeerHost host, OrdererOptions options);
+  ~Orderer();
+  Orderer(const Orderer&) = delete;
+  Orderer& operator=(const Orderer&) = delete;
+
+  // Begins a channel with a genesis block, or with a configuration block N whose metadata names N as the last
+  // configuration: the chain then begins at N. The channel's only consenter must have this orderer's TLS key. `done`
+  // runs once, as an event of its own. The error is kInvalid, also if the channel is served already, or kIo.
+  void JoinChannel(base::Bytes block, std::move_only_function<void(base::Result<std::string> channel)> done);
+  // Returns the channels that are served, in order of name.
+  std::vector<std::string> Channels() const;
+  // Returns 0 if the channel is not served.
+  std::uint64_t height(const std::string& channel) const;
+
+  // Both have the real port. The second is empty if there is no admin port.
+  const base::Endpoint& endpoint() const;
+  const base::Endpoint& admin_endpoint() const;
+  base::Metrics& metrics();
+
+ private:
+  class Parts;
+  explicit Orderer(std::unique_ptr<Parts> parts);
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace grapevine::runtime

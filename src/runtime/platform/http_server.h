@@ -1,0 +1,54 @@
+// A server of HTTP/1.1 over libmicrohttpd, on the event loop and without threads.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/http.h"
+#include "base/io_loop.h"
+#include "base/result.h"
+#include "base/transport.h"
+#include "rpc/tls.h"
+
+namespace grapevine::runtime {
+
+struct HttpServerOptions {
+  base::Endpoint listen_address;                               // port 0: any
+  std::shared_ptr<const rpc::TlsIdentity> identity = nullptr;  // null: plaintext
+  std::vector<std::string> client_authorities = {};            // PEM
+  bool require_client_certificate = false;                     // clients without a trusted one fail the handshake
+  unsigned max_connections = 64;                               // further ones wait until one has gone
+  base::Duration connection_time = std::chrono::seconds(10);   // each connection carries one request
+  std::size_t max_body_bytes = 4096;                           // a larger request is answered with 413
+  std::size_t connection_bytes = 32UL << 10;                   // memory for the head of a request, and for sending
+  // This optional function is told why a request did not reach the handler: "timeout" or "body_too_large".
+  std::function<void(const std::string& reason)> refused = {};
+};
+
+// The server belongs to the loop's executor. Destroying it closes everything at once.
+class HttpServer {
+ public:
+  using Respond = std::move_only_function<void(base::HttpResponse)>;
+  // A handler responds once, within the call or later, but not after its handle has been destroyed.
+  using Handler = std::function<base::Handle(const base::HttpRequest& request, Respond respond)>;
+
+  // Listens from now on; `loop` must outlive it. Errors: kInvalid (endpoint), kUnavailable (address in use), kIo.
+  static base::Result<std::unique_ptr<HttpServer>> Listen(base::IoLoop& loop, HttpServerOptions options,
+                                                          Handler handler);
+  ~HttpServer();
+
+  // Returns host:port with the real port.
+  const base::Endpoint& address() const;
+  std::size_t connections() const;
+
+ private:
+  class Impl;
+  explicit HttpServer(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace grapevine::runtime
