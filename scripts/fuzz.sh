@@ -29,6 +29,7 @@ seed_corpus() {
       sed -n 's/^{"selector":\(.*\),"answer":.*/\1/p' tests/data/rich_queries/selectors.json | while read -r selector; do
         printf '{"selector":%s}\n{"a":[1,"b"],"b":{"c":"x"},"size":2}' "$selector" >"$2/$(md5sum <<<"$selector" | head -c 16)"
       done ;;
+    signature) for blocks in 1 3 20; do head -c $((blocks * 130)) $data/blocks/peer.blockfile_000000 >"$2/$blocks"; done ;;
     rpc_frame) build/fuzz/fuzz/rpc_frame_seeds "$2" ;;
     block_file) head -c 200000 $data/blocks/peer.blockfile_000000 >"$2/peer"; head -c 200000 $data/blocks/orderer.blockfile_000000 >"$2/orderer" ;;
   esac

@@ -45,6 +45,12 @@ void Hasher::Update(base::ByteView content) {
   EVP_DigestUpdate(context_->state, content.data(), content.size());
 }
 
+void Hasher::CopyFrom(const Hasher& other) {
+  context_->algorithm = other.context_->algorithm;
+  context_->begun = other.context_->begun;
+  if (context_->begun && EVP_MD_CTX_copy_ex(context_->state, other.context_->state) != 1) throw std::bad_alloc();
+}
+
 Digest Hasher::Finish() {
   context_->Begin();
   Digest digest;

@@ -50,6 +50,8 @@ class Hasher {
   Hasher& operator=(Hasher&&) noexcept;
 
   void Update(base::ByteView content);
+  // Continues from where `other` stands, so that a beginning that several messages share is hashed once.
+  void CopyFrom(const Hasher& other);
   // Ends the digest; the next Update begins a new one.
   Digest Finish();
 

@@ -8,10 +8,12 @@
 #include <openssl/x509.h>
 
 #include <array>
+#include <optional>
 
 #include "crypto/der.h"
 #include "crypto/openssl_error.h"
 #include "crypto/openssl_pointer.h"
+#include "crypto/p256_ecdsa.h"
 #include "crypto/precomputed_key.h"
 
 namespace grapevine::crypto {
@@ -60,6 +62,12 @@ std::string ToSpkiDer(const X509_PUBKEY* key) {
   return bytes;
 }
 
+base::Result<void> MatchIf(bool valid) {
+  if (valid) return {};
+  TakeOpenSslError();
+  return Fail(ErrorCode::kInvalid, "signature does not match");
+}
+
 }  // namespace
 
 const char* ToString(KeyAlgorithm algorithm) {
@@ -87,6 +95,7 @@ struct PublicKey::Data {
   Digest spki_digest;
   Digest ski;
   EvpContext verifying;  // what a verification begins with; ECDSA only
+  std::optional<p256::Point> p256_point;
 
   bool Verify(const EcdsaSignature& signature, const Digest& digest) const {
     const std::string canonical = EncodeEcdsaSignature(signature);
@@ -125,6 +134,7 @@ base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
       return Fail(ErrorCode::kInvalid, "public key cannot verify signatures: {}", TakeOpenSslError());
     }
   }
+  if (data->algorithm == KeyAlgorithm::kEcdsaP256) data->p256_point = p256::PointOf(data->key.get());
   if (data->algorithm != KeyAlgorithm::kOther) data->ski = Sha256(point_bytes);
   return PublicKey(std::move(data));
 }
@@ -146,6 +156,7 @@ KeyAlgorithm PublicKey::algorithm() const { return data_->algorithm; }
 const std::string& PublicKey::spki_der() const { return data_->spki_der; }
 const Digest& PublicKey::spki_digest() const { return data_->spki_digest; }
 const Digest& PublicKey::ski() const { return data_->ski; }
+const p256::Point* PublicKey::p256_point() const { return data_->p256_point ? &*data_->p256_point : nullptr; }
 
 PublicKey PublicKey::Precomputed() const {
   PublicKey key = *this;
@@ -155,27 +166,26 @@ PublicKey PublicKey::Precomputed() const {
 
 base::Result<void> PublicKey::Verify(base::ByteView signature, base::ByteView message, HashAlgorithm hash,
                                      TrailingBytes trailing) const {
-  bool valid = false;
-  if (IsEcdsa(algorithm())) {
-    auto parsed = ParseEcdsaSignature(signature, trailing);
-    if (!parsed) return std::unexpected(parsed.error());
-    if (!IsLowS(parsed->s, algorithm())) {
-      return Fail(ErrorCode::kInvalid, "ECDSA signature: s is above half the order of the curve");
-    }
-    const Digest digest = Hash(hash, {message});
-    valid = multiples_ != nullptr ? multiples_->Verify(*parsed, digest) : data_->Verify(*parsed, digest);
-  } else if (algorithm() == KeyAlgorithm::kEd25519) {
-    const MdContext context(EVP_MD_CTX_new());
-    valid = context != nullptr &&
-            EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, data_->key.get()) == 1 &&
-            EVP_DigestVerify(context.get(), crypto::Data(signature), signature.size(), crypto::Data(message),
-                             message.size()) == 1;
-  } else {
+  if (IsEcdsa(algorithm())) return VerifyDigest(signature, Hash(hash, {message}), trailing);
+  if (algorithm() != KeyAlgorithm::kEd25519) {
     return Fail(ErrorCode::kInvalid, "this kind of key cannot verify signatures: only ECDSA and Ed25519 can");
   }
-  if (valid) return {};
-  TakeOpenSslError();
-  return Fail(ErrorCode::kInvalid, "signature does not match");
+  const MdContext context(EVP_MD_CTX_new());
+  return MatchIf(context != nullptr &&
+                 EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, data_->key.get()) == 1 &&
+                 EVP_DigestVerify(context.get(), crypto::Data(signature), signature.size(), crypto::Data(message),
+                                  message.size()) == 1);
+}
+
+base::Result<void> PublicKey::VerifyDigest(base::ByteView signature, const Digest& digest,
+                                           TrailingBytes trailing) const {
+  if (!IsEcdsa(algorithm())) return Fail(ErrorCode::kInvalid, "only ECDSA keys sign digests");
+  const auto parsed = ParseEcdsaSignature(signature, trailing);
+  if (!parsed) return std::unexpected(parsed.error());
+  if (!IsLowS(parsed->s, algorithm())) {
+    return Fail(ErrorCode::kInvalid, "ECDSA signature: s is above half the order of the curve");
+  }
+  return MatchIf(multiples_ != nullptr ? multiples_->Verify(*parsed, digest) : data_->Verify(*parsed, digest));
 }
 
 base::Result<PrivateKey> PrivateKey::FromPem(base::ByteView pem) {

@@ -18,6 +18,9 @@ typedef struct X509_pubkey_st X509_PUBKEY;
 namespace grapevine::crypto {
 
 class PrecomputedKey;
+namespace p256 {
+struct Point;
+}
 
 // kOther parses (an RSA certificate is a certificate) but neither signs nor verifies.
 enum class KeyAlgorithm { kEcdsaP224, kEcdsaP256, kEcdsaP384, kEcdsaP521, kEd25519, kOther };
@@ -48,10 +51,17 @@ class PublicKey {
   base::Result<void> Verify(base::ByteView signature, base::ByteView message,
                             HashAlgorithm hash = HashAlgorithm::kSha256,
                             TrailingBytes trailing = TrailingBytes::kTolerated) const;
+  // Verifies an ECDSA signature over a message whose digest the caller has. kInvalid for other algorithms.
+  base::Result<void> VerifyDigest(base::ByteView signature, const Digest& digest,
+                                  TrailingBytes trailing = TrailingBytes::kTolerated) const;
 
-  // Returns this key prepared for verifying thousands of signatures: each takes a third of the time. Costs 20 ms and
-  // 150 KiB, which copies of the result share; P-256 only, others stay as they are (crypto/precomputed_key.h).
+  // Returns this key with a table that makes its signatures cheaper to verify; copies of the result share the table.
+  // Only P-256 keys get one. crypto/precomputed_key.h says what it costs.
   PublicKey Precomputed() const;
+  // The point is null unless this is a P-256 key.
+  const p256::Point* p256_point() const;
+  // The table is null unless Precomputed() made this copy.
+  const PrecomputedKey* precomputed() const { return multiples_.get(); }
 
   friend bool operator==(const PublicKey& a, const PublicKey& b) { return a.spki_der() == b.spki_der(); }
 

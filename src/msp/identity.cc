@@ -3,8 +3,7 @@
 namespace grapevine::msp {
 
 base::Result<void> Identity::Verify(base::ByteView message, base::ByteView signature) const {
-  const crypto::PublicKey& key = precomputed_key_ != nullptr ? *precomputed_key_ : certificate_->public_key();
-  return key.Verify(signature, message, hash_, crypto::TrailingBytes::kTolerated);
+  return key().Verify(signature, message, hash_, crypto::TrailingBytes::kTolerated);
 }
 
 IdentityPtr Identity::With(std::shared_ptr<const crypto::PublicKey> key) const {

@@ -44,6 +44,8 @@ class Identity {
   const std::vector<OrganizationalUnit>& organizational_units() const { return organizational_units_; }
   // The hash algorithm for signed messages.
   crypto::HashAlgorithm hash() const { return hash_; }
+  // The key is the certificate's, precomputed if With has made this identity.
+  const crypto::PublicKey& key() const { return precomputed_key_ ? *precomputed_key_ : certificate_->public_key(); }
   // Whether it is a valid member. Deserialising does not require it.
   const base::Result<void>& validation() const { return validation_; }
   base::WallTime not_after() const { return certificate_->not_after(); }

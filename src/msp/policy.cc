@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "crypto/verify_batch.h"
 #include "msp/implicit_policy.h"
 #include "msp/signature_rules.h"
 
@@ -81,12 +82,22 @@ std::vector<IdentityPtr> AcceptedSigners(const DeserializeIdentity& deserialize,
                                          std::span<const SignedData> signatures) {
   std::vector<IdentityPtr> accepted;
   std::set<std::pair<std::string, std::string>> seen;
-  for (const SignedData& signature : signatures) {
-    const auto identity = deserialize(signature.identity);
-    if (!identity || seen.contains({(*identity)->msp_id(), (*identity)->identifier()})) continue;
-    if (!(*identity)->Verify(signature.data, signature.signature)) continue;
-    seen.emplace((*identity)->msp_id(), (*identity)->identifier());
-    accepted.push_back(*identity);
+  while (!signatures.empty()) {
+    const auto batch = signatures.first(std::min(signatures.size(), crypto::SignaturesAtOnce()));
+    signatures = signatures.subspan(batch.size());
+    std::vector<IdentityPtr> signers;
+    std::vector<crypto::SignatureCheck> checks;
+    for (const SignedData& signed_data : batch) {
+      const IdentityPtr signer = deserialize(signed_data.identity).value_or(nullptr);
+      if (signer == nullptr || seen.contains({signer->msp_id(), signer->identifier()})) continue;
+      signers.push_back(signer);
+      checks.push_back({&signer->key(), signed_data.signature, {signed_data.data, {}}, signer->hash()});
+    }
+    crypto::VerifyBatch(checks);
+    for (std::size_t i = 0; i < checks.size(); ++i) {
+      const IdentityPtr& signer = signers[i];
+      if (checks[i].valid && seen.emplace(signer->msp_id(), signer->identifier()).second) accepted.push_back(signer);
+    }
   }
   return accepted;
 }

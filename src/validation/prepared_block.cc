@@ -1,6 +1,7 @@
 #include "validation/prepared_block.h"
 
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -24,8 +25,8 @@ base::Result<PreparedBlock> PreparedBlock::Parse(const msp::Block& block, msp::C
 }
 
 void PreparedBlock::CheckSignatures(SignatureChecker& checker, std::size_t begin, std::size_t end) {
-  const Rules rules = RulesOf(*config);
-  for (std::size_t i = begin; i < end; ++i) signers[i] = checker.Check(config, rules, block.transactions[i]);
+  checker.Check(config, RulesOf(*config), std::span(block.transactions).subspan(begin, end - begin),
+                std::span(signers).subspan(begin, end - begin));
 }
 
 }  // namespace grapevine::validation

@@ -1,10 +1,12 @@
 #include "validation/signature_checker.h"
 
 #include <algorithm>
-#include <optional>
+#include <array>
 #include <set>
 #include <utility>
 
+#include "crypto/precomputed_key.h"
+#include "crypto/verify_batch.h"
 #include "msp/serialized_identity.h"
 #include "validation/precomputed_keys.h"
 
@@ -12,43 +14,103 @@ namespace grapevine::validation {
 
 using base::ByteView;
 
+namespace {
+
+// Signatures that are verified together, each with the transaction and the signer that it counts for.
+class SignerBatch {
+ public:
+  void Add(TransactionSigners& signers, msp::IdentityPtr signer, ByteView signature, std::array<ByteView, 2> message) {
+    checks_.push_back({.key = &signer->key(), .signature = signature, .message = message, .hash = signer->hash()});
+    claims_.emplace_back(&signers, std::move(signer));
+  }
+
+  // A larger batch is no faster. The bound also limits what repeated endorsements cost, and the identities held here.
+  bool is_full() const { return checks_.size() >= kMaxChecks; }
+
+  // Calls accept(signers, signer) for each good signature, in the order in which they were added, and empties the
+  // batch.
+  template <typename Accept>
+  void Verify(Accept accept) {
+    crypto::VerifyBatch(checks_);
+    for (std::size_t i = 0; i < checks_.size(); ++i) {
+      if (checks_[i].valid) accept(*claims_[i].first, std::move(claims_[i].second));
+    }
+    checks_.clear();
+    claims_.clear();
+  }
+
+ private:
+  static constexpr std::size_t kMaxChecks = 128;
+
+  std::vector<crypto::SignatureCheck> checks_;
+  std::vector<std::pair<TransactionSigners*, msp::IdentityPtr>> claims_;
+};
+
+bool HasEndorser(const TransactionSigners& signers, const msp::Identity& endorser) {
+  return std::ranges::any_of(signers.endorsers, [&](const msp::IdentityPtr& other) {
+    return other->identifier() == endorser.identifier() && other->msp_id() == endorser.msp_id();
+  });
+}
+
+}  // namespace
+
 TransactionSigners SignatureChecker::Check(const msp::ChannelConfigPtr& config, Rules rules,
                                            const Transaction& transaction) {
+  TransactionSigners signers;
+  Check(config, rules, {&transaction, 1}, {&signers, 1});
+  return signers;
+}
+
+void SignatureChecker::Check(const msp::ChannelConfigPtr& config, Rules rules,
+                             std::span<const Transaction> transactions, std::span<TransactionSigners> signers) {
   if (config != config_) {
     config_ = config;
     Forget();
   }
-  TransactionSigners signers;
-  const bool has_headers = transaction.form == Code::kValid || transaction.stage != Transaction::Stage::kHeaders;
-  if (!has_headers || transaction.channel_id != config_->channel_id()) return signers;
-  msp::IdentityPtr creator = Deserialize(transaction.creator);
-  if (creator == nullptr || !creator->validation() || !creator->Verify(transaction.payload, transaction.signature)) {
-    return signers;
-  }
-  signers.creator = std::move(creator);
-  if (transaction.form == Code::kValid) CheckEndorsers(rules, transaction, signers);
-  return signers;
+  std::ranges::fill(signers, TransactionSigners());
+  // Creators come first, so that a stranger's transaction costs one signature however many endorsements it has.
+  CheckCreators(transactions, signers);
+  CheckEndorsers(rules, transactions, signers);
 }
 
-void SignatureChecker::CheckEndorsers(Rules rules, const Transaction& transaction, TransactionSigners& signers) {
-  std::string message(transaction.response);
-  std::set<std::pair<std::string, std::string>> tried;  // below V1_3
-  for (const Endorsement& endorsement : transaction.endorsements) {
-    if (rules < Rules::kV1_3) {
-      auto identity = msp::ParseSerializedIdentity(endorsement.endorser);
-      signers.has_garbage_endorser = signers.has_garbage_endorser || (!identity && !endorsement.endorser.empty());
-      if (!identity || !tried.emplace(std::move(identity->msp_id), std::move(identity->id_bytes)).second) continue;
-    }
-    msp::IdentityPtr endorser = Deserialize(endorsement.endorser);
-    if (endorser == nullptr) continue;
-    const bool accepted = std::ranges::any_of(signers.endorsers, [&](const msp::IdentityPtr& other) {
-      return other->identifier() == endorser->identifier() && other->msp_id() == endorser->msp_id();
-    });
-    if (accepted) continue;
-    message.resize(transaction.response.size());
-    message += endorsement.endorser;
-    if (endorser->Verify(message, endorsement.signature)) signers.endorsers.push_back(std::move(endorser));
+void SignatureChecker::CheckCreators(std::span<const Transaction> transactions, std::span<TransactionSigners> signers) {
+  SignerBatch batch;
+  for (std::size_t i = 0; i < transactions.size(); ++i) {
+    const Transaction& transaction = transactions[i];
+    const bool has_headers = transaction.form == Code::kValid || transaction.stage != Transaction::Stage::kHeaders;
+    if (!has_headers || transaction.channel_id != config_->channel_id()) continue;
+    msp::IdentityPtr creator = Deserialize(transaction.creator);
+    if (creator == nullptr || !creator->validation()) continue;
+    batch.Add(signers[i], std::move(creator), transaction.signature, {transaction.payload, {}});
   }
+  batch.Verify([](TransactionSigners& found, msp::IdentityPtr creator) { found.creator = std::move(creator); });
+}
+
+// An endorser counts once, with its first good signature.
+void SignatureChecker::CheckEndorsers(Rules rules, std::span<const Transaction> transactions,
+                                      std::span<TransactionSigners> signers) {
+  const auto accept = [](TransactionSigners& found, msp::IdentityPtr endorser) {
+    if (!HasEndorser(found, *endorser)) found.endorsers.push_back(std::move(endorser));
+  };
+  SignerBatch batch;
+  for (std::size_t i = 0; i < transactions.size(); ++i) {
+    const Transaction& transaction = transactions[i];
+    TransactionSigners& found = signers[i];
+    if (found.creator == nullptr || transaction.form != Code::kValid) continue;
+    std::set<std::pair<std::string, std::string>> tried;  // below V1_3
+    for (const Endorsement& endorsement : transaction.endorsements) {
+      if (rules < Rules::kV1_3) {
+        auto identity = msp::ParseSerializedIdentity(endorsement.endorser);
+        found.has_garbage_endorser = found.has_garbage_endorser || (!identity && !endorsement.endorser.empty());
+        if (!identity || !tried.emplace(std::move(identity->msp_id), std::move(identity->id_bytes)).second) continue;
+      }
+      msp::IdentityPtr endorser = Deserialize(endorsement.endorser);
+      if (endorser == nullptr || HasEndorser(found, *endorser)) continue;
+      batch.Add(found, std::move(endorser), endorsement.signature, {transaction.response, endorsement.endorser});
+      if (batch.is_full()) batch.Verify(accept);
+    }
+  }
+  batch.Verify(accept);
 }
 
 msp::IdentityPtr SignatureChecker::Deserialize(ByteView identity) {
@@ -63,7 +125,9 @@ msp::IdentityPtr SignatureChecker::Deserialize(ByteView identity) {
     known = signers_.emplace(identity, Signer{deserialized ? *deserialized : nullptr}).first;
   }
   Signer& signer = known->second;
-  if (++signer.signatures % kManySignatures == 0 && signer.identity && signer.identity->validation()) {
+  // A signer that has found no room for its key asks again after as many signatures.
+  const bool signs_much = ++signer.signatures % crypto::PrecomputedKey::WorthAfter() == 0;
+  if (signs_much && signer.identity && signer.identity->validation() && !signer.identity->key().precomputed()) {
     if (auto key = Precompute(signer.identity->certificate()->public_key())) {
       signer.identity = signer.identity->With(std::move(key));
     }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -31,12 +32,13 @@ class SignatureChecker {
   SignatureChecker() = default;
 
   TransactionSigners Check(const msp::ChannelConfigPtr& config, Rules rules, const Transaction& transaction);
+  // Checks many transactions at once, which is faster (crypto/verify_batch.h). `signers` has a place for each.
+  void Check(const msp::ChannelConfigPtr& config, Rules rules, std::span<const Transaction> transactions,
+             std::span<TransactionSigners> signers);
 
  private:
   // All identities are forgotten and parsed again when there are more than this; each takes some 10 KiB.
   static constexpr std::size_t kMaxIdentities = 4096;
-  // A signer gets a precomputed key, or asks again for one, after this many signatures: the next thousand pay for it.
-  static constexpr std::size_t kManySignatures = 400;
   // All signers are also forgotten after this many signatures, so that an identity that no longer signs does not keep a
   // precomputed key from others.
   static constexpr std::size_t kMaxSignatures = 250000;
@@ -53,7 +55,8 @@ class SignatureChecker {
 
   msp::IdentityPtr Deserialize(base::ByteView identity);
   void Forget();
-  void CheckEndorsers(Rules rules, const Transaction& transaction, TransactionSigners& signers);
+  void CheckCreators(std::span<const Transaction> transactions, std::span<TransactionSigners> signers);
+  void CheckEndorsers(Rules rules, std::span<const Transaction> transactions, std::span<TransactionSigners> signers);
 
   msp::ChannelConfigPtr config_;
   std::unordered_map<std::string, Signer, Hash, std::equal_to<>> signers_;

@@ -6,8 +6,12 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 
+#include <deque>
+#include <vector>
+
 #include "crypto/der.h"
 #include "crypto/hash.h"
+#include "crypto/verify_batch.h"
 
 namespace grapevine::crypto {
 namespace {
@@ -101,6 +105,40 @@ TEST(KeysTest, HighSIsInvalid) {
   const auto verdict = key.public_key().Verify(WithHighS(key.Sign("m").value()), "m");
   ASSERT_FALSE(verdict);
   EXPECT_EQ(verdict.error().message, "ECDSA signature: s is above half the order of the curve");
+}
+
+TEST(KeysTest, ABatchOfAllKindsOfKeysAndMessagesSaysWhatEachKeySays) {
+  const PrivateKey p256 = NewEcdsaKey("P-256");
+  const PrivateKey p384 = NewEcdsaKey("P-384");
+  const PrivateKey ed25519 = NewEd25519Key();
+  const PublicKey precomputed = p256.public_key().Precomputed();
+  const std::pair<const PrivateKey*, const PublicKey*> keys[] = {{&p256, &p256.public_key()},
+                                                                 {&ed25519, &ed25519.public_key()},
+                                                                 {&p256, &precomputed},
+                                                                 {&p384, &p384.public_key()}};
+  // Neighbours share their first part, or its size, or their whole message but not its hash.
+  const std::array<base::ByteView, 2> messages[] = {{"abc", "d"}, {"abc", "e"}, {"abd", "e"}, {"", "f"}, {"g", ""}, {}};
+  std::deque<std::string> signatures;
+  std::vector<SignatureCheck> checks;
+  for (const auto& message : messages) {
+    for (const HashAlgorithm hash : {HashAlgorithm::kSha256, HashAlgorithm::kSha3_256}) {
+      for (const auto& [signer, key] : keys) {
+        const std::string good = signer->Sign(std::string(message[0]).append(message[1]), hash).value();
+        for (const std::string& signature : {good, good + "x", good.substr(1), signer->Sign("other", hash).value()}) {
+          checks.push_back({key, signatures.emplace_back(signature), message, hash, checks.size() % 3 == 0});
+        }
+      }
+    }
+  }
+  VerifyBatch(checks);
+  for (std::size_t i = 0; i < checks.size(); ++i) {
+    const SignatureCheck& check = checks[i];
+    EXPECT_EQ(check.valid, i % 4 == 0 || (i % 4 == 1 && IsEcdsa(check.key->algorithm()))) << i;
+    const std::string message = std::string(check.message[0]).append(check.message[1]);
+    EXPECT_EQ(check.valid, check.key->Verify(check.signature, message, check.hash).has_value()) << i;
+  }
+  VerifyBatch(std::span<SignatureCheck>());
+  EXPECT_EQ(ERR_peek_error(), 0UL);
 }
 
 TEST(KeysTest, APrecomputedKeySaysWhatTheKeySays) {

@@ -51,6 +51,27 @@ TEST_F(ChainJudgeTest, RefusesConfigurationUpdatesOnceTheirCreatorIsKnown) {
   EXPECT_THAT(Codes({channel_.Make(update), forged}), ElementsAre(7, 4));
 }
 
+// The block has more endorsements than one batch of signatures, and enough for precomputed keys.
+TEST_F(ChainJudgeTest, EachVerdictOfABatchReachesItsOwnTransaction) {
+  std::vector<std::string> envelopes;
+  std::vector<int> expected;
+  for (int i = 0; i < 100; ++i) {
+    // The same peer endorses twice; the low two bits say which of its signatures are spoilt.
+    Draft draft = Good().EndorsedBy(channel_.peer(0)).Write(std::to_string(i));
+    draft.change_action = [i](protos::ChaincodeActionPayload& payload) {
+      for (const int k : {0, 1}) {
+        char& last = payload.mutable_action()->mutable_endorsements(k)->mutable_signature()->back();
+        last = static_cast<char>(last ^ (i >> k & 1));
+      }
+    };
+    std::string& envelope = envelopes.emplace_back(channel_.Make(draft));
+    const bool is_forged = i % 7 == 0;
+    if (is_forged) envelope.back() = static_cast<char>(envelope.back() ^ 1);
+    expected.push_back(is_forged ? 4 : i % 4 == 3 ? 10 : 0);
+  }
+  EXPECT_EQ(Codes(envelopes), expected);
+}
+
 TEST_F(ChainJudgeTest, RefusesOtherChannels) {
   Draft other = Good();
   other.change_header = [](common::ChannelHeader& header) { header.set_channel_id("other"); };
