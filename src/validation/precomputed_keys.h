@@ -8,11 +8,11 @@
 
 namespace grapevine::validation {
 
-// The most precomputed keys at a time, 150 KiB each.
+// The most precomputed keys at a time, 256 KiB each at most.
 inline constexpr std::size_t kMaxPrecomputedKeys = 32;
 
 // Returns `key` precomputed, which is shared as long as a caller holds it. Null if its algorithm has nothing to
-// precompute, and while kMaxPrecomputedKeys others are held. Any thread; the first caller needs some 20 ms, and holds
+// precompute, and while kMaxPrecomputedKeys others are held. Any thread; the first caller needs up to 20 ms, and holds
 // up others that ask meanwhile.
 std::shared_ptr<const crypto::PublicKey> Precompute(const crypto::PublicKey& key);
 
