@@ -131,6 +131,11 @@ DecodedBody DecodeBody(ByteView body) {
 }
 
 Result<void> CheckLink(const BlockView& block, std::uint64_t number, ByteView previous_hash) {
+  return CheckLink(block, number, previous_hash, block.DataHash());
+}
+
+Result<void> CheckLink(const BlockView& block, std::uint64_t number, ByteView previous_hash,
+                       const crypto::Digest& data_hash) {
   if (!block.has_header) return Fail(ErrorCode::kInvalid, "the block has no header");
   if (block.header.number != number) {
     return Fail(ErrorCode::kInvalid, "block {} where block {} must follow", block.header.number, number);
@@ -139,7 +144,6 @@ Result<void> CheckLink(const BlockView& block, std::uint64_t number, ByteView pr
     return Fail(ErrorCode::kInvalid, "block {} follows a block with hash '{}', but the hash of block {} is '{}'",
                 number, base::ToHex(block.header.previous_hash), number - 1, base::ToHex(previous_hash));
   }
-  const crypto::Digest data_hash = block.DataHash();
   if (block.header.data_hash != data_hash.view()) {
     return Fail(ErrorCode::kInvalid, "block {} states the data hash '{}', but its transactions have '{}'", number,
                 base::ToHex(block.header.data_hash), data_hash.ToHex());

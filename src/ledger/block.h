@@ -46,6 +46,9 @@ DecodedBody DecodeBody(base::ByteView body);
 
 // The rules of the chain: number, previous hash (empty in block 0) and data hash. kInvalid names what differs.
 base::Result<void> CheckLink(const BlockView& block, std::uint64_t number, base::ByteView previous_hash);
+// This one is for a caller that has computed block.DataHash() already.
+base::Result<void> CheckLink(const BlockView& block, std::uint64_t number, base::ByteView previous_hash,
+                             const crypto::Digest& data_hash);
 
 // Number of the newest configuration block up to this one: its own if it is one, else what its orderer states. kInvalid
 // if it states none or a later one.

@@ -141,7 +141,8 @@ Result<void> BlockStore::AppendAll(std::span<const msp::Block> blocks) {
 Result<void> BlockStore::AddToGroup(Group& group, const msp::Block& received) {
   Result<BlockView> block = received.view();  // a copy, whose filter is filled
   if (!block) return std::unexpected(block.error());
-  if (auto linked = CheckLink(*block, height() + group.blocks, group.current_hash); !linked) return linked;
+  auto linked = CheckLink(*block, height() + group.blocks, group.current_hash, received.DataHash());
+  if (!linked) return linked;
   std::string filter;
   FillTransactionsFilter(*block, filter);
   const std::size_t size = RecordSize(*block);

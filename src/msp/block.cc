@@ -1,5 +1,6 @@
 #include "msp/block.h"
 
+#include <cstring>
 #include <utility>
 
 #include "common/common.pb.h"
@@ -157,11 +158,24 @@ bool IsConfigBlock(const BlockView& block) {
 }
 
 Block::Block(base::Bytes serialized) {
-  Content content{.bytes = std::move(serialized), .view = {}, .hash = {}};
-  content.view = ParseBlock(content.bytes);
-  if (content.view && content.view->has_header) content.hash = content.view->header.Hash().ToString();
-  content.is_config = content.view && IsConfigBlock(*content.view);
-  content_ = std::make_shared<const Content>(std::move(content));
+  auto content = std::make_shared<Content>();
+  content->bytes = std::move(serialized);
+  content->view = ParseBlock(content->bytes);
+  if (content->view && content->view->has_header) content->hash = content->view->header.Hash().ToString();
+  content->is_config = content->view && IsConfigBlock(*content->view);
+  content_ = std::move(content);
+}
+
+crypto::Digest Block::DataHash() const {
+  const base::ByteView stated = view()->header.data_hash;
+  crypto::Digest digest;
+  if (content_->states_its_data_hash) {
+    std::memcpy(digest.data(), stated.data(), crypto::Digest::kSize);
+  } else {
+    digest = view()->DataHash();
+    content_->states_its_data_hash = digest.view() == stated;
+  }
+  return digest;
 }
 
 base::Result<BlockMetadata> ParseBlockMetadata(base::ByteView serialized) {

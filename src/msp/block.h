@@ -3,6 +3,7 @@
 // Pure functions, any thread. Everything borrows from the serialised block.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -57,6 +58,9 @@ class Block {
   // The raw hash of the header; empty if there is no header.
   const std::string& hash() const { return content_->hash; }
   bool is_config() const { return content_->is_config; }
+  // Returns view()->DataHash(). Once that has proved to be what the header states, the block and its copies do not hash
+  // their transactions again. Precondition: the view is set.
+  crypto::Digest DataHash() const;
 
   friend bool operator==(const Block& a, const Block& b) { return a.content_ == b.content_ || a.bytes() == b.bytes(); }
 
@@ -66,6 +70,7 @@ class Block {
     base::Result<BlockView> view;
     std::string hash;
     bool is_config = false;
+    mutable std::atomic<bool> states_its_data_hash = false;
   };
   std::shared_ptr<const Content> content_;
 };

@@ -148,6 +148,11 @@ base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number
 
 base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, const BlockView& block,
                                BlockSigners& signers) {
+  return VerifyBlock(config, number, block, block.DataHash(), signers);
+}
+
+base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, const BlockView& block,
+                               const crypto::Digest& data_hash, BlockSigners& signers) {
   if (!block.has_header) return Fail(ErrorCode::kInvalid, "block has no header");
   if (block.header.number != number) {
     return Fail(ErrorCode::kInvalid, "block claimed to be number {} is number {}", number, block.header.number);
@@ -161,9 +166,9 @@ base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number
   }
   if (block.metadata.empty()) return Fail(ErrorCode::kInvalid, "block {} has no metadata", number);
   if (auto checked = CheckTransactionsAreWellFormed(block); !checked) return checked;
-  if (block.header.data_hash != block.DataHash().view()) {
+  if (block.header.data_hash != data_hash.view()) {
     return Fail(ErrorCode::kInvalid, "block {}: data hash is {}, but its data has {}", number,
-                base::ToHex(block.header.data_hash), block.DataHash().ToHex());
+                base::ToHex(block.header.data_hash), data_hash.ToHex());
   }
   return CheckSignatures(block, config, signers);
 }

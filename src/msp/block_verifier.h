@@ -35,6 +35,9 @@ base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number
                                BlockSigners& signers);
 base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, const BlockView& block,
                                BlockSigners& signers);
+// This one is for a caller that has computed block.DataHash() already.
+base::Result<void> VerifyBlock(const ChannelConfig& config, std::uint64_t number, const BlockView& block,
+                               const crypto::Digest& data_hash, BlockSigners& signers);
 
 // Header and metadata only, for a block without data.
 base::Result<void> VerifyBlockAttestation(const ChannelConfig& config, base::ByteView block);

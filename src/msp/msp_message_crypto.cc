@@ -412,7 +412,7 @@ base::Handle MspMessageCrypto::VerifyBlock(std::string channel, std::uint64_t nu
   return state_->JudgeBlock(channel, std::move(done),
                             [number, block = std::move(block)](const ChannelConfig& config, BlockSigners& signers) {
                               if (!block.view()) return Result<void>(std::unexpected(block.view().error()));
-                              return msp::VerifyBlock(config, number, *block.view(), signers);
+                              return msp::VerifyBlock(config, number, *block.view(), block.DataHash(), signers);
                             });
 }
 
