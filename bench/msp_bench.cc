@@ -6,8 +6,10 @@
 #include <iterator>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 #include "crypto/verification_cache.h"
+#include "crypto/verify_batch.h"
 #include "msp/block_verifier.h"
 #include "msp/identity_judge.h"
 #include "msp/msp_folder.h"
@@ -63,6 +65,24 @@ void BM_VerifySignature(benchmark::State& state) {
   }
 }
 BENCHMARK(BM_VerifySignature)->Unit(benchmark::kMicrosecond);
+
+// Verifies batches of different signatures. The arguments are the size of a batch, and whether the key is precomputed.
+void BM_VerifyBatch(benchmark::State& state) {
+  const SignedMessage it;
+  const crypto::PublicKey key = state.range(1) == 0 ? it.identity->key() : it.identity->key().Precomputed();
+  std::vector<std::string> signatures(1024);
+  std::vector<crypto::SignatureCheck> checks;
+  for (std::string& signature : signatures) {
+    signature = Value(it.key.Sign(it.message));
+    checks.push_back({.key = &key, .signature = signature, .message = {it.message, {}}});
+  }
+  const auto size = static_cast<std::size_t>(state.range(0));
+  for (std::size_t first = 0; state.KeepRunningBatch(state.range(0)); first = (first + size) % checks.size()) {
+    crypto::VerifyBatch(std::span(checks).subspan(first, size));
+    if (!checks[first].valid) state.SkipWithError("refused");
+  }
+}
+BENCHMARK(BM_VerifyBatch)->ArgsProduct({{1, 8, 64}, {0, 1}})->Unit(benchmark::kMicrosecond);
 
 // The same signature again.
 void BM_VerificationCacheHit(benchmark::State& state) {

@@ -4,7 +4,7 @@
 set -euo pipefail
 [ "$(uname -m)" = x86_64 ] || { echo "skipped: only x86-64 has AVX-512"; exit 77; }
 
-# Each AVX-512 instruction begins with the byte 62, and only instructions of AVX and AVX-512 have a name with v or k.
+# An AVX-512 instruction begins with the byte 62, or has a name that begins with v or k, as those of AVX have.
 vectorised=$(objdump -d --insn-width=16 "$1" | awk -F '\t' '
   /^[0-9a-f]+ <.*>:$/ { name = $0; gsub(/^[^<]*<|>:$/, "", name) }
   $2 ~ /^62 / || $3 ~ /^[vk]/ { print name }' | sort -u)

@@ -43,6 +43,19 @@ TEST(BlockTest, HeaderBytesAndHashesOfTheSpecification) {
             "6bd48f16ae9e5a452a33346c254ee299c24c94470654a897e60bbd94e2906e25");
 }
 
+TEST(BlockTest, TheDataHashOfABlockIsThatOfItsTransactionsWhateverItStates) {
+  const crypto::Digest right = crypto::Sha256("onetwo");
+  for (const std::string& stated : {right.ToString(), std::string(32, 'x'), right.ToString() + "x", std::string()}) {
+    ::common::Block message;
+    message.mutable_header()->set_data_hash(stated);
+    message.mutable_data()->add_data("one");
+    message.mutable_data()->add_data("two");
+    const Block block(base::Bytes(message.SerializeAsString()));
+    EXPECT_EQ(block.DataHash(), right);
+    EXPECT_EQ(block.DataHash(), right) << "the second time";
+  }
+}
+
 // Each block is verified under the configuration in force when it was made, block by block, as a node does.
 void ExpectFabricsVerdicts(const std::string& block_file, const std::string& hash_key) {
   const json chain = ReadFixtureJson("chain.json");

@@ -11,6 +11,7 @@
 #include "msp/certificate_maker.h"
 #include "msp/fixture_network.h"
 #include "msp/msp_principal.pb.h"
+#include "msp/serialized_identity.h"
 
 namespace grapevine::msp {
 namespace {
@@ -67,6 +68,28 @@ TEST_F(PolicyTest, TakesSignersGreedilyWithoutGoingBack) {
   EXPECT_FALSE(Accepts(member_and_peer, {peer_, client_})) << "member takes the peer, nobody is left for peer";
   const PolicyPtr peer_and_member = Make(OutOf(2, {SignedBy(1), SignedBy(0)}));
   EXPECT_TRUE(Accepts(peer_and_member, {peer_, client_}));
+}
+
+// There are more signatures than one batch takes.
+TEST_F(PolicyTest, EachSignerIsAcceptedOnceAtItsFirstGoodSignature) {
+  std::vector<TestIdentity> members;
+  for (const char* type : {"P-256", "P-256", "P-384", "P-256", "P-256"}) {
+    CertificateSpec spec;
+    spec.common_name = std::to_string(members.size());
+    members.push_back(Issue(root_, spec, MakeKey(type)));
+  }
+  std::vector<SignedData> signatures = {{base::Bytes::Copy("m"), base::Bytes::Copy("no identity"), {}}};
+  // A negative number stands for a signature over another message.
+  for (const int signer : {-1, 2, 2, -4, 3, 1, -2, -5, -4, 1, 5, 3, -4}) {
+    const TestIdentity& member = members[std::abs(signer) - 1];
+    const auto signature = Value(crypto::PrivateKey::FromPem(member.key_pem())).Sign(signer > 0 ? "m" : "other");
+    signatures.push_back({base::Bytes::Copy("m"), base::Bytes(SerializeIdentity("TestMSP", member.pem())),
+                          base::Bytes(signature.value())});
+  }
+  std::vector<crypto::PublicKey> accepted;
+  for (const IdentityPtr& signer : AcceptedSigners(*manager_, signatures)) accepted.push_back(signer->key());
+  const auto key = [&](int signer) { return members[signer - 1].certificate()->public_key(); };
+  EXPECT_TRUE(accepted == std::vector({key(2), key(3), key(1), key(5)}));
 }
 
 TEST_F(PolicyTest, FailedSubRuleLeavesNoUses) {
