@@ -21,6 +21,8 @@ install_in_package(program FILES core.yaml DESTINATION /etc/grapevine)
 install_in_package(program FILES environment DESTINATION /etc/default RENAME grapevine)
 install_in_package(program FILES grapevine.service grapevine@.service DESTINATION /lib/systemd/system)
 install_in_package(program FILES debian/copyright DESTINATION /usr/share/doc/grapevine)
+install_in_package(program FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION /usr/share/doc/grapevine)
+install_in_package(program DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION /usr/share/doc/grapevine)
 install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc/libgrapevine-dev)
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks
                    ${PROJECT_SOURCE_DIR}/examples/hash_file DESTINATION /usr/share/doc/libgrapevine-dev/examples)
@@ -47,9 +49,9 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME grapevine)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PROGRAM_DESCRIPTION "peer of Hyperledger Fabric networks
-It takes the place of a peer in its organisation's gossip: gets blocks from the
-ordering service or from other peers, verifies, judges, stores and passes them
-on, and serves applications events and queries.")
+It takes the place of a peer in an existing network: it validates and stores
+blocks, executes chaincode and endorses with it, holds private data, and serves
+applications through Fabric's gateway.")
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA

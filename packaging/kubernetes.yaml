@@ -80,8 +80,8 @@ spec:
             failureThreshold: 720
           readinessProbe:
             httpGet: {path: /healthz, port: operations}
-          livenessProbe:  # /healthz also tells of troubles that no restart ends
-            httpGet: {path: /version, port: operations}
+          livenessProbe:  # what no restart cures is at /troubles and in the metric grapevine_troubles
+            httpGet: {path: /healthz, port: operations}
             failureThreshold: 6
           volumeMounts:
             - {name: msp, mountPath: /etc/grapevine/msp, readOnly: true}

@@ -21,6 +21,7 @@ using base::Result;
 namespace {
 
 constexpr base::Duration kConnectTimeout = std::chrono::seconds(2);
+constexpr base::Duration kConnectPause = std::chrono::milliseconds(50);
 
 ErrorCode ToErrorCode(base::StatusCode code) {
   switch (code) {
@@ -51,7 +52,8 @@ rpc::ClientOptions UnixOptions() {
 std::unexpected<base::Error> NoNode(const std::string& socket, const std::string& reason) {
   return Fail(ErrorCode::kUnavailable,
               "no node is running: nobody answers at '{}' ({}). Start one with `grapevine node start --config "
-              "core.yaml`, or name the socket of another one with --socket, or its core.yaml with --config",
+              "core.yaml` (the installed service: `systemctl start grapevine`), or name the socket of another one with "
+              "--socket, or its core.yaml with --config",
               socket, reason);
 }
 
@@ -69,7 +71,17 @@ struct AdminClient::Parts {
 AdminClient::AdminClient(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 AdminClient::~AdminClient() = default;
 
-Result<std::unique_ptr<AdminClient>> AdminClient::Connect(const std::string& socket) {
+Result<std::unique_ptr<AdminClient>> AdminClient::Connect(const std::string& socket, base::Duration patience) {
+  runtime::EventLoop loop;
+  const base::SteadyTime end = loop.Now() + patience;
+  for (;;) {
+    auto client = ConnectOnce(socket);
+    if (client || client.error().code != ErrorCode::kUnavailable || loop.Now() >= end) return client;
+    loop.RunUntil([] { return false; }, kConnectPause);
+  }
+}
+
+Result<std::unique_ptr<AdminClient>> AdminClient::ConnectOnce(const std::string& socket) {
   std::error_code error;
   const bool exists = std::filesystem::exists(socket, error);
   if (error == std::errc::permission_denied) {

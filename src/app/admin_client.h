@@ -15,7 +15,8 @@ namespace grapevine::app {
 class AdminClient {
  public:
   // `socket`: path. kUnavailable if no node listens there; the message says how to start one.
-  static base::Result<std::unique_ptr<AdminClient>> Connect(const std::string& socket);
+  // A node that is just starting is waited for as long as `patience`.
+  static base::Result<std::unique_ptr<AdminClient>> Connect(const std::string& socket, base::Duration patience = {});
   ~AdminClient();
   AdminClient(const AdminClient&) = delete;
   AdminClient& operator=(const AdminClient&) = delete;
@@ -33,6 +34,7 @@ class AdminClient {
 
  private:
   struct Parts;
+  static base::Result<std::unique_ptr<AdminClient>> ConnectOnce(const std::string& socket);
   explicit AdminClient(std::unique_ptr<Parts> parts);
   std::unique_ptr<Parts> parts_;
 };

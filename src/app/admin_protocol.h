@@ -9,14 +9,19 @@ namespace grapevine::app {
 
 // {} -> {"version", "pid", "id", "mspId", "pkiId", "endpoint", "externalEndpoint", "tls", "certificateExpires",
 //        "dataFolder", "alive", "dead", "channels": [as GetInfo, {"channel", "stopped": why}, or
-//        {"channel", "opening": true} while its ledger is being opened],
+//        {"channel", "opening": true} while its ledger is being opened, or {"channel", "paused": true}],
+//        "bootstrap": [endpoints], "hiddenBecause": why other organisations do not see it; absent if they do,
+//        "warnings": [what could not be deleted at the start]; absent if there are none,
 //        "renewalFailure": why renewed certificates and keys are not in use; absent if they are}
 inline constexpr const char* kAdminStatus = "/grapevine.Admin/Status";
-// {} -> {"channels": ["mychannel", ...]}, stopped ones too, and those whose ledgers are not open yet
+// {} -> {"channels": ["mychannel", ...]}, stopped ones too, and those whose ledgers are not open yet;
+// besides "paused": [names], if there are any
 inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 // {"channel"} -> {"channel", "height", "currentBlockHash", "previousBlockHash" (base64, as Fabric has them), "leader",
 //                 "leaderPkiId", "delivery", "stateTransfer", "trouble",
 //                 "obstacle": why no block can come, and what would help; absent if one can,
+//                 "peers": how many others of the channel it sees, "warnings": [why they refuse its certificates],
+//                 "rollback": why the node endorses nothing; the last two absent if nothing is wrong,
 //                 "chaincodes": those that are executed here: [{"name", "version", "sequence", "packageId", "running",
 //                 "failure": why it does not run}],
 //                 "privateData": {"sets", "bytes": pushed and not committed yet, "missing": committed sets that should
@@ -52,7 +57,7 @@ inline constexpr const char* kAdminTransactions = "/grapevine.Admin/Transactions
 // {"channel", "chaincode", "key", "history": optional, true} ->
 // {"channel", "chaincode", "key", "height", "exists", "value" or, if it is no text, "valueBase64", "block",
 //  "transaction", "history": [{"block", "transaction", "id", "time", "deleted", "value" or "valueBase64"}], newest
-//  first, "historyComplete"}
+//  first, "historyComplete", "snapshotBlock": the last block of the snapshot with which the ledger begins, if any}
 inline constexpr const char* kAdminState = "/grapevine.Admin/State";
 // {"channel"} ->
 // {"channel", "height": private data of blocks below it was looked for, "pushed": {"sets", "bytes"}: not committed yet,

@@ -117,11 +117,19 @@ std::string Base64(base::ByteView bytes) {
   return text;
 }
 
+std::string DescribeResuming(const std::string& channel) {
+  return fmt::format("stop the node and run `grapevine node resume -c {}`", channel);
+}
+
 base::Error NotInChannel(const runtime::Peer& peer, const std::string& channel) {
   const auto channels = peer.Channels();
   if (const auto stopped = peer.StoppedChannels().find(channel); stopped != peer.StoppedChannels().end()) {
     return {base::ErrorCode::kUnavailable,
             fmt::format("channel '{}' is stopped: {}", channel, stopped->second.message)};
+  }
+  if (std::ranges::binary_search(peer.PausedChannels(), channel)) {
+    return {base::ErrorCode::kUnavailable,
+            fmt::format("channel '{}' is paused: {}", channel, DescribeResuming(channel))};
   }
   if (const auto opening = peer.OpeningChannels(); std::ranges::binary_search(opening, channel)) {
     return {base::ErrorCode::kUnavailable, fmt::format("the ledger of channel '{}' is being opened", channel)};
@@ -174,6 +182,9 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   if (status.agreement) info["agreement"] = {{"block", status.agreement->block}, {"peer", status.agreement->peer}};
   if (status.trouble) info["trouble"] = status.trouble->message;
   if (!status.obstacle.empty()) info["obstacle"] = status.obstacle;
+  info["peers"] = peer.node()->gossip().PeersOfChannel(name).size();
+  if (auto warnings = peer.CertificateWarnings(name); !warnings.empty()) info["warnings"] = std::move(warnings);
+  if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);
   if (peer.chaincodes() != nullptr) info["chaincodes"] = DescribeChaincodes(*peer.chaincodes(), name);
   return info;
 }
@@ -198,10 +209,16 @@ json DescribePeer(runtime::Peer& peer) {
     const auto sizes = peer.node()->gossip().membership().sizes();
     status["alive"] = sizes.alive;
     status["dead"] = sizes.dead;
-    // A peer that has no external endpoint configured is hidden on purpose, which needs no explanation.
     const std::string& obstacle = peer.node()->listing_obstacle();
     if (!obstacle.empty()) status["hiddenBecause"] = obstacle;
   }
+  if (configuration.gossip.external_endpoint.empty()) {
+    status["hiddenBecause"] =
+        "peer.gossip.externalEndpoint is not set, so it sees no other organisation and cannot collect their "
+        "endorsements";
+  }
+  status["bootstrap"] = configuration.gossip.bootstrap;
+  if (!peer.leftovers().empty()) status["warnings"] = peer.leftovers();
   status["channels"] = json::array();
   for (const std::string& name : peer.Channels()) status["channels"].push_back(DescribeChannel(peer, name));
   for (const auto& [name, reason] : peer.StoppedChannels()) {
@@ -209,6 +226,9 @@ json DescribePeer(runtime::Peer& peer) {
   }
   for (const std::string& name : peer.OpeningChannels()) {
     status["channels"].push_back({{"channel", name}, {"opening", true}});
+  }
+  for (const std::string& name : peer.PausedChannels()) {
+    status["channels"].push_back({{"channel", name}, {"paused", true}});
   }
   return status;
 }

@@ -11,6 +11,9 @@
 
 namespace grapevine::app {
 
+// Says how a paused channel is resumed.
+std::string DescribeResuming(const std::string& channel);
+
 // These return the JSON that admin_protocol.h describes. Precondition: the peer has joined `channel`.
 nlohmann::json DescribePeer(runtime::Peer& peer);
 nlohmann::json DescribeChannel(runtime::Peer& peer, const std::string& channel);

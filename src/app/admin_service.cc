@@ -145,7 +145,9 @@ void AdminService::Channels(const CallPtr& call) {
   auto channels = peer_.Channels();
   for (const auto& [name, reason] : peer_.StoppedChannels()) channels.push_back(name);
   for (const std::string& name : peer_.OpeningChannels()) channels.push_back(name);
-  Answer(*call, {{"channels", std::move(channels)}});
+  json answer = {{"channels", std::move(channels)}};
+  if (!peer_.PausedChannels().empty()) answer["paused"] = peer_.PausedChannels();
+  Answer(*call, answer);
 }
 
 void AdminService::Read(const CallPtr& call, const std::string& channel, std::uint64_t number,

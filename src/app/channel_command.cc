@@ -8,8 +8,10 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 #include <utility>
+#include <vector>
 
 #include "app/admin_protocol.h"
+#include "app/admin_report.h"
 #include "app/printable.h"
 #include "app/tail_command.h"
 #include "runtime/platform/read_file.h"
@@ -32,7 +34,9 @@ struct ChannelOptions {
 
 std::string ForChannel(const ChannelOptions& options) { return CompactJson({{"channel", options.channel}}); }
 
-Result<json> OrderJoin(const ChannelOptions& options) {
+Result<json> OrderJoin(ChannelOptions options) {
+  constexpr unsigned kWaitSeconds = 10;  // scripts join right after they have started the node
+  options.target.wait = options.target.wait.value_or(kWaitSeconds);
   if (!options.snapshot.empty()) {
     // The node may work in another folder.
     const std::string folder = std::filesystem::absolute(options.snapshot).lexically_normal();
@@ -70,6 +74,9 @@ Result<void> List(const ChannelOptions& options, std::ostream& out) {
   }
   fmt::print(out, "Channels peers has joined:\n");
   for (const json& name : (*channels)["channels"]) fmt::print(out, "{}\n", name.get<std::string>());
+  for (const std::string& name : channels->value("paused", std::vector<std::string>())) {
+    fmt::print(out, "{} is paused: {}\n", name, DescribeResuming(name));
+  }
   return {};
 }
 
@@ -135,9 +142,9 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
     command->add_option("-c,--channelID", options->channel, "Name of the channel")->required()->type_name("CHANNEL");
   };
   CLI::App* join = add("join", "Take part in a channel", Join);
-  CLI::Option* block =
-      join->add_option("-b,--blockpath", options->block, "File with its genesis block, or a later configuration block")
-          ->type_name("FILE");
+  CLI::Option* block = join->add_option("FILE,-b,--blockpath", options->block,
+                                        "File with its genesis block, or a later configuration block")
+                           ->type_name("FILE");
   join->add_option("--snapshot", options->snapshot, "Folder with a snapshot that a peer has made, instead of a block")
       ->type_name("DIR")
       ->excludes(block);

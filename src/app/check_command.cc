@@ -1,14 +1,23 @@
 #include "app/check_command.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <nlohmann/json.hpp>
+#include <vector>
 
+#include "config/check.h"
+#include "config/value.h"
+#include "rpc/socket.h"
 #include "runtime/configuration_file.h"
 #include "runtime/peer_check.h"
 #include "runtime/platform/event_loop.h"
+#include "runtime/platform/folder_owner.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::app {
 namespace {
@@ -52,18 +61,69 @@ void PrintJson(const std::string& path, const ConfigFindings& findings, std::ost
   out << object.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) << "\n";
 }
 
+// Root can read and write everything, which says nothing about the node's user.
+ConfigFindings CheckAsOwner(const runtime::LoadedConfiguration& loaded, base::WallTime now) {
+  const config::Configuration& configuration = loaded.reading.configuration;
+  const std::string& folder = configuration.data_folder;
+  const auto owner = runtime::FindOtherOwner(folder);
+  runtime::ActingUser user;
+  const auto changed = owner ? user.Become(*owner) : base::Result<void>();
+  ConfigFindings findings = runtime::CheckPeer(configuration, now);
+  const auto add = [&](Severity severity, std::string rule, std::string remedy) {
+    findings.push_back({severity, "peer.fileSystemPath", folder, std::move(rule), std::move(remedy)});
+  };
+  struct stat state{};
+  if (!changed) {
+    add(Severity::kWarning, "everything was checked as root", changed.error().message);
+  } else if (owner) {
+    add(Severity::kNote, fmt::format("belongs to user {}, as whom everything was checked", owner->name),
+        "run the node as that user");
+  } else if (geteuid() == 0 && stat(folder.c_str(), &state) == 0 && state.st_uid != 0) {
+    const std::string name = runtime::NameOfUser(state.st_uid);
+    add(Severity::kWarning, fmt::format("belongs to user {}, but a node has run there as root", name),
+        fmt::format("before it runs as {0}: `chown -R {0} {1}`", name, folder));
+  }
+  return findings;
+}
+
+// The start does not ask this: a name may come later. A name server that is slow is not waited for.
+ConfigFindings CheckBootstrapNames(const config::Configuration& configuration, runtime::EventLoop& loop) {
+  constexpr base::Duration kPatience = std::chrono::seconds(1);
+  ConfigFindings findings;
+  if (!configuration.proxy.https_proxy.empty()) return findings;  // the proxy resolves them
+  runtime::WorkerPool workers(loop, 1);
+  std::vector<base::Handle> questions;
+  std::size_t answers = 0;
+  for (const base::Endpoint& peer : configuration.gossip.bootstrap) {
+    const auto parts = rpc::SplitEndpoint(peer);
+    if (!parts || !config::CheckEndpoint(peer)) continue;
+    questions.push_back(workers.Run(
+        base::WorkKind::kResolve, [name = *parts] { return rpc::Resolve(name); },
+        [&, peer](const base::Result<std::vector<rpc::SocketAddress>>& found) {
+          ++answers;
+          if (found) return;
+          findings.push_back({Severity::kNote, "peer.gossip.bootstrap", peer, found.error().message,
+                              "correct the name, unless that peer is still to come"});
+        }));
+  }
+  loop.RunUntil([&] { return answers == questions.size(); }, kPatience);
+  return findings;
+}
+
 }  // namespace
 
 int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& err) {
   const auto loaded = runtime::LoadConfiguration(options.config, options.environment);
   if (!loaded) {
-    err << "grapevine: " << loaded.error().message << "\n";
+    err << "Error: " << loaded.error().message << "\n";
     return 1;
   }
   ConfigFindings findings = loaded->reading.findings;
-  const runtime::EventLoop clock;
-  const ConfigFindings checked = runtime::CheckPeer(loaded->reading.configuration, clock.WallNow());
-  findings.insert(findings.end(), checked.begin(), checked.end());
+  const config::Configuration& configuration = loaded->reading.configuration;
+  runtime::EventLoop loop;
+  std::ranges::move(CheckAsOwner(*loaded, loop.WallNow()), std::back_inserter(findings));
+  std::ranges::move(config::Advise(configuration), std::back_inserter(findings));
+  std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
   (options.json ? PrintJson : PrintText)(loaded->path, findings, out);
   return config::HasError(findings) ? 1 : 0;

@@ -27,6 +27,8 @@ void AddTargetOptions(CLI::App& command, NodeTarget& target) {
                   "/etc/grapevine)")
       ->type_name("FILE");
   command.add_flag("--json", target.json, "Print JSON");
+  command.add_option("--wait", target.wait, "How long to wait for a node that is starting (default: 2, for join 10)")
+      ->type_name("SECONDS");
 }
 
 Result<std::string> FindSocket(const NodeTarget& target) {
@@ -45,7 +47,8 @@ Result<std::string> FindSocket(const NodeTarget& target) {
 Result<std::unique_ptr<AdminClient>> ConnectTo(const NodeTarget& target) {
   const auto socket = FindSocket(target);
   if (!socket) return std::unexpected(socket.error());
-  return AdminClient::Connect(*socket);
+  constexpr unsigned kWaitSeconds = 2;
+  return AdminClient::Connect(*socket, std::chrono::seconds(target.wait.value_or(kWaitSeconds)));
 }
 
 Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::string request, base::Duration timeout) {

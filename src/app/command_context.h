@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <ostream>
 #include <string>
 
@@ -29,9 +30,10 @@ struct CommandContext {
 
 // The node that a command talks to.
 struct NodeTarget {
-  std::string socket;  // --socket
-  std::string config;  // --config
-  bool json = false;   // --json
+  std::string socket;                 // --socket
+  std::string config;                 // --config
+  bool json = false;                  // --json
+  std::optional<unsigned> wait = {};  // --wait: the seconds for which a node that is starting is waited for
 };
 void AddTargetOptions(CLI::App& command, NodeTarget& target);
 

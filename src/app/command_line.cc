@@ -19,13 +19,17 @@
 #include "app/state_command.h"
 #include "app/testnet_command.h"
 #include "app/transaction_command.h"
+#include "app/unknown_command.h"
 #include "app/version_command.h"
 
 namespace grapevine::app {
 
 int RunCommandLine(const ProgramInfo& program, std::vector<std::string> arguments, std::ostream& out,
                    std::ostream& err) {
-  CLI::App app("Grapevine: Hyperledger Fabric's gossip in C++", "grapevine");
+  CLI::App app("Grapevine: a peer for Hyperledger Fabric networks", "grapevine");
+  app.failure_message([](const CLI::App*, const CLI::Error& error) {
+    return std::string("Error: ") + error.what() + "\nRun with --help for more information.\n";
+  });
   app.require_subcommand(1);
   app.set_version_flag("--version", "grapevine " + program.version);
   CommandContext context{.version = program.version, .commit = program.commit, .out = out, .err = err};
@@ -44,6 +48,16 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddSimulateCommand(app, context);
   AddVersionCommand(app, context);
   AddManualCommands(app, context);
+  // Commands would inherit a footer that is set before them.
+  app.footer("The manual (docs/...) is in /usr/share/doc/grapevine, and in the sources.");
+  if (!arguments.empty() && arguments.front() == "help") {
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
+  }
+  if (const std::string unknown = DescribeUnknownCommand(app, arguments); !unknown.empty()) {
+    context.Fail({base::ErrorCode::kInvalid, unknown});
+    return context.status;
+  }
   try {
     // It takes them from the end.
     std::ranges::reverse(arguments);

@@ -46,7 +46,9 @@ void Print(std::ostream& out, const std::string& folder, const ledger::ChainRepo
       << fmt::format("  height {}, {} blocks from {}, {} transactions, {} bytes in {} files\n", report.height,
                      report.blocks, report.first_block, report.transactions, report.bytes, report.files)
       << fmt::format("  current hash {}\n", base::ToHex(report.current_hash));
-  if (report.unvalidated) out << "  transactions not validated: validation codes are not to be trusted\n";
+  if (report.unvalidated) {
+    out << "  these files do not say which transactions are valid: a node keeps that with its world state\n";
+  }
   if (report.incomplete_bytes != 0) {
     out << fmt::format("  {} bytes of an unfinished record at the end: cut off at the next start of the node\n",
                        report.incomplete_bytes);
@@ -64,8 +66,9 @@ void Print(std::ostream& out, const std::string& folder, const ledger::ChainRepo
 std::vector<std::string> FindChannels(base::FileSystem& files, const std::string& folder, std::ostream& err) {
   std::vector<std::string> folders = FindBlockFolders(files, folder);
   if (folders.empty()) {
-    err << fmt::format("no block files in '{}': name a channel's folder, a peer's ledgersData or an orderer's folder\n",
-                       folder);
+    err << fmt::format(
+        "Error: no block files in '{}': name a channel's folder, a peer's ledgersData or an orderer's folder\n",
+        folder);
   }
   return folders;
 }
@@ -79,7 +82,7 @@ int Run(const LedgerOptions& options, bool verify, std::ostream& out, std::ostre
   for (const std::string& folder : folders) {
     const auto report = ledger::VerifyChain(files, folder, {.verify = verify, .max_problems = 100, .limits = {}});
     if (!report) {
-      err << report.error().message << "\n";
+      err << "Error: " << report.error().message << "\n";
       status = 1;
       continue;
     }
@@ -119,8 +122,13 @@ void Print(std::ostream& out, const std::string& folder, const AuditReport& repo
     out << fmt::format("  left out: the last {} bytes, of a block that was not completely written\n",
                        report.unfinished_bytes);
   }
-  out << (report.difference.empty() ? std::string("  everything is right\n")
-                                    : fmt::format("  WRONG: {}\n", report.difference));
+  if (!report.difference.empty()) {
+    out << fmt::format("  WRONG: {}\n", report.difference);
+  } else if (report.blocks_with_codes + report.blocks_with_hash == 0) {
+    out << "  the blocks are intact, but these files have no codes or commit hashes to compare with\n";
+  } else {
+    out << "  everything is right\n";
+  }
 }
 
 // Says every few seconds how far a channel is, and how long the rest will take at the same speed.
@@ -153,7 +161,7 @@ int RunLedgerAudit(const LedgerAuditOptions& options, std::ostream& out, std::os
   if (!options.genesis.empty()) {
     auto genesis = runtime::ReadFile(options.genesis, "the genesis block");
     if (!genesis) {
-      err << genesis.error().message << "\n";
+      err << "Error: " << genesis.error().message << "\n";
       return 1;
     }
     audit.genesis = base::Bytes(std::move(*genesis));
@@ -170,7 +178,7 @@ int RunLedgerAudit(const LedgerAuditOptions& options, std::ostream& out, std::os
     };
     const auto report = AuditLedger(files, folder, audit);
     if (!report) {
-      err << report.error().message << "\n";
+      err << "Error: " << report.error().message << "\n";
       status = 1;
       if (report.error().code == base::ErrorCode::kCancelled) break;
       continue;

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "scenario/library.h"
+
 namespace grapevine::app {
 namespace {
 
@@ -80,12 +82,16 @@ Its environment.
 .TP
 \fI/var/lib/grapevine\fR
 Its ledgers.
+.TP
+\fI/usr/share/doc/grapevine\fR
+The manual: README.md and docs/.
 )";
 
 std::string ManPage(const CLI::App& app, const std::string& version) {
   std::string page = fmt::format(
-      ".TH GRAPEVINE 1 \"\" \"grapevine {}\" \"User Commands\"\n.SH NAME\ngrapevine \\- peer of Hyperledger Fabric "
-      "networks that passes blocks on\n.SH SYNOPSIS\n\\fBgrapevine\\fR COMMAND [OPTION]...\n.SH COMMANDS\n",
+      ".TH GRAPEVINE 1 \"\" \"grapevine {}\" \"User Commands\"\n.SH NAME\ngrapevine \\- peer for Hyperledger Fabric "
+      "networks that validates, endorses and serves applications\n.SH SYNOPSIS\n\\fBgrapevine\\fR COMMAND "
+      "[OPTION]...\n.SH COMMANDS\n",
       version);
   ForEachCommand(app, "", [&](const CLI::App& command, const std::string& words) {
     if (!words.empty()) page += CommandEntry(command, words);
@@ -106,6 +112,9 @@ std::string BashCompletion(const CLI::App& app) {
     for (const CLI::Option* option : command.get_options()) {
       for (const std::string& name : option->get_lnames()) choices.push_back("--" + name);
     }
+    if (words == " simulate") {
+      for (const auto& known : scenario::Library()) choices.emplace_back(known.name);
+    }
     next += fmt::format("    '{}') choices='{}' ;;\n", words, CLI::detail::join(choices, " "));
   });
   return fmt::format(R"(# Completion of the command grapevine for bash; `grapevine completion` prints it.
@@ -118,6 +127,9 @@ _grapevine() {{
   done
   case "$command" in
 {}  esac
+  case "${{COMP_WORDS[COMP_CWORD - 1]}}" in
+    -c | --channelID) choices=$("${{COMP_WORDS[0]}}" channel list --wait 0 2> /dev/null | sed '1d; s/ .*//') ;;
+  esac
   mapfile -t COMPREPLY < <(compgen -W "$choices" -- "${{COMP_WORDS[COMP_CWORD]}}")
 }}
 complete -o default -F _grapevine grapevine
@@ -128,8 +140,10 @@ complete -o default -F _grapevine grapevine
 }  // namespace
 
 void AddManualCommands(CLI::App& app, CommandContext& context) {
-  app.add_subcommand("completion", "Print the completion of commands and options for bash")
-      ->footer("Example:\n  source <(grapevine completion)")
+  app.add_subcommand("completion", "Print the completion of commands, options, scenarios and channels")
+      ->footer(
+          "Examples:\n  source <(grapevine completion)                                            # bash\n"
+          "  autoload -U bashcompinit; bashcompinit; source <(grapevine completion)    # zsh")
       ->callback([&app, &context] { context.out << BashCompletion(app); });
   app.add_subcommand("manual", "Print the man page")
       ->footer("Example:\n  grapevine manual | man -l -")

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "app/admin_protocol.h"
+#include "app/admin_report.h"
 #include "app/check_command.h"
 #include "app/node_import.h"
 #include "app/node_start.h"
@@ -84,6 +85,11 @@ void PrintChannel(const json& channel, std::ostream& out) {
     fmt::print(out, "  {}: stopped: {}\n", channel.value("channel", ""), channel.value("stopped", ""));
     return;
   }
+  if (channel.value("paused", false)) {
+    const std::string name = channel.value("channel", "");
+    fmt::print(out, "  {}: paused: {}\n", name, DescribeResuming(name));
+    return;
+  }
   if (channel.value("opening", false)) {
     fmt::print(out, "  {}: its ledger is being opened\n", channel.value("channel", ""));
     return;
@@ -102,9 +108,17 @@ void PrintChannel(const json& channel, std::ostream& out) {
     fmt::print(out, ", lacks {} sets of private data", missing);
   }
   if (channel.contains("validation")) PrintValidation(channel["validation"], out);
-  if (channel.contains("obstacle")) fmt::print(out, ", gets no blocks: {}", Printable(channel.value("obstacle", "")));
+  if (channel.contains("obstacle")) {
+    fmt::print(out, ", gets no blocks: {}", Printable(channel.value("obstacle", "")));
+  } else if (channel.value("peers", 1) == 0 && !channel.contains("delivery")) {
+    fmt::print(out, ", has no source of blocks yet: it neither leads nor sees another peer of the channel");
+  }
   if (channel.contains("trouble")) fmt::print(out, ", stores nothing: {}", channel.value("trouble", ""));
   fmt::print(out, "\n");
+  if (channel.contains("rollback")) fmt::print(out, "    {}\n", Printable(channel.value("rollback", "")));
+  for (const json& warning : channel.value("warnings", json::array())) {
+    fmt::print(out, "    {}\n", Printable(warning.get<std::string>()));
+  }
   if (private_data.contains("trouble")) fmt::print(out, "    {}\n", Printable(private_data.value("trouble", "")));
   if (channel.contains("validation")) PrintCodes(channel["validation"]["transactions"], out);
   if (channel.contains("agreement")) {
@@ -113,6 +127,18 @@ void PrintChannel(const json& channel, std::ostream& out) {
                agreement.value("block", std::uint64_t{0}));
   }
   for (const json& chaincode : channel.value("chaincodes", json::array())) PrintChaincode(chaincode, out);
+}
+
+void PrintMembers(const json& status, std::ostream& out) {
+  const int alive = status.value("alive", 0);
+  fmt::print(out, "{} {} alive, {} dead", alive, alive == 1 ? "member" : "members", status.value("dead", 0));
+  auto bootstrap = status.value("bootstrap", std::vector<std::string>());
+  std::erase(bootstrap, status.value("endpoint", ""));
+  if (alive == 0 && !bootstrap.empty()) {
+    fmt::print(out, ": no contact with peer.gossip.bootstrap ({}); the log says why",
+               Printable(fmt::format("{}", fmt::join(bootstrap, ", "))));
+  }
+  fmt::print(out, "\n");
 }
 
 void PrintStatus(const json& status, std::ostream& out) {
@@ -131,7 +157,10 @@ void PrintStatus(const json& status, std::ostream& out) {
   if (const std::string failure = status.value("renewalFailure", ""); !failure.empty()) {
     fmt::print(out, "renewed certificates and keys are not in use, the old ones are: {}\n", Printable(failure));
   }
-  fmt::print(out, "{} members alive, {} dead\n", status.value("alive", 0), status.value("dead", 0));
+  PrintMembers(status, out);
+  for (const json& warning : status.value("warnings", json::array())) {
+    fmt::print(out, "{}\n", Printable(warning.get<std::string>()));
+  }
   fmt::print(out, "data in {}\nchannels: {}\n", status.value("dataFolder", ""), status["channels"].size());
   for (const json& channel : status["channels"]) PrintChannel(channel, out);
 }

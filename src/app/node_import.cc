@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "runtime/configuration_file.h"
+#include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/fabric_import.h"
 
@@ -45,15 +46,23 @@ void PrintImportJson(const runtime::FabricImport& done, const std::string& to, s
 int RunNodeImport(const ImportOptions& options, std::ostream& out, std::ostream& err) {
   const auto loaded = runtime::LoadConfiguration(options.config, options.environment);
   if (!loaded) {
-    err << "grapevine: " << loaded.error().message << "\n";
+    err << "Error: " << loaded.error().message << "\n";
     return 1;
   }
   const auto& configuration = loaded->reading.configuration;
+  runtime::ActingUser user;
+  if (const auto owner = runtime::FindOtherOwner(configuration.data_folder)) {
+    if (const auto changed = user.Become(*owner); !changed) {
+      err << "Error: " << changed.error().message << "\n";
+      return 1;
+    }
+    runtime::ActingUser::KeepReading();  // the Fabric peer's folder is often root's
+  }
   runtime::PosixFileSystem files;
   const auto done =
       runtime::ImportFabricFolder(files, options.folder, configuration.data_folder, configuration.organization);
   if (!done) {
-    err << "grapevine: " << done.error().message << "\n";
+    err << "Error: " << done.error().message << "\n";
     return 1;
   }
   (options.json ? PrintImportJson : PrintImport)(*done, configuration.data_folder, out);

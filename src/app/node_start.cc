@@ -21,6 +21,7 @@
 #include "app/admin_report.h"
 #include "app/admin_service.h"
 #include "app/printable.h"
+#include "config/check.h"
 #include "runtime/configuration_file.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/operations_peer.h"
@@ -31,6 +32,7 @@
 #include "runtime/peer_check.h"
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/file_watch.h"
+#include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/worker_pool.h"
@@ -44,6 +46,7 @@ using base::Result;
 
 namespace {
 
+constexpr const char* kServiceUser = "grapevine";
 constexpr base::Duration kLogSummaryInterval = std::chrono::seconds(10);
 // A state that is built anew takes longer, and nobody waits for that.
 constexpr base::Duration kStatesOpenSoon = std::chrono::seconds(10);
@@ -93,7 +96,9 @@ class NodeProcess {
     auto loaded = runtime::LoadConfiguration(options_.config, environment);
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
+    if (auto changed = LeaveRoot(); !changed) return changed;
     config::ConfigFindings findings = std::move(loaded->reading.findings);
+    std::ranges::move(config::Advise(configuration_), std::back_inserter(findings));
     std::ranges::move(runtime::CheckPeer(configuration_, loop_.WallNow()), std::back_inserter(findings));
     for (const auto& finding : findings) {
       if (finding.severity == config::Severity::kNote) log_.Info("{}", ToString(finding));
@@ -103,6 +108,21 @@ class NodeProcess {
     if (!config::HasError(findings)) return {};
     return Fail(ErrorCode::kInvalid,
                 "the configuration '{}' has errors, listed above: `grapevine node check` lists all", loaded->path);
+  }
+
+  // Root would leave files in the folder of the service that keep it from starting. A container that runs as root on a
+  // new volume of some other user stays root, and so does a node that cannot start as the owner.
+  Result<void> LeaveRoot() {
+    const auto owner = runtime::FindOtherOwner(configuration_.data_folder);
+    if (!owner || !(owner->has_run || owner->name == kServiceUser)) return {};
+    runtime::ActingUser user;
+    if (user.Become(*owner) && !config::HasError(runtime::CheckPeer(configuration_, loop_.WallNow()))) {
+      log_.Info("started by root, and runs as user {}, who owns the data folder", owner->name);
+      return user.Stay();
+    }
+    log_.Warn("runs as root in the folder of user {0}: before a node starts there as {0}, run `chown -R {0} {1}`",
+              owner->name, configuration_.data_folder);
+    return {};
   }
 
   Result<void> OpenPeer() {
@@ -155,6 +175,13 @@ class NodeProcess {
     statsd_.emplace(
         runtime::StatsdSender::Parts{.loop = loop_, .resolvers = workers_, .metrics = peer_->metrics(), .log = sink_},
         configuration_.operations.statsd);
+    CountTroubles();
+  }
+
+  // Nobody scrapes the metrics, which would count them.
+  void CountTroubles() {
+    runtime::ShowTroubles(*peer_);
+    troubles_ = loop_.After(configuration_.operations.statsd.write_interval, [this] { CountTroubles(); });
   }
 
   // Writes the summaries of suppressed lines periodically, so that they appear even if nothing more is logged.
@@ -185,8 +212,10 @@ class NodeProcess {
     const auto& stopped = peer_->StoppedChannels();
     std::string joined = channels.empty() ? "no channels yet: grapevine channel join -b BLOCK"
                                           : fmt::format("channels {}", fmt::join(channels, ", "));
+    const auto& paused = peer_->PausedChannels();
+    if (channels.empty() && stopped.size() + paused.size() > 0) joined = "no channel that runs";
+    if (!paused.empty()) joined += fmt::format(", paused {} (grapevine node resume)", fmt::join(paused, ", "));
     if (!stopped.empty()) {
-      if (channels.empty()) joined = "no channel that runs";
       joined += fmt::format(", stopped {} (why: grapevine node status)", fmt::join(stopped | std::views::keys, ", "));
     }
     fmt::print(out_, "grapevine {}: {} of {} at {}, {}\n", options_.version, configuration_.id,
@@ -286,6 +315,7 @@ class NodeProcess {
   runtime::TlsMaterial operations_tls_;
   std::unique_ptr<runtime::OperationsServer> operations_;
   std::optional<runtime::StatsdSender> statsd_;
+  base::Handle troubles_;
   base::Handle log_summaries_;
   std::map<std::string, base::Handle> states_opening_;  // by channel, until something of it is judged
   base::Handle announcement_;                           // at the latest

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "runtime/configuration_file.h"
+#include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/data_folder.h"
 
@@ -44,6 +45,10 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
   if (command.has_channel && options.channel.empty()) return Fail(ErrorCode::kInvalid, "Must supply channel ID");
   const auto loaded = runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment());
   if (!loaded) return std::unexpected(loaded.error());
+  runtime::ActingUser user;
+  if (const auto owner = runtime::FindOtherOwner(loaded->reading.configuration.data_folder)) {
+    if (auto changed = user.Become(*owner); !changed) return changed;
+  }
   runtime::PosixFileSystem files;
   const auto data = runtime::DataFolder::Open(files, loaded->reading.configuration.data_folder);
   if (!data && data.error().code == ErrorCode::kUnavailable) {
@@ -73,7 +78,7 @@ std::vector<OfflineCommand> OfflineCommands() {
       {"unjoin", "Remove a channel of a stopped node with all its data", true,
        [](DataFolder& data, const OfflineOptions& options) { return data.Remove(options.channel); },
        "The channel [{0}] has been successfully unjoined"},
-      {"rebuild-dbs", "Remove what a stopped node has made of its blocks, and makes anew at its start", false,
+      {"rebuild-dbs", "Remove the world states and indexes of a stopped node; its next start rebuilds them", false,
        [](DataFolder& data, const OfflineOptions&) { return data.RemoveDatabases(); },
        "The databases are made anew at the next start"},
       {"upgrade-dbs", "For scripts: every release opens the data of earlier ones by itself", false,

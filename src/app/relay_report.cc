@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "app/admin_report.h"
+#include "config/check.h"
 #include "delivery/orderer_endpoints.h"
 #include "msp/certificate.h"
 #include "runtime/server_certificate.h"
@@ -58,6 +60,9 @@ class RelayReport {
     for (const auto& [name, reason] : peer_.StoppedChannels()) {
       Add("error", fmt::format("channel {} is stopped: peers get none of its blocks", name), reason.message);
     }
+    for (const std::string& name : peer_.PausedChannels()) {
+      Add("warning", fmt::format("channel {} is paused: peers get none of its blocks", name), DescribeResuming(name));
+    }
     for (const std::string& name : opening) {
       Add("warning", fmt::format("the ledger of channel {} is being opened: peers get none of its blocks yet", name),
           "ask again soon");
@@ -76,7 +81,8 @@ class RelayReport {
     if (!runtime::NamesHost(**certificate, peer_.endpoint())) {
       Add("error",
           fmt::format("the node's TLS certificate does not name the host of {}: peers refuse it", peer_.endpoint()),
-          "have one issued that does, or set peer.gossip.endpoint to a host that it names");
+          fmt::format("have one issued that does, or set {} to a host that it names",
+                      config::KeyOfEndpoint(peer_.configuration())));
     }
     if (!runtime::HasIssuer(**certificate, peer_.tls().authorities)) {
       Add("warning", "the CA of the node's TLS certificate is not in peer.tls.rootcert.file",
@@ -93,7 +99,8 @@ class RelayReport {
   void CheckElection() {
     const auto& election = peer_.configuration().election;
     if (election.org_leader && !election.use_leader_election) return;
-    Add("error", "the node may stop pulling blocks from the orderers, and wait for a peer that waits for it",
+    Add("error",
+        "the node is no static leader: if a peer that gets its blocks here leads instead, nobody asks the orderers",
         "set peer.gossip.useLeaderElection: false and peer.gossip.orgLeader: true");
   }
 
@@ -153,7 +160,9 @@ class RelayReport {
       Add("error",
           fmt::format("channel {}: no orderer is reached: {}", name,
                       delivery->last_failure.empty() ? "not yet" : delivery->last_failure),
-          "see peer.deliveryclient and the network between them");
+          delivery->last_failure.contains("peer.tls.clientAuthRequired")
+              ? "restart the node with that setting; it then asks its own clients for certificates, too"
+              : "see peer.deliveryclient and the network between them");
     } else if (!channel->is_supplied()) {
       Add("error", fmt::format("channel {}: no new blocks come, so peers are sent away", name),
           "grapevine node status says more");

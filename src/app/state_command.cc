@@ -69,7 +69,12 @@ void PrintKey(const json& state, std::ostream& out) {
                Printable(change.value("id", "")),
                change.value("deleted", false) ? "deleted" : "value " + ValueOf(change));
   }
-  if (!state.value("historyComplete", true)) fmt::print(out, "  (older changes are left out)\n");
+  if (state.contains("snapshotBlock")) {
+    fmt::print(out, "  (older changes are left out; the ledger begins with the snapshot of block {})\n",
+               state.value("snapshotBlock", std::uint64_t{0}));
+  } else if (!state.value("historyComplete", true)) {
+    fmt::print(out, "  (older changes are left out)\n");
+  }
 }
 
 Result<void> Get(const StateOptions& options, std::ostream& out) {

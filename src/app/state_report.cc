@@ -26,6 +26,14 @@ json DescribeChange(const validation::KeyChange& change) {
   return description;
 }
 
+// Neither lifecycle knows the name, and it is not one of theirs.
+bool IsUndefined(const state::StateStore& store, const std::string& chaincode) {
+  if (chaincode == "_lifecycle" || chaincode == "lscc") return false;
+  const auto definition = store.Get("_lifecycle", "namespaces/metadata/" + chaincode);
+  const auto legacy = store.Get("lscc", chaincode);
+  return definition && !*definition && legacy && !*legacy;
+}
+
 }  // namespace
 
 Result<json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuestion& question) {
@@ -51,8 +59,13 @@ Result<json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuesti
     json& changes = description["history"] = json::array();
     for (const validation::KeyChange& change : history->changes) changes.push_back(DescribeChange(change));
     description["historyComplete"] = history->is_complete;
+    if (blocks.beginning() != nullptr) description["snapshotBlock"] = blocks.beginning()->last_block;
   }
   if (*value || !description.value("history", json::array()).empty()) return description;
+  if (IsUndefined(*blocks.state(), question.chaincode)) {
+    return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}' (height {})",
+                Printable(question.chaincode), question.channel, blocks.height());
+  }
   return Fail(ErrorCode::kNotFound, "chaincode '{}' has no key '{}' in channel '{}' (height {})", question.chaincode,
               Printable(question.key), question.channel, blocks.height());
 }

@@ -115,7 +115,9 @@ class Tail {
   }
 
   Result<void> Connect() {
-    auto client = ConnectTo(options_.target);
+    NodeTarget target = options_.target;
+    if (is_away_) target.wait = 0;  // Ask waits, and hears of signals meanwhile
+    auto client = ConnectTo(target);
     if (!client) return std::unexpected(client.error());
     client_ = std::move(*client);
     client_->EndWith(end_.stop(), end_.output());

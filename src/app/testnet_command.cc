@@ -186,7 +186,7 @@ Result<void> MakeTestnet(const TestnetOptions& options) {
 
 int RunTestnet(const TestnetOptions& options, std::ostream& out, std::ostream& err) {
   if (auto written = MakeTestnet(options); !written) {
-    fmt::print(err, "testnet: {}\n", written.error().message);
+    fmt::print(err, "Error: {}\n", written.error().message);
     return 1;
   }
   fmt::print(out, "{} organisations with {} peers each and {} orderers, channel {}, in {}\n", options.organizations,

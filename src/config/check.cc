@@ -105,17 +105,18 @@ class Checker {
 
   void CheckEndpoints() {
     const GossipKeys& gossip = configuration_.gossip;
+    const std::string_view key = KeyOfEndpoint(configuration_);
     // Nobody can reach a peer that has no address of its own, or a malformed one.
     if (gossip.endpoint.empty()) {
       Error("peer.gossip.endpoint", "others could not reach this peer, and peer.address is not set either",
             "set one of them to host:port");
     } else if (IsAnyPort(gossip.endpoint)) {
-      Add(Severity::kNote, "peer.gossip.endpoint", gossip.endpoint,
+      Add(Severity::kNote, key, gossip.endpoint,
           "the port is whatever is free at the start, which other peers' files cannot name",
           "set a port if they shall");
-    } else if (IsWellFormed("peer.gossip.endpoint", gossip.endpoint) && IsUnspecified(gossip.endpoint)) {
+    } else if (IsWellFormed(key, gossip.endpoint) && IsUnspecified(gossip.endpoint)) {
       // Works where others meet this peer on connections that it makes itself; the sample file is like this.
-      Warn("peer.gossip.endpoint", "is an address to listen on, which others cannot dial",
+      Warn(key, "is an address to listen on, which others cannot dial",
            "set it to the host name by which peers of the own organisation reach this one");
     }
     if (!gossip.external_endpoint.empty() && !IsAnyPort(gossip.external_endpoint) &&
@@ -340,5 +341,34 @@ class Checker {
 }  // namespace
 
 ConfigFindings Check(const Configuration& configuration) { return Checker(configuration).Run(); }
+
+ConfigFindings Advise(const Configuration& configuration) {
+  ConfigFindings findings;
+  if (configuration.gossip.external_endpoint.empty() && MayBeListed(configuration)) {
+    findings.push_back({Severity::kNote, "peer.gossip.externalEndpoint", "",
+                        "this peer sees no other organisation, so applications cannot submit through it what needs "
+                        "their endorsements",
+                        "set it to the host:port at which other organisations reach this peer"});
+  }
+  const auto port_of = [](const base::Endpoint& endpoint) { return endpoint.substr(endpoint.rfind(':') + 1); };
+  const base::Endpoint& listening = configuration.listen_address;
+  const base::Endpoint& dialled = configuration.gossip.endpoint;
+  if (CheckEndpoint(dialled) && listening.contains(':') && port_of(listening) != port_of(dialled)) {
+    findings.push_back(
+        {Severity::kNote, "peer.listenAddress", listening,
+         fmt::format("has another port than {} ({}), which others dial", KeyOfEndpoint(configuration), dialled),
+         "give both the same port, unless something forwards the one to the other"});
+  }
+  if (!configuration.has_expiration_check) {
+    findings.push_back({Severity::kWarning, "peer.handlers.authFilters", "without ExpirationCheck",
+                        "clients whose certificates have expired can invoke chaincodes",
+                        "add the filter again when their certificates are renewed"});
+  }
+  return findings;
+}
+
+const char* KeyOfEndpoint(const Configuration& configuration) {
+  return configuration.gossip.endpoint == configuration.address ? "peer.address" : "peer.gossip.endpoint";
+}
 
 }  // namespace grapevine::config

@@ -10,4 +10,10 @@ namespace grapevine::config {
 // error among the findings the peer must not start.
 ConfigFindings Check(const Configuration& configuration);
 
+// Finds what is legal and yet often a slip: no external endpoint, or a port that the peer does not listen on.
+ConfigFindings Advise(const Configuration& configuration);
+
+// Names the key from which the peer has its endpoint: peer.address, unless peer.gossip.endpoint says something else.
+const char* KeyOfEndpoint(const Configuration& configuration);
+
 }  // namespace grapevine::config

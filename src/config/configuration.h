@@ -98,6 +98,7 @@ struct Configuration {
   DiscoveryKeys discovery;
   bool relay_enabled = true;  // grapevine.relay.enabled
   ProxyVariables proxy;
+  bool has_expiration_check = true;  // false if peer.handlers.authFilters names other filters only
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -334,7 +334,7 @@ constexpr ConfigKey kKeys[] = {
      "BFT: cluster or simple; since 3.0"},
     // Operations.
     {"operations.listenAddress", kRaw, "operations", &At<&C::operations, &O::listen_address>,
-     "where /metrics, /healthz, /logspec and /version are served; none: nowhere"},
+     "where /metrics, /healthz, /troubles, /logspec and /version are served; none: nowhere"},
     {"operations.tls.enabled", kRaw, "operations", &At<&C::operations, &O::tls, &T::enabled>,
      "TLS on the operations endpoint"},
     {"operations.tls.clientAuthRequired", kRaw, "operations", &At<&C::operations, &O::tls, &T::client_auth_required>,
@@ -397,6 +397,8 @@ constexpr std::string_view kOldMetrics = "was read by Fabric up to 1.3; metrics.
 constexpr std::string_view kNewMetrics =
     "set metrics.provider to prometheus and operations.listenAddress, or to statsd and metrics.statsd.address";
 
+constexpr std::string_view kEarly = "comes from the first releases of Fabric, and has no effect in any current one";
+
 constexpr ReplacedPart kReplaced[] = {
     {"logging", "was read by Fabric up to 1.3; the variable FABRIC_LOGGING_SPEC has taken its place",
      "set FABRIC_LOGGING_SPEC to a level, as info, or levels by logger, as gossip=debug:info"},
@@ -407,6 +409,11 @@ constexpr ReplacedPart kReplaced[] = {
     {"metrics.statsdReporter", kOldMetrics, kNewMetrics},
     {"peer.limits.concurrency.qscc",
      "was read by Fabric 2.0 only; peer.limits.concurrency.endorserService has taken its place", "set that one"},
+    {"next", kEarly, "remove it"},
+    {"peer.committer", kEarly, "remove it"},
+    {"peer.endorser", kEarly, "remove it"},
+    {"peer.gossip.ignoreSecurity", kEarly, "remove it"},
+    {"peer.gossip.skipHandshake", kEarly, "remove it"},
 };
 
 char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }

@@ -20,7 +20,8 @@ namespace {
 
 // Larger counts are mistakes; Go's int is no larger on small machines.
 constexpr std::int64_t kMaxCount = 2'147'483'647;
-constexpr std::size_t kMaxGroups = 1000;  // in a list
+constexpr std::size_t kMaxKeyLength = 200;  // that is compared with the known ones
+constexpr std::size_t kMaxGroups = 1000;    // in a list
 
 // Returns as many dot-separated words of `key` as `example` has.
 std::string_view FirstWords(std::string_view key, std::string_view example) {
@@ -31,17 +32,51 @@ std::string_view FirstWords(std::string_view key, std::string_view example) {
   return key.substr(0, end);
 }
 
+bool IsSame(std::string_view a, std::string_view b) { return !KeyLess()(a, b) && !KeyLess()(b, a); }
+
+std::string_view LastWord(std::string_view key) { return key.substr(key.rfind('.') + 1); }
+
+// Finds the only key that satisfies `fits`. Empty if there is none, or several.
+std::string_view OnlyKey(const std::function<bool(std::string_view key)>& fits) {
+  if (std::ranges::count_if(ConfigKeys(), fits, &ConfigKey::name) != 1) return {};
+  return std::ranges::find_if(ConfigKeys(), fits, &ConfigKey::name)->name;
+}
+
+// Finds the key that `unknown` is a mistyped, misplaced or shortened form of. Empty if there is none.
 std::string_view NearestKey(std::string_view unknown) {
-  const auto distance = [&](const ConfigKey& key) { return EditDistance(unknown, key.name); };
-  const ConfigKey& nearest = std::ranges::min(ConfigKeys(), {}, distance);
-  // Only the name of a part is known, not its keys.
-  const auto part_distance = [&](const NotApplicablePart& part) {
-    return EditDistance(FirstWords(unknown, part.name), part.name);
+  constexpr std::size_t kMaxSlips = 3;
+  constexpr std::size_t kLettersPerSlip = 4;
+  constexpr std::size_t kTellingWord = 8;  // letters; shorter ones, as "enabled", are used everywhere
+  if (unknown.size() > kMaxKeyLength) return {};
+  std::string_view nearest;
+  std::size_t fewest = kMaxSlips + 1;
+  const auto consider = [&](std::string_view written, std::string_view known) {
+    const std::size_t slips = EditDistance(written, known);
+    if (slips >= fewest || slips * kLettersPerSlip > known.size()) return;
+    fewest = slips;
+    nearest = known;
   };
-  const NotApplicablePart& part = std::ranges::min(NotApplicableParts(), {}, part_distance);
-  const std::size_t slip = part_distance(part);
-  const bool is_part = slip < distance(nearest) && slip * 3 <= part.name.size();
-  return is_part ? part.name : nearest.name;
+  for (const ConfigKey& key : ConfigKeys()) consider(unknown, key.name);
+  // Only the name of a part is known, not its keys.
+  for (const NotApplicablePart& part : NotApplicableParts()) consider(FirstWords(unknown, part.name), part.name);
+  if (nearest.empty()) {
+    nearest = OnlyKey([&](std::string_view key) {
+      return unknown.size() > key.size() ? IsSame(unknown.substr(unknown.size() - key.size()), key)
+                                         : IsSame(key.substr(key.size() - unknown.size()), unknown);
+    });
+  }
+  if (!nearest.empty() || LastWord(unknown).size() < kTellingWord) return nearest;
+  return OnlyKey([&](std::string_view key) {
+    return IsSame(LastWord(key), LastWord(unknown)) || IsSame(key.substr(0, unknown.size()), unknown);
+  });
+}
+
+// Endpoints and names have no blanks: "[a:7051 b:7051]" is two of them, though YAML takes it for one.
+std::vector<std::string> SplitWords(std::string_view text) {
+  if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
+  std::vector<std::string> words;
+  for (const std::string& element : SplitList(text)) std::ranges::move(SplitList(element), std::back_inserter(words));
+  return words;
 }
 
 class Reader {
@@ -61,8 +96,9 @@ class Reader {
           Add(Severity::kWarning, name, text, std::string(replaced->rule), std::string(replaced->remedy));
         }
       } else {
+        const std::string_view nearest = NearestKey(name);
         Add(Severity::kWarning, name, text, "no such key, nothing reads it",
-            fmt::format("the nearest known key is {}", NearestKey(name)));
+            nearest.empty() ? "remove it" : fmt::format("the nearest known key is {}", nearest));
       }
     }
     if (!not_applicable_.empty()) {
@@ -150,7 +186,7 @@ class Reader {
 
   void Store(const ConfigKey& key, const std::string& text, std::vector<std::string>& (*place)(Configuration&)) {
     CheckQuotes(key, text);
-    place(reading_.configuration) = SplitList(text);
+    place(reading_.configuration) = key.is_path ? SplitList(text) : SplitWords(text);
   }
 
   // Files with variables for containers keep them. Some texts work like that; no organisation has quotes in its name.
@@ -239,16 +275,16 @@ class Reader {
   void ReadFilters() {
     constexpr std::string_view kFilters = "peer.handlers.authFilters";
     known_.insert({"peer.handlers", kFilters});  // without anything in them
-    bool is_other = false;
-    bool has_check = false;
+    std::set<std::string> names;
     for (std::size_t i = 0; i < kMaxGroups; ++i) {
       Group filter(*this, fmt::format("{}.{}", kFilters, i));
       const std::string name = filter.Take("name");
       filter.Take("library");
       if (!filter.is_there()) break;
-      (name == "TimeWindowCheck" ? has_check : is_other) = true;
+      names.insert(name);
     }
-    reading_.configuration.has_time_window_check = has_check || !is_other;
+    reading_.configuration.has_time_window_check = names.empty() || names.contains("TimeWindowCheck");
+    reading_.configuration.has_expiration_check = names.empty() || names.contains("ExpirationCheck");
   }
 
   void TakeDefault(const ConfigKey& key) {

@@ -164,7 +164,17 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
                     {{"channel", options_.channel}, {"reason", failure.reason}})
         .Add();
     last_failure_ = addresses_.empty() ? failure.message : addresses_[current_].endpoint + ": " + failure.message;
+    if (LacksCertificate(failure.message)) {
+      last_failure_ += "; the orderer wants a client certificate: set peer.tls.clientAuthRequired to true";
+    }
     outages_.Failed(last_failure_);
+  }
+
+  // TLS 1.3 has an alert of its own for that; with 1.2 servers send one of the other two.
+  bool LacksCertificate(const std::string& message) const {
+    return context_.dialer.client_certificate().empty() &&
+           (message.contains("alert certificate required") || message.contains("alert bad certificate") ||
+            message.contains("alert handshake failure"));
   }
 
   // Moves on to the next orderer as well.

@@ -49,6 +49,7 @@ DeliverStream::DeliverStream(DeliverContext& context, const ServedMethod& method
 }
 
 DeliverStream::~DeliverStream() {
+  EndRequest(false);
   while (!unsent_.empty()) ForgetFirstUnsent();
   Count(context_.environment.metrics, "deliver_streams_closed", "Streams to the Deliver service that are over.").Add();
 }
@@ -203,11 +204,17 @@ void DeliverStream::ForgetFirstUnsent() {
   unsent_.pop_front();
 }
 
-void DeliverStream::Complete() {
+// Every request that was counted as received ends here, also one that its client gives up.
+void DeliverStream::EndRequest(bool success) {
+  if (!request_) return;
   base::Labels labels = ChannelLabels(request_->envelope.channel);
-  labels.emplace_back("success", "true");
-  Count(context_.environment.metrics, "deliver_requests_completed", "Requests answered to their end.", labels).Add();
+  labels.emplace_back("success", success ? "true" : "false");
+  Count(context_.environment.metrics, "deliver_requests_completed", "Requests that have ended.", labels).Add();
   request_.reset();
+}
+
+void DeliverStream::Complete() {
+  EndRequest(true);
   Send(StatusResponse(DeliverStatus::kSuccess));
   if (half_closed_) return Finish();
   stream_->Read(1);
@@ -218,16 +225,11 @@ void DeliverStream::Refuse(const SeekRefusal& refusal, const std::string& detail
   Count(metrics, "gossip_delivery_refused", "Requests to the Deliver service that were not served.",
         {{"type", "seek"}, {"reason", refusal.reason}})
       .Add();
-  if (request_) {
-    base::Labels labels = ChannelLabels(request_->envelope.channel);
-    labels.emplace_back("success", "false");
-    Count(metrics, "deliver_requests_completed", "Requests answered to their end.", labels).Add();
-  }
   if (context_.refusals.Allow()) {
     context_.environment.log.Warn("request of {} refused with {}: {}{}{}", stream_->peer().address,
                                   ToString(refusal.status), refusal.reason, detail.empty() ? "" : ": ", detail);
   }
-  request_.reset();
+  EndRequest(false);
   Send(StatusResponse(refusal.status));
   Finish();
 }
@@ -235,7 +237,7 @@ void DeliverStream::Refuse(const SeekRefusal& refusal, const std::string& detail
 // What is queued still goes out.
 void DeliverStream::Finish() {
   if (std::exchange(finished_, true)) return;
-  request_.reset();
+  EndRequest(false);
   pending_.Reset();
   growth_.Reset();
   room_.Reset();

@@ -88,6 +88,7 @@ class DeliverStream final : public base::StreamHandler {
   void SendBlock(base::Bytes response);
   void Send(base::Bytes message);
   void ForgetFirstUnsent();
+  void EndRequest(bool success);
   void Complete();
   void Refuse(const SeekRefusal& refusal, const std::string& detail = {});
   void Finish();

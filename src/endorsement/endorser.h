@@ -29,6 +29,7 @@ struct EndorserConfig {
   // What the peers of the channels have: it decides which queries there are.
   state::StateDatabase database = state::StateDatabase::kLevelDb;
   ImplicitCollections implicit_collections;
+  bool refuses_expired = true;  // whether proposals of clients with expired certificates are refused
 };
 
 // Borrowed; must outlive the endorser.

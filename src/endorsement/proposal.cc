@@ -107,7 +107,9 @@ Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms& terms, Part
       !good) {
     return good;
   }
-  if (auto good = CheckExpiry(parts.signature.creator(), terms.known, terms.now); !good) return good;
+  if (auto good = CheckExpiry(parts.signature.creator(), terms.known, terms.now); !good && terms.refuses_expired) {
+    return good;
+  }
   const bool has_window = terms.time_window > base::Duration::zero();
   if (auto good = Decode(parts.header.channel_header(), parts.channel, "ChannelHeader",
                          has_window ? "failed parsing channel header: " : "");

@@ -45,6 +45,7 @@ struct ProposalTerms {
   base::WallTime now;            // by the peer's clock
   base::Duration time_window{};  // around now, for the timestamps of proposals; zero: any
   KnownCreator known{};          // under this configuration, by chance that of the proposal
+  bool refuses_expired = true;   // whether the creator's certificate must still be valid
 };
 
 // Where a proposal goes; empty: it does not say, or is malformed.

@@ -42,7 +42,8 @@ void ProposalRun::Start() {
                       .config = config_,
                       .now = context_.environment.executor.WallNow(),
                       .time_window = context_.config.time_window,
-                      .known = {}};
+                      .known = {},
+                      .refuses_expired = context_.config.refuses_expired};
   if (config_ != nullptr) terms.known = context_.creators.Find(config_, target.creator);
   known_ = terms.known.identity;
   auto check = [bytes = std::move(signed_proposal_), terms = std::move(terms)]() -> CheckedProposal {

@@ -34,6 +34,10 @@ Result<KeyHistory> ReadKeyHistory(const JudgedBlocks& blocks, base::ByteView cha
     }
     if (!view || view->header.number != version.block) {
       auto read = blocks.Read(version.block);
+      if (!read && read.error().code == ErrorCode::kNotFound) {  // the ledger begins later than the state
+        history.is_complete = false;
+        break;
+      }
       if (!read) return std::unexpected(read.error());
       block = std::move(*read);
       auto parsed = ledger::ParseBlock(block);

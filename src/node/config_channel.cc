@@ -40,6 +40,7 @@ ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configurati
   config.chaincodes.stream.max_write_batch = size_of(keys.use_write_batch, keys.max_write_batch);
   config.chaincodes.stream.max_read_batch = size_of(keys.use_read_batch, keys.max_read_batch);
   config.endorsing.time_window = config::ProposalTimeWindow(configuration);
+  config.endorsing.refuses_expired = configuration.has_expiration_check;
   config.endorsing.total_query_limit = keys.total_query_limit;
   if (configuration.validation.state_database == "CouchDB") config.endorsing.database = state::StateDatabase::kCouchDb;
   const auto peers_of = [](std::uint64_t count) {

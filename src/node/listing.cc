@@ -19,7 +19,8 @@ bool Listing::Look(base::SteadyTime now, const std::map<std::string, ChannelProg
     if (channel.is_current || !obstacle_.empty()) continue;
     obstacle_ = fmt::format("channel {}: {} of {} blocks are judged", name, progress.judged, progress.known);
     if (!progress.trouble.empty()) obstacle_ += ": " + progress.trouble;
-    if (progress.trouble.empty() && progress.judged >= progress.known) obstacle_ += ", but only just";
+    if (progress.trouble.empty() && progress.judged >= progress.known)
+      obstacle_ += "; it stays hidden until it has kept up for some seconds";
   }
   return obstacle_.empty();
 }

@@ -146,7 +146,8 @@ Result<HostPort> SplitEndpoint(const base::Endpoint& endpoint) {
 
 Result<std::vector<SocketAddress>> ParseNumeric(const HostPort& endpoint) { return LookUp(endpoint, AI_NUMERICHOST); }
 
-Result<std::vector<SocketAddress>> Resolve(const HostPort& endpoint) { return LookUp(endpoint, AI_ADDRCONFIG); }
+// AI_ADDRCONFIG would leave out ::1 where that is the only IPv6 address of the machine.
+Result<std::vector<SocketAddress>> Resolve(const HostPort& endpoint) { return LookUp(endpoint, 0); }
 
 Result<Socket> Listen(const base::Endpoint& endpoint) {
   const auto parts = SplitEndpoint(endpoint);

@@ -30,11 +30,12 @@ class ClientJoins final : public services::ChannelControl {
  public:
   // `executor` and `peer` are borrowed and must outlive this object.
   ClientJoins(base::Executor& executor, Peer& peer, base::Logger log)
-      : executor_(executor), peer_(peer), log_(std::move(log)), resets_(peer) {}
+      : executor_(executor), peer_(peer), log_(std::move(log)), resets_(peer, log_) {}
 
   // See ResetWatch.
   void WatchResets(DataFolder& data, base::Workers& workers) { resets_.Begin(data, workers); }
   void Follow(const std::string& channel) { resets_.Follow(channel); }
+  const ResetWatch& resets() const { return resets_; }
 
   std::vector<std::string> Channels() const override;
   void Join(base::Bytes block, Done done) override;

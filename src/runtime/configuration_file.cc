@@ -81,6 +81,17 @@ std::string NamesOfOthers(const config::ConfigValues& values) {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
+// Names the file of Fabric that `values` come from, if that is no peer's; else returns null.
+const char* KindOfOtherFile(const config::ConfigValues& values) {
+  const auto has = [&](const std::string& group) {
+    const auto next = values.lower_bound(group);
+    return next != values.end() && !config::KeyLess()(group, std::string_view(next->first).substr(0, group.size()));
+  };
+  if (NamesOfOthers(values).empty()) return nullptr;
+  if (has("Profiles.") || has("Organizations.")) return "configtx.yaml";
+  return has("General.") ? "orderer.yaml" : nullptr;
+}
+
 // Where a folder has the configuration; empty: it has none.
 std::string FileIn(const fs::path& folder) {
   std::error_code error;
@@ -170,10 +181,22 @@ base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, con
   if (!text) return std::unexpected(text.error());
   auto values = config::ReadCoreYaml(*text);
   if (!values) return base::Wrap(values.error(), "'{}'", loaded.path);
-  const config::ConfigFindings variables = config::OverrideFromEnvironment(environment, *values);
-  if (const std::string others = NamesOfOthers(*values); !others.empty()) {
-    return base::Fail(ErrorCode::kInvalid, "'{}' is no configuration of a peer: it has no key below 'peer', but {}",
-                      loaded.path, others);
+  const char* const other_kind = KindOfOtherFile(*values);
+  const std::string others = NamesOfOthers(*values);
+  if (other_kind != nullptr) {
+    std::erase_if(*values, [](const auto& entry) { return config::FindConfigKey(entry.first) == nullptr; });
+  }
+  config::ConfigFindings variables = config::OverrideFromEnvironment(environment, *values);
+  if (const std::string all = NamesOfOthers(*values); !all.empty() || (other_kind != nullptr && values->empty())) {
+    return base::Fail(ErrorCode::kInvalid, "'{}' is no configuration of a peer: it has no key below 'peer', but {}{}",
+                      loaded.path, others.empty() ? all : others,
+                      other_kind != nullptr ? fmt::format(", as {} has", other_kind) : "");
+  }
+  if (other_kind != nullptr) {
+    variables.push_back(
+        {config::Severity::kWarning, "the configuration", loaded.path,
+         fmt::format("has the keys of {}, not a peer's, so the variables must say everything", other_kind),
+         "put a peer's core.yaml in its place"});
   }
   loaded.reading = config::ReadConfiguration(*values);
   loaded.reading.findings.insert(loaded.reading.findings.end(), variables.begin(), variables.end());

@@ -125,6 +125,7 @@ Result<void> Peer::Open() {
   OpenPrivateData();
   const auto& validation = configuration_.validation;
   if (auto used = data_->UseRules(validation.enabled ? validation.state_database : ""); !used) return used;
+  for (const std::string& leftover : leftovers()) log_.Warn("{}", leftover);
   const auto incarnation = data_->ReadIncarnation();
   if (!incarnation) return std::unexpected(incarnation.error());
   durable_incarnation_ = *incarnation;
@@ -409,6 +410,10 @@ void Peer::LeaveChannel(const std::string& channel, Done done) { channels_->Leav
 std::vector<std::string> Peer::Channels() const { return channels_->Running(); }
 const std::map<std::string, base::Error>& Peer::StoppedChannels() const { return channels_->stopped(); }
 std::vector<std::string> Peer::OpeningChannels() const { return channels_->Opening(); }
+const std::vector<std::string>& Peer::PausedChannels() const { return channels_->paused(); }
+std::vector<std::string> Peer::CertificateWarnings(const std::string& channel) const {
+  return channels_->CertificateWarnings(channel);
+}
 void Peer::WhenOpen(base::Task done) { channels_->WhenOpen(std::move(done)); }
 ledger::Ledger* Peer::FindLedger(const std::string& channel) { return channels_->FindLedger(channel); }
 msp::ChannelConfigPtr Peer::FindConfig(const std::string& channel) const { return channels_->FindConfig(channel); }

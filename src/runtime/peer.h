@@ -114,6 +114,14 @@ class Peer {
   std::vector<std::string> OpeningChannels() const;
   // `done` runs once, as an event of its own, when there is none of them any more.
   void WhenOpen(base::Task done);
+  // Lists the channels that `grapevine node pause` keeps closed, in order of name.
+  const std::vector<std::string>& PausedChannels() const;
+  // Says why a channel whose ledger was rolled back keeps the peer from endorsing. Empty if it does not.
+  std::string DescribeRollback(const std::string& channel) const { return client_joins_.resets().Describe(channel); }
+  // Says why other members of a channel refuse the peer's certificates, by the channel's configuration in force.
+  std::vector<std::string> CertificateWarnings(const std::string& channel) const;
+  // Says which folders should have been deleted at the start, and could not be.
+  const std::vector<std::string>& leftovers() const { return data_->leftovers(); }
   // Null unless joined. Valid until the channel is left.
   ledger::Ledger* FindLedger(const std::string& channel);
   msp::ChannelConfigPtr FindConfig(const std::string& channel) const;

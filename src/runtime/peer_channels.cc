@@ -96,6 +96,11 @@ base::Gauge& StoppedGauge(base::Metrics& metrics, const std::string& channel) {
                           {{"channel", channel}});
 }
 
+base::Gauge& PausedGauge(base::Metrics& metrics, const std::string& channel) {
+  return metrics.GetGauge("grapevine_channel_paused", "1 while `grapevine node pause` keeps a channel closed",
+                          {{"channel", channel}});
+}
+
 std::unexpected<base::Error> NotIn(const std::string& channel) {
   return Fail(ErrorCode::kNotFound, "the peer is not in channel '{}'", channel);
 }
@@ -113,28 +118,28 @@ std::vector<std::string> PemOf(const std::vector<msp::CertificatePtr>& certifica
 
 // Only warns: a later configuration may know the certificate, and an earlier one, by which a channel is joined, need
 // not.
-void CheckOwnIdentity(const PeerChannelsParts& parts, const std::string& name, const msp::ChannelConfig& config) {
+std::string CheckOwnIdentity(const PeerChannelsParts& parts, const msp::ChannelConfig& config) {
   const auto own = config.msp_manager().Deserialize(parts.identity.serialized_identity);
   const Result<void> valid = own ? (*own)->validation() : std::unexpected(own.error());
-  if (valid) return;
-  parts.environment.log.Warn(
-      "channel {}: the peer's certificate (peer.mspConfigPath) makes it no member of '{}' (peer.localMspId) as the "
+  if (valid) return {};
+  return fmt::format(
+      "the peer's certificate (peer.mspConfigPath) makes it no member of '{}' (peer.localMspId) as the "
       "channel's configuration {} has it, other peers will refuse it: {}",
-      name, parts.configuration.organization, config.sequence(), valid.error().message);
+      parts.configuration.organization, config.sequence(), valid.error().message);
 }
 
 // Other organisations know the TLS authorities of the channel only.
-void CheckOwnTls(const PeerChannelsParts& parts, const std::string& name, const msp::ChannelConfig& config) {
+std::string CheckOwnTls(const PeerChannelsParts& parts, const msp::ChannelConfig& config) {
   const auto& own = parts.files.tls.server;
-  if (own == nullptr || config.application_tls_authorities().empty()) return;
+  if (own == nullptr || config.application_tls_authorities().empty()) return {};
   const auto trust = rpc::TlsTrust::FromPem(PemOf(config.application_tls_authorities()));
-  if (!trust) return;
+  if (!trust) return {};
   const auto accepted = own->CheckFor(rpc::TlsRole::kServer, **trust);
-  if (accepted) return;
-  parts.environment.log.Warn(
-      "channel {}: peers of other organisations refuse the certificate in peer.tls.cert.file, since they trust the TLS "
+  if (accepted) return {};
+  return fmt::format(
+      "peers of other organisations refuse the certificate in peer.tls.cert.file, since they trust the TLS "
       "CAs of the channel's configuration {}: {}",
-      name, config.sequence(), accepted.error().message);
+      config.sequence(), accepted.error().message);
 }
 
 }  // namespace
@@ -182,6 +187,11 @@ std::vector<msp::ChannelConfigPtr> PeerChannels::Configs() const {
 Result<void> PeerChannels::Open(bool in_background) {
   const auto names = parts_.data.Channels();
   if (!names) return std::unexpected(names.error());
+  paused_ = parts_.data.PausedChannels();
+  for (const std::string& name : paused_) {
+    log_.Warn("channel {0} is paused: stop the node and run `grapevine node resume -c {0}` to take part again", name);
+    PausedGauge(parts_.environment.metrics, name).Set(1);
+  }
   for (const std::string& name : *names) channels_[name].state = State::kQueued;
   for (std::size_t i = 0; in_background && i < kLedgersOpenedAtATime; ++i) OpenNext();
   for (const std::string& name : *names) {
@@ -235,6 +245,7 @@ void PeerChannels::Join(base::Bytes block, Joined done) {
   Post([this, block = std::move(block), done = std::move(done)]() mutable {
     auto name = ReadName(block, parts_.configuration.organization, Configs());
     if (!name) return done(std::move(name));
+    if (IsRunning(StateOf(*name))) return RefuseJoin(*name, block, std::move(done));
     OpenToJoin(
         *name,
         [&data = parts_.data, name = *name, block = std::move(block), stop = parts_.stop] {
@@ -242,6 +253,28 @@ void PeerChannels::Join(base::Bytes block, Joined done) {
         },
         std::move(done));
   });
+}
+
+// The peer is in a channel of this name. It may be that of an earlier network, whose volume was kept.
+void PeerChannels::RefuseJoin(const std::string& name, const base::Bytes& block, Joined done) {
+  Run(
+      name,
+      [reader = channels_.at(name).ledger->reader(), block] {
+        const msp::BlockHeader header = msp::ParseBlock(block)->header;
+        const auto stored = reader.Read(header.number);
+        if (!stored) return false;
+        const auto own = msp::ParseBlock(*stored);
+        return own && own->header.Hash() != header.Hash();
+      },
+      [this, name, done = std::move(done)](bool is_other_chain) mutable {
+        if (!is_other_chain) return done(Fail(ErrorCode::kInvalid, "the peer is in channel '{}' already", name));
+        done(Fail(ErrorCode::kInvalid,
+                  "the peer is in channel '{0}' already, but its ledger in '{1}' belongs to another chain than this "
+                  "block: if the network was made anew, stop the node, run `grapevine node unjoin -c {0}`, start it "
+                  "and join again",
+                  name, parts_.data.LedgerFolder(name)));
+      })
+      .Detach();
 }
 
 void PeerChannels::JoinBySnapshot(std::string folder, Joined done) {
@@ -306,6 +339,8 @@ void PeerChannels::FinishJoin(const std::string& name, const Result<void>& outco
     return done(base::Wrap(outcome.error(), "channel '{}' is not joined", name));
   }
   ForgetReason(name);
+  // The folder of a paused channel may have been removed by hand.
+  if (std::erase(paused_, name) > 0) PausedGauge(parts_.environment.metrics, name).Set(0);
   log_.Info("joined channel {}: height {}", name, channels_.at(name).ledger->height());
   TakePart(name);
   done(name);
@@ -338,14 +373,19 @@ Result<void> PeerChannels::UseConfig(const std::string& name, msp::ChannelConfig
   return {};
 }
 
-void PeerChannels::CheckOwnCertificates(const std::string& name) const {
-  const msp::ChannelConfigPtr& config = channels_.at(name).config;
-  if (config == nullptr) return;
-  CheckOwnIdentity(parts_, name, *config);
-  CheckOwnTls(parts_, name, *config);
+void PeerChannels::CheckOwnCertificates(const std::string& name) {
+  Channel& channel = channels_.at(name);
+  if (channel.config == nullptr) return;
+  channel.warnings = {CheckOwnIdentity(parts_, *channel.config), CheckOwnTls(parts_, *channel.config)};
+  std::erase(channel.warnings, "");
+  for (const std::string& warning : channel.warnings) log_.Warn("channel {}: {}", name, warning);
 }
 
-void PeerChannels::CheckOwnCertificates() const {
+std::vector<std::string> PeerChannels::CertificateWarnings(const std::string& name) const {
+  return IsRunning(StateOf(name)) ? channels_.at(name).warnings : std::vector<std::string>();
+}
+
+void PeerChannels::CheckOwnCertificates() {
   for (const auto& [name, channel] : channels_) CheckOwnCertificates(name);
 }
 

@@ -60,7 +60,7 @@ class PeerChannels {
   void Leave(const std::string& name, Done done);
 
   // Tells which of them do not accept the identity and the files in force, as each configuration block does.
-  void CheckOwnCertificates() const;
+  void CheckOwnCertificates();
 
   // What takes part in them from now on, and what hears of new configurations; it knows those of Configs(). Null:
   // nothing.
@@ -69,6 +69,8 @@ class PeerChannels {
   std::vector<std::string> Running() const { return NamesOf(IsRunning); }
   std::vector<std::string> Opening() const { return NamesOf(IsOpening); }
   const std::map<std::string, base::Error>& stopped() const { return stopped_; }
+  const std::vector<std::string>& paused() const { return paused_; }
+  std::vector<std::string> CertificateWarnings(const std::string& name) const;
   void WhenOpen(base::Task done);
   // Null unless running.
   ledger::Ledger* FindLedger(const std::string& name) const;
@@ -94,6 +96,7 @@ class PeerChannels {
     std::unique_ptr<ledger::Ledger> ledger;  // until nothing is written any more
     std::size_t users = 0;                   // users of its folder: jobs, and the ledger
     std::vector<base::Task> waiting;         // until there are none
+    std::vector<std::string> warnings;       // about the own certificates, by `config`
     std::stop_source stop;                   // cancels opening its ledger
     base::Handle opening;                    // what is open goes with it: nobody else could open it
   };
@@ -123,11 +126,12 @@ class PeerChannels {
   void OpenNext();
   void Opened(const std::string& name, base::Result<StoredChannel> stored);
   void TellOpen();
+  void RefuseJoin(const std::string& name, const base::Bytes& block, Joined done);
   void OpenToJoin(const std::string& name, OpenFolder open, Joined done);
   void FinishJoin(const std::string& name, const base::Result<void>& outcome, Joined done);
   base::Result<void> Take(const std::string& name, base::Result<StoredChannel> stored);
   base::Result<void> UseConfig(const std::string& name, msp::ChannelConfigPtr config);
-  void CheckOwnCertificates(const std::string& name) const;
+  void CheckOwnCertificates(const std::string& name);
   void TakePart(const std::string& name);
   node::AppliedConfiguration Describe(const std::string& name, const msp::ChannelConfigPtr& config) const;
   base::Result<void> Drop(const std::string& name);
@@ -139,6 +143,7 @@ class PeerChannels {
   base::Logger& log_ = parts_.environment.log;
   std::map<std::string, Channel> channels_;
   std::map<std::string, base::Error> stopped_;  // why; also while they are joined again
+  std::vector<std::string> paused_;
   std::vector<base::Task> when_open_;
   msp::MspMessageCrypto* crypto_ = nullptr;
   node::Node* node_ = nullptr;

@@ -54,7 +54,9 @@ class Checker {
     findings_ = config::Check(configuration_);
     PeerFilesReading reading = ReadPeerFiles(configuration_);
     findings_.insert(findings_.end(), reading.findings.begin(), reading.findings.end());
-    CheckIdentity(reading.files.msp);
+    // Where a file of the MSP cannot be read, the identity would only be said to lack it.
+    const auto is_unread = [](const auto& one) { return one.severity == Severity::kError && one.key == kMspFolder; };
+    if (std::ranges::none_of(reading.findings, is_unread)) CheckIdentity(reading.files.msp);
     CheckTls(reading.files);
     CheckKeyPermissions(reading.files.msp);
     CheckData();

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/check.h"
 #include "config/value.h"
 #include "crypto/keys.h"
 #include "msp/certificate.h"
@@ -44,7 +45,7 @@ class TlsChecker {
       return std::move(findings_);
     }
     CheckKey(**certificate);
-    CheckName("peer.gossip.endpoint", configuration_.gossip.endpoint, **certificate);
+    CheckName(config::KeyOfEndpoint(configuration_), configuration_.gossip.endpoint, **certificate);
     CheckName("peer.gossip.externalEndpoint", configuration_.gossip.external_endpoint, **certificate);
     if (CheckUse("peer.tls.cert.file", tls.cert_file, *server, rpc::TlsRole::kServer, authorities)) {
       CheckRootFile(*server);

@@ -21,9 +21,9 @@ peer:
   localMspId: Org1MSP
   mspConfigPath: msp
   fileSystemPath: data
-  address: peer0.org1.example.com:7051
+  address: peer0.org1.example.com:PORT
   listenAddress: 127.0.0.1:PORT
-  gossip: {orgLeader: true, sendBuffSize: 200}
+  gossip: {orgLeader: true, sendBuffSize: 200, externalEndpoint: peer0.org1.example.com:7051}
   tls:
     enabled: true
     cert: {file: tls/server.crt}
@@ -33,7 +33,9 @@ peer:
 grapevine: {admin: {socket: /tmp/admin.sock}}
 vm: {endpoint: x}
 )";
-  return text.replace(text.find("PORT"), 4, std::to_string(test::FreePort()));
+  const std::string port = std::to_string(test::FreePort());
+  while (text.contains("PORT")) text.replace(text.find("PORT"), 4, port);
+  return text;
 }
 
 struct CheckRun {
@@ -101,8 +103,22 @@ TEST(CheckCommandTest, AMissingFileIsNamed) {
   const CheckRun run({.config = folder / "none.yaml", .json = false, .environment = {}});
   EXPECT_EQ(run.out, "");
   EXPECT_EQ(run.err,
-            "grapevine: cannot read the configuration '" + folder / "none.yaml" + "': No such file or directory\n");
+            "Error: cannot read the configuration '" + folder / "none.yaml" + "': No such file or directory\n");
   EXPECT_EQ(run.status, 1);
+}
+
+TEST(CheckCommandTest, NotesWhatKeepsOthersFromSeeingTheNode) {
+  const PeerFolder folder;
+  folder.Write("core.yaml", File());
+  const std::string name(64, 'x');  // too long for DNS, so that no server is asked
+  const CheckRun run({.config = folder.path(),
+                      .json = false,
+                      .environment = {{"CORE_PEER_GOSSIP_BOOTSTRAP", name + ":7051"},
+                                      {"CORE_PEER_GOSSIP_EXTERNALENDPOINT", ""},
+                                      {"CORE_GRAPEVINE_EMPTYVARIABLESCLEAR", "true"}}});
+  EXPECT_TRUE(run.out.contains("note    peer.gossip.externalEndpoint is not set")) << run.out;
+  EXPECT_TRUE(run.out.contains("cannot resolve host '" + name)) << run.out;
+  EXPECT_EQ(run.status, 0);
 }
 
 }  // namespace

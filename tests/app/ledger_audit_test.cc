@@ -161,5 +161,12 @@ TEST_F(LedgerAuditTest, SaysThatTheLastBlockIsIncomplete) {
   EXPECT_THAT(outcome.out, HasSubstr("of a block that was not completely written"));
 }
 
+TEST_F(LedgerAuditTest, SaysSoIfThereIsNothingToCompareWith) {
+  Store([](ledger::BlockView& block) { block.metadata.resize(kCodesSlot); });
+  const Outcome outcome = Audit();
+  EXPECT_EQ(outcome.status, 0) << outcome.out;
+  EXPECT_THAT(outcome.out, HasSubstr("no codes or commit hashes to compare with"));
+}
+
 }  // namespace
 }  // namespace grapevine::app

@@ -79,5 +79,62 @@ TEST_F(NoBlocksTest, StatusAndHealthTellOfIt) {
   EXPECT_EQ(failed[0].reason, "channel mychannel gets no blocks: " + obstacle);
 }
 
+// Kubernetes would restart the node for ever.
+TEST_F(NoBlocksTest, OnlyAPeerThatHasStoppedFailsTheProbe) {
+  Join({});
+  runtime::LogOutput log({});
+  const runtime::OperationsSources sources = runtime::ShowPeer(world_.loop, *peer_, log, {});
+  EXPECT_THAT(sources.check_health(), IsEmpty());
+  EXPECT_EQ(sources.find_troubles().size(), 1U);
+  const auto counted = [&](const char* component) {
+    sources.update_metrics();
+    return peer_->metrics().GetGauge("grapevine_troubles", "", {{"component", component}}).value();
+  };
+  EXPECT_EQ(counted("delivery"), 1);
+  ASSERT_TRUE(peer_->LeaveChannel("mychannel"));
+  EXPECT_EQ(counted("delivery"), 0);
+  peer_->Kill();
+  EXPECT_EQ(sources.check_health().size(), 1U);
+}
+
+TEST_F(NoBlocksTest, AnOrdererThatWantsAClientCertificateIsToldWithTheKey) {
+  const auto orderer = world_.Start(world_.Options(0, 1, "orderer"));  // only its TLS counts
+  auto options = world_.Options(0, 0, "peer");
+  options.configuration.election.org_leader = true;
+  options.configuration.tls.client_auth_required = false;
+  options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
+    applied.join.anchor_peers.clear();
+    applied.orderers = {};
+    applied.orderers.addresses = {"orderer:7050"};
+  };
+  options.files.overrides = {
+      {.from = "orderer:7050",
+       .to = {.endpoint = orderer->endpoint(), .tls_authorities = options.files.tls.authorities}}};
+  peer_ = world_.Start(std::move(options));
+  admin_ = AdminService::Listen(world_.loop, *peer_, Socket(), "1.2.3").value();
+  ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
+  const node::ChannelPeer* channel = peer_->node()->FindChannel("mychannel");
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return channel->status().deliver && channel->status().deliver->failures > 0; },
+                                   test::kDeadline));
+  EXPECT_THAT(channel->status().deliver->last_failure, HasSubstr("set peer.tls.clientAuthRequired to true"));
+}
+
+TEST_F(NoBlocksTest, TheStatusSaysAtOnceWhatTheNodeLacks) {
+  auto options = world_.Options(0, 0, "peer");
+  options.configuration.gossip.external_endpoint.clear();
+  options.configuration.gossip.bootstrap = {"127.0.0.1:" + std::to_string(test::FreePort())};
+  options.configuration.organization = "Org2MSP";
+  options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
+    applied.join.anchor_peers.clear();
+  };
+  peer_ = world_.Start(std::move(options));
+  admin_ = AdminService::Listen(world_.loop, *peer_, Socket(), "1.2.3").value();
+  ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
+  EXPECT_THAT(Run({"node", "status"}).out,
+              AllOf(HasSubstr("hidden (peer.gossip.externalEndpoint is not set, so it sees no other organisation"),
+                    HasSubstr("0 members alive, 0 dead: no contact with peer.gossip.bootstrap (127.0.0.1:"),
+                    HasSubstr("has no source of blocks yet"), HasSubstr("makes it no member of 'Org2MSP'")));
+}
+
 }  // namespace
 }  // namespace grapevine::app

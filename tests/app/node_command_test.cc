@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -259,10 +260,33 @@ TEST_F(NodeCommandTest, JoinsShowsFetchesAndLeavesAChannel) {
 }
 
 TEST_F(NodeCommandTest, SaysThatNoNodeIsRunning) {
-  const auto list = RunCommand({"channel", "list", "--config", WriteConfig(1)});
+  const auto list = RunCommand({"channel", "list", "--wait", "0", "--config", WriteConfig(1)});
   EXPECT_EQ(list.status, 1);
   EXPECT_THAT(list.err, StartsWith("Error: no node is running: "));
   EXPECT_THAT(list.err, HasSubstr("grapevine node start --config core.yaml"));
+}
+
+TEST_F(NodeCommandTest, ACommandWaitsForANodeThatIsStarting) {
+  const std::string config = WriteConfig(1);
+  const Process join({"channel", "join", Genesis(), "--wait", "90", "--config", config}, Log("join"));
+  const auto node = StartNode(config);
+  EXPECT_EQ(join.FirstLine(), "joined channel mychannel: height 1") << ContentOf(Log("join"));
+}
+
+TEST_F(NodeCommandTest, RootStartsItAsTheUserWhoHasRunItBefore) {
+  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  constexpr uid_t kUser = 705;
+  const std::string config = WriteConfig(1);
+  const fs::path own = fs::path(config).parent_path() / "data/grapevine";
+  fs::create_directories(own);
+  ASSERT_EQ(chown(folder_.c_str(), kUser, kUser), 0);
+  for (const auto& entry : fs::recursive_directory_iterator(folder_)) {
+    ASSERT_EQ(chown(entry.path().c_str(), kUser, kUser), 0);
+  }
+  const auto node = StartNode(config);
+  struct stat state{};
+  ASSERT_EQ(stat((own / "incarnation").c_str(), &state), 0);
+  EXPECT_EQ(state.st_uid, kUser) << ContentOf(Log("node"));
 }
 
 TEST_F(NodeCommandTest, FindsTheNodeByTheVariablesOfFabric) {
@@ -385,6 +409,20 @@ TEST(CommandLineTest, ShowsExamplesInTheHelpOfEveryCommand) {
     EXPECT_THAT(help.out, HasSubstr("Example")) << command.front();
   }
   EXPECT_EQ(RunCommand({"channel", "explode"}).status, 1);
+}
+
+TEST(CommandLineTest, AMistypedCommandGetsAHint) {
+  EXPECT_EQ(RunCommand({"chanel", "list"}).err,
+            "Error: `grapevine` has no command 'chanel'; did you mean `grapevine channel`?\n");
+  EXPECT_THAT(RunCommand({"channel", "lst"}).err, HasSubstr("did you mean `grapevine channel list`?"));
+  EXPECT_THAT(RunCommand({"join"}).err, HasSubstr("did you mean `grapevine channel join`?"));
+  EXPECT_THAT(RunCommand({"lifecycle", "chaincode", "install"}).err, HasSubstr("`peer lifecycle chaincode`"));
+  EXPECT_THAT(RunCommand({"state", "explode"}).err, HasSubstr("there are get"));
+  EXPECT_THAT(RunCommand({"node"}).err, HasSubstr("`grapevine node` needs a command: start, check"));
+  EXPECT_THAT(RunCommand({"node", "status", "--nothing"}).err, StartsWith("Error: "));
+  EXPECT_EQ(RunCommand({"help", "node", "start"}).out, RunCommand({"node", "start", "--help"}).out);
+  EXPECT_THAT(RunCommand({"help"}).out, StartsWith("Grapevine: a peer for"));
+  EXPECT_THAT(RunCommand({"completion"}).out, HasSubstr(" leader-dies "));
 }
 
 }  // namespace

@@ -1,6 +1,8 @@
 // Commands that change the data folder of a node that does not run, as scripts for Fabric's peers call them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -10,6 +12,9 @@
 #include <vector>
 
 #include "app/judging_peer.h"
+#include "runtime/operations/operations_peer.h"
+#include "runtime/platform/folder_owner.h"
+#include "runtime/storage/data_folder_check.h"
 
 namespace grapevine::app {
 namespace {
@@ -18,6 +23,8 @@ namespace fs = std::filesystem;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+
+constexpr uid_t kNobody = 65534;
 
 class OfflineCommandTest : public JudgingPeer {
  protected:
@@ -35,6 +42,13 @@ class OfflineCommandTest : public JudgingPeer {
     std::ostringstream err;
     const int status = RunCommandLine({.version = "", .commit = ""}, arguments, out, err);
     return {.status = status, .out = out.str(), .err = err.str()};
+  }
+  // Gives the test's folder with all that is in it to kNobody. Only root can.
+  void GiveAway() const {
+    EXPECT_EQ(lchown(world_.folder.c_str(), kNobody, kNobody), 0);
+    for (const auto& entry : fs::recursive_directory_iterator(world_.folder)) {
+      EXPECT_EQ(lchown(entry.path().c_str(), kNobody, kNobody), 0);
+    }
   }
   fs::path Ledger() const { return world_.folder / "peer/ledgersData/chains/chains/mychannel"; }
   std::uint64_t Height() { return peer_->FindLedger("mychannel")->height(); }
@@ -68,9 +82,12 @@ TEST_F(OfflineCommandTest, RolledBackBlocksAreFetchedAndJudgedAgain) {
             "Error: target block number [6] should be less than the biggest block number [6]\n");
   Start("peer");
   EXPECT_EQ(Height(), 7U);
+  EXPECT_THAT(Run({"node", "status"}).out, HasSubstr("endorses nothing in any channel until it has judged 46 blocks"));
+  EXPECT_EQ(runtime::CheckHealth(*peer_).at(0).component, "endorser");
   Offer(7, height_);
   EXPECT_TRUE(world_.loop.RunUntil([&] { return !fs::exists(Ledger() / "__preResetHeight"); }, test::kDeadline));
   EXPECT_EQ(Run({"state", "get", "-c", "mychannel", "s", "a"}).out, value);
+  EXPECT_TRUE(world_.loop.RunUntil([&] { return runtime::CheckHealth(*peer_).empty(); }, test::kDeadline));
 
   Stop();
   EXPECT_EQ(Change({"reset"}).status, 0);
@@ -100,6 +117,12 @@ TEST_F(OfflineCommandTest, APausedChannelStaysClosedUntilItIsResumed) {
   EXPECT_EQ(Change({"pause", "-c", "mychannel"}).status, 0);
   Start("peer");
   EXPECT_THAT(peer_->Channels(), IsEmpty());
+  const std::string remedy = "paused: stop the node and run `grapevine node resume -c mychannel`";
+  EXPECT_THAT(Run({"node", "status"}).out, HasSubstr("mychannel: " + remedy));
+  EXPECT_EQ(RunJson({"node", "status"})["channels"][0]["paused"], true);
+  EXPECT_THAT(Run({"channel", "list"}).out, HasSubstr("mychannel is " + remedy));
+  EXPECT_THAT(Run({"channel", "getinfo", "-c", "mychannel"}).err, HasSubstr(remedy));
+  EXPECT_THAT(world_.log.lines, ::testing::Contains(HasSubstr("mychannel is " + remedy)));
   EXPECT_THAT(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")).error().message,
               HasSubstr("ledger [mychannel] already exists with state [INACTIVE]"));
   Stop();
@@ -146,6 +169,92 @@ TEST_F(OfflineCommandTest, WrongArguments) {
   EXPECT_EQ(Change({"pause"}).err, "Error: Must supply channel ID\n");
   EXPECT_EQ(Change({"pause", "-c", "x"}).err, "Error: cannot update ledger status, ledger [x] does not exist\n");
   EXPECT_EQ(Change({"rollback", "-c", "../x", "-b", "1"}).err, "Error: ledgerID [../x] does not exist\n");
+}
+
+TEST_F(OfflineCommandTest, RootLeavesNoFileOfItsOwn) {
+  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  Follow("state");
+  Stop();
+  GiveAway();
+  for (const std::vector<std::string>& command : std::vector<std::vector<std::string>>{
+           {"rollback", "-c", "mychannel", "-b", "5"}, {"pause", "-c", "mychannel"}, {"rebuild-dbs"}}) {
+    EXPECT_EQ(Change(command).err, "");
+  }
+  EXPECT_EQ(Change({"import", world_.folder / "nothing"}).status, 1);
+  EXPECT_EQ(geteuid(), 0U);
+  for (const auto& entry : fs::recursive_directory_iterator(world_.folder / "peer")) {
+    struct stat state{};
+    EXPECT_EQ(lstat(entry.path().c_str(), &state), 0);
+    EXPECT_EQ(state.st_uid, kNobody) << entry.path();
+  }
+}
+
+TEST_F(OfflineCommandTest, RootChecksAsTheOwner) {
+  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  Start("peer");
+  Stop();
+  GiveAway();
+  ASSERT_EQ(chown((world_.folder / "peer/ledgersData/chains/index/CURRENT").c_str(), 0, 0), 0);
+  const std::string said = Change({"check"}).out;
+  EXPECT_THAT(said, HasSubstr("CURRENT' cannot be written: Permission denied; give the folder to the node's user"));
+  EXPECT_THAT(said, HasSubstr("as whom everything was checked"));
+}
+
+// It would be /var/lib for a second node of the package.
+TEST_F(OfflineCommandTest, TheCheckNeverAdvisesToGiveAwayTheFolderAbove) {
+  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  fs::permissions(world_.folder, fs::perms::others_read | fs::perms::others_exec, fs::perm_options::add);
+  runtime::ActingUser user;
+  ASSERT_TRUE(user.Become({.user = kNobody, .group = kNobody, .name = "nobody"}));
+  EXPECT_THAT(runtime::CheckDataFolder(world_.folder / "two").obstacle.value().remedy,
+              HasSubstr("install -d -o nobody " + (world_.folder / "two").string()));
+}
+
+TEST_F(OfflineCommandTest, FoldersThatCannotBeDeletedKeepNoNodeFromStarting) {
+  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  Follow("state");
+  Stop();
+  GiveAway();
+  const fs::path states = world_.folder / "peer/ledgersData/stateLeveldb";
+  const fs::path draft = Ledger().parent_path() / (std::string("other") + runtime::kDraftEnd);
+  for (const fs::path& folder : {Ledger(), draft, states / "earlier"}) {
+    fs::create_directories(folder / "root");
+    std::ofstream(folder / "root/file") << "stays";
+  }
+  std::ofstream(states / "judged_by") << "other rules\n";
+  EXPECT_THAT(Change({"unjoin", "-c", "mychannel"}).err, HasSubstr("deleting ledger [mychannel]: cannot remove"));
+  {
+    runtime::ActingUser user;
+    ASSERT_TRUE(user.Become(runtime::FindOtherOwner(world_.folder / "peer").value()));
+    peer_ = world_.Start(world_.Options(0, 0, "peer"));
+  }
+  ASSERT_NE(peer_, nullptr);
+  EXPECT_THAT(peer_->leftovers(), ElementsAre(HasSubstr(draft), HasSubstr(Ledger()), HasSubstr("earlier_stale")));
+  EXPECT_THAT(peer_->StoppedChannels().at("mychannel").message, HasSubstr("was unjoined, but is not deleted yet"));
+
+  // Root can delete it. The ledger that is begun then must survive the next start.
+  ASSERT_TRUE(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")));
+  Start("peer");
+  EXPECT_THAT(peer_->Channels(), ElementsAre("mychannel"));
+  EXPECT_THAT(peer_->leftovers(), IsEmpty());
+}
+
+TEST_F(OfflineCommandTest, AMarkOfARollbackThatCannotBeReadBlocksEndorsements) {
+  Follow("state");
+  Stop();
+  std::ofstream(Ledger() / "__preResetHeight") << "many";
+  Start("peer");
+  EXPECT_THAT(Run({"node", "status"}).out, HasSubstr("rolled back from an unknown height"));
+}
+
+TEST_F(OfflineCommandTest, TheLedgerOfAnEarlierNetworkIsToldAtTheJoin) {
+  Follow("state");
+  EXPECT_THAT(world_.Join(*peer_, world_.blocks.genesis()).error().message,
+              HasSubstr("belongs to another chain than this block"));
+  Stop();
+  EXPECT_EQ(Change({"unjoin", "-c", "mychannel"}).status, 0);
+  Start("peer");
+  EXPECT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ TEST_F(RelayCommandTest, TellsTheSameAsJson) {
   EXPECT_EQ(relay["channels"][0]["height"], 46);
   EXPECT_EQ(relay["channels"][0]["supplied"], true);
   EXPECT_EQ(relay["overrides"][0]["from"], relay["channels"][0]["orderers"][0]);
-  EXPECT_THAT(RuleOf(relay, "error"), HasSubstr("stop pulling"));
+  EXPECT_THAT(RuleOf(relay, "error"), HasSubstr("no static leader"));
   EXPECT_THAT(RuleOf(relay, "error"), Not(HasSubstr("certificate")));
 }
 

@@ -153,5 +153,18 @@ TEST_F(SnapshotCommandTest, LeavesNothingOfASnapshotThatIsNotWhole) {
   EXPECT_THAT(Run({"channel", "join"}).err, HasSubstr("or a snapshot with --snapshot"));
 }
 
+// The world state of the earlier ledger is still there, and knows changes in blocks that are gone.
+TEST_F(SnapshotCommandTest, TheHistoryBeginsWithTheSnapshotThatReplacesALedger) {
+  Follow("state");
+  EXPECT_EQ(Run({"channel", "leave", "-c", "mychannel"}).status, 0);
+  Start("peer");
+  fs::remove_all(world_.folder / "peer/ledgersData/chains/chains/mychannel");
+  EXPECT_EQ(Join(chain_ / "snapshot").status, 0);
+  Offer(height_, height_);
+  const Outcome history = Run({"state", "get", "-c", "mychannel", "s", "a", "--history"});
+  EXPECT_THAT(history.out, HasSubstr("the ledger begins with the snapshot of block 45")) << history.err;
+  EXPECT_THAT(Run({"state", "get", "-c", "mychannel", "nocc", "a"}).err, HasSubstr("no chaincode 'nocc' is defined"));
+}
+
 }  // namespace
 }  // namespace grapevine::app

@@ -411,5 +411,23 @@ TEST(ConfigCheckTest, NothingIsDisabledOrReplacedSilently) {
   EXPECT_TRUE(reading.configuration.state.non_blocking_commit);
 }
 
+TEST(ConfigCheckTest, AnEndpointThatComesFromTheAddressIsCalledSo) {
+  EXPECT_EQ(CheckWith([](Configuration& c) { c.address = c.gossip.endpoint = "peer0"; }),
+            Lines{"error: peer.address = peer0: has no port; it must be host:port; correct it"});
+}
+
+TEST(ConfigCheckTest, AdvisesOnWhatIsOftenASlip) {
+  Configuration configuration = Good();
+  configuration.listen_address = "0.0.0.0:7061";
+  configuration.has_expiration_check = false;
+  Lines keys;
+  for (const ConfigFinding& finding : Advise(configuration)) keys.push_back(finding.key);
+  EXPECT_EQ(keys, (Lines{"peer.gossip.externalEndpoint", "peer.listenAddress", "peer.handlers.authFilters"}));
+  configuration = Good();
+  configuration.listen_address = ":7051";
+  configuration.gossip.external_endpoint = "peer0.example.com:443";
+  EXPECT_EQ(Advise(configuration), ConfigFindings());
+}
+
 }  // namespace
 }  // namespace grapevine::config

@@ -539,5 +539,19 @@ TEST(ConfigReaderTest, KeysWithoutEffectAreNoted) {
   EXPECT_EQ(reading.findings[2].key, "peer.gossip.maxConnectionAttempts");
 }
 
+TEST(ConfigReaderTest, OnlyAKeyThatIsNearIsSuggested) {
+  const auto remedy = [](const std::string& key) {
+    return ReadConfiguration({{"peer.gossip.sendBuffSize", "200"}, {key, "1"}}).findings.at(0).remedy;
+  };
+  for (const char* key : {"FOO", "peer.foo", "peer.cache.enabled", "Profiles.Two.Consortium", "NEXT",
+                          "PEER.COMMITTER.LEDGER.ORDERER", "PEER.ENDORSER.ENABLED", "PEER.GOSSIP.SKIPHANDSHAKE"}) {
+    EXPECT_EQ(remedy(key), "remove it") << key;
+  }
+  EXPECT_EQ(remedy("PEER.OPERATIONS.LISTENADDRESS"), "the nearest known key is operations.listenAddress");
+  EXPECT_EQ(remedy("PEER.LEDGER.STATE.STATEDATABASE"), "the nearest known key is ledger.state.stateDatabase");
+  EXPECT_EQ(remedy("TLS.CERT.FILE"), "remove it") << "it fits two";
+  EXPECT_EQ(remedy("peer.externalEndpoint"), "the nearest known key is peer.gossip.externalEndpoint");
+}
+
 }  // namespace
 }  // namespace grapevine::config

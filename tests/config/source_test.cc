@@ -144,6 +144,8 @@ peer:
     authFilters:
       -
         name: DefaultAuth
+      -
+        name: ExpirationCheck
   validatorPoolSize:
   discovery:
     enabled: true
@@ -234,7 +236,7 @@ TEST(ConfigSourceTest, TheSampleFileOfMainGivesTheDocumentedValues) {
             (std::vector<std::string>{"note peer.gossip.skipBlockVerification",
                                       "note peer.gossip.maxConnectionAttempts", "note not applicable"}));
   EXPECT_EQ(reading.findings[2].value, "peer.client, peer.gateway.enabled, peer.profile, vm");
-  EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.gossip.endpoint"}));
+  EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.address"}));
 }
 
 TEST(ConfigSourceTest, ProposalsMayBeOldWhereTheFileOfFabric2SaysSo) {
@@ -261,7 +263,7 @@ TEST(ConfigSourceTest, TheSampleFileOf24DiffersInTheDocumentedValues) {
   expected.deliver.block_gossip_enabled = true;
   expected.private_data.transient_store_blocks = 1000;
   EXPECT_EQ(reading.configuration, expected);
-  EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.gossip.endpoint"}));
+  EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.address"}));
 }
 
 // Every key with a value of its own: none lands in another's place.
@@ -700,6 +702,30 @@ TEST(ConfigSourceTest, UnknownEnvironmentVariablesAreReported) {
   EXPECT_EQ(ToString(reading.findings[0]),
             "PEER.GOSSIP.PULINTERVAL = 7s: no such key, nothing reads it; the nearest known key is "
             "peer.gossip.pullInterval");
+}
+
+TEST(ConfigSourceTest, BlanksSeparateEndpointsInBrackets) {
+  for (const char* list : {"[a:1 b:2 [::1]:3]", "[a:1 b:2, '[::1]:3']", "a:1 b:2 [::1]:3"}) {
+    ConfigValues values;
+    OverrideFromEnvironment({{"CORE_PEER_GOSSIP_BOOTSTRAP", list}}, values);
+    EXPECT_EQ(ReadConfiguration(values).configuration.gossip.bootstrap,
+              (std::vector<std::string>{"a:1", "b:2", "[::1]:3"}))
+        << list;
+  }
+  const auto file = ReadCoreYaml("peer: {gossip: {bootstrap: [a:1 b:2]}, tls: {clientRootCAs: {files: [my ca.pem]}}}");
+  const Configuration read = ReadConfiguration(file.value()).configuration;
+  EXPECT_EQ(read.gossip.bootstrap, (std::vector<std::string>{"a:1", "b:2"}));
+  EXPECT_EQ(read.tls.client_root_ca_files, std::vector<std::string>{"my ca.pem"});
+}
+
+TEST(ConfigSourceTest, ExpiryIsCheckedUnlessTheFiltersLeaveItOut) {
+  const auto is_checked = [](const std::string& filters) {
+    const auto values = ReadCoreYaml("peer:\n  handlers:\n    authFilters: " + filters + "\n");
+    return ReadConfiguration(values.value()).configuration.has_expiration_check;
+  };
+  EXPECT_TRUE(is_checked("[{name: DefaultAuth}, {name: ExpirationCheck}]"));
+  EXPECT_TRUE(is_checked("[]"));
+  EXPECT_FALSE(is_checked("[{name: DefaultAuth}]"));
 }
 
 }  // namespace

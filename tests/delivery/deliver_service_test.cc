@@ -283,5 +283,18 @@ TEST(DeliverService, EndsWithItsStreams) {
   EXPECT_THAT(world.Answer(From(Newest(), Newest())), ElementsAre("end UNIMPLEMENTED"));
 }
 
+TEST(DeliverService, ARequestThatItsClientGivesUpCountsAsCompleted) {
+  ServiceWorld world;
+  auto client = world.Open();
+  client->stream().Send(world.Request(From(NextCommit(), Specified(100))));
+  world.Settle();
+  client.reset();
+  world.Settle();
+  EXPECT_EQ(world.server.metrics().CounterValue(
+                "deliver_requests_completed",
+                {{"channel", kChannel}, {"filtered", "false"}, {"data_type", "block"}, {"success", "false"}}),
+            1U);
+}
+
 }  // namespace
 }  // namespace grapevine::delivery

@@ -19,6 +19,16 @@
   addEventListener('unhandledrejection', (event) => check(`no error: ${event.reason}`, false));
   addEventListener('securitypolicyviolation', (event) => check(`allowed: ${event.violatedDirective} ${event.blockedURI}`, false));
 
+  // On a live page, peer 1 gets block 5 from peer 2, which tells its height a second later.
+  function isGiverFirst() {
+    const {source, arrivals, progress} = record;
+    Object.assign(record, {source: {live: true}, arrivals: [[100, 1, 0, 5, 2, 1]], progress: [[0, 2, 0, 5], [1100, 2, 0, 6]]});
+    const live = new Ways();
+    live.update();
+    Object.assign(record, {source, arrivals, progress});
+    return live.of(0, 5).map((hop) => `${hop.peer} at ${hop.time}`).join() === '2 at 100,1 at 100';
+  }
+
   async function use() {
     await pause();
     check('the source is named', text('source').includes('a peer that dies'));
@@ -58,6 +68,8 @@
     click('block-leave');
     await pause();
     check('and left', document.getElementById('block-leave').hidden);
+    check('a narrow window has the organisation beside the name', rows('peers')[0].querySelector('.narrow').textContent === rows('peers')[0].children[1].textContent);
+    check('a peer has a block no later than it passes it on', isGiverFirst());
     check('an expectation', text('expectations').includes('met everybody has every block'));
     check('the map is drawn', document.getElementById('map').getContext('2d').getImageData(0, 0, 500, 300).data.some((byte) => byte > 0));
   }

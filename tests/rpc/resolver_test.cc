@@ -64,5 +64,12 @@ TEST_F(ResolverTest, AsksAnewAfterAFailure) {
   EXPECT_EQ(workers_.held(), 1U);
 }
 
+// A resolver that heeds the machine's addresses gives none where ::1 is the only one of IPv6.
+TEST(ResolveTest, GivesTheLoopbackAddressOfIpv6) {
+  const auto found = Resolve({.host = "::1", .port = "7051"});
+  ASSERT_TRUE(found) << found.error().message;
+  EXPECT_EQ(found->front().ToString(), "[::1]:7051");
+}
+
 }  // namespace
 }  // namespace grapevine::rpc

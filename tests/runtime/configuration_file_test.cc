@@ -81,7 +81,7 @@ TEST(ConfigurationFileTest, TheFileOfAnotherProgramIsTold) {
   ASSERT_FALSE(loaded);
   EXPECT_EQ(loaded.error().message, "'" + folder / "orderer.yaml" +
                                         "' is no configuration of a peer: it has no key below 'peer', but General, "
-                                        "Metrics");
+                                        "Metrics, as orderer.yaml has");
   EXPECT_TRUE(LoadConfiguration(folder / "orderer.yaml", {{"CORE_PEER_ID", "by variables only"}}));
 }
 
@@ -128,6 +128,16 @@ TEST(ConfigurationFileTest, TheHostOfTheAddressIsDetected) {
 
   c.address = "no port";
   EXPECT_FALSE(config::WantsDetectedHost(c));
+}
+
+TEST(ConfigurationFileTest, ACopyOfConfigtxIsOneWarning) {
+  const PeerFolder folder;
+  folder.Write("core.yaml", "Orderer: {BatchTimeout: 2s}\nProfiles: {Two: {Consortium: Sample}}\n");
+  const auto loaded = LoadConfiguration(folder.path(), {{"CORE_PEER_GOSSIP_SENDBUFFSIZE", "200"}});
+  ASSERT_TRUE(loaded) << loaded.error().message;
+  ASSERT_EQ(loaded->reading.findings.size(), 1U);
+  EXPECT_TRUE(loaded->reading.findings[0].rule.starts_with("has the keys of configtx.yaml"));
+  EXPECT_TRUE(LoadConfiguration(folder.path(), {}).error().message.ends_with("as configtx.yaml has"));
 }
 
 }  // namespace

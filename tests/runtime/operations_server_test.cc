@@ -70,13 +70,15 @@ class OperationsServerTest : public ::testing::Test {
     server_ = std::move(*server);
   }
   OperationsSources Sources() {
-    return {.metrics = metrics_,
-            .show_metrics = show_metrics_,
-            .log = log_,
-            .check_health = [this] { return failed_; },
-            .version = "1.2.3",
-            .commit = "abcdef0",
-            .network = network_};
+    return {
+        .metrics = metrics_,
+        .show_metrics = show_metrics_,
+        .log = log_,
+        .check_health = [this] { return failed_; },
+        .version = "1.2.3",
+        .commit = "abcdef0",
+        .network = network_,
+        .find_troubles = [] { return std::vector<FailedCheck>{{.component = "delivery", .reason = "no orderer"}}; }};
   }
   bool Until(const std::function<bool()>& done) { return loop_.RunUntil(done, kPatience); }
   // The whole answer to one request.
@@ -217,6 +219,14 @@ TEST_F(OperationsServerTest, HealthIsOkOrNamesWhatFailed) {
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 503 "));
   EXPECT_EQ(BodyOf(answer)["status"], "Service Unavailable");
   EXPECT_EQ(BodyOf(answer)["failed_checks"].dump(), R"([{"component":"ledger","reason":"the disk is full"}])");
+}
+
+TEST_F(OperationsServerTest, TroublesHaveAPathOfTheirOwn) {
+  Start();
+  EXPECT_THAT(Get("/healthz"), StartsWith("HTTP/1.1 200 "));
+  const std::string answer = Get("/troubles");
+  EXPECT_THAT(answer, StartsWith("HTTP/1.1 503 "));
+  EXPECT_EQ(BodyOf(answer)["failed_checks"].dump(), R"([{"component":"delivery","reason":"no orderer"}])");
 }
 
 TEST_F(OperationsServerTest, Version) {
@@ -363,6 +373,11 @@ TEST_F(OperationsServerTest, TlsProtectsMetricsLogLevelsAndTheNetwork) {
   Start(SecureOptions(false));
   EXPECT_THAT(Curl(CurlTls(), "/version"), EndsWith(" 200"));
   EXPECT_THAT(Curl(CurlTls(), "/healthz"), EndsWith(" 200"));
+  failed_ = {{.component = "gossip", .reason = "a secret"}};
+  EXPECT_THAT(Curl(CurlTls(), "/healthz"), EndsWith(R"("reason":"failed"}]} 503)"));
+  EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/healthz"), HasSubstr("a secret"));
+  EXPECT_THAT(Curl(CurlTls(), "/troubles"), EndsWith(" 401"));
+  EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/troubles"), HasSubstr("no orderer"));
   EXPECT_THAT(Curl(CurlTls(), "/metrics"), EndsWith(" 401"));
   EXPECT_THAT(Curl(CurlTls(), "/logspec"), EndsWith(" 401"));
   EXPECT_THAT(Curl(CurlTls(), "/"), EndsWith(" 401"));

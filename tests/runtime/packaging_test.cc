@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <string>
 
+#include "config/check.h"
 #include "runtime/configuration_file.h"
 #include "support/paths.h"
 
@@ -41,6 +42,12 @@ TEST(PackagingTest, VariablesOfContainersAreUnderstood) {
     EXPECT_TRUE(variables.contains("CORE_PEER_GOSSIP_BOOTSTRAP")) << file;
     ExpectNoFinding(variables);
   }
+}
+
+// Without an external endpoint no application can submit through the node.
+TEST(PackagingTest, TheConfigurationLacksNothingThatTheCheckAdvises) {
+  const auto loaded = LoadConfiguration(kPackaging / "core.yaml", {});
+  EXPECT_EQ(config::Advise(loaded.value().reading.configuration), config::ConfigFindings());
 }
 
 }  // namespace

@@ -325,5 +325,11 @@ TEST_F(PeerCheckTest, ErrorsComeFirstThenWarnings) {
   EXPECT_TRUE(lines[2].starts_with("warning: peer.tls.enabled")) << lines[2];
 }
 
+TEST_F(PeerCheckTest, AKeyThatCannotBeReadIsNotCalledMissing) {
+  std::filesystem::remove(folder_ / "msp/keystore/priv_sk");
+  std::filesystem::create_symlink("nowhere", folder_ / "msp/keystore/priv_sk");
+  EXPECT_THAT(Check(Good()), ::testing::ElementsAre(HasSubstr("let the user of this process read the file")));
+}
+
 }  // namespace
 }  // namespace grapevine::runtime

@@ -67,21 +67,23 @@ void OperationsHandler::CountRefused(const std::string& reason) {
 
 OperationsResponse OperationsHandler::Handle(const OperationsRequest& request) {
   const bool is_page = sources_.network && (request.path == "/" || request.path == "/network.json");
-  const bool protects = request.path == "/metrics" || request.path == "/logspec" || is_page;
+  const bool protects =
+      request.path == "/metrics" || request.path == "/logspec" || request.path == "/troubles" || is_page;
   if (protects && !request.trusted) {
     CountRefused("no_client_certificate");
     return Text(401, "a client certificate of a CA in operations.tls.clientRootCAs.files is required\n");
   }
   if (request.path == "/logspec") return LogSpec(request);
-  const bool known = request.path == "/metrics" || request.path == "/healthz" || request.path == "/version" || is_page;
+  const bool known = protects || request.path == "/healthz" || request.path == "/version";
   if (!known) {
     CountRefused("unknown_path");
-    return Text(404, "404 page not found; there are /, /metrics, /healthz, /version and /logspec\n");
+    return Text(404, "404 page not found; there are /, /metrics, /healthz, /troubles, /version and /logspec\n");
   }
   if (!IsRead(request.method)) return WrongMethod("GET, HEAD");
   if (request.path == "/metrics") return Metrics();
   if (is_page) return Network(request);
-  return request.path == "/healthz" ? Health() : Version();
+  if (request.path == "/version") return Version();
+  return Health(request.path == "/healthz" ? sources_.check_health : sources_.find_troubles, request.trusted);
 }
 
 OperationsResponse OperationsHandler::WrongMethod(std::string allow) {
@@ -97,17 +99,19 @@ OperationsResponse OperationsHandler::Metrics() {
                 "metrics are not shown; set metrics.provider to prometheus in core.yaml "
                 "(CORE_METRICS_PROVIDER=prometheus)\n");
   }
+  if (sources_.update_metrics) sources_.update_metrics();
   const base::Metrics& metrics = sources_.metrics;
   sources_.log.ShowIn(sources_.metrics);
   return {
       .content_type = kPrometheusContentType, .body = PrometheusText(metrics) + process_.ToText(metrics), .allow = {}};
 }
 
-OperationsResponse OperationsHandler::Health() const {
-  const auto failed = sources_.check_health ? sources_.check_health() : std::vector<FailedCheck>();
+OperationsResponse OperationsHandler::Health(const std::function<std::vector<FailedCheck>()>& check,
+                                             bool shows_reasons) const {
+  const auto failed = check ? check() : std::vector<FailedCheck>();
   Json body = {{"status", failed.empty() ? "OK" : "Service Unavailable"}, {"time", Rfc3339(executor_.WallNow())}};
-  for (const auto& check : failed) {
-    body["failed_checks"].push_back({{"component", check.component}, {"reason", check.reason}});
+  for (const auto& [component, reason] : failed) {
+    body["failed_checks"].push_back({{"component", component}, {"reason", shows_reasons ? reason : "failed"}});
   }
   return AsJson(failed.empty() ? 200 : 503, body);
 }

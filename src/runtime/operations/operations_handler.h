@@ -30,6 +30,10 @@ struct OperationsSources {
   std::string commit;
   // What the page shows, as JSON: everything, or what is new since an earlier answer. Empty: there is no page.
   std::function<std::string(std::string_view since)> network = {};
+  // Lists everything that is wrong, for /troubles; `check_health` lists only what a restart cures. Must not block.
+  std::function<std::vector<FailedCheck>()> find_troubles = {};
+  // Runs before the metrics are shown, to set those that nothing keeps up to date.
+  std::function<void()> update_metrics = {};
 };
 
 struct OperationsRequest {
@@ -50,7 +54,7 @@ struct OperationsResponse {
   std::vector<std::pair<std::string, std::string>> headers = {};  // further ones
 };
 
-// /metrics, /healthz, /version and /logspec; the page of the network at /, and its data at /network.json.
+// /metrics, /healthz, /troubles, /version and /logspec; the page of the network at /, and its data at /network.json.
 class OperationsHandler {
  public:
   OperationsHandler(const base::Executor& executor, OperationsSources sources);
@@ -60,7 +64,7 @@ class OperationsHandler {
 
  private:
   OperationsResponse Metrics();
-  OperationsResponse Health() const;
+  OperationsResponse Health(const std::function<std::vector<FailedCheck>()>& check, bool shows_reasons) const;
   OperationsResponse Version() const;
   OperationsResponse Network(const OperationsRequest& request) const;
   OperationsResponse LogSpec(const OperationsRequest& request);

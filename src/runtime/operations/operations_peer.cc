@@ -1,5 +1,6 @@
 #include "runtime/operations/operations_peer.h"
 
+#include <algorithm>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -8,8 +9,13 @@
 
 namespace grapevine::runtime {
 
+std::vector<FailedCheck> CheckLiveness(const Peer& peer) {
+  if (peer.running()) return {};
+  return {{.component = "gossip", .reason = "the peer is not running"}};
+}
+
 std::vector<FailedCheck> CheckHealth(Peer& peer) {
-  if (!peer.running()) return {{.component = "gossip", .reason = "the peer is not running"}};
+  if (!peer.running()) return CheckLiveness(peer);
   std::vector<FailedCheck> failed;
   for (const PeerCertificate& certificate : peer.certificates().certificates()) {
     if (!peer.certificates().HasExpired(certificate)) continue;
@@ -31,6 +37,9 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (!status.private_data_trouble.empty()) {
       failed.push_back({.component = "privatedata", .reason = "channel " + name + ": " + status.private_data_trouble});
     }
+    if (const std::string rollback = peer.DescribeRollback(name); !rollback.empty()) {
+      failed.push_back({.component = "endorser", .reason = "channel " + name + ": " + rollback});
+    }
   }
   for (const auto& [name, reason] : peer.StoppedChannels()) {
     failed.push_back({.component = "channel", .reason = "channel " + name + " is stopped: " + reason.message});
@@ -38,15 +47,28 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
   return failed;
 }
 
+void ShowTroubles(Peer& peer) {
+  const std::vector<FailedCheck> troubles = CheckHealth(peer);
+  for (const char* component :
+       {"certificate", "channel", "delivery", "endorser", "gossip", "ledger", "privatedata", "validation"}) {
+    peer.metrics()
+        .GetGauge("grapevine_troubles", "The number of entries that /troubles has for a component",
+                  {{"component", component}})
+        .Set(std::ranges::count(troubles, component, &FailedCheck::component));
+  }
+}
+
 OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program) {
   const auto network = std::make_shared<NetworkWatch>(loop, peer, log, program.version);
   return {.metrics = peer.metrics(),
           .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
           .log = log,
-          .check_health = [&peer] { return CheckHealth(peer); },
+          .check_health = [&peer] { return CheckLiveness(peer); },
           .version = std::move(program.version),
           .commit = std::move(program.commit),
-          .network = [network](std::string_view since) { return network->Answer(since); }};
+          .network = [network](std::string_view since) { return network->Answer(since); },
+          .find_troubles = [&peer] { return CheckHealth(peer); },
+          .update_metrics = [&peer] { ShowTroubles(peer); }};
 }
 
 base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/remove_folder.h"
 #include "runtime/storage/snapshot_ledger.h"
 
 namespace grapevine::runtime {
@@ -29,6 +30,7 @@ constexpr const char* kIncarnationFile = "incarnation";
 constexpr std::size_t kMaxIncarnationBytes = 32;
 // This file is in the folder of the world states; no channel has such a name.
 constexpr const char* kRulesFile = "judged_by";
+constexpr const char* kStaleEnd = "_stale";
 constexpr std::size_t kMaxRulesBytes = 100;
 constexpr std::size_t kMaxChannelName = 249;
 constexpr std::size_t kMaxDeletions = 10'000;  // index entries deleted at a time
@@ -110,11 +112,14 @@ Result<void> DataFolder::RemoveDrafts() {
   const auto names = files_.List(chains_folder());
   if (!names) return std::unexpected(names.error());
   for (const std::string& name : *names) {
-    std::error_code error;
-    if (name.ends_with(kDraftEnd)) fs::remove_all(LedgerFolder(name), error);
-    if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", LedgerFolder(name), error.message());
+    if (!name.ends_with(kDraftEnd)) continue;
+    if (const auto removed = RemoveFolder(LedgerFolder(name)); !removed) LeaveOver(removed.error());
   }
   return {};
+}
+
+void DataFolder::LeaveOver(const base::Error& error) {
+  leftovers_.push_back(error.message + "; nothing needs it any more: remove it by hand");
 }
 
 std::string DataFolder::LedgerFolder(const std::string& channel) const { return chains_folder() + "/" + channel; }
@@ -153,6 +158,9 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
                 "'{}' is no name of a channel: a lower-case letter first, then such letters, digits, dots and dashes",
                 channel);
   }
+  if (auto removed = FinishRemoval(channel); !removed) {
+    return base::Wrap(removed.error(), "the channel was unjoined, but is not deleted yet");
+  }
   if (!HasLedger(channel)) {
     if (auto forgotten = ForgetIndex(channel); !forgotten) return std::unexpected(forgotten.error());
   }
@@ -166,6 +174,9 @@ std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::stri
 }
 
 Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
+  if (auto removed = FinishRemoval(channel); !removed) return removed;
+  // The state of an earlier ledger of this chain would pass for this one's, and its history names blocks that are gone.
+  if (auto removed = HasLedger(channel) ? Result<void>() : RemoveState(channel); !removed) return removed;
   if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
   return folder.Finish(LedgerFolder(channel));
 }
@@ -204,12 +215,42 @@ Result<void> DataFolder::UseRules(const std::string& name) {
     if (!file && file.error().code != ErrorCode::kNotFound) return std::unexpected(file.error());
     if (file && (*file)->ReadAt(0, kMaxRulesBytes).value_or("") == name + "\n") return {};
   }
-  std::error_code error;
-  fs::remove_all(states_folder(), error);
-  if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", states_folder(), error.message());
+  if (auto removed = RemoveStates(); !removed) return removed;
   if (name.empty()) return {};
   if (auto made = files_.MakeFolder(states_folder()); !made) return made;
   return ledger::WriteFileOnce(files_, states_folder(), kRulesFile, name + "\n");
+}
+
+// The folder itself may be a mount point. A state that cannot be deleted gets a name that no channel has.
+Result<void> DataFolder::RemoveStates() {
+  const auto names = files_.List(states_folder());
+  if (!names) return names.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(names.error());
+  if (std::ranges::binary_search(*names, kRulesFile)) {
+    if (auto removed = files_.Remove(states_folder() + "/" + kRulesFile); !removed) return removed;
+  }
+  for (const std::string& name : *names) {
+    std::string path = states_folder() + "/" + name;
+    if (IsChannelName(name)) {
+      std::string stale = name + kStaleEnd;
+      while (std::ranges::binary_search(*names, stale)) stale += '_';
+      stale.insert(0, states_folder() + "/");
+      if (files_.Rename(path, stale)) path = stale;
+    }
+    std::error_code error;
+    fs::remove_all(path, error);
+    if (!error) continue;
+    const auto failed = Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", path, error.message());
+    if (IsChannelName(fs::path(path).filename().string())) return failed;
+    LeaveOver(failed.error());
+  }
+  std::error_code kept;
+  fs::remove(states_folder(), kept);
+  return {};
+}
+
+// Any thread may call it, unlike state().
+Result<void> DataFolder::RemoveState(const std::string& channel) {
+  return LevelDbStateFolder(files_, states_folder(), channel, SnapshotFolderOf(LedgerFolder(channel))).Remove();
 }
 
 follower::StateFolder& DataFolder::state(const std::string& channel) {

@@ -40,6 +40,9 @@ class DataFolder {
   // Tells why the index of blocks found at Open was thrown away; it is rebuilt from the block files. Empty if it was
   // not.
   const std::string& discarded_index() const { return discarded_index_; }
+  // Says what Open and UseRules should have deleted and could not, with the remedy. None of it keeps the peer from
+  // running.
+  const std::vector<std::string>& leftovers() const { return leftovers_; }
 
   // Channels with a ledger that the peer has not left, sorted. One that was never begun has no block.
   base::Result<std::vector<std::string>> Channels() const;
@@ -78,6 +81,8 @@ class DataFolder {
   base::Result<void> Pause(const std::string& channel);
   base::Result<void> Resume(const std::string& channel);
   bool IsPaused(const std::string& channel) const;
+  // Lists the paused channels in order of name.
+  std::vector<std::string> PausedChannels() const;
 
   // What changes the ledgers of a peer that does not run. A crash in between leaves what the next start can use, and
   // the same call again finishes it; errors are in Fabric's words where it has the same.
@@ -94,6 +99,8 @@ class DataFolder {
   // The height that a ledger had before it was rolled back; 0 if it was not, or has been there again.
   base::Result<std::uint64_t> ResetHeight(const std::string& channel) const;
   base::Result<void> ForgetResetHeight(const std::string& channel);
+  // Returns the path of the file that has that height.
+  std::string ResetMark(const std::string& channel) const;
 
   // The greatest incarnation that the peer has used; 0 if it never ran.
   base::Result<std::uint64_t> ReadIncarnation() const;
@@ -109,6 +116,10 @@ class DataFolder {
   base::Result<void> CutBlocks(const std::string& channel, std::uint64_t last_block);
   base::Result<void> RemovePrivateData(const std::string& channel);
   base::Result<void> FinishRemovals();
+  base::Result<void> FinishRemoval(const std::string& channel);
+  base::Result<void> RemoveState(const std::string& channel);
+  base::Result<void> RemoveStates();
+  void LeaveOver(const base::Error& error);
   std::string removals_folder() const { return own_folder() + "/removed_channels"; }
   std::string own_folder() const { return folder_ + "/grapevine"; }
   void MoveStates();
@@ -118,6 +129,7 @@ class DataFolder {
   base::FileSystem& files_;
   std::string folder_;
   std::string discarded_index_;
+  std::vector<std::string> leftovers_;
   std::unique_ptr<base::FolderLock> lock_;
   std::unique_ptr<base::KeyValueIndex> index_;
   OnDemandIndex private_data_;

@@ -70,6 +70,12 @@ bool DataFolder::IsPaused(const std::string& channel) const {
   return files_.OpenForRead(LedgerFolder(channel) + "/" + kPausedMark).has_value();
 }
 
+std::vector<std::string> DataFolder::PausedChannels() const {
+  std::vector<std::string> names = Ledgers().value_or(std::vector<std::string>());
+  std::erase_if(names, [this](const std::string& name) { return !IsPaused(name); });
+  return names;
+}
+
 Result<void> DataFolder::Pause(const std::string& channel) {
   if (!IsChannelName(channel) || !HasLedger(channel)) {
     return Fail(ErrorCode::kNotFound, "cannot update ledger status, ledger [{}] does not exist", channel);
@@ -86,8 +92,12 @@ Result<void> DataFolder::Resume(const std::string& channel) {
 
 // ---- Blocks that are fetched again
 
+std::string DataFolder::ResetMark(const std::string& channel) const {
+  return LedgerFolder(channel) + "/" + kResetHeightFile;
+}
+
 Result<std::uint64_t> DataFolder::ResetHeight(const std::string& channel) const {
-  const std::string path = LedgerFolder(channel) + "/" + kResetHeightFile;
+  const std::string path = ResetMark(channel);
   auto file = files_.OpenForRead(path);
   if (!file && file.error().code == ErrorCode::kNotFound) return 0;
   if (!file) return std::unexpected(file.error());
@@ -174,25 +184,35 @@ Result<void> DataFolder::Remove(const std::string& channel) {
   }
   if (auto made = files_.MakeFolder(removals_folder()); !made) return made;
   if (auto marked = ledger::WriteFileOnce(files_, removals_folder(), channel, ""); !marked) return marked;
-  return FinishRemovals();
+  return FinishRemoval(channel);
 }
 
-// Finishes all marked removals, including those that a crash or a disk error has interrupted.
+// Finishes the removals that a crash or the disk has interrupted. One that fails again concerns its channel only.
 Result<void> DataFolder::FinishRemovals() {
   const auto channels = files_.List(removals_folder());
   if (!channels && channels.error().code == ErrorCode::kNotFound) return {};
   if (!channels) return std::unexpected(channels.error());
   for (const std::string& channel : *channels) {
     if (!IsChannelName(channel)) continue;
-    auto removed = RemovePrivateData(channel);
-    if (removed) removed = state(channel).Remove();
-    if (removed) removed = ForgetIndex(channel);
-    if (removed) removed = RemoveFolder(LedgerFolder(channel));
-    if (removed) removed = files_.SyncFolder(chains_folder());
-    if (removed) removed = RemoveIfThere(files_, SnapshotRequestsFolder(folder_), channel);
-    if (removed) removed = RemoveIfThere(files_, removals_folder(), channel);
-    if (!removed) return base::Wrap(removed.error(), "deleting ledger [{}]", channel);
+    if (const auto removed = FinishRemoval(channel); !removed) LeaveOver(removed.error());
   }
+  return {};
+}
+
+// Does nothing unless the channel is marked as removed. No ledger is opened under that mark, or the next start would
+// delete it.
+Result<void> DataFolder::FinishRemoval(const std::string& channel) {
+  const auto marked = files_.List(removals_folder());
+  if (!marked && marked.error().code != ErrorCode::kNotFound) return std::unexpected(marked.error());
+  if (!marked || !std::ranges::binary_search(*marked, channel)) return {};
+  auto removed = RemovePrivateData(channel);
+  if (removed) removed = RemoveState(channel);
+  if (removed) removed = ForgetIndex(channel);
+  if (removed) removed = RemoveFolder(LedgerFolder(channel));
+  if (removed) removed = files_.SyncFolder(chains_folder());
+  if (removed) removed = RemoveIfThere(files_, SnapshotRequestsFolder(folder_), channel);
+  if (removed) removed = RemoveIfThere(files_, removals_folder(), channel);
+  if (!removed) return base::Wrap(removed.error(), "deleting ledger [{}]", channel);
   return {};
 }
 

@@ -10,6 +10,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "runtime/platform/folder_owner.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -24,18 +26,26 @@ fs::path FindExisting(const fs::path& folder) {
   return existing.empty() ? "." : existing;
 }
 
+// The remedy names the data folder only, never one above it, which may be /var/lib.
+std::string RemedyFor(const fs::path& folder) {
+  const std::string user = NameOfUser(geteuid());
+  if (FindExisting(folder) != folder) {
+    return fmt::format("make the folder for the node's user (`sudo install -d -o {} {}`), or choose another one", user,
+                       folder.string());
+  }
+  return fmt::format("give the folder to the node's user (`sudo chown -R {} {}`), or choose another one", user,
+                     folder.string());
+}
+
 // Nothing if it is not there, or if everything can be done with it.
-std::optional<Obstacle> CheckEntry(const fs::path& path) {
+std::optional<Obstacle> CheckEntry(const fs::path& path, const fs::path& folder) {
   struct stat state{};
   if (stat(path.c_str(), &state) != 0 && errno == ENOENT) return std::nullopt;
   const bool is_folder = S_ISDIR(state.st_mode);
   if (access(path.c_str(), is_folder ? R_OK | W_OK | X_OK : R_OK | W_OK) == 0) return std::nullopt;
   const int reason = errno;
-  return Obstacle{
-      .rule = fmt::format("'{}' cannot be written: {}", path.string(), std::strerror(reason)),
-      .remedy = fmt::format("give the user of this process ({}) the folder with all that is in it, or choose "
-                            "another one",
-                            geteuid())};
+  return Obstacle{.rule = fmt::format("'{}' cannot be written: {}", path.string(), std::strerror(reason)),
+                  .remedy = RemedyFor(folder)};
 }
 
 // The folder from which others are kept out; only its owner can do that.
@@ -44,7 +54,7 @@ std::optional<Obstacle> CheckOwner(const fs::path& path) {
   if (stat(path.c_str(), &state) != 0 || geteuid() == 0 || state.st_uid == geteuid()) return std::nullopt;
   return Obstacle{
       .rule = fmt::format("'{}' belongs to user {}, not to the one of this process", path.string(), state.st_uid),
-      .remedy = fmt::format("chown it to {}, or choose another folder", geteuid())};
+      .remedy = RemedyFor(path.parent_path())};
 }
 
 std::optional<Obstacle> FindObstacle(const fs::path& folder) {
@@ -53,7 +63,7 @@ std::optional<Obstacle> FindObstacle(const fs::path& folder) {
   if (!fs::is_directory(existing, error)) {
     return Obstacle{.rule = fmt::format("'{}' is no folder", existing.string()), .remedy = "set it to a folder"};
   }
-  if (auto obstacle = CheckEntry(existing)) return obstacle;
+  if (auto obstacle = CheckEntry(existing, folder)) return obstacle;
   if (fs::exists(folder / "ledgersData" / "ledgerProvider", error)) {
     return Obstacle{.rule = "it holds the ledgers of a Fabric peer (ledgersData/ledgerProvider)",
                     .remedy = "set it to another folder, and join the channels there"};
@@ -62,11 +72,11 @@ std::optional<Obstacle> FindObstacle(const fs::path& folder) {
   for (const char* part :
        {"grapevine", "grapevine/incarnation", "grapevine/private_data", "ledgersData", "ledgersData/stateLeveldb",
         "ledgersData/chains", "ledgersData/chains/chains", "ledgersData/chains/index"}) {
-    if (auto obstacle = CheckEntry(folder / part)) return obstacle;
+    if (auto obstacle = CheckEntry(folder / part, folder)) return obstacle;
   }
   for (fs::directory_iterator entry(folder / "ledgersData/chains/index", error), end; !error && entry != end;
        entry.increment(error)) {
-    if (auto obstacle = CheckEntry(entry->path())) return obstacle;
+    if (auto obstacle = CheckEntry(entry->path(), folder)) return obstacle;
   }
   return std::nullopt;
 }

@@ -1,7 +1,11 @@
 #include "runtime/storage/reset_watch.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
+#include <limits>
 #include <vector>
 
 #include "follower/follower.h"
@@ -17,9 +21,33 @@ void ResetWatch::Begin(DataFolder& data, base::Workers& workers) {
   const auto channels = data.Channels();
   if (!channels) return;
   for (const std::string& channel : *channels) {
-    const std::uint64_t height = data.ResetHeight(channel).value_or(0);
-    if (height > 0) resets_[channel].height = height;
+    const auto height = data.ResetHeight(channel);
+    const std::string mark = data.ResetMark(channel);
+    // A folder that cannot be read at all stops its channel, which says so.
+    std::error_code error;
+    if (height ? *height == 0 : !std::filesystem::exists(mark, error)) continue;
+    Reset& reset = resets_[channel];
+    reset.height = height.value_or(std::numeric_limits<std::uint64_t>::max());
+    reset.mark = mark;
+    if (!height) reset.failure = height.error().message;
+    log_.Warn("channel {}: {}", channel, Describe(channel));
   }
+}
+
+std::string ResetWatch::Describe(const std::string& channel) const {
+  const auto found = resets_.find(channel);
+  if (found == resets_.end()) return {};
+  const Reset& reset = found->second;
+  if (!reset.failure.empty()) {
+    return fmt::format(
+        "its ledger was rolled back from an unknown height, so the node endorses nothing in any channel: {}; let the "
+        "node's user read that file, or remove it, and restart the node",
+        reset.failure);
+  }
+  return fmt::format(
+      "its ledger was rolled back, so the node endorses nothing in any channel until it has judged {} blocks again; if "
+      "the network no longer has so many, remove '{}' and restart the node",
+      reset.height, reset.mark);
 }
 
 void ResetWatch::Follow(const std::string& channel) {
@@ -38,7 +66,10 @@ void ResetWatch::Look(const std::string& channel) {
   if (!IsComplete(channel, reset.height)) return;
   reset.next = workers_->Run(
       base::WorkKind::kDisk, [data = data_, channel] { return data->ForgetResetHeight(channel); },
-      [this, channel](const base::Result<void>&) { resets_.erase(channel); });
+      [this, channel](const base::Result<void>&) {
+        resets_.erase(channel);
+        log_.Info("channel {}: the ledger has its height from before the rollback again", channel);
+      });
 }
 
 // Where nothing is judged nobody relies on it either.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "base/environment.h"
 
@@ -16,7 +17,7 @@ class Peer;
 class ResetWatch {
  public:
   // Borrowed, and must outlive it.
-  explicit ResetWatch(Peer& peer) : peer_(peer) {}
+  explicit ResetWatch(Peer& peer, base::Logger log = {}) : peer_(peer), log_(std::move(log)) {}
 
   // Looks for marks in the ledgers' folders. Call it once, before the peer runs. `data` and `workers` are borrowed; the
   // workers must have ended their jobs when `data` goes.
@@ -25,10 +26,14 @@ class ResetWatch {
   void Follow(const std::string& channel);
   // Whether all that the peer is in are complete, and judged.
   bool is_over() const;
+  // Says why the channel keeps the peer from endorsing, and what ends that. Empty if it does not.
+  std::string Describe(const std::string& channel) const;
 
  private:
   struct Reset {
     std::uint64_t height = 0;  // the height that the ledger had
+    std::string mark;          // the path of the file that has the height
+    std::string failure;       // why that file cannot be read; empty if it can
     base::Handle next;         // growth, then the removal of the mark
   };
 
@@ -36,6 +41,7 @@ class ResetWatch {
   bool IsComplete(const std::string& channel, std::uint64_t height) const;
 
   Peer& peer_;
+  base::Logger log_;
   DataFolder* data_ = nullptr;
   base::Workers* workers_ = nullptr;
   std::map<std::string, Reset> resets_;  // by channel

@@ -99,8 +99,10 @@ function makePeerRow(peer) {
   const choose = make('button', {type: 'button'});
   choose.addEventListener('click', () => choosePeer(view.peer === peer ? -1 : peer));
   const cells = peerColumns.map((column) => make('td', {className: classOf(column)}));
-  cells[0].append(choose);
-  return {row: make('tr', {}, ...cells), cells: [choose, ...cells.slice(1)]};
+  // A narrow window has no column for the organisation.
+  const organization = make('span', {className: 'narrow more'});
+  cells[0].append(choose, organization);
+  return {row: make('tr', {}, ...cells), cells: [choose, ...cells.slice(1), organization]};
 }
 
 function showPeers(moment) {
@@ -116,7 +118,8 @@ function showPeers(moment) {
   });
   for (const {index, look, state, name, organization, height, behind, missing} of rows) {
     const shown = peerRows[index] ??= makePeerRow(index);
-    const texts = [shortName(index), organization, state, height < 0 ? '' : formatCount(height), behind ? formatCount(behind) : '', missing ? formatCount(missing) : ''];
+    const texts = [shortName(index), organization, state, height < 0 ? '' : formatCount(height), behind ? formatCount(behind) : '', missing ? formatCount(missing) : '',
+                   organization];
     texts.forEach((text, i) => setText(shown.cells[i], text));
     // Only what is new: every change makes the browser lay out the table again.
     if (shown.cells[0].title !== name) shown.cells[0].title = name;
@@ -159,7 +162,9 @@ function showBlock(moment) {
   document.getElementById('block-leave').hidden = view.block === null;
 }
 
-function describeWay({from, way}) {
+function describeWay({from, way, isTold, hasPassedOn}) {
+  if (hasPassedOn) return ' or earlier: it has passed the block on';
+  if (!isTold) return ' or earlier: then it told its new height';
   const name = record.ways[way];
   if (name === 'orderer') {
     const isRelay = from >= 0 && record.peers[from].kind !== 'orderer';

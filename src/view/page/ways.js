@@ -25,6 +25,10 @@ class Ways {
     for (; this.arrivals < record.arrivals.length; this.arrivals++) {
       const [time, peer, channel, block, from, way] = record.arrivals[this.arrivals];
       this.tellers.add(peer);
+      // A Fabric peer that has passed the block on had it by then, however much later it tells its height.
+      if (live && from >= 0 && record.peers[from]?.kind !== 'orderer') {
+        this.add(channel, block, {time, peer: from, from: -1, way: 0, isTold: false, hasPassedOn: true});
+      }
       this.add(channel, block, {time, peer, from, way, isTold: true});
     }
     if (live) [record.arrivals, this.arrivals] = [[], 0];
@@ -59,7 +63,7 @@ class Ways {
     if (!hops) blocks.set(block, hops = []);
     if (record.source.live) {
       const known = hops.findIndex((other) => other.peer === hop.peer);
-      if (known >= 0 && (hops[known].isTold || !hop.isTold)) return;
+      if (known >= 0 && (hops[known].isTold || (!hop.isTold && hops[known].time <= hop.time))) return;
       if (known >= 0) this.count -= hops.splice(known, 1).length;
     }
     let place = hops.length;
