@@ -23,6 +23,7 @@ void SnapshotQueue::WasRead(const std::string& name, Result<std::set<std::uint64
   channel.is_read = true;
   if (pending) {
     channel.pending = std::move(*pending);
+    *channel.accepted = channel.pending;
   } else {
     environment_.log.Error("channel {}: requests for snapshots are forgotten: {}", name, pending.error().message);
   }
@@ -69,9 +70,14 @@ void SnapshotQueue::Submit(const std::string& name, std::uint64_t block, Done do
   Hold(channel);
   channel.changes
       .Run(
-          [&folder = folder_, name, block, pending = channel.pending]() -> Result<void> {
-            if (!folder.Has(name, block)) return folder.WriteRequests(name, pending);
-            return Fail(ErrorCode::kInvalid, "snapshot already generated for block number {}", block);
+          [&folder = folder_, name, block, accepted = channel.accepted]() -> Result<void> {
+            if (folder.Has(name, block)) {
+              return Fail(ErrorCode::kInvalid, "snapshot already generated for block number {}", block);
+            }
+            accepted->insert(block);
+            auto written = folder.WriteRequests(name, *accepted);
+            if (!written) accepted->erase(block);
+            return written;
           },
           [this, name, block, done = std::move(done)](const Result<void>& written) mutable {
             Channel& changed = channels_.at(name);
@@ -94,7 +100,7 @@ void SnapshotQueue::Cancel(const std::string& name, std::uint64_t block, Done do
     return done(Fail(ErrorCode::kInvalid, "no snapshot request exists for block number {}", block));
   }
   Hold(channel);
-  Write(name, channel, std::move(done));
+  Withdraw(name, channel, block, std::move(done));
 }
 
 Result<std::vector<std::uint64_t>> SnapshotQueue::Pending(const std::string& name) const {
@@ -103,16 +109,20 @@ Result<std::vector<std::uint64_t>> SnapshotQueue::Pending(const std::string& nam
   return std::vector<std::uint64_t>(found->second.pending.begin(), found->second.pending.end());
 }
 
-void SnapshotQueue::Write(const std::string& name, Channel& channel, Done done) {
+void SnapshotQueue::Withdraw(const std::string& name, Channel& channel, std::uint64_t block, Done done) {
   channel.changes
-      .Run([&folder = folder_, name, pending = channel.pending] { return folder.WriteRequests(name, pending); },
-           std::move(done))
+      .Run(
+          [&folder = folder_, name, block, accepted = channel.accepted] {
+            accepted->erase(block);
+            return folder.WriteRequests(name, *accepted);
+          },
+          std::move(done))
       .Detach();
 }
 
 void SnapshotQueue::Forget(const std::string& name, Channel& channel, std::uint64_t block) {
   channel.pending.erase(block);
-  Write(name, channel, [log = environment_.log, name](const Result<void>& written) {
+  Withdraw(name, channel, block, [log = environment_.log, name](const Result<void>& written) {
     if (!written) log.Warn("channel {}: requests for snapshots are not stored: {}", name, written.error().message);
   });
 }

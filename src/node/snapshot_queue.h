@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -41,6 +42,9 @@ class SnapshotQueue final : public services::SnapshotRequests {
 
     follower::Follower& follower;
     base::JobSequence changes;  // changes of the requests on the disk
+    // The requests that belong on the disk. Only the jobs of `changes` use it: `pending` also has requests that such a
+    // job will refuse.
+    std::shared_ptr<std::set<std::uint64_t>> accepted = std::make_shared<std::set<std::uint64_t>>();
     bool is_read = false;
     std::set<std::uint64_t> pending;
     std::optional<std::uint64_t> making;
@@ -51,7 +55,7 @@ class SnapshotQueue final : public services::SnapshotRequests {
   void WasRead(const std::string& name, base::Result<std::set<std::uint64_t>> pending);
   base::Result<Channel*> Find(const std::string& name);
   void Hold(Channel& channel);
-  void Write(const std::string& name, Channel& channel, Done done);
+  void Withdraw(const std::string& name, Channel& channel, std::uint64_t block, Done done);
   void Forget(const std::string& name, Channel& channel, std::uint64_t block);
   void MakeNext(const std::string& name);
   void Make(const std::string& name, const follower::JudgedBlocks& blocks);
