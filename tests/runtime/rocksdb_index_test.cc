@@ -1,10 +1,14 @@
 #include "runtime/platform/rocksdb_index.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <thread>
+#include <vector>
 
 #include "base/damage_mark.h"
 #include "crypto/hash.h"
@@ -13,6 +17,31 @@
 
 namespace grapevine::runtime {
 namespace {
+
+// No file of the process grows beyond `bytes` while this lives.
+class NearlyFullDisk {
+ public:
+  explicit NearlyFullDisk(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {
+    ::getrlimit(RLIMIT_FSIZE, &before_);
+    const rlimit small{.rlim_cur = bytes, .rlim_max = before_.rlim_max};
+    ::setrlimit(RLIMIT_FSIZE, &small);
+  }
+  ~NearlyFullDisk() {
+    ::setrlimit(RLIMIT_FSIZE, &before_);
+    std::signal(SIGXFSZ, handler_);
+  }
+
+ private:
+  void (*handler_)(int);
+  rlimit before_{};
+};
+
+// The value cannot be compressed.
+std::string LargeValueOf(const std::string& key) {
+  std::string value;
+  for (int i = 0; i < 300; ++i) value += crypto::Sha256(key + std::to_string(i)).ToString();
+  return value;
+}
 
 class RocksDbIndexTest : public ::testing::Test {
  protected:
@@ -38,6 +67,11 @@ class RocksDbIndexTest : public ::testing::Test {
     base::IndexBatch batch;
     batch.Delete(key);
     ASSERT_TRUE(index_->Write(batch, true));
+  }
+  bool TryToPut(const std::string& key) {
+    base::IndexBatch batch;
+    batch.Put(key, LargeValueOf(key));
+    return index_->Write(batch, true).has_value();
   }
   bool IsInAFile(const std::string& text) const {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_)) {
@@ -185,6 +219,66 @@ TEST_F(RocksDbIndexTest, WhatWasRemovedLeavesTheDisk) {
   for (const std::string& secret : secrets) EXPECT_FALSE(IsInAFile(secret)) << secret;
   EXPECT_EQ(index_->Get("k2").value(), "stays");
   EXPECT_EQ(index_->Get("k4").value(), "replaced");
+}
+
+// The limits make the write-ahead log, the options file, a new table or a compaction fail first.
+TEST_F(RocksDbIndexTest, AFullDiskRefusesWritesAndLosesNothing) {
+  std::vector<std::string> kept = {"a"};
+  ASSERT_TRUE(TryToPut("a"));
+  for (const rlim_t room : {0, 100, 3'000, 15'000, 40'000, 100'000}) {
+    std::vector<std::vector<std::string>> written(3);
+    int unreadable = 0;
+    {
+      const NearlyFullDisk disk(room);
+      std::vector<std::jthread> writers;
+      for (std::size_t writer = 0; writer < written.size(); ++writer) {
+        writers.emplace_back([&, writer] {
+          for (int i = 0; i < 5; ++i) {
+            const std::string key = fmt::format("k{}-{}-{}", room, i, writer);
+            if (TryToPut(key)) written[writer].push_back(key);
+          }
+        });
+      }
+      // RocksDB pauses for a second after a compaction has failed.
+      if (room == 15'000) (void)index_->Compact("a", "z");
+      for (int i = 0; i < 10; ++i) unreadable += index_->Get("a") == LargeValueOf("a") ? 0 : 1;
+    }
+    const std::size_t before = kept.size();
+    for (const auto& keys : written) kept.insert(kept.end(), keys.begin(), keys.end());
+    if (room < 10'000) {
+      EXPECT_EQ(kept.size(), before) << room;
+    }
+    EXPECT_EQ(unreadable, 0) << room;
+    EXPECT_FALSE(index_->is_damaged()) << room;
+    kept.push_back(fmt::format("with room after {}", room));
+    ASSERT_TRUE(TryToPut(kept.back())) << room;
+  }
+  Open();
+  EXPECT_EQ(index_->repaired(), "");
+  for (const std::string& key : kept) EXPECT_TRUE(index_->Get(key) == LargeValueOf(key)) << key;
+}
+
+// Stores look a key up before they write it, and do not write what they find.
+TEST_F(RocksDbIndexTest, ARefusedBatchIsNotRead) {
+  {
+    const NearlyFullDisk disk(100);
+    EXPECT_FALSE(TryToPut("refused"));
+  }
+  EXPECT_EQ(index_->Get("refused").value(), std::nullopt);
+  EXPECT_TRUE(TryToPut("refused"));
+}
+
+// RocksDB's repair sets a write-ahead log aside even if it could not make a table of it.
+TEST_F(RocksDbIndexTest, ARepairOnAFullDiskLosesNothing) {
+  ASSERT_TRUE(TryToPut("key"));
+  index_.reset();
+  std::filesystem::create_directory(folder_ / "lost");
+  {
+    const NearlyFullDisk disk(9'000);
+    EXPECT_FALSE(RocksDbIndex::Open(folder_));
+  }
+  Open();
+  EXPECT_TRUE(index_->Get("key") == LargeValueOf("key"));
 }
 
 }  // namespace

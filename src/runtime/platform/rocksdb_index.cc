@@ -1,15 +1,19 @@
 #include "runtime/platform/rocksdb_index.h"
 
 #include <rocksdb/db.h>
+#include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/iterator.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <cstdarg>
+#include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <mutex>
@@ -17,6 +21,7 @@
 #include <utility>
 
 #include "base/damage_mark.h"
+#include "runtime/platform/fail_stop_files.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -26,8 +31,19 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-rocksdb::Options MakeOptions() {
+// With less free space than this, opening for writing is not tried: each attempt reads the whole write-ahead log.
+constexpr std::uintmax_t kRoomToOpen = 1UL << 20;
+
+// RocksDB's own log file asserts that the disk has room. Failures reach the caller as errors.
+class NoInfoLog final : public rocksdb::Logger {
+ public:
+  void Logv(const char* /*format*/, va_list /*arguments*/) override {}
+  void Logv(rocksdb::InfoLogLevel /*level*/, const char* /*format*/, va_list /*arguments*/) override {}
+};
+
+rocksdb::Options MakeOptions(rocksdb::Env& environment) {
   rocksdb::Options options;
+  options.env = &environment;
   options.create_if_missing = true;
   options.compression = rocksdb::kSnappyCompression;
   // Small, because a node may be in many channels and have little to keep.
@@ -40,8 +56,7 @@ rocksdb::Options MakeOptions() {
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.02;
-  options.keep_log_file_num = 1;
-  options.info_log_level = rocksdb::WARN_LEVEL;
+  options.info_log = std::make_shared<NoInfoLog>();
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   return options;
@@ -78,7 +93,7 @@ constexpr const char* kLeftOut = "/lost";
 rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
   std::error_code error;
   for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
-    rocksdb::SstFileReader table(MakeOptions());
+    rocksdb::SstFileReader table(MakeOptions(*database.GetEnv()));
     if (entry->path().extension() != ".sst" || !table.Open(entry->path()).ok()) continue;
     rocksdb::Status saved;
     const auto save = [&](const rocksdb::Iterator& at) {
@@ -99,13 +114,19 @@ rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
   return {};
 }
 
-std::unexpected<base::Error> NotOpen(const std::string& folder) {
-  return Fail(ErrorCode::kIo, "the index '{}' could not be opened again", folder);
+bool IsDiskFull(const std::string& folder) {
+  std::error_code error;
+  const fs::space_info space = fs::space(folder, error);
+  return !error && (geteuid() == 0 ? space.free : space.available) < kRoomToOpen;
 }
 
 }  // namespace
 
 std::unexpected<base::Error> RocksDbIndex::Refused(const char* what, const rocksdb::Status& status) const {
+  // After a failed write RocksDB misses what it believes to have written: that is no damage.
+  if (files_->has_failed()) {
+    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, files_->failure().ToString());
+  }
   if (!status.IsCorruption()) {
     return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, status.ToString());
   }
@@ -117,7 +138,7 @@ Result<std::unique_ptr<RocksDbIndex>> RocksDbIndex::Open(const std::string& fold
   std::unique_ptr<RocksDbIndex> index(new RocksDbIndex(folder));
   const bool is_half_repaired = HasEntry(folder, kLeftOut);
   auto opened = is_half_repaired ? Fail(ErrorCode::kCorrupt, "a repair has left out parts of the index '{}'", folder)
-                                 : index->OpenDatabase();
+                                 : index->OpenDatabase(Access::kWrite);
   if (!opened && opened.error().code == ErrorCode::kCorrupt) opened = index->RepairDatabase(opened.error().message);
   if (!opened) return std::unexpected(opened.error());
   return index;
@@ -137,20 +158,22 @@ std::string RocksDbIndex::repaired() const {
 // what was left out is there, the repair is done again.
 Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
   database_.reset();
+  files_->Resume();
   const std::string left_out = folder_ + kLeftOut;
   std::error_code error;
   fs::create_directories(left_out, error);
   if (error) return Fail(ErrorCode::kIo, "cannot make the folder '{}': {}", left_out, error.message());
-  if (const auto repaired = rocksdb::RepairDB(folder_, MakeOptions()); !repaired.ok()) {
+  if (const auto repaired = rocksdb::RepairDB(folder_, MakeOptions(*environment_));
+      !repaired.ok() || files_->has_failed()) {
     return Refused("repair", repaired);
   }
-  if (auto opened = OpenDatabase(); !opened) return opened;
+  if (auto opened = OpenDatabase(Access::kWrite); !opened) return opened;
   if (auto saved = SaveLeftOut(*database_, left_out); !saved.ok()) return Refused("repair", saved);
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   rocksdb::WriteOptions durable;
   durable.sync = true;
   const auto marked = database_->Put(durable, AsSlice(base::kDamageMark), std::to_string(now.count()));
-  if (!marked.ok()) return Refused("write to", marked);
+  if (!marked.ok() || files_->has_failed()) return Refused("write to", marked);
   fs::remove_all(left_out, error);
   if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", left_out, error.message());
   repaired_ = std::move(reason);
@@ -158,23 +181,51 @@ Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
   return {};
 }
 
-RocksDbIndex::RocksDbIndex(std::string folder) : folder_(std::move(folder)) {}
+RocksDbIndex::RocksDbIndex(std::string folder)
+    : folder_(std::move(folder)),
+      files_(std::make_shared<FailStopFiles>()),
+      environment_(rocksdb::NewCompositeEnv(files_)) {}
 
 RocksDbIndex::~RocksDbIndex() = default;
 
-Result<void> RocksDbIndex::OpenDatabase() {
+Result<void> RocksDbIndex::OpenDatabase(Access access) const {
   database_.reset();
-  rocksdb::DB* database = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(MakeOptions(), folder_, &database);
-  // A missing CURRENT file means that there is no database, and perhaps no place for one either.
-  if (!status.ok()) return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);
-  database_.reset(database);
+  files_->Resume();
+  rocksdb::DB* opened = nullptr;
+  const rocksdb::Options options = MakeOptions(*environment_);
+  const rocksdb::Status status = access == Access::kWrite ? rocksdb::DB::Open(options, folder_, &opened)
+                                                          : rocksdb::DB::OpenForReadOnly(options, folder_, &opened);
+  std::unique_ptr<rocksdb::DB> database(opened);
+  if (!status.ok() || files_->has_failed()) {
+    // A missing CURRENT file means that there is no database, and perhaps no place for one either.
+    return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);
+  }
+  database_ = std::move(database);
+  access_ = access;
   return {};
 }
 
+// Reads need a new database, too: the old one shows the batch that did not reach the disk.
+Result<std::shared_lock<std::shared_mutex>> RocksDbIndex::Use(Access access) const {
+  const auto is_usable = [&] { return database_ != nullptr && !files_->has_failed() && access <= access_; };
+  while (true) {
+    if (std::shared_lock lock(mutex_); is_usable()) return lock;
+    if (access == Access::kWrite && IsDiskFull(folder_)) {
+      return Fail(ErrorCode::kIo, "cannot write to the index '{}': {}", folder_, std::strerror(ENOSPC));
+    }
+    const std::unique_lock lock(mutex_);
+    if (is_usable()) continue;
+    // Opening what a repair has left half done would delete its tables.
+    if (is_damaged_ && HasEntry(folder_, kLeftOut)) {
+      return Fail(ErrorCode::kIo, "the repair of the index '{}' is not complete", folder_);
+    }
+    if (auto opened = OpenDatabase(access); !opened) return std::unexpected(opened.error());
+  }
+}
+
 Result<std::optional<std::string>> RocksDbIndex::Get(base::ByteView key) const {
-  const std::shared_lock lock(mutex_);
-  if (database_ == nullptr) return NotOpen(folder_);
+  const auto lock = Use(Access::kRead);
+  if (!lock) return std::unexpected(lock.error());
   std::string value;
   const rocksdb::Status status = database_->Get({}, AsSlice(key), &value);
   if (status.IsNotFound()) return std::nullopt;
@@ -184,8 +235,8 @@ Result<std::optional<std::string>> RocksDbIndex::Get(base::ByteView key) const {
 
 Result<void> RocksDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                     const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
-  const std::shared_lock lock(mutex_);
-  if (database_ == nullptr) return NotOpen(folder_);
+  const auto lock = Use(Access::kRead);
+  if (!lock) return std::unexpected(lock.error());
   // An upper bound keeps the iterator from going through removed entries behind the last key.
   const std::string behind = BehindPrefix(prefix);
   const rocksdb::Slice end(behind);
@@ -211,35 +262,25 @@ Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
   }
   rocksdb::WriteOptions options;
   options.sync = sync;
-  {
-    const std::unique_lock lock(mutex_);
-    if (std::exchange(write_failed_, false)) {
-      if (auto opened = OpenDatabase(); !opened) {
-        write_failed_ = true;
-        return opened;
-      }
-    }
-  }
-  std::shared_lock lock(mutex_);
-  if (database_ == nullptr) return NotOpen(folder_);
+  const auto lock = Use(Access::kWrite);
+  if (!lock) return std::unexpected(lock.error());
   const rocksdb::Status status = database_->Write(options, &writes);
-  if (status.ok()) return {};
-  lock.unlock();
-  const std::unique_lock exclusive(mutex_);
-  write_failed_ = true;
-  return Refused("write to", status);
+  if (status.ok() && !files_->has_failed()) return {};
+  auto refusal = Refused("write to", status);
+  files_->Check(status);  // RocksDB takes no more writes after an error
+  return refusal;
 }
 
 Result<void> RocksDbIndex::Compact(base::ByteView first, base::ByteView end) {
-  const std::shared_lock lock(mutex_);
-  if (database_ == nullptr) return NotOpen(folder_);
+  const auto lock = Use(Access::kWrite);
+  if (!lock) return std::unexpected(lock.error());
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   const rocksdb::Slice from = AsSlice(first);
   const rocksdb::Slice to = AsSlice(end);
   const rocksdb::Status status = database_->CompactRange(options, &from, &to);
-  if (!status.ok()) return Refused("compact", status);
+  if (!status.ok() || files_->has_failed()) return Refused("compact", status);
   return {};
 }
 

@@ -12,13 +12,16 @@
 
 namespace rocksdb {
 class DB;
+class Env;
 class Status;
 }  // namespace rocksdb
 
 namespace grapevine::runtime {
 
+class FailStopFiles;
+
 // See base/files.h for the contract. RocksDB runs threads of its own for compaction and locks its folder against other
-// processes.
+// processes. While the disk refuses, writes fail and reads go on; each write tries to open the database anew.
 class RocksDbIndex final : public base::KeyValueIndex {
  public:
   // Opens the database in `folder` or creates it; the folder's parent must exist. A damaged one is repaired. kIo if it
@@ -42,25 +45,30 @@ class RocksDbIndex final : public base::KeyValueIndex {
   base::Result<void> ScanFrom(
       base::ByteView prefix, base::ByteView start,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
-  // The write after a failed one opens the database anew: its log must not go on behind a torn record.
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
   base::Result<void> Compact(base::ByteView first, base::ByteView end) override;
 
  private:
+  enum class Access { kRead, kWrite };
+
   explicit RocksDbIndex(std::string folder);
+  // Opens the database anew if a write has failed. It allows `access` as long as the caller holds the lock.
+  base::Result<std::shared_lock<std::shared_mutex>> Use(Access access) const;
   // The caller holds the mutex, but at Open.
-  base::Result<void> OpenDatabase();
+  base::Result<void> OpenDatabase(Access access) const;
   base::Result<void> RepairDatabase(std::string reason);
 
   std::unexpected<base::Error> Refused(const char* what, const rocksdb::Status& status) const;
 
   const std::string folder_;
+  const std::shared_ptr<FailStopFiles> files_;
+  const std::unique_ptr<rocksdb::Env> environment_;
   mutable std::atomic<bool> is_damaged_ = false;
   // Readers share it, opening anew excludes them.
   mutable std::shared_mutex mutex_;
-  std::string repaired_;                   // guarded by mutex_
-  std::unique_ptr<rocksdb::DB> database_;  // guarded by mutex_; null after a failed attempt to open it anew
-  bool write_failed_ = false;              // guarded by mutex_
+  std::string repaired_;                           // guarded by mutex_
+  mutable std::unique_ptr<rocksdb::DB> database_;  // guarded by mutex_; null after a failed attempt to open it anew
+  mutable Access access_ = Access::kWrite;         // guarded by mutex_
 };
 
 }  // namespace grapevine::runtime
