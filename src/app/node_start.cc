@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -324,10 +325,20 @@ class NodeProcess {
   bool stopping_ = false;
 };
 
+// Shells give a process 1024 descriptors, and each client needs one. Fabric's peers raise the limit, too.
+void RaiseDescriptorLimit() {
+  constexpr rlim_t kWanted = 65536;
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= kWanted) return;
+  limit.rlim_cur = std::min(kWanted, limit.rlim_max);
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 }  // namespace
 
 int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostream& err) {
   std::signal(SIGPIPE, SIG_IGN);  // the reader of the log may exit first
+  RaiseDescriptorLimit();
   auto log = ReadLogOptions(runtime::ReadProcessEnvironment());
   const auto run = log ? NodeProcess(options, std::move(*log), out).Run() : std::unexpected(log.error());
   if (run) return 0;

@@ -36,6 +36,8 @@ struct PeerInfo {
   Bytes certificate;        // DER of the remote leaf certificate; empty: plaintext, or the remote sent none
   Bytes local_certificate;  // DER of the own leaf certificate used in this role; empty: plaintext
   bool secure = false;      // TLS is on
+  // Stands for the trusted root CA that the remote certificate was verified by; empty if it was not verified.
+  std::string root_authority{};
 };
 
 // Receives the events of one stream. Not owned by the stream; must outlive it or be detached by destroying the stream,

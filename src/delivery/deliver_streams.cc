@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -60,6 +62,7 @@ class DeliverStreams::Impl {
 
   struct Client {
     SendBudget budget;
+    std::string organization;
     std::vector<std::uint64_t> streams{};  // oldest first
     base::SteadyTime next_look{};          // the next search for stalled streams
   };
@@ -71,15 +74,18 @@ class DeliverStreams::Impl {
 
   void Accept(const ServedMethod& method, std::unique_ptr<base::Stream> stream) {
     const std::string name = ClientOf(stream->peer(), context_.config.mutual_tls);
-    if (streams_.size() >= context_.config.max_streams && !MakeRoomFor(name)) {
+    const std::string organization = stream->peer().root_authority;
+    if (streams_.size() >= context_.config.max_streams && !MakeRoomFor(name, organization)) {
       CountRefused("too_many");
       stream->Finish({.code = base::StatusCode::kResourceExhausted,
                       .message = fmt::format("{} streams are served already: try again later", streams_.size()),
                       .details = {}});
       return;
     }
-    const auto client =
-        clients_.try_emplace(name, Client{.budget = SendBudget(context_.config.max_client_unsent_bytes)}).first;
+    const auto client = clients_
+                            .try_emplace(name, Client{.budget = SendBudget(context_.config.max_client_unsent_bytes),
+                                                      .organization = organization})
+                            .first;
     const std::uint64_t id = next_id_++;
     client->second.streams.push_back(id);
     StreamOwner owner{.budget = client->second.budget,
@@ -90,15 +96,25 @@ class DeliverStreams::Impl {
     streams_.emplace(id, Open{.client = client, .stream = std::move(served)});
   }
 
-  // Ends the newest stream of the client that has the most, if it has more than `name` will have.
-  bool MakeRoomFor(const std::string& name) {
-    const auto most =
-        std::ranges::max_element(clients_, {}, [](const auto& entry) { return entry.second.streams.size(); });
+  // Ends the newest stream of the largest client of the largest organisation, if that has more than the new client's
+  // organisation will have. Otherwise the same rule applies to the clients within its own organisation.
+  bool MakeRoomFor(const std::string& name, const std::string& organization) {
+    std::map<std::string_view, std::size_t> streams_of;
+    for (const auto& [other, client] : clients_) streams_of[client.organization] += client.streams.size();
+    const std::size_t own_streams = streams_of[organization];
+    const auto largest = std::ranges::max_element(streams_of, {}, [](const auto& entry) { return entry.second; });
+    const bool is_foreign = largest->second > own_streams + 1;
+    const std::string_view giver = is_foreign ? largest->first : std::string_view(organization);
     const auto own = clients_.find(name);
-    const std::size_t will_have = (own == clients_.end() ? 0 : own->second.streams.size()) + 1;
-    if (most == clients_.end() || most->second.streams.size() <= will_have) return false;
-    CutOff(most->second.streams.back(), "too_many_of_one_client");
-    return true;
+    std::size_t most = is_foreign ? 0 : (own == clients_.end() ? 0 : own->second.streams.size()) + 1;
+    std::optional<std::uint64_t> newest;
+    for (const auto& [other, client] : clients_) {
+      if (client.organization != giver || client.streams.size() <= most) continue;
+      most = client.streams.size();
+      newest = client.streams.back();
+    }
+    if (newest) CutOff(*newest, "too_many_of_one_client");
+    return newest.has_value();
   }
 
   // A stream of `client` waits for memory: ends its streams that have not been read for long. The search is

@@ -17,6 +17,7 @@ using base::Result;
 namespace {
 // Far above one Write; only answers of TLS itself can add to what is pending.
 constexpr std::size_t kMaxPendingBytes = 2UL << 20;
+constexpr base::Duration kCrowdedFor = std::chrono::milliseconds(10);
 
 // The other side has closed. What it said before may still wait to be read, a status or an alert for example: reading
 // goes on and finds the end.
@@ -24,10 +25,21 @@ bool RemoteHasClosed(int error) { return error == EPIPE || error == ECONNRESET; 
 }  // namespace
 
 bool HandshakeGate::Enter() {
-  if (left_ == 0) return false;
-  if (left_ == kStepsPerTurn) refill_ = loop_.BeforeWait([this] { left_ = kStepsPerTurn; });
+  if (left_ == 0) {
+    has_refused_ = is_crowded_ = true;
+    return false;
+  }
+  if (left_ == kStepsPerTurn) refill_ = loop_.BeforeWait([this] { Refill(); });
   --left_;
   return true;
+}
+
+void HandshakeGate::Refill() {
+  left_ = kStepsPerTurn;
+  is_crowded_ = std::exchange(has_refused_, false);
+  if (!is_crowded_) return;
+  // The connections that have waited may be gone by the next turn, and never enter again.
+  refill_ = loop_.After(kCrowdedFor, [this] { is_crowded_ = false; });
 }
 
 Link::Link(base::IoLoop& loop, Socket socket, std::unique_ptr<TlsConnection> tls,
@@ -71,6 +83,7 @@ base::PeerInfo Link::MakePeerInfo() const {
     info.certificate = tls_->remote_certificate();
     info.local_certificate = tls_->local_certificate();
     info.secure = true;
+    info.root_authority = tls_->remote_root();
   }
   return info;
 }

@@ -20,11 +20,17 @@ class HandshakeGate {
   explicit HandshakeGate(base::IoLoop& loop) : loop_(loop) {}
   // Whether one more step of a handshake may be taken in this turn of the loop.
   bool Enter();
+  // Whether a step had to wait in this turn or the one before. More connections would then only make all of them slow.
+  bool is_crowded() const { return is_crowded_; }
 
  private:
   static constexpr int kStepsPerTurn = 4;
+  void Refill();
+
   base::IoLoop& loop_;
   int left_ = kStepsPerTurn;
+  bool has_refused_ = false;  // in this turn
+  bool is_crowded_ = false;
   base::Handle refill_;
 };
 

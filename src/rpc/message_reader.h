@@ -34,6 +34,8 @@ class MessageReader {
 
   // Length of the message that is being received; 0 when unknown.
   std::size_t expected() const { return in_body_ ? length_ : 0; }
+  // The bytes of that message that have come.
+  std::size_t received() const { return body_.size(); }
   bool mid_message() const { return in_body_ || header_size_ > 0; }
 
  private:

@@ -47,8 +47,7 @@ class MethodTable::UnaryOperation final : public base::StreamHandler,
   class Call;
 
   void OnMessage(Bytes message) override {
-    request_ = std::move(message);
-    ++messages_;
+    if (++messages_ == 1) request_ = std::move(message);  // the server's memory counts only the first
   }
   void OnSent(std::size_t /*count*/) override {}
   void OnHalfClose() override;

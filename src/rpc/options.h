@@ -44,6 +44,8 @@ struct SessionLimits {
   std::size_t max_queued_frames = 10000;  // server: what the remote causes and does not read
   // How long a finished stream that its owner has let go may wait for a remote that does not read.
   base::Duration finish_linger = 30s;
+  // Server: the time from the first bytes of a message to its last; enough for 100 MB at half a megabit a second.
+  base::Duration message_timeout = 30min;
 };
 
 struct Keepalive {
@@ -76,13 +78,21 @@ struct ServerOptions {
   base::Duration handshake_timeout = 5s;   // peer.connectiontimeout: TLS and the first SETTINGS
   base::Duration min_ping_interval = 60s;  // peer.keepalive.minInterval: more often is an offence
   std::uint32_t tolerated_pings = 2;       // offences before the connection is ended
-  std::size_t max_unauthenticated = 256;   // connections whose handshake is not over; the oldest makes room
+  // Connections whose handshake is not over, but at most a quarter of the process's descriptors. Further clients wait
+  // in the system's queue until one is ready, or until the oldest has had `handshake_patience` and is dropped.
+  std::size_t max_unauthenticated = 4096;
   std::size_t max_connections = 10000;
   // Methods with one answer that are served as streams ("/gateway.Gateway/Submit"): metrics tell both kinds apart.
   std::vector<std::string> unary_methods = {};
   // Optional. A client did not get through TLS: its address, and which side refused what. Not for clients that only
   // left or said nothing.
   std::function<void(const std::string& client, const base::Error& reason)> refused = {};
+  base::Duration handshake_patience = 2s;
+  // The first message of each call until the call is over, and later messages until they are complete, of all clients
+  // together. One host gets half; beyond that a call ends with kResourceExhausted. Grows with a larger message limit.
+  std::size_t max_request_bytes = 2UL << 30;
+  // Optional. A limit on connections turns a client away; the text names the limit.
+  std::function<void(const std::string& text)> overloaded = {};
 };
 
 }  // namespace grapevine::rpc

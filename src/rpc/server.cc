@@ -1,13 +1,16 @@
 #include "rpc/server.h"
 
+#include <sys/resource.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <map>
 #include <set>
 #include <utility>
 
+#include "base/client_host.h"
 #include "rpc/http_connection.h"
 #include "rpc/method_table.h"
 #include "rpc/unix_socket.h"
@@ -25,12 +28,26 @@ namespace {
 
 constexpr int kAcceptsPerEvent = 64;
 constexpr Duration kAcceptPause = 100ms;  // when the process has no descriptors left
+constexpr Duration kRoomPause = 10ms;     // when all places for handshakes are taken
 
 // What clients on the same machine can dial when every interface is listened on.
 std::string DialableHost(const std::string& host) {
   if (host.empty() || host == "0.0.0.0") return "127.0.0.1";
   if (host == "::") return "[::1]";
   return host.find(':') != std::string::npos ? "[" + host + "]" : host;
+}
+
+// Connections that say nothing must leave descriptors for the ledger and for clients.
+std::size_t HandshakeLimit(std::size_t wanted) {
+  rlimit descriptors{};
+  if (getrlimit(RLIMIT_NOFILE, &descriptors) == 0) wanted = std::min<std::size_t>(wanted, descriptors.rlim_cur / 4);
+  return std::max<std::size_t>(wanted, 1);
+}
+
+// One host's half has room for two of the largest messages.
+std::shared_ptr<RequestMemory> MemoryFor(const ServerOptions& options) {
+  const std::size_t largest = std::min<std::size_t>(options.limits.max_receive_message_bytes, UINT32_MAX);
+  return std::make_shared<RequestMemory>(std::max(options.max_request_bytes, 4 * largest));
 }
 
 struct Listener {
@@ -117,16 +134,25 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   // A connection from its acceptance on.
   struct Entry {
     std::shared_ptr<HttpConnection> connection;
-    std::string client;  // its address, for ServerOptions::refused
-    Handle timeout;      // until it is ready
-    Handle open;         // set once it is ready: counts its end
+    std::string client;  // its address
+    base::SteadyTime accepted_at;
+    Handle timeout;  // until it is ready
+    Handle open;     // set once it is ready: counts its end
   };
 
+  // Clients that come faster than handshakes are computed wait in the system's queue, where their time does not run.
   void AcceptAvailable() {
+    if (buffers_->gate.is_crowded()) return;
     for (int i = 0; i < kAcceptsPerEvent && listener_.is_open(); ++i) {
+      if (IsFull() && !MayDropOldest()) return PauseAccepting(kRoomPause);
       Socket socket(accept4(listener_.descriptor(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
       if (!socket.is_open()) {
-        if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) PauseAccepting();
+        if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+          Overloaded(
+              "no_descriptors",
+              "clients must wait: no file descriptor or memory is left; raise the limit of open files (ulimit -n)");
+          PauseAccepting(kAcceptPause);
+        }
         if (errno != ECONNABORTED && errno != EINTR) break;
         continue;
       }
@@ -134,29 +160,45 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     }
   }
   // Pauses accepting, because a listener that stays ready would keep the loop busy.
-  void PauseAccepting() {
-    metrics_->Refused("no_descriptors");
+  void PauseAccepting(Duration pause) {
     watch_->SetInterest(false, false);
-    accept_pause_ = loop_.After(kAcceptPause, [this] { watch_->SetInterest(true, false); });
+    accept_pause_ = loop_.After(pause, [this] { watch_->SetInterest(true, false); });
+  }
+  // Whether a new connection needs the place of one whose handshake is not over.
+  bool IsFull() const {
+    if (unauthenticated_.empty()) return false;
+    return unauthenticated_.size() >= max_unauthenticated_ || connections_.size() >= options_.max_connections;
+  }
+  bool MayDropOldest() const {
+    return loop_.Now() - connections_.at(*unauthenticated_.begin()).accepted_at >= options_.handshake_patience;
+  }
+  void Overloaded(const char* counter, const std::string& text) {
+    metrics_->Refused(counter);
+    if (options_.overloaded) options_.overloaded(text);
   }
   void Admit(Socket socket) {
     if (file_ && !IsTrustedClient(socket)) {
       metrics_->Refused("other_user");
       return;
     }
-    if (unauthenticated_.size() >= options_.max_unauthenticated && !unauthenticated_.empty()) {
-      metrics_->Refused("unauthenticated_connections");
-      Forget(*unauthenticated_.begin());
+    if (IsFull()) {
+      const std::uint64_t oldest = *unauthenticated_.begin();
+      Overloaded("unauthenticated_connections", fmt::format("dropped the connection from {}: {} connections have not "
+                                                            "finished their handshake, and this one has taken longest",
+                                                            connections_.at(oldest).client, unauthenticated_.size()));
+      Forget(oldest);
     }
     if (connections_.size() >= options_.max_connections) {
-      metrics_->Refused("connections");
+      Overloaded("connections", fmt::format("refused a connection from {}: {} are open, which is the limit; clients "
+                                            "should keep one connection for all their calls",
+                                            RemoteAddress(socket).ToString(), connections_.size()));
       return;
     }
     StartConnection(std::move(socket));
   }
 
   void StartConnection(Socket socket) {
-    std::string client = options_.refused ? RemoteAddress(socket).ToString() : std::string();
+    std::string client = RemoteAddress(socket).ToString();
     std::unique_ptr<TlsConnection> tls;
     if (options_.tls && !file_) {
       auto connection = TlsConnection::Accept(tls_, *options_.tls, loop_.WallNow());
@@ -166,17 +208,20 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
       }
       tls = std::move(*connection);
     }
-    const ConnectionSettings settings{.session = {.side = StreamCore::Side::kServer,
-                                                  .limits = options_.limits,
-                                                  .authority = {},
-                                                  .min_ping_interval = options_.min_ping_interval,
-                                                  .tolerated_pings = options_.tolerated_pings},
-                                      .keepalive = options_.keepalive};
+    const ConnectionSettings settings{
+        .session = {.side = StreamCore::Side::kServer,
+                    .limits = options_.limits,
+                    .authority = {},
+                    .min_ping_interval = options_.min_ping_interval,
+                    .tolerated_pings = options_.tolerated_pings,
+                    .memory = std::make_shared<RequestMemory::Account>(memory_, base::ClientHost(client))},
+        .keepalive = options_.keepalive};
     const std::uint64_t id = next_id_++;
     Entry& entry = connections_[id];
     entry.connection =
         std::make_shared<HttpConnection>(loop_, settings, std::move(socket), std::move(tls), buffers_, metrics_);
     entry.client = std::move(client);
+    entry.accepted_at = loop_.Now();
     entry.timeout = loop_.After(options_.handshake_timeout, [this, id] { TimedOut(id); });
     unauthenticated_.insert(id);
     entry.connection->Start({.secured = nullptr,
@@ -233,6 +278,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
 
   base::IoLoop& loop_;
   ServerOptions options_;
+  const std::size_t max_unauthenticated_ = HandshakeLimit(options_.max_unauthenticated);
+  const std::shared_ptr<RequestMemory> memory_ = MemoryFor(options_);
   std::shared_ptr<RpcMetrics> metrics_;
   TlsContext tls_{TlsContext::Role::kServer};
   std::shared_ptr<SharedBuffers> buffers_ = std::make_shared<SharedBuffers>(loop_);

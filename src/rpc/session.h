@@ -18,6 +18,7 @@
 #include "base/transport.h"
 #include "rpc/flood_guard.h"
 #include "rpc/options.h"
+#include "rpc/request_memory.h"
 #include "rpc/rpc_metrics.h"
 #include "rpc/stream_core.h"
 
@@ -26,9 +27,10 @@ namespace grapevine::rpc {
 struct SessionSettings {
   StreamCore::Side side = StreamCore::Side::kClient;
   SessionLimits limits;
-  std::string authority;                   // client: the endpoint dialled
-  base::Duration min_ping_interval = 60s;  // server
-  std::uint32_t tolerated_pings = 2;       // server
+  std::string authority;                                     // client: the endpoint dialled
+  base::Duration min_ping_interval = 60s;                    // server
+  std::uint32_t tolerated_pings = 2;                         // server
+  std::shared_ptr<RequestMemory::Account> memory = nullptr;  // server; null: requests are not counted
 };
 
 class SessionEvents {
@@ -80,6 +82,8 @@ class Session {
   base::Executor& executor() { return executor_; }
   const SessionLimits& limits() const { return settings_.limits; }
   const std::shared_ptr<const base::PeerInfo>& peer() const { return peer_; }
+  const std::shared_ptr<RequestMemory::Account>& memory() const { return settings_.memory; }
+  RpcMetrics& metrics() { return metrics_; }
   void OutputReady(StreamCore& stream);
   void Reset(StreamCore& stream, std::uint32_t http2_error);
   // `bytes` of the stream have been used: the remote may send as many more.

@@ -21,7 +21,7 @@ using base::Result;
 
 namespace {
 
-constexpr int kBacklog = 512;
+constexpr int kBacklog = 65535;  // the system lowers it to its own limit (net.core.somaxconn)
 
 Result<std::vector<SocketAddress>> LookUp(const HostPort& endpoint, int flags) {
   addrinfo hints{};

@@ -54,7 +54,8 @@ StreamCore::StreamCore(Session& session, Side side)
       side_(side),
       peer_(session.peer()),
       reader_(session.limits().max_receive_message_bytes),
-      window_(session.limits().initial_window_bytes) {}
+      window_(session.limits().initial_window_bytes),
+      memory_(session.memory()) {}
 
 void StreamCore::SetHandler(base::StreamHandler& handler) {
   handler_ = &handler;
@@ -101,6 +102,7 @@ void StreamCore::Finish(Status status) {
 
 void StreamCore::LetGo() {
   handler_ = nullptr;
+  GiveBack(std::exchange(first_bytes_, 0));
   if (ended_ || session_ == nullptr) return;
   if (finish_) {  // what was queued and the status still go out, for a while
     deadline_ = session_->executor().After(session_->limits().finish_linger, [this] {
@@ -175,7 +177,7 @@ void StreamCore::Orphan() {
   meter_.reset();
   deadline_.Reset();
   DropQueue();
-  held_.clear();
+  DropInput();
 }
 
 void StreamCore::ReceiveHeaders(HeaderBlock& block, bool end_stream) {
@@ -259,6 +261,41 @@ void StreamCore::DropInput() {
   if (session_ != nullptr) session_->AddHeld(-static_cast<std::ptrdiff_t>(unused));
   std::string().swap(held_);
   held_from_ = 0;
+  if (reader_.mid_message()) reader_.Take();
+  GiveBack(std::exchange(unfinished_bytes_, 0));
+  message_timeout_.Reset();
+}
+
+void StreamCore::GiveBack(std::size_t bytes) {
+  if (bytes > 0) memory_->GiveBack(bytes);
+}
+
+bool StreamCore::CountReceived(bool is_complete) {
+  if (memory_ == nullptr) return true;
+  if (is_complete) message_timeout_.Reset();
+  if (is_complete && has_delivered_) {  // the consumer's credit bounds these
+    GiveBack(std::exchange(unfinished_bytes_, 0));
+    return true;
+  }
+  if (!memory_->Take(reader_.received() - unfinished_bytes_)) {
+    session_->metrics().Refused("request_bytes");
+    Violated(MakeStatus(
+        StatusCode::kResourceExhausted,
+        "the requests from this host take too much of the server's memory: send fewer large ones at a time"));
+    return false;
+  }
+  const bool begins = unfinished_bytes_ == 0;
+  unfinished_bytes_ = reader_.received();
+  if (is_complete) {
+    first_bytes_ = std::exchange(unfinished_bytes_, 0);
+  } else if (begins) {
+    message_timeout_ = session_->executor().After(session_->limits().message_timeout, [this] {
+      const auto self = shared_from_this();
+      session_->metrics().Refused("message_timeout");
+      Violated(MakeStatus(StatusCode::kDeadlineExceeded, "a message was begun and not finished in time"));
+    });
+  }
+  return true;
 }
 
 void StreamCore::ScheduleAdvance() {
@@ -309,6 +346,7 @@ std::size_t StreamCore::Deliver(ByteView input) {
 bool StreamCore::DeliverOne(MessageReader::Outcome outcome) {
   switch (outcome) {
     case MessageReader::Outcome::kNeedMore:
+      if (!CountReceived(/*is_complete=*/false)) return false;
       if (reader_.expected() > window_) {
         const SessionLimits& limits = session_->limits();
         GrowWindow(reader_.expected() > limits.stream_window_bytes ? limits.max_stream_window_bytes
@@ -316,6 +354,7 @@ bool StreamCore::DeliverOne(MessageReader::Outcome outcome) {
       }
       return true;
     case MessageReader::Outcome::kMessage:
+      if (!CountReceived(/*is_complete=*/true)) return false;
       --credit_;
       // The window does not grow with the first message: it may be the only one, or come from a client that has yet to
       // authenticate.

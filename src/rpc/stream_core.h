@@ -13,6 +13,7 @@
 #include "rpc/headers.h"
 #include "rpc/message_queue.h"
 #include "rpc/message_reader.h"
+#include "rpc/request_memory.h"
 
 namespace grapevine::rpc {
 
@@ -24,6 +25,9 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
  public:
   enum class Side { kClient, kServer };
   StreamCore(Session& session, Side side);
+  ~StreamCore() { GiveBack(first_bytes_ + unfinished_bytes_); }
+  StreamCore(const StreamCore&) = delete;
+  StreamCore& operator=(const StreamCore&) = delete;
 
   // --- The user's calls, as base::Stream has them.
   void SetHandler(base::StreamHandler& handler);
@@ -88,6 +92,9 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::size_t Deliver(base::ByteView input);
   bool DeliverOne(MessageReader::Outcome outcome);
   void DeliverEnd();
+  // Counts what the reader has got since the last call. False: there is no room for it, and the stream is over.
+  bool CountReceived(bool is_complete);
+  void GiveBack(std::size_t bytes);
   void GrowWindow(std::uint32_t bytes);
   void ScheduleAdvance();
   void Violated(const base::Status& status);
@@ -119,6 +126,11 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::uint32_t window_;  // what the remote may send ahead of the consumer
   bool has_delivered_ = false;
   std::optional<base::Status> trailers_;
+
+  std::shared_ptr<RequestMemory::Account> memory_;  // null: nothing is counted
+  std::size_t first_bytes_ = 0;                     // the request, which the user works on until it lets go
+  std::size_t unfinished_bytes_ = 0;                // in the reader
+  base::Handle message_timeout_;
 
   bool ended_ = false;
   std::unique_ptr<CallMeter> meter_;  // null: not counted

@@ -268,6 +268,15 @@ void TlsConnection::WriteCloseNotify(std::string& out) {
   ERR_clear_error();
 }
 
+std::string TlsConnection::remote_root() const {
+  const auto* const chain = SSL_get0_verified_chain(native_->ssl.get());
+  if (sk_X509_num(chain) <= 0 || SSL_get_verify_result(native_->ssl.get()) != X509_V_OK) return {};
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  if (X509_digest(sk_X509_value(chain, sk_X509_num(chain) - 1), EVP_sha256(), digest, &size) != 1) return {};
+  return {reinterpret_cast<const char*>(digest), size};
+}
+
 Bytes TlsConnection::remote_certificate() const {
   X509* const certificate = SSL_get0_peer_certificate(native_->ssl.get());
   return certificate != nullptr ? EncodeCertificate(certificate) : Bytes();

@@ -51,6 +51,8 @@ class TlsConnection {
 
   // Returns the remote's certificate in DER, after the handshake; empty if it showed none.
   base::Bytes remote_certificate() const;
+  // SHA-256 of the trusted certificate at which the other side's chain ends; empty when no chain was verified.
+  std::string remote_root() const;
   const base::Bytes& local_certificate() const { return local_certificate_; }
 
  private:

@@ -212,6 +212,9 @@ Result<void> Peer::Listen() {
                         const std::string& client, const base::Error& reason) mutable {
     if (limit.Allow()) log_.Warn("refused a connection from {}: {}", client, reason.message);
   };
+  options.overloaded = [this, limit = base::LogLimit(host_.loop, 1, kRefusalPeriod)](const std::string& text) mutable {
+    if (limit.Allow()) log_.Warn("{}", text);
+  };
   auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
   if (!server) return base::Wrap(server.error(), "peer.listenAddress '{}'", configuration_.listen_address);
   server_ = std::move(*server);

@@ -18,27 +18,45 @@ class SharedLimit {
   SharedLimit(const SharedLimit&) = delete;
   SharedLimit& operator=(const SharedLimit&) = delete;
 
-  // A place, until the handle is destroyed. Nothing: all are taken, or the client has its share, which is so many times
-  // what is left free. Alone it gets nine tenths; with others, all the less.
-  std::optional<base::Handle> Take(const std::string& client) {
-    const auto found = taken_by_.find(client);
-    const std::size_t own = found == taken_by_.end() ? 0 : found->second;
-    if (max_ > 0 && (taken_ >= max_ || own >= kShare * (max_ - taken_))) return std::nullopt;
+  // A place, until the handle is destroyed. Nothing: all are taken, or the client or its organisation has its share,
+  // which is a multiple of what is left free. Alone a client gets nine tenths, and an organisation nineteen twentieths;
+  // with others, less. `organization` is PeerInfo::root_authority: an organisation can issue any number of
+  // certificates.
+  std::optional<base::Handle> Take(const std::string& client, const std::string& organization = {}) {
+    if (max_ > 0) {
+      const std::size_t free = max_ - taken_;
+      if (Count(clients_, client) >= kClientShare * free) return std::nullopt;
+      if (!organization.empty() && Count(organizations_, organization) >= kOrganizationShare * free)
+        return std::nullopt;
+    }
     ++taken_;
-    ++taken_by_[client];
-    return base::Handle([this, client] {
+    ++clients_[client];
+    ++organizations_[organization];
+    return base::Handle([this, client, organization] {
       --taken_;
-      if (const auto own_places = taken_by_.find(client); --own_places->second == 0) taken_by_.erase(own_places);
+      GiveBack(clients_, client);
+      GiveBack(organizations_, organization);
     });
   }
   std::size_t taken() const { return taken_; }
 
  private:
-  static constexpr std::size_t kShare = 9;
+  using Places = std::unordered_map<std::string, std::size_t>;
+  static constexpr std::size_t kClientShare = 9;
+  static constexpr std::size_t kOrganizationShare = 19;
+
+  static std::size_t Count(const Places& places, const std::string& name) {
+    const auto found = places.find(name);
+    return found == places.end() ? 0 : found->second;
+  }
+  static void GiveBack(Places& places, const std::string& name) {
+    if (const auto own = places.find(name); --own->second == 0) places.erase(own);
+  }
 
   std::size_t max_;
   std::size_t taken_ = 0;
-  std::unordered_map<std::string, std::size_t> taken_by_;
+  Places clients_;
+  Places organizations_;
 };
 
 }  // namespace grapevine::services

@@ -57,6 +57,7 @@ SimulatedConnection::SimulatedConnection(Network& network, std::uint64_t id, Hos
   base::PeerInfo& of_server = ends_[kServer].info;
   of_client.local_certificate = of_server.certificate = client.client_certificate();
   of_server.local_certificate = of_client.certificate = server.server_certificate();
+  of_server.root_authority = client.options().tls.root_authority;
   of_client.address = server.endpoint();
   of_server.address = fmt::format("{}:{}", client.name(), kFirstEphemeralPort + id % kEphemeralPorts);
 }

@@ -23,6 +23,7 @@ struct HostTls {
   std::string client_certificate;  // DER; empty: made from the host's name, another one than the server's
   bool presents_server_certificate = true;
   bool presents_client_certificate = true;
+  std::string root_authority{};  // what servers see as PeerInfo::root_authority
 };
 
 struct HostOptions {

@@ -55,6 +55,33 @@ TEST(DeliverStreams, OneClientCannotKeepOthersOut) {
   EXPECT_EQ(world.Refused("too_many", "stream"), 2U);
 }
 
+TEST(DeliverStreams, AnOrganisationWithManyCertificatesCannotKeepOthersOut) {
+  DeliverServiceConfig config;
+  config.max_streams = 4;
+  TwoClients world(config);
+  std::vector<std::unique_ptr<base::Connection>> connections;
+  std::vector<std::unique_ptr<Client>> greedy;
+  const auto open_with_new_certificate = [&] {
+    simulation::HostOptions options;
+    options.tls.root_authority = "greedy";
+    simulation::Host& host = world.world.AddHost("greedy" + std::to_string(greedy.size()), options);
+    const base::Handle dial = host.transport().Dial(world.server.endpoint(), 3s,
+                                                    [&](auto made) { connections.push_back(std::move(made.value())); });
+    world.world.scheduler().RunUntil([&] { return connections.size() > greedy.size(); }, 3s);
+    greedy.push_back(std::make_unique<Client>(connections.back()->Open("/orderer.AtomicBroadcast/Deliver", {})));
+    world.Settle();
+  };
+  for (int i = 0; i < 4; ++i) open_with_new_certificate();
+  const auto first = world.OpenSecond();
+  const auto second = world.OpenSecond();
+  world.Settle();
+  open_with_new_certificate();
+  EXPECT_THAT(greedy.back()->heard(), ElementsAre("end RESOURCE_EXHAUSTED"));
+  EXPECT_THAT(first->heard(), IsEmpty());
+  EXPECT_THAT(second->heard(), IsEmpty());
+  EXPECT_EQ(world.Refused("too_many_of_one_client", "stream"), 2U);
+}
+
 // Memory that a client's deaf streams hold is missing to that client alone, until they have to give it back.
 TEST(DeliverStreams, WhoDoesNotReadGivesItsMemoryBack) {
   DeliverServiceConfig config;

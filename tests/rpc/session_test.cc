@@ -212,5 +212,37 @@ TEST_F(SessionTest, HeadersOfOpenCallsHaveABound) {
   EXPECT_TRUE(open(7));
 }
 
+// The bytes come back when a stream is reset, when it is finished, and when its connection ends.
+TEST_F(SessionTest, UnfinishedMessagesAreBoundedAndGivenBack) {
+  constexpr std::size_t kPart = 16'000;
+  SessionSettings settings = Settings();
+  settings.memory = std::make_shared<RequestMemory::Account>(std::make_shared<RequestMemory>(0), "host");
+  StoppedClock clock;
+  StartOn(clock, settings);
+  std::vector<std::unique_ptr<StreamProbe>> probes;
+  std::uint32_t next = 1;
+  const auto fill = [&] {
+    for (std::size_t taken = 0; taken < 100; ++taken, next += 2) {
+      EXPECT_TRUE(session_->Receive(OpenStream(next, "/test/Method")));
+      probes.push_back(std::make_unique<StreamProbe>(MakeStream(stream_)));
+      probes.back()->ReadAll();
+      EXPECT_TRUE(session_->Receive(
+          Encode({kData, kNoFlags, next, Message(std::string(kPart + 1, 'x')).substr(0, kPart + 5)})));
+      if (!probes.back()->end()) continue;
+      EXPECT_EQ(probes.back()->end()->code, base::StatusCode::kResourceExhausted);
+      next += 2;
+      return taken;
+    }
+    return std::size_t{100};
+  };
+  EXPECT_EQ(fill(), RequestMemory::kGrantedBytes / kPart);
+  ASSERT_TRUE(session_->Receive(Encode({kRstStream, kNoFlags, 1, Number(8)})));
+  probes[1]->stream().Finish({});
+  probes[2]->Cancel();
+  EXPECT_EQ(fill(), 3U);
+  session_.reset();
+  EXPECT_TRUE(settings.memory->Take(RequestMemory::kGrantedBytes));
+}
+
 }  // namespace
 }  // namespace grapevine::rpc

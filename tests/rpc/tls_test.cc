@@ -66,6 +66,16 @@ class Tls : public RpcFixture {
   std::vector<std::unique_ptr<TlsProbe>> probes_;
 };
 
+// Limits are shared out by it.
+TEST_F(Tls, TheServerKnowsWhichRootAuthorityVouchesForAClient) {
+  Serve();
+  auto transport = Transport(SecureClient());
+  auto connection = Dial(*transport, server_->address());
+  ExpectEcho(*connection);
+  EXPECT_EQ(service_->last_peer().root_authority.size(), 32U);
+  EXPECT_EQ(service_->last_peer().root_authority, connection->peer().root_authority) << "two certificates of one CA";
+}
+
 TEST_F(Tls, BothSidesKnowTheOthersCertificate) {
   Serve();
   auto transport = Transport(SecureClient());

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "delivery/client_name.h"
 #include "services/shared_limit.h"
 #include "services/turns.h"
 #include "simulation/world.h"
@@ -14,9 +15,9 @@ namespace {
 using namespace std::chrono_literals;
 
 // All places that the client gets.
-std::vector<base::Handle> TakeAll(SharedLimit& limit, const std::string& client) {
+std::vector<base::Handle> TakeAll(SharedLimit& limit, const std::string& client, const std::string& organization = {}) {
   std::vector<base::Handle> places;
-  while (auto place = limit.Take(client)) places.push_back(std::move(*place));
+  while (auto place = limit.Take(client, organization)) places.push_back(std::move(*place));
   return places;
 }
 
@@ -25,6 +26,33 @@ TEST(SharedLimit, OneClientLeavesPlacesToTheOthers) {
   const auto greedy = TakeAll(limit, "greedy");
   EXPECT_EQ(greedy.size(), 90U);
   EXPECT_EQ(TakeAll(limit, "modest").size(), 9U);
+}
+
+TEST(SharedLimit, ManyClientsOfOneOrganisationLeavePlacesToAnother) {
+  SharedLimit limit(100);
+  for (int round = 0; round < 2; ++round) {
+    std::vector<std::vector<base::Handle>> places;
+    for (int i = 0; i < 50; ++i) places.push_back(TakeAll(limit, std::to_string(i), "greedy"));
+    EXPECT_EQ(places[0].size(), 90U);
+    EXPECT_EQ(places[1].size(), 5U) << "a client leaves places to its own organisation, too";
+    EXPECT_EQ(limit.taken(), 95U);
+    EXPECT_EQ(TakeAll(limit, "modest", "another").size(), 5U);
+  }
+}
+
+TEST(ClientOf, TheAddressesOfOneIpv6NetworkAreOneClient) {
+  const auto client = [](const char* address) {
+    base::PeerInfo peer;
+    peer.address = address;
+    return delivery::ClientOf(peer, false);
+  };
+  EXPECT_EQ(client("192.0.2.7:50000"), "192.0.2.7");
+  EXPECT_EQ(client("[2001:db8:1:2:a:b:c:d]:50000"), "2001:db8:1:2::/64");
+  EXPECT_EQ(client("[2001:db8:1:2::]:50000"), "2001:db8:1:2::/64");
+  EXPECT_EQ(client("[2001:db8::7]:50000"), "2001:db8:0:0::/64");
+  EXPECT_EQ(client("[2001::2:a:b:c:d]:50000"), "2001:0:0:2::/64");
+  EXPECT_EQ(client("[::2:a:b:c:d]:50000"), "0:0:0:2::/64");
+  EXPECT_EQ(client("[fe80::1%eth0]:50000"), "fe80:0:0:0::/64");
 }
 
 TEST(SharedLimit, PlacesThatAreGivenBackAreTakenAgain) {

@@ -51,7 +51,8 @@ class Discovery::Impl {
   };
 
   void Serve(std::unique_ptr<base::UnaryCall> call) {
-    auto place = places_.Take(delivery::ClientOf(call->peer(), context_.config.mutual_tls));
+    auto place =
+        places_.Take(delivery::ClientOf(call->peer(), context_.config.mutual_tls), call->peer().root_authority);
     if (!place) {
       return call->Respond({.status = {.code = base::StatusCode::kResourceExhausted,
                                        .message = "too many discovery requests are being answered: try again later",

@@ -22,7 +22,7 @@ GatewayCall::GatewayCall(base::Executor& executor, std::unique_ptr<base::Stream>
 }
 
 bool GatewayCall::Enter(SharedLimit& limit) {
-  auto place = limit.Take(client_);
+  auto place = limit.Take(client_, stream_->peer().root_authority);
   if (place) {
     place_ = std::move(*place);
     return true;

@@ -90,7 +90,8 @@ class Endorser::Impl {
   }
 
   void Serve(std::unique_ptr<base::UnaryCall> call) {
-    auto place = places_.Take(delivery::ClientOf(call->peer(), context_.config.mutual_tls));
+    auto place =
+        places_.Take(delivery::ClientOf(call->peer(), context_.config.mutual_tls), call->peer().root_authority);
     if (!place) {
       return call->Respond({.status = {.code = base::StatusCode::kResourceExhausted,
                                        .message = fmt::format(

@@ -176,7 +176,7 @@ class OrdererBroadcast::Impl::Client final : public base::StreamHandler {
 };
 
 void OrdererBroadcast::Impl::Accept(std::unique_ptr<base::Stream> stream) {
-  auto place = streams_.Take(delivery::ClientOf(stream->peer(), config_.mutual_tls));
+  auto place = streams_.Take(delivery::ClientOf(stream->peer(), config_.mutual_tls), stream->peer().root_authority);
   if (!place) {
     return stream->Finish({.code = base::StatusCode::kResourceExhausted,
                            .message = "too many envelopes at a time: try again later",
