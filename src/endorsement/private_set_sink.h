@@ -16,6 +16,9 @@ struct DistributedSet {
   std::string collection;
   std::string rwset;              // serialised kvrwset.KVRWSet
   std::string collection_config;  // serialised protos.CollectionConfigPackage: that of this collection alone
+  // The proposal's creator, as a serialised identity, and its MSP id. Each has a share of the room for private data.
+  std::string client{};
+  std::string client_organization{};
 };
 
 // One executor.

@@ -150,6 +150,7 @@ void ProposalRun::LookedUp(LookUp found) {
         channel_,
         {.name = proposal_->chaincode, .height = height, .packages = found.packages, .invocable = *found.invocable});
   }
+  context_.metrics.Found(channel_, proposal_->chaincode);
   invocable_ = std::move(*found.invocable);
   scope_ = std::make_shared<Scope>(context_.environment.workers, config_, std::move(found.simulation));
   scope_->signers = {proposal_->creator};
@@ -275,6 +276,10 @@ void ProposalRun::Finished(Endorsement endorsement) {
   if (scope_ != nullptr) *response_.mutable_interest() = std::move(endorsement.interest);
   if (outcome_.response.status() >= kFirstInternalFailure) return Answer();
   if (endorsement.private_sets.empty()) return Endorse(endorsement.signature);
+  for (DistributedSet& set : endorsement.private_sets) {
+    set.client = proposal_->request.identity.ToString();
+    set.client_organization = proposal_->creator->msp_id();
+  }
   pending_ = context_.parts.private_sets.Distribute(
       channel_, proposal_->transaction_id, height_, std::move(endorsement.private_sets),
       [this, signature = std::move(endorsement.signature)](const Result<void>& done) {

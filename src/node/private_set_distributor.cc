@@ -37,7 +37,9 @@ base::Handle PrivateSetDistributor::Distribute(const std::string& channel, const
       endorsed.push_back({.chaincode = std::move(set.chaincode),
                           .collection = std::move(set.collection),
                           .rwset = base::Bytes(std::move(set.rwset)),
-                          .collection_config = base::Bytes(std::move(set.collection_config))});
+                          .collection_config = base::Bytes(std::move(set.collection_config)),
+                          .client = std::move(set.client),
+                          .client_organization = std::move(set.client_organization)});
     }
     distribution.step =
         found->second->Distribute(transaction_id, height, std::move(endorsed),

@@ -54,6 +54,9 @@ struct PrivateDataLimits {
   std::size_t max_variants = 100;                                 // per set in one answer; the first ones are looked at
   base::Duration request_timeout = std::chrono::seconds(1);       // then others are asked
   base::Duration late_answer_timeout = std::chrono::seconds(10);  // after that, then nothing more is expected
+
+  // Uncommitted sets of this age make room for new ones of a client, organisation or sender that has its share.
+  base::Duration abandoned_after = std::chrono::hours(24);
 };
 
 }  // namespace grapevine::privatedata

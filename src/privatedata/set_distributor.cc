@@ -32,6 +32,10 @@ std::vector<comm::RemotePeer> ChooseReceivers(base::Random& random, std::vector<
   return chosen;
 }
 
+wire::PkiId AccountOf(const char* kind, const std::string& name) {
+  return name.empty() ? wire::PkiId() : *wire::PkiId::From(crypto::Sha256(kind + name).view());
+}
+
 }  // namespace
 
 SetDistributor::SetDistributor(const base::Environment& environment, Parts parts, std::string channel,
@@ -97,11 +101,18 @@ void SetDistributor::Send(std::uint64_t id) {
     distribution.steps.push_back(environment_.executor.After(kNextLook, [this, id] { FindMembers(id); }));
     return;
   }
+  for (std::size_t i = 0; i < distribution.shares.size(); ++i) Keep(id, i);
+  // Other peers count all pushes as this peer's: a client beyond its share here must not use up the room there.
+  distribution.pushes_wait = parts_.writer.IsFillingUp();
+  if (!distribution.pushes_wait) PushAll(id);
+  if (distribution.awaited == 0) End(id, {});
+}
+
+void SetDistributor::PushAll(std::uint64_t id) {
+  const Distribution& distribution = distributions_.at(id);
   for (std::size_t i = 0; i < distribution.shares.size(); ++i) {
-    Keep(id, i);
     if (!distribution.shares[i].receivers.empty()) Push(id, i);
   }
-  if (distribution.awaited == 0) End(id, {});
 }
 
 bool SetDistributor::MayStillMeetOthers() const {
@@ -181,7 +192,9 @@ void SetDistributor::Keep(std::uint64_t id, std::size_t index) {
                        .rwset = set.rwset,
                        .collection_configs = set.collection_config,
                        .height = std::max(distribution.height, parts_.ledger.height()),
-                       .sender = parts_.gossip.Self().pki_id},
+                       .sender = parts_.gossip.Self().pki_id,
+                       .organization = AccountOf("organization ", set.client_organization),
+                       .client = AccountOf("client ", set.client)},
                       lifetime_.Guard([this, id](const Result<void>& stored) {
                         const auto found = distributions_.find(id);
                         if (found == distributions_.end()) return;  // given up
@@ -193,6 +206,8 @@ void SetDistributor::Keep(std::uint64_t id, std::size_t index) {
 void SetDistributor::StepEnded(std::uint64_t id) {
   Distribution& distribution = distributions_.at(id);
   if (--distribution.awaited > 0) return;
+  if (std::exchange(distribution.pushes_wait, false) && distribution.kept) PushAll(id);
+  if (distribution.awaited > 0) return;
   if (distribution.failed > 0) {
     std::size_t plans = 0;
     for (const Share& share : distribution.shares) plans += share.receivers.size();

@@ -27,6 +27,9 @@ struct EndorsedSet {
   std::string collection;
   base::Bytes rwset;              // serialised kvrwset.KVRWSet
   base::Bytes collection_config;  // serialised protos.CollectionConfigPackage with this collection
+  // The proposal's creator, as a serialised identity, and its MSP id. Each has a share of the store, unless empty.
+  std::string client{};
+  std::string client_organization{};
 };
 
 // Distributes the private data of one channel. Each set goes to as many members as its collection says: by lot, but
@@ -72,6 +75,7 @@ class SetDistributor {
     std::size_t awaited = 0;  // steps that have not ended
     std::size_t failed = 0;   // acknowledgements that are missing
     base::Result<void> kept;
+    bool pushes_wait = false;  // until the sets are kept here
   };
 
   void FindMembers(std::uint64_t id);
@@ -79,6 +83,7 @@ class SetDistributor {
   void Send(std::uint64_t id);
   bool MayStillMeetOthers() const;
   base::Result<void> Plan(Distribution& distribution);
+  void PushAll(std::uint64_t id);
   void Push(std::uint64_t id, std::size_t index);
   void Pushed(std::uint64_t id, std::size_t index, const std::vector<comm::AckResult>& results);
   void Keep(std::uint64_t id, std::size_t index);

@@ -59,7 +59,12 @@ bool SetWriter::HasRoom(const wire::PkiId& sender, std::size_t bytes) const {
   return bytes <= free && (own == bytes_of_.end() ? 0 : own->second) <= free - bytes;
 }
 
+bool SetWriter::IsFillingUp() const {
+  return use_.bytes + waiting_bytes_ > limits_.max_bytes / (2 * TransientStore::kClientParts);
+}
+
 void SetWriter::Store(PushedSet set, Done done) {
+  set.time = environment_.executor.WallNow();
   waiting_bytes_ += set.size();
   bytes_of_[set.sender] += set.size();
   pushes_.push_back({.set = std::move(set), .done = std::move(done)});

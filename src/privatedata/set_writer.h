@@ -49,6 +49,8 @@ class SetWriter {
 
   // Whether a set of so many bytes has room among those that wait for the disk.
   bool HasRoom(const wire::PkiId& sender, std::size_t bytes) const;
+  // Whether so much is kept that a client may be near the end of its share.
+  bool IsFillingUp() const;
   // `done` runs once, as an event of its own, with success when the set is durable. See TransientStore::Add.
   void Store(PushedSet set, Done done);
   // Sets that were missing. `done` gets which of them are what was committed; those are kept. Nothing: they could not

@@ -1,6 +1,7 @@
 #include "privatedata/transient_store.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "ledger/block_index.h"
@@ -22,7 +23,7 @@ namespace {
 // configuration.
 constexpr char kConfigKind = 'c';   // id -> collection configuration, size of the content, height
 constexpr char kContentKind = 'd';  // id -> content
-constexpr char kAgeKind = 'h';      // height, id -> size, sender
+constexpr char kAgeKind = 'h';      // height, id -> size, sender, organisation, client, time in seconds
 constexpr std::size_t kKeysOfSet = 3;
 
 // Configurations that are remembered, and the largest of them.
@@ -58,9 +59,23 @@ std::optional<TransientStore::AgeRecord> ParseAgeRecord(ByteView key_after_kind,
   while (reader.Next()) {
     if (reader.field().IsVarint(1)) record.bytes = reader.field().integer;
     if (reader.field().IsBytes(2)) record.sender = wire::PkiId::From(reader.field().bytes).value_or(wire::PkiId());
+    if (reader.field().IsBytes(3))
+      record.organization = wire::PkiId::From(reader.field().bytes).value_or(wire::PkiId());
+    if (reader.field().IsBytes(4)) record.client = wire::PkiId::From(reader.field().bytes).value_or(wire::PkiId());
+    if (reader.field().IsVarint(5))
+      record.time += std::chrono::seconds(static_cast<std::uint32_t>(reader.field().integer));
   }
   if (reader.malformed()) return std::nullopt;
   return record;
+}
+
+std::string AgeValue(const TransientStore::AgeRecord& record) {
+  wire::FieldWriter writer;
+  writer.Integer(1, record.bytes).Bytes(2, record.sender.view());
+  if (record.organization != wire::PkiId()) writer.Bytes(3, record.organization.view());
+  if (record.client != wire::PkiId()) writer.Bytes(4, record.client.view());
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(record.time.time_since_epoch());
+  return writer.Integer(5, static_cast<std::uint32_t>(seconds.count())).Take();
 }
 
 std::unexpected<base::Error> CorruptRecord(ByteView key) {
@@ -103,30 +118,74 @@ Result<std::optional<std::string>> TransientReader::Read(const std::string& id) 
 
 // ---- Writing
 
-void TransientStore::Count(const wire::PkiId& sender, std::uint64_t bytes) {
+void TransientStore::Count(const AgeRecord& record) {
   ++use_.sets;
-  use_.bytes += bytes;
-  bytes_of_[sender] += bytes;
+  use_.bytes += record.bytes;
+  for (const wire::PkiId& name : {record.sender, record.organization, record.client}) {
+    if (name != wire::PkiId()) accounts_[name].bytes += record.bytes;
+  }
 }
 
-void TransientStore::Discount(const wire::PkiId& sender, std::uint64_t bytes) {
+void TransientStore::Discount(const AgeRecord& record) {
   --use_.sets;
-  use_.bytes -= bytes;
-  const auto own = bytes_of_.find(sender);
-  own->second -= bytes;
-  if (own->second == 0) bytes_of_.erase(own);
+  use_.bytes -= record.bytes;
+  for (const wire::PkiId& name : {record.sender, record.organization, record.client}) {
+    const auto own = accounts_.find(name);
+    if (own != accounts_.end() && (own->second.bytes -= record.bytes) == 0) accounts_.erase(own);
+  }
+}
+
+// In a quiet channel the retention in blocks takes months: without this a share that is used up would stay so.
+Result<void> TransientStore::MakeRoom(const AgeRecord& wanted, const wire::PkiId& name, std::uint64_t parts,
+                                      const char* kind) {
+  const auto account = accounts_.find(name);
+  const std::uint64_t own = account == accounts_.end() ? 0 : account->second.bytes;
+  std::uint64_t freed = 0;
+  const auto fits = [&] {
+    return use_.bytes - freed + wanted.bytes + (parts - 1) * (own - freed) <= limits_.max_bytes;
+  };
+  if (fits()) return {};
+  std::vector<AgeRecord> abandoned;
+  if (own > 0 && wanted.time - account->second.oldest >= limits_.abandoned_after) {
+    const std::string ages = prefix_ + kAgeKind;
+    base::WallTime oldest = wanted.time;
+    auto scanned = index_.Scan(ages, [&](ByteView key, ByteView value) {
+      auto record = ParseAgeRecord(key.substr(ages.size()), value);
+      if (!record || record->time == base::WallTime()) return true;
+      if (record->sender != name && record->organization != name && record->client != name) return true;
+      oldest = std::min(oldest, record->time);
+      if (wanted.time - record->time < limits_.abandoned_after) return true;
+      freed += record->bytes;
+      abandoned.push_back(std::move(*record));
+      return !fits() && abandoned.size() < limits_.max_purged;
+    });
+    if (!scanned) return scanned;
+    if (abandoned.empty()) account->second.oldest = oldest;
+  }
+  const bool has_room = fits();
+  base::IndexBatch batch;
+  for (const AgeRecord& record : abandoned) DeleteKeys(record, batch);
+  if (auto written = Write(batch, false); !written) return written;
+  for (const AgeRecord& record : abandoned) Discount(record);
+  if (has_room) return {};
+  return Fail(
+      ErrorCode::kExhausted,
+      "no room for {} bytes of private data: {} of {} bytes are in use, {} by this {}, whose share is 1/{} at most; "
+      "room comes back when its transactions are committed, or have not been for {} hours",
+      wanted.bytes, use_.bytes, limits_.max_bytes, own - freed, kind, parts,
+      std::chrono::floor<std::chrono::hours>(limits_.abandoned_after).count());
 }
 
 Result<void> TransientStore::Load() {
   if (loaded_) return {};
   use_ = {};
-  bytes_of_.clear();
+  accounts_.clear();
   const std::string kind = prefix_ + kAgeKind;
   std::string malformed;
   auto scanned = index_.Scan(kind, [&](ByteView key, ByteView value) {
     const auto record = ParseAgeRecord(key.substr(kind.size()), value);
     if (record) {
-      Count(record->sender, record->bytes);
+      Count(*record);
     } else {
       malformed = key;
     }
@@ -169,22 +228,26 @@ Result<void> TransientStore::Put(const PushedSet& set, base::IndexBatch& batch, 
   const auto known = index_.Get(config_key);
   if (!known) return std::unexpected(known.error());
   if (*known) return {};
-  const std::uint64_t bytes = set.size() + kKeysOfSet * id.size();
-  const auto own = bytes_of_.find(set.sender);
-  const std::uint64_t free = limits_.max_bytes - std::min(limits_.max_bytes, use_.bytes);
-  if (bytes > free || (own == bytes_of_.end() ? 0 : own->second) > free - bytes) {
-    return Fail(ErrorCode::kExhausted,
-                "no room for {} bytes of private data: {} of {} bytes are in use, {} by this sender, who may use as "
-                "much as is free",
-                bytes, use_.bytes, limits_.max_bytes, own == bytes_of_.end() ? 0 : own->second);
-  }
+  const AgeRecord record{.height = set.height,
+                         .id = id,
+                         .bytes = set.size() + kKeysOfSet * id.size(),
+                         .sender = set.sender,
+                         .organization = set.organization,
+                         .client = set.client,
+                         .time = set.time};
+  Result<void> room;
+  if (set.client != wire::PkiId()) room = MakeRoom(record, set.client, kClientParts, "client");
+  if (room && set.organization != wire::PkiId())
+    room = MakeRoom(record, set.organization, kOrganizationParts, "organisation");
+  if (room) room = MakeRoom(record, set.sender, kSenderParts, "sender");
+  if (!room) return room;
   added.insert(id);
   batch.Put(
       config_key,
       wire::FieldWriter().Bytes(1, set.collection_configs).Integer(2, set.rwset.size()).Integer(3, set.height).Take());
   batch.Put(prefix_ + kContentKind + id, set.rwset.ToString());
-  batch.Put(AgeKey(prefix_, set.height) + id, wire::FieldWriter().Integer(1, bytes).Bytes(2, set.sender.view()).Take());
-  Count(set.sender, bytes);
+  batch.Put(AgeKey(prefix_, set.height) + id, AgeValue(record));
+  Count(record);
   return {};
 }
 
@@ -227,11 +290,15 @@ Result<std::vector<TransientStore::AgeRecord>> TransientStore::RecordsOf(const S
   return records;
 }
 
-void TransientStore::Remove(const AgeRecord& record, base::IndexBatch& batch) {
+void TransientStore::DeleteKeys(const AgeRecord& record, base::IndexBatch& batch) const {
   batch.Delete(AgeKey(prefix_, record.height) + record.id);
   batch.Delete(prefix_ + kConfigKind + record.id);
   batch.Delete(prefix_ + kContentKind + record.id);
-  Discount(record.sender, record.bytes);
+}
+
+void TransientStore::Remove(const AgeRecord& record, base::IndexBatch& batch) {
+  DeleteKeys(record, batch);
+  Discount(record);
 }
 
 Result<std::size_t> TransientStore::Drop(const SetName& name, ByteView kept_hash) {
@@ -322,15 +389,13 @@ Result<bool> TransientStore::Purge(std::uint64_t height) {
     if (!record || record->height >= height) return false;
     more = old.size() >= limits_.max_purged;
     if (more) return false;
-    batch.Delete(std::string(key));
-    batch.Delete(prefix_ + kConfigKind + record->id);
-    batch.Delete(prefix_ + kContentKind + record->id);
+    DeleteKeys(*record, batch);
     old.push_back(std::move(*record));
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
   if (auto written = Write(batch, false); !written) return std::unexpected(written.error());
-  for (const AgeRecord& record : old) Discount(record.sender, record.bytes);
+  for (const AgeRecord& record : old) Discount(record);
   return more;
 }
 

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/executor.h"
 #include "base/files.h"
 #include "base/result.h"
 #include "crypto/hash.h"
@@ -38,6 +39,10 @@ struct PushedSet {
   base::Bytes collection_configs;  // serialised protos.CollectionConfigPackage
   std::uint64_t height = 0;        // its age counts from this height
   wire::PkiId sender;
+  // Digests that stand for the client that this peer has endorsed it for, and its organisation. Zero for pushes.
+  wire::PkiId organization{};
+  wire::PkiId client{};
+  base::WallTime time{};  // when it came
 
   std::size_t size() const {
     return name.tx_id.size() + name.chaincode.size() + name.collection.size() + rwset.size() +
@@ -82,6 +87,11 @@ class TransientReader {
 // The only writer of a channel's sets. One thread at a time; every method blocks on the disk.
 class TransientStore {
  public:
+  // Alone, a sender gets a half of max_bytes, an organisation a quarter, and a client an eighth; with others, less.
+  static constexpr std::uint64_t kSenderParts = 2;
+  static constexpr std::uint64_t kOrganizationParts = 4;
+  static constexpr std::uint64_t kClientParts = 8;
+
   TransientStore(base::KeyValueIndex& index, const std::string& channel, PrivateDataLimits limits)
       : index_(index), prefix_(channel + '\0'), limits_(limits) {}
 
@@ -102,6 +112,9 @@ class TransientStore {
     std::string id;
     std::uint64_t bytes = 0;
     wire::PkiId sender;
+    wire::PkiId organization{};
+    wire::PkiId client{};
+    base::WallTime time{};  // zero: not known
   };
 
   // What was pushed for a committed transaction.
@@ -121,20 +134,29 @@ class TransientStore {
 
  private:
   base::Result<std::vector<AgeRecord>> RecordsOf(const SetName& name) const;
+  void DeleteKeys(const AgeRecord& record, base::IndexBatch& batch) const;
   void Remove(const AgeRecord& record, base::IndexBatch& batch);
   base::Result<void> Put(const PushedSet& set, base::IndexBatch& batch, std::set<std::string>& added);
   // SHA-256 of a set's configuration. kInvalid if that does not say who may have the set.
   base::Result<crypto::Digest> CheckConfig(const PushedSet& set);
   base::Result<void> Write(const base::IndexBatch& batch, bool sync);
-  void Count(const wire::PkiId& sender, std::uint64_t bytes);
-  void Discount(const wire::PkiId& sender, std::uint64_t bytes);
+  void Count(const AgeRecord& record);
+  void Discount(const AgeRecord& record);
+  // kExhausted if `wanted` does not fit into the share of `name`, even without its abandoned sets.
+  base::Result<void> MakeRoom(const AgeRecord& wanted, const wire::PkiId& name, std::uint64_t parts, const char* kind);
+
+  // What is kept for one sender, organisation or client.
+  struct Account {
+    std::uint64_t bytes = 0;
+    base::WallTime oldest{};  // none of its sets came before this
+  };
 
   base::KeyValueIndex& index_;
   std::string prefix_;
   PrivateDataLimits limits_;
   bool loaded_ = false;  // else what follows means nothing
   StoreUse use_;
-  std::map<wire::PkiId, std::uint64_t> bytes_of_;  // by sender; none is 0
+  std::map<wire::PkiId, Account> accounts_;  // none has 0 bytes
   // Good configurations of each collection, and their digests: nearly every push brings the same one.
   std::map<std::string, std::pair<std::string, crypto::Digest>> configs_;
 };

@@ -64,6 +64,7 @@ class SetDistributorTest : public ::testing::Test {
   }
   void Start(std::vector<std::size_t> peers) {
     simulation::NodeNetworkOptions options{.peers = std::move(peers)};
+    options.channel.private_data_limits = limits_;
     options.judge = [this](const ledger::Ledger& ledger) {
       return ledger.height() == 0 ? nullptr : meaning_->View(ledger.height());
     };
@@ -91,6 +92,17 @@ class SetDistributorTest : public ::testing::Test {
   }
   std::string Distribute(const std::string& tx_id, const Terms& terms) { return Distribute(tx_id, {SetFor(terms)}); }
 
+  // How many transactions the client has endorsed, without submitting any, until one is refused.
+  int Fill(const std::string& client, const std::string& organization) {
+    EndorsedSet set = SetFor({.members = {kOrg1}, .required = 1, .max = 1}, std::string(1000, 'x'));
+    set.client = client;
+    set.client_organization = organization;
+    int endorsed = 0;
+    while (Distribute("tx" + std::to_string(transactions_++), {set}) == kNone) ++endorsed;
+    return endorsed;
+  }
+  std::string refusal() const { return outcome_->error().message; }
+
   PrivateData& data(std::size_t peer) { return *network_->peer(peer).Find(kChannel)->private_data(); }
   // Sets that each peer keeps for transactions to come, once nothing is under way.
   std::vector<std::uint64_t> Kept() {
@@ -113,10 +125,12 @@ class SetDistributorTest : public ::testing::Test {
   base::SteadyTime now() { return network_->world().scheduler().Now(); }
 
   static constexpr const char* kChannel = NodeNetwork::kChannel;
+  PrivateDataLimits limits_;
   std::unique_ptr<PlayedChain> meaning_;
   std::unique_ptr<NodeNetwork> network_;
   std::optional<base::Result<void>> outcome_;
   base::Duration took_{};
+  int transactions_ = 1000;
 };
 
 TEST_F(SetDistributorTest, WhatIsEndorsedIsCommittedWithoutAskingAnybody) {
@@ -272,6 +286,22 @@ TEST_F(SetDistributorTest, AnOrganisationThatTheChannelRemovesGetsNothingMore) {
   EXPECT_EQ(Kept(), (std::vector<std::uint64_t>{2, 2, 1, 1}));
   EXPECT_EQ(Distribute("after", terms), kNone);
   EXPECT_EQ(Kept(), (std::vector<std::uint64_t>{3, 3, 1, 1}));
+}
+
+TEST_F(SetDistributorTest, AClientThatNeverSubmitsLeavesRoomForOthers) {
+  limits_.max_bytes = 100'000;
+  Build({2});
+  const int first = Fill("greedy", kOrg2);
+  EXPECT_GT(first, 5);
+  EXPECT_TRUE(refusal().contains("by this client")) << refusal();
+  const auto kept = Kept();
+  for (int i = 0; i < 50; ++i) EXPECT_EQ(Fill("greedy", kOrg2), 0);
+  EXPECT_EQ(Kept(), kept) << "what is refused here takes no room at other peers";
+
+  EXPECT_GT(Fill("colleague", kOrg2), first / 2);
+  for (int i = 0; i < 10; ++i) Fill("invented" + std::to_string(i), kOrg2);
+  EXPECT_TRUE(refusal().contains("by this organisation")) << refusal();
+  EXPECT_GT(Fill("stranger", kOrg1), first / 2);
 }
 
 }  // namespace

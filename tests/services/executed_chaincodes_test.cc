@@ -106,6 +106,24 @@ TEST(ExecutedChaincodes, OfAFloodEachProposalIsAnsweredOrRefusedWithTheLimit) {
   EXPECT_EQ(world.Ask({.chaincode = "basic", .arguments = {"put"}}).response().status(), 500);  // places are free again
 }
 
+TEST(ExecutedChaincodes, NamesThatClientsInventDoNotFillTheMetrics) {
+  ExecutingWorld world;
+  const std::string long_name(100'000, 'x');
+  world.Ask({.channel = "", .chaincode = long_name, .arguments = {"put"}});
+  for (int i = 0; i < 50; ++i) world.Ask({.channel = "", .chaincode = "cc" + std::to_string(i), .arguments = {"put"}});
+  world.Ask({.channel = "", .chaincode = "_lifecycle", .arguments = {"QueryInstalledChaincodes", ""}});
+  const auto answered = [&](const std::string& chaincode) {
+    return world.peer.metrics()
+        .GetTimeHistogram("endorser_proposal_duration", "",
+                          {{"channel", ""}, {"chaincode", chaincode}, {"success", "false"}})
+        .count();
+  };
+  EXPECT_EQ(answered("cc0"), 1U) << "a mistyped name is shown";
+  EXPECT_EQ(answered("unknown"), 46U);
+  EXPECT_EQ(answered(long_name), 0U);
+  EXPECT_EQ(answered("_lifecycle"), 1U);
+}
+
 // Whose clients have a limit of their own.
 TEST(ExecutedChaincodes, TheGatewayIsNoClientAmongOthers) {
   ExecutingWorld world({.max_calls = 10});
