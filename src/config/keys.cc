@@ -345,6 +345,8 @@ constexpr ConfigKey kKeys[] = {
         {"operations.tls.key.file", kRaw, "operations", &At<&C::operations, &O::tls, &T::key_file>, "its private key"}),
     Path({"operations.tls.clientRootCAs.files", kRaw, "operations",
           &At<&C::operations, &O::tls, &T::client_root_ca_files>, "CAs of its clients' certificates"}),
+    {"grapevine.operations.trustAllHosts", kRaw, "operations", &At<&C::operations, &O::trust_all_hosts>,
+     "without operations.tls, /logspec and the page of the network are served to other machines, too"},
     OneOf({"metrics.provider", kRaw, "operations", &At<&C::operations, &O::metrics_provider>,
            "who gets metrics: nobody, whoever asks for /metrics, or a statsd server"},
           {{"disabled", "prometheus", "statsd"}, "is not offered", false}),

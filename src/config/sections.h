@@ -111,6 +111,7 @@ struct OperationsConfig {
   TlsConfig tls;
   std::string metrics_provider = "disabled";  // prometheus, statsd, or disabled
   StatsdConfig statsd;
+  bool trust_all_hosts = false;  // without TLS, other machines may use /logspec and the page, too
 
   friend bool operator==(const OperationsConfig&, const OperationsConfig&) = default;
 };

@@ -74,6 +74,7 @@ const std::vector<Row> kRows = {
     {'i', 'Z', "chaincode.runtimeParams.maxSizeGetMultipleKeys", "1000"},
     {'i', 'Z', "ledger.state.totalQueryLimit", "10000"},
     {'b', 'R', "grapevine.discovery.alwaysListed", "false"},
+    {'b', 'R', "grapevine.operations.trustAllHosts", "false"},
     {'b', 'S', "peer.discovery.enabled", "true"},
     {'b', 'R', "peer.discovery.orgMembersAllowedAccess", "false"},
     {'b', 'S', "grapevine.validation.enabled", "true"},

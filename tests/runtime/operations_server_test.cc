@@ -27,9 +27,13 @@ constexpr char kOtherTlsFolder[] = "crypto/peerOrganizations/org2.example.com/pe
 // A client that sends what it is told and keeps what comes back.
 class RawClient {
  public:
-  RawClient(EventLoop& loop, const base::Endpoint& endpoint)
-      : socket_(rpc::StartConnect(rpc::ParseNumeric(rpc::SplitEndpoint(endpoint).value()).value().front()).value()),
-        watch_(loop.Watch(socket_.descriptor(), [this](base::IoReady ready) { OnReady(ready); })) {
+  RawClient(EventLoop& loop, const base::Endpoint& endpoint, const std::string& own_host = "127.0.0.1")
+      : socket_(socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
+    const auto own = rpc::ParseNumeric({.host = own_host, .port = "0"}).value().front();
+    const auto server = rpc::ParseNumeric(rpc::SplitEndpoint(endpoint).value()).value().front();
+    EXPECT_EQ(bind(socket_.descriptor(), own.raw(), own.size), 0);
+    EXPECT_TRUE(connect(socket_.descriptor(), server.raw(), server.size) == 0 || errno == EINPROGRESS);
+    watch_ = loop.Watch(socket_.descriptor(), [this](base::IoReady ready) { OnReady(ready); });
     watch_->SetInterest(true, true);
   }
   void Send(std::string bytes) {
@@ -83,7 +87,7 @@ class OperationsServerTest : public ::testing::Test {
   bool Until(const std::function<bool()>& done) { return loop_.RunUntil(done, kPatience); }
   // The whole answer to one request.
   std::string Ask(const std::string& request) {
-    RawClient client(loop_, server_->address());
+    RawClient client(loop_, server_->address(), client_host_);
     client.Send(request);
     EXPECT_TRUE(Until([&] { return client.closed; })) << request;
     return client.received;
@@ -145,7 +149,9 @@ class OperationsServerTest : public ::testing::Test {
 
   EventLoop loop_;
   base::Metrics metrics_;
-  LogOutput log_;
+  std::string written_;
+  LogOutput log_{{.write = [this](std::string_view line) { written_ += line; }}};
+  std::string client_host_ = "127.0.0.1";
   bool show_metrics_ = true;
   std::vector<FailedCheck> failed_;
   std::function<std::string(std::string_view)> network_;
@@ -331,6 +337,37 @@ TEST_F(OperationsServerTest, ClientsThatAreSlowHoldUpNobody) {
   for (const auto& client : slow) ASSERT_TRUE(Until([&] { return client->closed; }));
   EXPECT_EQ(Refused("timeout"), 4U);
   ASSERT_TRUE(Until([&] { return server_->connections() == 0; }));
+}
+
+TEST_F(OperationsServerTest, OneHostCannotKeepProbesOut) {
+  Start({.tls = {}, .limits = {.max_connections = 4, .connection_time = kPatience, .max_connections_per_host = 2}});
+  for (std::uint64_t round = 1; round <= 2; ++round) {
+    std::vector<std::unique_ptr<RawClient>> silent;
+    for (int i = 0; i < 10; ++i) silent.push_back(std::make_unique<RawClient>(loop_, server_->address(), "127.0.0.2"));
+    ASSERT_TRUE(Until([&] { return Refused("connections_of_one_host") == 8 * round; }));
+    EXPECT_THAT(Get("/healthz"), StartsWith("HTTP/1.1 200"));
+    silent.clear();
+    ASSERT_TRUE(Until([&] { return server_->connections() == 0; }));
+  }
+}
+
+TEST_F(OperationsServerTest, WithoutTlsOtherHostsGetNeitherLogLevelsNorThePage) {
+  network_ = [](std::string_view) { return "{}"; };
+  client_host_ = "127.0.0.2";
+  Start();
+  for (const char* path : {"/logspec", "/", "/network.json"})
+    EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 401")) << path;
+  for (const char* path : {"/healthz", "/version", "/metrics"})
+    EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 200")) << path;
+  EXPECT_THAT(PutSpec(R"({"spec":"fatal"})"), HasSubstr("grapevine.operations.trustAllHosts"));
+  EXPECT_EQ(log_.spec().ToString(), "info");
+
+  Start({.tls = {}, .limits = {}, .trust_all_hosts = true});
+  EXPECT_THAT(Get("/"), StartsWith("HTTP/1.1 200"));
+  EXPECT_THAT(PutSpec(R"({"spec":"fatal"})"), StartsWith("HTTP/1.1 204"));
+  EXPECT_THAT(PutSpec(R"({"spec":"error"})"), StartsWith("HTTP/1.1 204"));
+  EXPECT_THAT(written_,
+              ::testing::ContainsRegex("127.0.0.2:[0-9]+ has changed the log levels from 'fatal' to 'error'"));
 }
 
 TEST_F(OperationsServerTest, OneRequestForEachConnection) {

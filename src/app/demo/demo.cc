@@ -193,8 +193,9 @@ base::Result<void> Demo::SetUpOrderer() {
 
 base::Result<void> Demo::ShowPage() {
   if (options_.page.empty()) return {};
-  auto page = runtime::OperationsServer::Listen(loop_, {.listen_address = options_.page, .tls = {}, .limits = {}},
-                                                runtime::ShowPeer(loop_, peers_.front()->peer(), log_, {}));
+  auto page = runtime::OperationsServer::Listen(
+      loop_, {.listen_address = options_.page, .tls = {}, .limits = {}, .trust_all_hosts = true},
+      runtime::ShowPeer(loop_, peers_.front()->peer(), log_, {}));
   if (!page) return base::Wrap(page.error(), "--page");
   page_ = std::move(*page);
   out_ << fmt::format("To watch them in a browser, as {} sees them: http://{}/\n\n", peers_.front()->name(),

@@ -73,6 +73,12 @@ OperationsResponse OperationsHandler::Handle(const OperationsRequest& request) {
     CountRefused("no_client_certificate");
     return Text(401, "a client certificate of a CA in operations.tls.clientRootCAs.files is required\n");
   }
+  if (request.is_remote && (request.path == "/logspec" || is_page)) {
+    CountRefused("other_host");
+    return Text(401,
+                "without TLS this is served to the node's own machine only: enable operations.tls, or set "
+                "grapevine.operations.trustAllHosts (CORE_GRAPEVINE_OPERATIONS_TRUSTALLHOSTS=true)\n");
+  }
   if (request.path == "/logspec") return LogSpec(request);
   const bool known = protects || request.path == "/healthz" || request.path == "/version";
   if (!known) {
@@ -146,6 +152,12 @@ OperationsResponse OperationsHandler::LogSpec(const OperationsRequest& request) 
   if (!spec) {
     CountRefused("malformed_logspec");
     return BadSpec(spec.error().message);
+  }
+  // The line is written whatever the levels are: silencing the log must leave a trace in it.
+  if (const std::string before = sources_.log.spec().ToString(); before != spec->ToString()) {
+    sources_.log.Write(
+        base::LogLevel::kInfo, "operations",
+        fmt::format("{} has changed the log levels from '{}' to '{}'", request.client, before, spec->ToString()));
   }
   sources_.log.SetSpec(*spec);
   return {.status = 204, .body = {}, .allow = {}};

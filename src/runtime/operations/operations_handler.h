@@ -44,6 +44,9 @@ struct OperationsRequest {
   // certificate.
   bool trusted = true;
   std::string_view since = {};  // the argument of that name
+  // The client has shown no certificate and is on another machine: it gets neither log levels nor the page.
+  bool is_remote = false;
+  std::string_view client = {};  // its address
 };
 
 struct OperationsResponse {

@@ -76,6 +76,7 @@ base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop
   const config::OperationsConfig& config = peer.configuration().operations;
   if (config.listen_address.empty()) return nullptr;
   OperationsOptions options{.listen_address = config.listen_address, .tls = {}, .limits = {}};
+  options.trust_all_hosts = config.trust_all_hosts;
   if (config.tls.enabled) {
     options.tls = OperationsTls{.identity = tls.server,
                                 .client_cas = tls.client_authorities,

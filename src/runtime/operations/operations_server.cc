@@ -5,10 +5,13 @@
 #include <microhttpd.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <map>
 #include <utility>
 
+#include "base/client_host.h"
 #include "rpc/socket.h"
 
 namespace grapevine::runtime {
@@ -52,6 +55,22 @@ gnutls_session_t SessionOf(MHD_Connection* connection) {
   return info == nullptr ? nullptr : static_cast<gnutls_session_t>(info->tls_session);
 }
 
+int DescriptorOf(MHD_Connection* connection) {
+  return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+}
+
+// `get` is getpeername or getsockname.
+std::string AddressOf(MHD_Connection* connection, int (*get)(int, sockaddr*, socklen_t*)) {
+  rpc::SocketAddress address{.size = sizeof(sockaddr_storage)};
+  return get(DescriptorOf(connection), address.raw(), &address.size) == 0 ? address.ToString() : "unknown";
+}
+
+// The rest of 127.0.0.0/8 does not count: service meshes pass on other machines' requests from there.
+bool IsOwnMachine(const std::string& client, const std::string& server) {
+  const std::string host = client.substr(0, client.rfind(':') + 1);
+  return !host.empty() && (host == "127.0.0.1:" || host == "[::1]:" || server.starts_with(host));
+}
+
 bool HasVerifiedCertificate(MHD_Connection* connection) {
   gnutls_session_t session = SessionOf(connection);
   std::string purpose = GNUTLS_KP_TLS_WWW_CLIENT;
@@ -87,9 +106,14 @@ class OperationsServer::Impl {
   }
 
   const base::Endpoint& address() const { return address_; }
-  std::size_t connections() const { return deadlines_.size(); }
+  std::size_t connections() const { return connections_.size(); }
 
  private:
+  struct Client {
+    std::string address;
+    base::Handle deadline;
+  };
+
   Result<void> StartDaemon(rpc::Socket listener) {
     std::vector<MHD_OptionItem> items = {
         {MHD_OPTION_LISTEN_SOCKET, listener.descriptor(), nullptr},
@@ -114,7 +138,7 @@ class OperationsServer::Impl {
     }
     items.push_back({.option = MHD_OPTION_END, .value = 0, .ptr_value = nullptr});
     daemon_ =
-        MHD_start_daemon(flags, 0, nullptr, nullptr, &OnRequest, this, MHD_OPTION_ARRAY, items.data(), MHD_OPTION_END);
+        MHD_start_daemon(flags, 0, &OnAccept, this, &OnRequest, this, MHD_OPTION_ARRAY, items.data(), MHD_OPTION_END);
     if (daemon_ == nullptr) return Fail(ErrorCode::kIo, "operations endpoint: libmicrohttpd does not start");
     [[maybe_unused]] const int owned_by_daemon = listener.Release();
     watch_ =
@@ -136,13 +160,25 @@ class OperationsServer::Impl {
     }
   }
 
+  static MHD_Result OnAccept(void* self, const sockaddr* raw, socklen_t size) {
+    auto& impl = *static_cast<Impl*>(self);
+    rpc::SocketAddress address{.size = std::min<socklen_t>(size, sizeof(sockaddr_storage))};
+    std::memcpy(&address.storage, raw, address.size);
+    const std::string host = base::ClientHost(address.ToString());
+    const auto open = std::ranges::count_if(
+        impl.connections_, [&](const auto& entry) { return base::ClientHost(entry.second.address) == host; });
+    if (std::cmp_less(open, impl.options_.limits.max_connections_per_host)) return MHD_YES;
+    impl.handler_.CountRefused("connections_of_one_host");
+    return MHD_NO;
+  }
+
   static void OnConnection(void* self, MHD_Connection* connection, void** context,
                            MHD_ConnectionNotificationCode code) {
     auto& impl = *static_cast<Impl*>(self);
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
       impl.Started(connection);
     } else {
-      impl.deadlines_.erase(connection);
+      impl.connections_.erase(connection);
       impl.made_room_ = true;
     }
     *context = nullptr;
@@ -154,10 +190,12 @@ class OperationsServer::Impl {
         gnutls_session_set_verify_cert(session, nullptr, 0);
       }
     }
-    deadlines_[connection] = loop_.After(options_.limits.connection_time, [this, connection] {
+    Client& started = connections_[connection];
+    started.address = AddressOf(connection, getpeername);
+    started.deadline = loop_.After(options_.limits.connection_time, [this, connection] {
       handler_.CountRefused("timeout");
       // MHD finds the connection ended and closes it.
-      shutdown(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, SHUT_RDWR);
+      shutdown(DescriptorOf(connection), SHUT_RDWR);
     });
   }
 
@@ -189,11 +227,16 @@ class OperationsServer::Impl {
                   {.status = 413, .content_type = "text/plain", .body = "the body is too large\n", .allow = {}});
     }
     const char* since = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "since");
+    const std::string& client = connections_.at(connection).address;
+    const bool is_remote =
+        !options_.tls && !options_.trust_all_hosts && !IsOwnMachine(client, AddressOf(connection, getsockname));
     return Send(connection, handler_.Handle({.method = method,
                                              .path = path,
                                              .body = request.body,
                                              .trusted = !options_.tls || HasVerifiedCertificate(connection),
-                                             .since = since == nullptr ? std::string_view() : since}));
+                                             .since = since == nullptr ? std::string_view() : since,
+                                             .is_remote = is_remote,
+                                             .client = client}));
   }
 
   static MHD_Result Send(MHD_Connection* connection, const OperationsResponse& answer) {
@@ -216,7 +259,7 @@ class OperationsServer::Impl {
   std::string priorities_ = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
   base::Endpoint address_;
   MHD_Daemon* daemon_ = nullptr;
-  std::map<MHD_Connection*, base::Handle> deadlines_;  // every connection's deadline; looked up only
+  std::map<MHD_Connection*, Client> connections_;
   std::unique_ptr<base::IoWatch> watch_;
   base::Handle again_;
   bool made_room_ = false;  // MHD looks at the listening socket again, after the limit was reached, in its next run

@@ -27,16 +27,19 @@ struct OperationsTls {
 };
 
 struct OperationsLimits {
-  unsigned max_connections = 64;              // further ones wait until one has gone
+  unsigned max_connections = 256;             // further ones wait until one has gone
   base::Duration connection_time = 10s;       // the time from accepting to closing; each carries one request
   std::size_t max_body_bytes = 4096;          // the largest request body
   std::size_t connection_bytes = 32UL << 10;  // memory for one request's head, and for sending
+  unsigned max_connections_per_host = 32;     // further ones are closed, so that probes from other hosts get through
 };
 
 struct OperationsOptions {
   base::Endpoint listen_address = "127.0.0.1:9443";  // port 0: any
   std::optional<OperationsTls> tls;                  // none: plaintext
   OperationsLimits limits;
+  // Without TLS, /logspec and the page are for clients on this machine only, unless this is set.
+  bool trust_all_hosts = false;
 };
 
 // Belongs to `loop`'s executor. Nothing that a client sends or leaves out delays other events of the loop by more than
