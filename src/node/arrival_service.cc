@@ -53,7 +53,7 @@ void ArrivalService::Verify(const std::shared_ptr<Call>& call) {
 void ArrivalService::Respond(Call& call, bool may_know) {
   --calls_;
   if (!may_know) {
-    return Refuse(*call.unary, base::StatusCode::kPermissionDenied, "told to peers of the own organisation only");
+    return Refuse(*call.unary, base::StatusCode::kPermissionDenied, "told to members of the own organisation only");
   }
   ArrivalLog::News news = log_.Read(call.question.next);
   call.unary->Respond(

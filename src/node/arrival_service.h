@@ -13,7 +13,7 @@
 
 namespace grapevine::node {
 
-// Answers only peers of the own organisation, so that others learn neither its members nor where its blocks come from.
+// Answers only members of the own organisation, so that others learn neither its peers nor where its blocks come from.
 // One executor; what it refers to must outlive it.
 class ArrivalService {
  public:
