@@ -12,6 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace grapevine;
   const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
   (void)endorsement::TargetOf(bytes);
+  (void)endorsement::ParseProposal(base::Bytes::Copy(bytes));
   const auto proposal = wire::Decode<protos::SignedProposal>(bytes);
   if (!proposal && proposal.error().message.empty()) std::abort();
   const auto message = wire::Decode<protos::ChaincodeMessage>(bytes);

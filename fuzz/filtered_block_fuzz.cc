@@ -7,7 +7,6 @@
 #include "ledger/block.h"
 #include "peer/events.pb.h"
 #include "services/events/filtered_block.h"
-#include "services/queries/proposal.h"
 
 namespace {
 
@@ -27,6 +26,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   block.transactions = {content};
   block.metadata = {"", "", std::string_view("\0", 1)};
   Filter(grapevine::ledger::SerializeBlock(block));
-  (void)grapevine::services::ParseProposal(content);
   return 0;
 }

@@ -9,36 +9,59 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy,
-                         std::span<const msp::IdentityPtr> signers) {
+std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy) {
   const std::string application = "/Channel/Application/";
   const auto acl = config.acls().find(resource);
-  if (acl == config.acls().end() || acl->second.empty()) {
-    const auto allowed = config.policies().Get(application + policy)->EvaluateSigners(signers);
-    if (allowed) return {};
-    return Fail(ErrorCode::kDenied,
-                "Failed evaluating policy on signed data during check policy on channel [{}] with policy [{}]: [{}]",
-                config.channel_id(), application + policy, allowed.error().message);
-  }
-  const std::string path = acl->second.starts_with('/') ? acl->second : application + acl->second;
+  if (acl == config.acls().end() || acl->second.empty()) return application + policy;
+  return acl->second.starts_with('/') ? acl->second : application + acl->second;
+}
+
+Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy,
+                         std::span<const msp::IdentityPtr> signers) {
+  const std::string path = PolicyOf(config, resource, policy);
   const auto allowed = config.policies().Get(path)->EvaluateSigners(signers);
   if (allowed) return {};
-  return Fail(ErrorCode::kDenied, "failed evaluating policy on signed data during check policy [{}]: [{}]", acl->second,
-              allowed.error().message);
+  if (const auto acl = config.acls().find(resource); acl != config.acls().end() && !acl->second.empty()) {
+    return Fail(ErrorCode::kDenied, "failed evaluating policy on signed data during check policy [{}]: [{}]",
+                acl->second, allowed.error().message);
+  }
+  return Fail(ErrorCode::kDenied,
+              "Failed evaluating policy on signed data during check policy on channel [{}] with policy [{}]: [{}]",
+              config.channel_id(), path, allowed.error().message);
+}
+
+Result<base::WallTime> CheckPolicy(const msp::ChannelConfig& config, const std::string& policy,
+                                   const msp::SignedData& request) {
+  const auto identity = config.msp_manager().Deserialize(request.identity);
+  if (!identity) return std::unexpected(identity.error());
+  const auto allowed = config.policies().Get(policy)->Evaluate(std::span(&request, 1));
+  if (!allowed) return std::unexpected(allowed.error());
+  return (*identity)->not_after();
+}
+
+Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
+                                   const msp::SignedData& request, const std::string& policy) {
+  const std::string path = PolicyOf(config, resource, policy);
+  auto allowed = CheckPolicy(config, path, request);
+  return allowed ? allowed : base::Wrap(allowed.error(), "{} needs {}", resource, path);
+}
+
+Result<msp::IdentityPtr> FindMember(const msp::Msp& organization, base::ByteView identity) {
+  const auto parsed = msp::ParseSerializedIdentity(identity);
+  if (!parsed) return std::unexpected(parsed.error());
+  if (parsed->msp_id == organization.id()) return organization.Deserialize(parsed->id_bytes);
+  return Fail(ErrorCode::kDenied, "expected MSP ID {}, received {}", organization.id(), parsed->msp_id);
 }
 
 Result<void> CheckAdmin(const msp::Msp& organization, base::ByteView identity, SignedPart part) {
   const bool is_proposal = part == SignedPart::kProposal;
   constexpr char kWhere[] = "during channelless check policy with policy [Admins]";
-  const auto parsed = msp::ParseSerializedIdentity(identity);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (parsed->msp_id != organization.id()) {
-    return Fail(ErrorCode::kDenied, "{} {}: [expected MSP ID {}, received {}]",
+  const auto admin = FindMember(organization, identity);
+  if (!admin) {
+    return Fail(ErrorCode::kDenied, "{} {}: [{}]",
                 is_proposal ? "Failed deserializing proposal creator" : "failed deserializing signed data identity",
-                kWhere, organization.id(), parsed->msp_id);
+                kWhere, admin.error().message);
   }
-  const auto admin = organization.Deserialize(parsed->id_bytes);
-  if (!admin) return std::unexpected(admin.error());
   ::common::MSPRole role;
   role.set_msp_identifier(organization.id());
   role.set_role(::common::MSPRole::ADMIN);

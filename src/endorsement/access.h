@@ -6,15 +6,29 @@
 #include <span>
 #include <string>
 
+#include "base/executor.h"
 #include "base/result.h"
 #include "msp/channel_config.h"
 
 namespace grapevine::endorsement {
 
-// `signers` as msp::AcceptedSigners has found them in this configuration. The channel's ACLs may name a policy for the
-// resource, as "peer/Propose"; else `policy` of the application group counts.
+// Returns the path of the policy that the channel's ACLs name for a resource, such as "peer/Propose"; that of `policy`
+// in the application group if they name none.
+std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resource,
+                     const std::string& policy = "Readers");
+
+// Checks signers that msp::AcceptedSigners has found in this configuration against the policy of a resource.
 base::Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy,
                                std::span<const msp::IdentityPtr> signers);
+// These verify a request, against the policy of a resource or the one at a path, and return when the identity of its
+// signer expires. kDenied or kNotFound with the reason if it does not satisfy the policy.
+base::Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,
+                                         const msp::SignedData& request, const std::string& policy = "Readers");
+base::Result<base::WallTime> CheckPolicy(const msp::ChannelConfig& config, const std::string& policy,
+                                         const msp::SignedData& request);
+
+// Reads a serialised identity that names this organisation. The caller checks whether it is valid.
+base::Result<msp::IdentityPtr> FindMember(const msp::Msp& organization, base::ByteView identity);
 
 // What an administrator has signed, for the words of a refusal.
 enum class SignedPart : std::uint8_t { kProposal, kData };

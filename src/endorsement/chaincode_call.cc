@@ -81,16 +81,8 @@ void ChaincodeCall::CheckAccess() {
 
 void ChaincodeCall::CallSystemChaincode() {
   if (chaincode_ == validation::kLifecycleNamespace) return CallLifecycle();
-  const std::string& original = proposal_->invoked_chaincode;
-  if (chaincode_ == "qscc") {
-    return RespondWith(ErrorResponse(
-        fmt::format("Rejecting invoke of QSCC from another chaincode because of potential for deadlocks, original "
-                    "invocation for '{}'",
-                    original)));
-  }
-  if (chaincode_ == "cscc") {
-    return RespondWith(ErrorResponse(
-        fmt::format("Rejecting invoke of CSCC from another chaincode, original invocation for '{}'", original)));
+  if (chaincode_ == "qscc" || chaincode_ == "cscc") {
+    return RespondWith(RejectIndirectCall(chaincode_, proposal_->invoked_chaincode));
   }
   respond_(Fail(ErrorCode::kNotFound, "execute failed: could not launch chaincode {0}.syscc: it does not run here",
                 chaincode_));

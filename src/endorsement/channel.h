@@ -1,30 +1,11 @@
-// A channel as endorsing needs it. The node implements it; tests have recorded ones.
+// A judged channel, under the name that this room uses.
 #pragma once
 
-#include <functional>
-#include <memory>
-
-#include "base/executor.h"
-#include "base/handle.h"
-#include "base/result.h"
 #include "endorsement/state_snapshot.h"
-#include "msp/channel_config.h"
+#include "follower/judged_channel.h"
 
 namespace grapevine::endorsement {
 
-// One executor.
-class Channel {
- public:
-  virtual ~Channel() = default;
-
-  // The newest configuration, which says who may do what. Not null.
-  virtual msp::ChannelConfigPtr config() const = 0;
-  // The state after the newest block that is judged. kUnavailable while that is not up to date: other endorsers would
-  // read other versions.
-  using UseState = std::move_only_function<void(base::Result<std::shared_ptr<const StateSnapshot>>)>;
-  // `use` gets the state on a worker, or the error on the executor; then `done` runs, as an event of its own.
-  // Destroying the handle suppresses `done`.
-  virtual base::Handle OpenState(UseState use, base::Task done) = 0;
-};
+using Channel = follower::JudgedChannel;
 
 }  // namespace grapevine::endorsement

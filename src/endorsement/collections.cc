@@ -7,8 +7,8 @@
 #include "chaincode/definition.h"
 #include "common/policies.pb.h"
 #include "endorsement/stored_values.h"
-#include "msp/msp_principal.pb.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/policy_resolver.h"
 
 namespace grapevine::endorsement {
 
@@ -23,13 +23,8 @@ StaticCollectionConfig ImplicitCollection(const std::string& organization, const
                                           const ImplicitCollections& terms) {
   StaticCollectionConfig config;
   config.set_name(std::string(kImplicitCollectionPrefix) + organization);
-  auto& policy = *config.mutable_member_orgs_policy()->mutable_signature_policy();
-  policy.mutable_rule()->mutable_n_out_of()->set_n(1);
-  policy.mutable_rule()->mutable_n_out_of()->add_rules()->set_signed_by(0);
-  ::common::MSPRole member;
-  member.set_msp_identifier(organization);
-  member.set_role(::common::MSPRole::MEMBER);
-  policy.add_identities()->set_principal(member.SerializeAsString());
+  config.mutable_member_orgs_policy()->mutable_signature_policy()->ParseFromString(
+      validation::MembersPolicy(1, {organization}));
   if (organization == own_organization) {
     config.set_required_peer_count(terms.required_peers);
     config.set_maximum_peer_count(terms.max_peers);

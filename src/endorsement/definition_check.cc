@@ -6,6 +6,7 @@
 
 #include "common/policies.pb.h"
 #include "msp/msp_principal.pb.h"
+#include "validation/system_chaincodes.h"
 #include "wire/decode.h"
 
 namespace grapevine::endorsement {
@@ -120,14 +121,13 @@ Result<void> CheckCollection(const StaticCollectionConfig& collection, const msp
 
 Result<void> CheckDefinition(const std::string& name, const std::string& version,
                              const protos::CollectionConfigPackage& collections, const msp::MspManager& members) {
-  constexpr std::array<ByteView, 5> kSystemNames = {"cscc", "escc", "lscc", "qscc", "vscc"};
   if (!IsChaincodeName(name)) {
     return Fail(ErrorCode::kInvalid,
                 "invalid chaincode name '{}'. Names can only consist of alphanumerics, '_', and '-' and can only begin "
                 "with alphanumerics",
                 name);
   }
-  if (std::ranges::find(kSystemNames, name) != kSystemNames.end()) {
+  if (validation::FindSystemName(name).is_reserved) {
     return Fail(ErrorCode::kInvalid, "chaincode name '{}' is the name of a system chaincode", name);
   }
   if (!HasOnly(version, "_.+-")) {

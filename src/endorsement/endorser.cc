@@ -9,67 +9,81 @@
 
 namespace grapevine::endorsement {
 
-class Endorser::Impl {
- public:
-  Impl(const base::Environment& environment, EndorserParts parts, EndorserConfig config)
-      : context_{.environment = environment,
-                 .parts = std::move(parts),
-                 .config = config,
-                 .metrics = EndorserMetrics(environment.metrics),
-                 .creators = creators_,
-                 .chaincodes = chaincodes_,
-                 .indexes = indexes_,
-                 .channels = {},
-                 .system_chaincodes = {}} {}
+struct Endorser::Impl {
+  Impl(const base::Environment& environment, EndorserContext::Parts parts, const EndorserConfig& config)
+      : context{.environment = environment,
+                .parts = std::move(parts),
+                .config = config,
+                .metrics = EndorserMetrics(environment.metrics),
+                .creators = creators,
+                .chaincodes = chaincodes,
+                .indexes = indexes} {}
 
-  void AddChannel(const std::string& name, Channel& channel) { context_.channels[name] = &channel; }
-
-  void RemoveChannel(const std::string& name) {
-    context_.channels.erase(name);
-    creators_.Forget(name);
-    chaincodes_.Forget(name);
-    for (const auto& [id, run] : runs_) {
-      if (run->Concerns(name)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");
+  void Leave(const std::string& channel) {
+    creators.Forget(channel);
+    chaincodes.Forget(channel);
+    for (const auto& [id, run] : runs) {
+      if (run->Concerns(channel)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");
     }
   }
 
-  void AddSystemChaincode(const std::string& name, SystemChaincode& chaincode) {
-    context_.system_chaincodes[name] = &chaincode;
-  }
-
-  base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
-    const std::uint64_t id = next_id_++;
-    auto run = std::make_unique<ProposalRun>(context_, std::move(signed_proposal),
-                                             [this, id, done = std::move(done)](base::UnaryResult result) mutable {
-                                               const auto over = runs_.extract(id);
-                                               done(std::move(result));
-                                             });
-    run->Start();
-    runs_[id] = std::move(run);
-    return base::Handle(lifetime_.Guard([this, id] { runs_.erase(id); }));
-  }
-
- private:
-  KnownCreators creators_;
-  KnownChaincodes chaincodes_;
-  KnownIndexes indexes_;
-  EndorserContext context_;
-  std::uint64_t next_id_ = 0;
-  std::map<std::uint64_t, std::unique_ptr<ProposalRun>> runs_;
-  base::Lifetime lifetime_;
+  KnownCreators creators;
+  KnownChaincodes chaincodes;
+  KnownIndexes indexes;
+  EndorserContext context;
+  std::uint64_t next_id = 0;
+  std::map<std::uint64_t, std::unique_ptr<ProposalRun>> runs;
+  base::Lifetime lifetime;
 };
 
 Endorser::Endorser(const base::Environment& environment, EndorserParts parts, EndorserConfig config)
-    : impl_(std::make_unique<Impl>(environment, std::move(parts), config)) {}
+    : impl_(std::make_unique<Impl>(environment,
+                                   EndorserContext::Parts{.msp = std::move(parts.msp),
+                                                          .identity = std::move(parts.identity),
+                                                          .sign = std::move(parts.sign),
+                                                          .chaincodes = &parts.chaincodes,
+                                                          .packages = &parts.packages,
+                                                          .private_sets = &parts.private_sets},
+                                   config)) {}
+Endorser::Endorser(const base::Environment& environment, const EndorserConfig& config, QueryParts parts)
+    : impl_(std::make_unique<Impl>(
+          environment,
+          EndorserContext::Parts{
+              .msp = std::move(parts.msp), .identity = std::move(parts.identity), .crypto = &parts.crypto},
+          config)) {}
 Endorser::~Endorser() = default;
 
-void Endorser::AddChannel(const std::string& name, Channel& channel) { impl_->AddChannel(name, channel); }
-void Endorser::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
-void Endorser::AddSystemChaincode(const std::string& name, SystemChaincode& chaincode) {
-  impl_->AddSystemChaincode(name, chaincode);
+void Endorser::AddChannel(const std::string& name, Channel& channel) { impl_->context.channels[name] = &channel; }
+
+void Endorser::RemoveChannel(const std::string& name) {
+  impl_->context.channels.erase(name);
+  impl_->Leave(name);
 }
+
+void Endorser::AddSystemChaincode(const std::string& name, SystemChaincode& chaincode) {
+  impl_->context.system_chaincodes[name] = &chaincode;
+}
+
+void Endorser::RemoveSystemChaincode(const std::string& name) { impl_->context.system_chaincodes.erase(name); }
+
+void Endorser::SetQueriedChannel(const std::string& name, Channel* channel) {
+  if (channel != nullptr) {
+    impl_->context.queried_channels[name] = channel;
+  } else if (impl_->context.queried_channels.erase(name) > 0) {
+    impl_->Leave(name);
+  }
+}
+
 base::Handle Endorser::Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
-  return impl_->Process(std::move(signed_proposal), std::move(done));
+  const std::uint64_t id = impl_->next_id++;
+  auto run = std::make_unique<ProposalRun>(impl_->context, std::move(signed_proposal),
+                                           [this, id, done = std::move(done)](base::UnaryResult result) mutable {
+                                             const auto over = impl_->runs.extract(id);
+                                             done(std::move(result));
+                                           });
+  run->Start();
+  impl_->runs[id] = std::move(run);
+  return base::Handle(impl_->lifetime.Guard([this, id] { impl_->runs.erase(id); }));
 }
 
 }  // namespace grapevine::endorsement

@@ -16,6 +16,7 @@
 #include "endorsement/collections.h"
 #include "endorsement/private_set_sink.h"
 #include "endorsement/system_chaincode.h"
+#include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"
 #include "state/block_step.h"
@@ -42,10 +43,19 @@ struct EndorserParts {
   PrivateSetSink& private_sets;
 };
 
-// One executor.
+// What an endorser needs that runs no chaincodes of applications.
+struct QueryParts {
+  msp::MspPtr msp;             // of the peer's own organisation
+  base::Bytes identity;        // of the peer, serialised
+  msp::MessageCrypto& crypto;  // signs; borrowed
+};
+
+// Every proposal comes here. One executor.
 class Endorser {
  public:
   Endorser(const base::Environment& environment, EndorserParts parts, EndorserConfig config = {});
+  // Makes an endorser that answers queries of system chaincodes only, and all else with UNIMPLEMENTED.
+  Endorser(const base::Environment& environment, const EndorserConfig& config, QueryParts parts);
   ~Endorser();
   Endorser(const Endorser&) = delete;
   Endorser& operator=(const Endorser&) = delete;
@@ -54,15 +64,19 @@ class Endorser {
   void AddChannel(const std::string& name, Channel& channel);
   // Proposals for it are answered with UNAVAILABLE, also those under way.
   void RemoveChannel(const std::string& name);
-  // `chaincode` is borrowed.
+  // Lets `chaincode` answer under a system chaincode's name. It is borrowed until RemoveSystemChaincode.
   void AddSystemChaincode(const std::string& name, SystemChaincode& chaincode);
+  void RemoveSystemChaincode(const std::string& name);
+  // Lets proposals to these chaincodes name a channel, whether or not transactions are endorsed in it. `channel` is
+  // borrowed until the next call for its name; null ends the proposals that are under way there with UNAVAILABLE.
+  void SetQueriedChannel(const std::string& name, Channel* channel);
 
   // `signed_proposal` is a serialised protos.SignedProposal. `done` gets what /protos.Endorser/ProcessProposal answers,
   // once and as an event of its own. Destroying the handle gives the proposal up.
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
  private:
-  class Impl;
+  struct Impl;
   std::unique_ptr<Impl> impl_;
 };
 

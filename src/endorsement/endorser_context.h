@@ -20,19 +20,41 @@ namespace grapevine::endorsement {
 
 // Outlives them.
 struct EndorserContext {
+  // An endorser that only answers queries has `crypto`, and nothing of what follows it.
+  struct Parts {
+    msp::MspPtr msp;
+    base::Bytes identity;
+    msp::MessageCrypto* crypto = nullptr;
+    msp::Signer sign{};
+    chaincode::Chaincodes* chaincodes = nullptr;
+    chaincode::InstalledPackages* packages = nullptr;
+    PrivateSetSink* private_sets = nullptr;
+  };
+
   base::Environment environment;
-  EndorserParts parts;
+  Parts parts;
   EndorserConfig config;
   EndorserMetrics metrics;
   KnownCreators& creators;
   KnownChaincodes& chaincodes;
   KnownIndexes& indexes;
-  std::map<std::string, Channel*> channels;
-  std::map<std::string, SystemChaincode*> system_chaincodes;
+  std::map<std::string, Channel*> channels{};
+  std::map<std::string, Channel*> queried_channels{};
+  std::map<std::string, SystemChaincode*> system_chaincodes{};
 
   Channel* Find(const std::string& channel) const {
     const auto found = channels.find(channel);
     return found == channels.end() ? nullptr : found->second;
+  }
+  // Returns the channel in which a proposal to this chaincode is answered; null if there is none.
+  Channel* FindFor(const std::string& chaincode, const std::string& channel) const {
+    if (executes() && !system_chaincodes.contains(chaincode)) return Find(channel);
+    const auto found = queried_channels.find(channel);
+    return found == queried_channels.end() ? Find(channel) : found->second;
+  }
+  bool executes() const { return parts.chaincodes != nullptr; }
+  std::shared_ptr<const chaincode::PackageList> installed() const {
+    return executes() ? parts.packages->list() : std::make_shared<const chaincode::PackageList>();
   }
 };
 

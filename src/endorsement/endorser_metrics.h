@@ -8,7 +8,7 @@
 
 #include "base/executor.h"
 #include "base/metrics.h"
-#include "endorsement/interest.h"
+#include "endorsement/system_chaincode.h"
 
 namespace grapevine::endorsement {
 
@@ -71,7 +71,7 @@ class EndorserMetrics {
   static constexpr std::size_t kMaxUnknownNameBytes = 100;
 
   std::string Label(const std::string& channel, const std::string& chaincode) const {
-    if (IsSystemChaincode(chaincode) || chaincode == "_state") return chaincode;
+    if (IsSystemChaincode(chaincode)) return chaincode;
     if (labels_.contains({channel, chaincode})) return chaincode;
     if (unknown_names_ >= kMaxUnknownNames || chaincode.size() > kMaxUnknownNameBytes) return "unknown";
     ++unknown_names_;

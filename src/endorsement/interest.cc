@@ -1,17 +1,9 @@
 #include "endorsement/interest.h"
 
-#include <algorithm>
-#include <array>
-
 #include "common/policies.pb.h"
 #include "wire/decode.h"
 
 namespace grapevine::endorsement {
-
-bool IsSystemChaincode(base::ByteView name) {
-  constexpr std::array<base::ByteView, 4> kNames = {"_lifecycle", "cscc", "lscc", "qscc"};
-  return std::ranges::find(kNames, name) != kNames.end();
-}
 
 InterestBuilder::InterestBuilder(const std::vector<std::string>& namespaces) {
   for (const std::string& name : namespaces) {

@@ -8,12 +8,10 @@
 #include <vector>
 
 #include "base/result.h"
+#include "endorsement/system_chaincode.h"
 #include "peer/interest.pb.h"
 
 namespace grapevine::endorsement {
-
-// Whether the peer itself answers for it.
-bool IsSystemChaincode(base::ByteView name);
 
 class InterestBuilder {
  public:

@@ -97,10 +97,7 @@ Result<std::string> FindPackage(const state::StateReader& state, const msp::Chan
   return Fail(ErrorCode::kNotFound, "chaincode definition for '{}' exists, but chaincode is not installed", name);
 }
 
-Result<std::map<std::string, InvocableChaincode>> ListInvocable(const state::StateReader& state,
-                                                                const msp::ChannelConfig& config,
-                                                                const std::string& organization,
-                                                                const chaincode::PackageList& packages) {
+Result<std::map<std::string, chaincode::Definition>> ListDefinitions(const state::StateReader& state) {
   const std::string prefix(chaincode::kDefinitionPrefix);
   std::vector<std::string> names;
   const auto scanned =
@@ -109,13 +106,25 @@ Result<std::map<std::string, InvocableChaincode>> ListInvocable(const state::Sta
         return true;
       });
   if (!scanned) return std::unexpected(scanned.error());
-  std::map<std::string, InvocableChaincode> invocable;
+  std::map<std::string, chaincode::Definition> definitions;
   for (const std::string& name : names) {
-    const auto definition = chaincode::ReadDefinition(PublicKeys(state), name);
+    auto definition = chaincode::ReadDefinition(PublicKeys(state), name);
     if (!definition) return std::unexpected(definition.error());
-    if (!*definition) continue;
-    auto package_id = FindPackage(state, config, organization, packages, name, **definition);
-    if (package_id) invocable.emplace(name, Describe(std::move(*package_id), **definition));
+    if (*definition) definitions.emplace(name, std::move(**definition));
+  }
+  return definitions;
+}
+
+Result<std::map<std::string, InvocableChaincode>> ListInvocable(const state::StateReader& state,
+                                                                const msp::ChannelConfig& config,
+                                                                const std::string& organization,
+                                                                const chaincode::PackageList& packages) {
+  const auto definitions = ListDefinitions(state);
+  if (!definitions) return std::unexpected(definitions.error());
+  std::map<std::string, InvocableChaincode> invocable;
+  for (const auto& [name, definition] : *definitions) {
+    auto package_id = FindPackage(state, config, organization, packages, name, definition);
+    if (package_id) invocable.emplace(name, Describe(std::move(*package_id), definition));
   }
   return invocable;
 }

@@ -38,6 +38,9 @@ base::Result<std::string> FindPackage(const state::StateReader& state, const msp
                                       const std::string& organization, const chaincode::PackageList& packages,
                                       const std::string& name, const chaincode::Definition& definition);
 
+// Lists the chaincodes that a channel has defined, by name.
+base::Result<std::map<std::string, chaincode::Definition>> ListDefinitions(const state::StateReader& state);
+
 // All that are defined in a channel and run here, by name.
 base::Result<std::map<std::string, InvocableChaincode>> ListInvocable(const state::StateReader& state,
                                                                       const msp::ChannelConfig& config,

@@ -62,7 +62,7 @@ void Invocation::Start(std::optional<InvocableChaincode> invocable) {
   if (invocable && !invocable->init_required && !input_.is_init()) return Run(invocable->package_id);
   pending_ = scope_->jobs.Run(
       [simulation = scope_->simulation, config = scope_->config, organization = context_.parts.msp->id(),
-       packages = context_.parts.packages.list(), name = chaincode_, is_init = input_.is_init(),
+       packages = context_.installed(), name = chaincode_, is_init = input_.is_init(),
        known = std::move(invocable)]() -> Result<std::string> {
         auto found = known ? Result<InvocableChaincode>(*known)
                            : FindInvocable(*simulation, *config, organization, *packages, name);
@@ -80,7 +80,7 @@ void Invocation::Start(std::optional<InvocableChaincode> invocable) {
 }
 
 void Invocation::ReadIndexes(const std::string& package_id) {
-  pending_ = context_.parts.packages.Read(package_id, [this, package_id](Result<std::string> package) {
+  pending_ = context_.parts.packages->Read(package_id, [this, package_id](Result<std::string> package) {
     if (!package && package.error().code != ErrorCode::kNotFound) {
       return End(base::Wrap(package.error(), "could not read the indexes of {}", package_id));
     }
@@ -106,7 +106,7 @@ void Invocation::Run(const std::string& package_id) {
                                                      .config = scope_->config,
                                                      .proposal = proposal_->request},
                                               context_.config.total_query_limit, context_.config.database);
-  pending_ = context_.parts.chaincodes.Invoke(
+  pending_ = context_.parts.chaincodes->Invoke(
       package_id,
       {.is_init = input_.is_init(),
        .channel = scope_->config->channel_id(),

@@ -324,20 +324,6 @@ const Function* Find(const std::string& name) {
 
 }  // namespace
 
-protos::Response ErrorResponse(std::string message, int status) {
-  protos::Response response;
-  response.set_status(status);
-  response.set_message(std::move(message));
-  return response;
-}
-
-protos::Response SuccessResponse(std::string payload) {
-  protos::Response response;
-  response.set_status(200);
-  response.set_payload(std::move(payload));
-  return response;
-}
-
 protos::Response LifecycleFailure(const std::string& function, const base::Error& error) {
   return ErrorResponse(fmt::format("failed to invoke backing implementation of '{}': {}", function, error.message));
 }

@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "endorsement/simulation.h"
+#include "endorsement/system_chaincode.h"
 #include "msp/channel_config.h"
 #include "msp/msp.h"
 #include "msp/policy.h"
@@ -39,7 +40,5 @@ base::Result<Arguments> ParseLifecycleArguments(const std::string& function, con
 
 // Returns the response that clients get from a function that fails.
 protos::Response LifecycleFailure(const std::string& function, const base::Error& error);
-protos::Response ErrorResponse(std::string message, int status = 500);
-protos::Response SuccessResponse(std::string payload);
 
 }  // namespace grapevine::endorsement

@@ -30,20 +30,20 @@ void PackageCall::Fail(const base::Error& error) {
 void PackageCall::Install(const std::string& arguments) {
   auto parsed = ParseLifecycleArguments<::lifecycle::InstallChaincodeArgs>(function_, arguments);
   if (!parsed) return Fail(parsed.error());
-  pending_ = context_.parts.packages.Install(base::Bytes(std::move(*parsed->mutable_chaincode_install_package())),
-                                             [this](const Result<std::string>& id) {
-                                               if (!id) return Respond(LifecycleFailure(function_, id.error()));
-                                               ::lifecycle::InstallChaincodeResult result;
-                                               result.set_package_id(*id);
-                                               result.set_label(context_.parts.packages.list()->labels().at(*id));
-                                               Respond(SuccessResponse(result.SerializeAsString()));
-                                             });
+  pending_ = context_.parts.packages->Install(base::Bytes(std::move(*parsed->mutable_chaincode_install_package())),
+                                              [this](const Result<std::string>& id) {
+                                                if (!id) return Respond(LifecycleFailure(function_, id.error()));
+                                                ::lifecycle::InstallChaincodeResult result;
+                                                result.set_package_id(*id);
+                                                result.set_label(context_.installed()->labels().at(*id));
+                                                Respond(SuccessResponse(result.SerializeAsString()));
+                                              });
 }
 
 void PackageCall::Read(const std::string& arguments) {
   const auto parsed = ParseLifecycleArguments<::lifecycle::GetInstalledChaincodePackageArgs>(function_, arguments);
   if (!parsed) return Fail(parsed.error());
-  pending_ = context_.parts.packages.Read(parsed->package_id(), [this](Result<std::string> package) {
+  pending_ = context_.parts.packages->Read(parsed->package_id(), [this](Result<std::string> package) {
     if (!package) {
       return Respond(
           LifecycleFailure(function_, base::Wrap(package.error(), "could not load cc install package").error()));
@@ -59,7 +59,7 @@ void PackageCall::Query(const std::string& arguments) {
     const auto parsed = ParseLifecycleArguments<::lifecycle::QueryInstalledChaincodeArgs>(function_, arguments);
     if (!parsed) return Fail(parsed.error());
     package_id_ = parsed->package_id();
-    if (!context_.parts.packages.list()->labels().contains(package_id_)) {
+    if (!context_.installed()->labels().contains(package_id_)) {
       return Fail({.code = base::ErrorCode::kInvalid,
                    .message = fmt::format("could not find chaincode with package id '{}'", package_id_)});
     }
@@ -81,7 +81,7 @@ void PackageCall::FindReferences() {
   const auto invocable = std::make_shared<Result<std::map<std::string, InvocableChaincode>>>();
   pending_ = channel.OpenState(
       [invocable, config = channel.config(), organization = context_.parts.msp->id(),
-       packages = context_.parts.packages.list()](Result<std::shared_ptr<const StateSnapshot>> state) {
+       packages = context_.installed()](Result<std::shared_ptr<const StateSnapshot>> state) {
         // What is not up to date names nothing: it cannot be known now.
         if (state) *invocable = ListInvocable(**state, *config, organization, *packages);
       },
@@ -106,7 +106,7 @@ void PackageCall::Describe() {
     }
     return package;
   };
-  const auto packages = context_.parts.packages.list();
+  const auto packages = context_.installed();
   if (function_ == "QueryInstalledChaincode") {
     return Respond(SuccessResponse(describe(package_id_, packages->labels().at(package_id_)).SerializeAsString()));
   }

@@ -80,7 +80,6 @@ Problem CheckExpiry(const std::string& creator, const KnownCreator& known, base:
 }
 
 Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& terms) {
-  if (terms.time_window == base::Duration::zero()) return {};
   // Times are compared in seconds: a client may state years that nanoseconds cannot represent.
   const std::int64_t stated = header.timestamp().seconds();
   const auto since_1970 = [](base::WallTime time) {
@@ -96,7 +95,8 @@ Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& te
                   Time(shown), Time(terms.now), Period(terms.time_window)));
 }
 
-Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms& terms, Parts& parts) {
+// Without `terms` no time is looked at.
+Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms* terms, Parts& parts) {
   if (auto good = Decode(bytes, parts.signed_proposal, "SignedProposal"); !good) return good;
   const std::string& proposal = parts.signed_proposal.proposal_bytes();
   if (auto good = Decode(proposal, parts.proposal, "Proposal", "failed parsing proposal: "); !good) return good;
@@ -107,16 +107,16 @@ Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms& terms, Part
       !good) {
     return good;
   }
-  if (auto good = CheckExpiry(parts.signature.creator(), terms.known, terms.now); !good && terms.refuses_expired) {
-    return good;
+  if (terms != nullptr && terms->refuses_expired) {
+    if (auto good = CheckExpiry(parts.signature.creator(), terms->known, terms->now); !good) return good;
   }
-  const bool has_window = terms.time_window > base::Duration::zero();
+  const bool has_window = terms != nullptr && terms->time_window > base::Duration::zero();
   if (auto good = Decode(parts.header.channel_header(), parts.channel, "ChannelHeader",
                          has_window ? "failed parsing channel header: " : "");
       !good) {
     return good;
   }
-  return CheckTime(parts.channel, terms);
+  return has_window ? CheckTime(parts.channel, *terms) : Problem();
 }
 
 Problem DecodeInvocation(Parts& parts) {
@@ -161,11 +161,7 @@ Result<msp::IdentityPtr> FindCreator(const ProposalTerms& terms, ByteView identi
         terms.known.asks_much ? validation::Precompute(terms.known.identity->certificate()->public_key()) : nullptr;
     return key == nullptr ? terms.known.identity : terms.known.identity->With(key);
   }
-  if (terms.config != nullptr) return terms.config->msp_manager().Deserialize(identity);
-  const auto parsed = msp::ParseSerializedIdentity(identity);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (parsed->msp_id != terms.own->id()) return base::Fail(base::ErrorCode::kDenied, "not of {}", terms.own->id());
-  return terms.own->Deserialize(parsed->id_bytes);
+  return terms.config == nullptr ? FindMember(*terms.own, identity) : terms.config->msp_manager().Deserialize(identity);
 }
 
 Result<msp::IdentityPtr> CheckCreator(const ProposalTerms& terms, const std::string& channel,
@@ -180,6 +176,26 @@ Result<msp::IdentityPtr> CheckCreator(const ProposalTerms& terms, const std::str
                       (*creator)->msp_id());
   }
   return creator;
+}
+
+Proposal Assemble(const base::Bytes& signed_proposal, Parts& parts) {
+  Proposal proposal{
+      .bytes = signed_proposal,
+      .channel = parts.channel.channel_id(),
+      .transaction_id = parts.channel.tx_id(),
+      .chaincode = parts.extension.chaincode_id().name(),
+      .invoked_chaincode = parts.invocation.chaincode_spec().chaincode_id().name(),
+      .input = std::move(*parts.invocation.mutable_chaincode_spec()->mutable_input()),
+      .request = {.data = base::Bytes(std::move(*parts.signed_proposal.mutable_proposal_bytes())),
+                  .identity = base::Bytes::Copy(parts.signature.creator()),
+                  .signature = base::Bytes::Copy(parts.signed_proposal.signature())},
+      .creator = nullptr,
+      .access = {},
+      .hash = crypto::Sha256({parts.header.channel_header(), parts.header.signature_header(),
+                              wire::FieldWriter().Bytes(1, parts.payload.input()).Take()}),
+  };
+  proposal.input.clear_decorations();
+  return proposal;
 }
 
 // What is behind these fields, from the outside in.
@@ -207,9 +223,18 @@ ProposalTarget TargetOf(ByteView signed_proposal) {
           .creator = std::string(ContentAt(header, {2, 1}))};
 }
 
+Result<Proposal> ParseProposal(const base::Bytes& signed_proposal) {
+  Parts parts;
+  Problem decoded = DecodeHeaders(signed_proposal, nullptr, parts);
+  if (decoded) decoded = DecodeInvocation(parts);
+  if (!decoded) return base::Fail(base::ErrorCode::kInvalid, "{}", decoded.error().message);
+  if (auto good = CheckHeaders(parts); !good) return std::unexpected(good.error());
+  return Assemble(signed_proposal, parts);
+}
+
 std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const ProposalTerms& terms) {
   Parts parts;
-  if (auto good = DecodeHeaders(signed_proposal, terms, parts); !good) return std::unexpected(good.error());
+  if (auto good = DecodeHeaders(signed_proposal, &terms, parts); !good) return std::unexpected(good.error());
   if (auto good = DecodeInvocation(parts); !good) return std::unexpected(good.error());
   const std::string& channel = parts.channel.channel_id();
   if (!channel.empty() && (terms.config == nullptr || terms.config->channel_id() != channel)) {
@@ -217,22 +242,7 @@ std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposa
   }
   const auto refuse = [](const base::Error& error) { return Refuse("error validating proposal: " + error.message); };
   if (auto good = CheckHeaders(parts); !good) return refuse(good.error());
-  Proposal proposal{
-      .bytes = signed_proposal,
-      .channel = channel,
-      .transaction_id = parts.channel.tx_id(),
-      .chaincode = parts.extension.chaincode_id().name(),
-      .invoked_chaincode = parts.invocation.chaincode_spec().chaincode_id().name(),
-      .input = std::move(*parts.invocation.mutable_chaincode_spec()->mutable_input()),
-      .request = {.data = base::Bytes(std::move(*parts.signed_proposal.mutable_proposal_bytes())),
-                  .identity = base::Bytes::Copy(parts.signature.creator()),
-                  .signature = base::Bytes::Copy(parts.signed_proposal.signature())},
-      .creator = nullptr,
-      .access = {},
-      .hash = crypto::Sha256({parts.header.channel_header(), parts.header.signature_header(),
-                              wire::FieldWriter().Bytes(1, parts.payload.input()).Take()}),
-  };
-  proposal.input.clear_decorations();
+  Proposal proposal = Assemble(signed_proposal, parts);
   auto creator = CheckCreator(terms, channel, proposal.request);
   if (!creator) return refuse(creator.error());
   proposal.creator = std::move(*creator);

@@ -58,6 +58,10 @@ struct ProposalTarget {
 // Finds the target of a serialised protos.SignedProposal, which may be malformed. Cheap.
 ProposalTarget TargetOf(base::ByteView signed_proposal);
 
+// Takes a proposal apart and checks its form, but neither its time nor its creator, which stays null. kInvalid with the
+// reason.
+base::Result<Proposal> ParseProposal(const base::Bytes& signed_proposal);
+
 // All that can be said about a proposal without the state of its channel.
 std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const ProposalTerms& terms);
 

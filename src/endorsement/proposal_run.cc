@@ -26,6 +26,13 @@ constexpr int kFirstInternalFailure = 500;
 constexpr char kSystemVersion[] = "syscc";
 constexpr char kPlugin[] = "escc";
 
+// Returns whether a system chaincode answers it without writing anything.
+bool IsQuery(const Proposal& proposal) {
+  if (proposal.chaincode != validation::kLifecycleNamespace) return IsSystemChaincode(proposal.chaincode);
+  const auto& arguments = proposal.input.args();
+  return arguments.empty() || arguments[0].starts_with("Query") || arguments[0].starts_with("Check");
+}
+
 }  // namespace
 
 // ---- Checks
@@ -33,9 +40,9 @@ constexpr char kPlugin[] = "escc";
 void ProposalRun::Start() {
   const ProposalTarget target = TargetOf(signed_proposal_);
   channel_ = target.channel;
-  const Channel* const channel = context_.Find(channel_);
-  if (channel != nullptr) {
-    config_ = channel->config();
+  judged_ = context_.FindFor(target.chaincode, channel_);
+  if (judged_ != nullptr) {
+    config_ = judged_->config();
     if (config_ == nullptr) return Abort(StatusCode::kUnavailable, "the world state is built anew: ask another peer");
   }
   ProposalTerms terms{.own = context_.parts.msp,
@@ -67,6 +74,11 @@ bool ProposalRun::Accept(CheckedProposal proposal) {
     Fail(std::move(proposal.error().message));
     return false;
   }
+  if (!context_.executes() && !IsQuery(**proposal)) {
+    Refuse(StatusCode::kUnimplemented,
+           fmt::format("this peer does not execute chaincode '{}': ask another one", (*proposal)->chaincode));
+    return false;
+  }
   proposal_ = std::move(*proposal);
   outcome_.chaincode = proposal_->chaincode;
   if (config_ != nullptr && proposal_->creator != known_) {
@@ -90,9 +102,11 @@ void ProposalRun::Checked(CheckedProposal proposal) {
 void ProposalRun::OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
   const auto found = std::make_shared<LookUp>(LookUp{.config = config_,
                                                      .organization = context_.parts.msp->id(),
-                                                     .packages = context_.parts.packages.list(),
+                                                     .packages = context_.installed(),
                                                      .known = context_.chaincodes.Find(channel_, chaincode)});
-  pending_ = context_.Find(channel_)->OpenState(
+  if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace)
+    return LookUpId(found, std::move(check));
+  pending_ = judged_->OpenState(
       [found, check = std::move(check)](Result<std::shared_ptr<const StateSnapshot>> state) mutable {
         if (!state) {
           found->readable = std::unexpected(state.error());
@@ -104,16 +118,28 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
       [this, found] { LookedUp(std::move(*found)); });
 }
 
+// What is not simulated neither waits for the newest block nor freezes the state.
+void ProposalRun::LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_function<CheckedProposal()> check) {
+  pending_ = judged_->ReadState(
+      [found, check = std::move(check)](const follower::JudgedState& state) mutable {
+        found->proposal = check();
+        return found->proposal && IsNew(state, *found);
+      },
+      [this, found](bool) { LookedUp(std::move(*found)); });
+}
+
 // An endorsed proposal can be submitted as a transaction: its id must not be taken.
+bool ProposalRun::IsNew(const follower::JudgedState& state, LookUp& found) {
+  const auto is_taken = state.HasTransaction((*found.proposal)->transaction_id);
+  if (!is_taken) found.readable = std::unexpected(is_taken.error());
+  found.is_duplicate = is_taken.value_or(false);
+  return is_taken && !*is_taken;
+}
+
 void ProposalRun::LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& found) {
   const Proposal& proposal = **found.proposal;
   found.simulation = std::make_shared<Simulation>(std::move(state), proposal.transaction_id);
-  const auto is_duplicate = found.simulation->state().HasTransaction(proposal.transaction_id);
-  if (!is_duplicate) {
-    found.readable = std::unexpected(is_duplicate.error());
-  } else if (*is_duplicate) {
-    found.is_duplicate = true;
-  } else if (proposal.access && !IsSystemChaincode(proposal.chaincode)) {
+  if (IsNew(found.simulation->state(), found) && proposal.access && !IsSystemChaincode(proposal.chaincode)) {
     found.invocable = FindChaincode(proposal.chaincode, found);
   }
 }
@@ -136,6 +162,7 @@ void ProposalRun::LookedUp(LookUp found) {
                               base::ToHex(proposal_->request.identity)));
   }
   const bool is_system = IsSystemChaincode(proposal_->chaincode);
+  if (is_system && proposal_->chaincode != validation::kLifecycleNamespace) return Invoke();
   if (!is_system && !proposal_->access) {
     context_.metrics.Denied(channel_, proposal_->chaincode);
     return Refuse(StatusCode::kUnknown, proposal_->access.error().message);
@@ -176,9 +203,14 @@ void ProposalRun::Invoke() {
 }
 
 void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
-  scope_.reset();  // it reads blocks, and nothing that others could read differently
+  scope_.reset();  // what it reads is not recorded
   outcome_.version = kSystemVersion;
-  pending_ = chaincode.Invoke(*proposal_, [this](protos::Response response) { Respond(std::move(response)); });
+  pending_ = chaincode.Invoke(*proposal_, [this](protos::Response response) {
+    if (response.status() == SystemChaincode::kUnimplemented)
+      return Refuse(StatusCode::kUnimplemented, response.message());
+    if (response.status() == SystemChaincode::kUnavailable) return Refuse(StatusCode::kUnavailable, response.message());
+    Respond(std::move(response));
+  });
 }
 
 void ProposalRun::InvokeLifecycle() {
@@ -259,7 +291,7 @@ void ProposalRun::Finish() {
       if (!sets) return std::unexpected(sets.error());
       endorsement.private_sets = std::move(*sets);
     }
-    endorsement.signature = sign(endorsement.payload + identity.ToString());
+    if (sign) endorsement.signature = sign(endorsement.payload + identity.ToString());
     return endorsement;
   };
   auto done = [this](Result<Endorsement> endorsement) {
@@ -275,12 +307,17 @@ void ProposalRun::Finished(Endorsement endorsement) {
   response_.set_payload(std::move(endorsement.payload));
   if (scope_ != nullptr) *response_.mutable_interest() = std::move(endorsement.interest);
   if (outcome_.response.status() >= kFirstInternalFailure) return Answer();
+  if (!context_.executes()) {
+    pending_ = context_.parts.crypto->Sign(base::Bytes(response_.payload() + context_.parts.identity.ToString()),
+                                           [this](const Result<base::Bytes>& signature) { Endorse(signature); });
+    return;
+  }
   if (endorsement.private_sets.empty()) return Endorse(endorsement.signature);
   for (DistributedSet& set : endorsement.private_sets) {
     set.client = proposal_->request.identity.ToString();
     set.client_organization = proposal_->creator->msp_id();
   }
-  pending_ = context_.parts.private_sets.Distribute(
+  pending_ = context_.parts.private_sets->Distribute(
       channel_, proposal_->transaction_id, height_, std::move(endorsement.private_sets),
       [this, signature = std::move(endorsement.signature)](const Result<void>& done) {
         if (done) return Endorse(signature);

@@ -66,7 +66,9 @@ class ProposalRun {
   bool Accept(CheckedProposal proposal);
   // `check` runs on a worker, and is about a proposal for `chaincode`.
   void OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check);
+  void LookUpId(const std::shared_ptr<LookUp>& found, std::move_only_function<CheckedProposal()> check);
   // These run on a worker.
+  static bool IsNew(const follower::JudgedState& state, LookUp& found);
   static void LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& found);
   static base::Result<InvocableChaincode> FindChaincode(const std::string& name, const LookUp& found);
   void LookedUp(LookUp found);
@@ -91,6 +93,7 @@ class ProposalRun {
   base::Bytes signed_proposal_;
   std::move_only_function<void(base::UnaryResult)> answer_;
   std::string channel_;           // the channel that it names
+  Channel* judged_ = nullptr;     // that channel; null if it is not served
   msp::ChannelConfigPtr config_;  // that channel's configuration
   msp::IdentityPtr known_;        // the creator, if its earlier proposals were valid
   std::shared_ptr<const Proposal> proposal_;

@@ -57,17 +57,16 @@ Result<std::string> CollectionHistory::PackageBefore(ByteView chaincode, std::ui
 }
 
 Result<std::vector<std::string>> CollectionHistory::Chaincodes() const {
-  if (blocks_.state() == nullptr) return Fail(ErrorCode::kUnavailable, "the world state cannot be read at the moment");
   std::set<std::string> names;
-  auto scanned = blocks_.state()->Scan(validation::kLifecycleNamespace, kFieldsPrefix, kFieldsEnd,
-                                       [&](ByteView key, const state::StoredValue&) {
-                                         key.remove_prefix(kFieldsPrefix.size());
-                                         if (key.ends_with(kSequenceSuffix))
-                                           names.emplace(key.substr(0, key.size() - kSequenceSuffix.size()));
-                                         return true;
-                                       });
+  auto scanned = blocks_.Scan(validation::kLifecycleNamespace, kFieldsPrefix, kFieldsEnd,
+                              [&](ByteView key, const state::StoredValue&) {
+                                key.remove_prefix(kFieldsPrefix.size());
+                                if (key.ends_with(kSequenceSuffix))
+                                  names.emplace(key.substr(0, key.size() - kSequenceSuffix.size()));
+                                return true;
+                              });
   if (!scanned) return std::unexpected(scanned.error());
-  scanned = blocks_.state()->Scan(validation::kLegacyNamespace, {}, {}, [&](ByteView key, const state::StoredValue&) {
+  scanned = blocks_.Scan(validation::kLegacyNamespace, {}, {}, [&](ByteView key, const state::StoredValue&) {
     if (!key.ends_with(kLegacySuffix)) names.emplace(key);
     return true;
   });
@@ -105,9 +104,9 @@ Result<const CollectionHistory::Definitions*> CollectionHistory::Find(ByteView c
 Result<void> CollectionHistory::AddDefinitions(ByteView name_space, const std::string& definition_key,
                                                const std::string& package_key, const PackagePtr& earlier,
                                                Definitions& definitions) const {
-  const auto defined = WritesOf(name_space, definition_key);
+  const auto defined = blocks_.VersionsOf(name_space, definition_key, SIZE_MAX);
   if (!defined) return std::unexpected(defined.error());
-  const auto written = WritesOf(name_space, package_key);
+  const auto written = blocks_.VersionsOf(name_space, package_key, SIZE_MAX);
   if (!written) return std::unexpected(written.error());
   std::vector<std::shared_ptr<Package>> packages;
   for (const state::Version& version : *written) {
@@ -122,18 +121,6 @@ Result<void> CollectionHistory::AddDefinitions(ByteView name_space, const std::s
   for (const state::Version& version : *defined) add(version.block);
   for (const state::Version& version : *written) add(version.block);
   return {};
-}
-
-// Newest first.
-Result<std::vector<state::Version>> CollectionHistory::WritesOf(ByteView name_space, const std::string& key) const {
-  if (blocks_.state() == nullptr) return Fail(ErrorCode::kUnavailable, "the world state cannot be read at the moment");
-  std::vector<state::Version> versions;
-  const auto read = blocks_.state()->HistoryOf(name_space, key, [&](const state::Version& version) {
-    if (version.block < blocks_.height()) versions.push_back(version);
-    return true;
-  });
-  if (!read) return std::unexpected(read.error());
-  return versions;
 }
 
 Result<std::string> CollectionHistory::ReadPackage(const Package& package) const {

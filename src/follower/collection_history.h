@@ -48,7 +48,6 @@ class CollectionHistory {
   base::Result<void> AddDefinitions(base::ByteView name_space, const std::string& definition_key,
                                     const std::string& package_key, const PackagePtr& earlier,
                                     Definitions& definitions) const;
-  base::Result<std::vector<state::Version>> WritesOf(base::ByteView name_space, const std::string& key) const;
   base::Result<std::string> ReadPackage(const Package& package) const;
 
   JudgedBlocks blocks_;

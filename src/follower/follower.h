@@ -98,7 +98,9 @@ class Follower {
         std::move(done));
   }
   // Returns the blocks that are judged now, for jobs that read on their own.
-  JudgedBlocks blocks() const { return {ledger_.reader(), state_, chain_.height}; }
+  JudgedBlocks blocks() const { return {ledger_.reader(), state_, chain_.height, ledger_.first_block()}; }
+  const ledger::Ledger& ledger() const { return ledger_; }
+  const base::Environment& environment() const { return environment_; }
 
   // Holds the state at `height` when it gets there, for a caller that needs the state of that moment, until this is
   // called with another height. Meaningful from reach() on.

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "follower/collection_history.h"
 #include "ledger/block.h"
 #include "wire/field_writer.h"
 
@@ -17,6 +18,10 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kCommitHashSlot = 4;
+
+std::unexpected<base::Error> NotOpen() {
+  return Fail(ErrorCode::kUnavailable, "the world state cannot be read at the moment");
+}
 
 void SetSlot(std::vector<base::ByteView>& metadata, std::size_t slot, base::ByteView content) {
   if (slot >= metadata.size() && content.empty()) return;
@@ -45,7 +50,7 @@ Result<Bytes> JudgedBlocks::Fill(const Bytes& block) const {
   if (!view) return std::unexpected(view.error());
   const std::uint64_t number = view->header.number;
   if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not judged yet", number);
-  if (state_ == nullptr) return Fail(ErrorCode::kUnavailable, "the world state cannot be read at the moment");
+  if (state_ == nullptr) return NotOpen();
   const auto verdict = state_->store.VerdictOf(number);
   if (!verdict) return std::unexpected(verdict.error());
   if (!*verdict) return Fail(ErrorCode::kCorrupt, "the world state does not know what became of block {}", number);
@@ -85,14 +90,64 @@ Result<Bytes> JudgedBlocks::ReadByTransactionId(base::ByteView id) const {
 }
 
 Result<JudgedBlocks> JudgedBlocks::AtOneMoment() const {
-  if (state_ == nullptr) return Fail(ErrorCode::kUnavailable, "the world state cannot be read at the moment");
+  if (state_ == nullptr) return NotOpen();
   auto snapshot = state_->index->TakeSnapshot();
   if (!snapshot) return std::unexpected(snapshot.error());
   auto state = std::make_shared<const OpenState>(state_, std::move(*snapshot));
   const auto savepoint = state->store.ReadSavepoint();
   if (!savepoint) return std::unexpected(savepoint.error());
   if (!*savepoint) return Fail(ErrorCode::kUnavailable, "no block is judged yet");
-  return JudgedBlocks(blocks_, std::move(state), (*savepoint)->block + 1);
+  return JudgedBlocks(blocks_, std::move(state), (*savepoint)->block + 1, first_block_);
+}
+
+Result<std::shared_ptr<const JudgedState>> JudgedBlocks::Freeze() const {
+  auto moment = AtOneMoment();
+  if (!moment) return std::unexpected(moment.error());
+  return std::make_shared<const JudgedBlocks>(std::move(*moment));
+}
+
+const SnapshotInfo* JudgedBlocks::beginning() const {
+  if (state_ == nullptr) return nullptr;
+  const OpenState& whole = state_->origin == nullptr ? *state_ : *state_->origin;
+  return whole.beginning ? &*whole.beginning : nullptr;
+}
+
+Result<bool> JudgedBlocks::HasTransaction(base::ByteView id) const {
+  const auto found = FindTransaction(id);
+  if (found) return true;
+  if (found.error().code != ErrorCode::kNotFound) return std::unexpected(found.error());
+  return state_ == nullptr ? NotOpen() : state_->store.HasSnapshotId(id);
+}
+
+Result<std::optional<state::StoredValue>> JudgedBlocks::Get(base::ByteView name_space, base::ByteView key) const {
+  return state_ == nullptr ? NotOpen() : state_->store.Get(name_space, key);
+}
+
+Result<void> JudgedBlocks::Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
+                                const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const {
+  return state_ == nullptr ? NotOpen() : state_->store.Scan(name_space, start, end, visit);
+}
+
+Result<std::vector<state::ExpiringKey>> JudgedBlocks::ExpiringAt(std::uint64_t block) const {
+  return state_ == nullptr ? NotOpen() : state_->store.ExpiringAt(block);
+}
+
+Result<std::vector<state::Version>> JudgedBlocks::VersionsOf(base::ByteView chaincode, base::ByteView key,
+                                                             std::size_t max) const {
+  if (state_ == nullptr) return NotOpen();
+  std::vector<state::Version> versions;
+  const auto scanned = state_->store.HistoryOf(chaincode, key, [&](const state::Version& version) {
+    if (version.block < height_) versions.push_back(version);
+    return versions.size() < max;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return versions;
+}
+
+Result<std::vector<std::string>> JudgedBlocks::Chaincodes() const { return CollectionHistory(*this).Chaincodes(); }
+
+Result<std::string> JudgedBlocks::CollectionsFor(base::ByteView chaincode, std::uint64_t block) const {
+  return CollectionHistory(*this).PackageBefore(chaincode, block);
 }
 
 Result<std::vector<Bytes>> JudgedBlocks::ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const {

@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
+#include "follower/judged_state.h"
 #include "follower/snapshot_info.h"
 #include "ledger/block_store.h"
 #include "state/state_store.h"
@@ -38,39 +39,46 @@ struct OpenState {
 base::Result<base::Bytes> WithVerdict(const base::Bytes& block, const state::BlockVerdict& verdict);
 
 // A value: copy it into jobs, any thread. All calls block on the disk.
-class JudgedBlocks {
+class JudgedBlocks : public JudgedState {
  public:
-  // `state` knows the blocks below `height`; null if it is not open.
-  JudgedBlocks(ledger::BlockReader blocks, std::shared_ptr<const OpenState> state, std::uint64_t height)
-      : blocks_(std::move(blocks)), state_(std::move(state)), height_(height) {}
+  // `state` knows the blocks below `height`; null if it is not open. `first_block` is that of the ledger.
+  JudgedBlocks(ledger::BlockReader blocks, std::shared_ptr<const OpenState> state, std::uint64_t height,
+               std::uint64_t first_block = 0)
+      : blocks_(std::move(blocks)), state_(std::move(state)), height_(height), first_block_(first_block) {}
 
-  // These read like BlockReader. They fail with kNotFound for what is not judged, kUnavailable while the state is not
-  // open, kInvalid for a transaction of before the snapshot with which the chain begins.
-  base::Result<base::Bytes> Read(std::uint64_t number) const;
-  base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
-  base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const;
-  // The first transaction with this id; kNotFound if no judged block has it.
-  base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const;
+  std::uint64_t height() const override { return height_; }
+  std::uint64_t first_block() const override {
+    return beginning() == nullptr ? first_block_ : beginning()->last_block + 1;
+  }
+  const SnapshotInfo* beginning() const override;
+  base::Result<std::shared_ptr<const JudgedState>> Freeze() const override;
+  base::Result<base::Bytes> Read(std::uint64_t number) const override;
+  base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const override;
+  base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const override;
+  base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const override;
+  base::Result<bool> HasTransaction(base::ByteView id) const override;
+  base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
+  base::Result<void> Scan(
+      base::ByteView name_space, base::ByteView start, base::ByteView end,
+      const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const override;
+  base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
+  base::Result<std::vector<state::Version>> VersionsOf(base::ByteView chaincode, base::ByteView key,
+                                                       std::size_t max) const override;
+  base::Result<std::vector<std::string>> Chaincodes() const override;
+  base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override;
 
-  // Each id that a transaction in these blocks has, valid or not, once; ascending by length, then bytewise, until
-  // `visit` returns false, which must not use the ledger. Those that came with a snapshot are in the state.
+  // Visits each id that a transaction in these blocks has, valid or not, once; ascending by length, then bytewise,
+  // until `visit` returns false, which must not use the ledger. The ids that came with a snapshot are in the state.
   base::Result<void> ScanTransactionIds(const std::function<bool(base::ByteView id)>& visit) const;
 
-  // Returns a view that ends at another height, below which all blocks are judged.
-  JudgedBlocks Until(std::uint64_t height) const { return {blocks_, state_, height}; }
-  // The blocks up to the last one that the state has by now, with that state: neither changes any more. Holding it does
-  // not delay what is judged meanwhile. kUnavailable before the first block, and while the state is not open.
+  // Returns the blocks below another height, which must all be judged.
+  JudgedBlocks Until(std::uint64_t height) const { return {blocks_, state_, height, first_block_}; }
+  // Returns what Freeze does, as a value. kUnavailable before the first block, and while the state is not open.
   base::Result<JudgedBlocks> AtOneMoment() const;
-  // The store of the state that results from the blocks below the height; it may have grown since. Null while it is not
-  // open.
+  // Returns the store of the world state, which may have grown beyond the height. Null while it is not open.
   const state::StateStore* state() const { return state_ == nullptr ? nullptr : &state_->store; }
-  // The snapshot with which the chain begins. Null if there is none, or while the state is not open.
-  const SnapshotInfo* beginning() const {
-    return state_ == nullptr || !state_->beginning ? nullptr : &*state_->beginning;
-  }
-  std::uint64_t height() const { return height_; }
 
-  // Reads blocks `first` to `last`, both included and in the ledger, for other peers: both slots are empty where
+  // Reads blocks for other peers: first to last, both included, which are in the ledger. Both slots are empty where
   // nothing is known. Stops as Ledger::ReadBlocks does.
   base::Result<std::vector<base::Bytes>> ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
 
@@ -80,6 +88,7 @@ class JudgedBlocks {
   ledger::BlockReader blocks_;
   std::shared_ptr<const OpenState> state_;
   std::uint64_t height_;
+  std::uint64_t first_block_;
 };
 
 }  // namespace grapevine::follower

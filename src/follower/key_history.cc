@@ -1,5 +1,6 @@
 #include "follower/key_history.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -11,33 +12,20 @@ namespace grapevine::follower {
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
+using validation::KeyChange;
 using validation::KeyHistory;
 
-Result<KeyHistory> ReadKeyHistory(const JudgedBlocks& blocks, base::ByteView chaincode, base::ByteView key,
-                                  const KeyHistoryLimits& limits) {
-  if (blocks.state() == nullptr) return Fail(ErrorCode::kUnavailable, "the world state is not open");
-  std::vector<state::Version> versions;
-  const auto scanned = blocks.state()->HistoryOf(chaincode, key, [&](const state::Version& version) {
-    if (version.block < blocks.height()) versions.push_back(version);
-    return versions.size() <= limits.max_changes;
-  });
-  if (!scanned) return std::unexpected(scanned.error());
-  const auto genesis = blocks.state()->VerdictOf(0);
-  KeyHistory history{.changes = {}, .is_complete = genesis && *genesis};
-  std::size_t value_bytes = 0;
+Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode, base::ByteView key,
+                                                        std::span<const state::Version> versions,
+                                                        std::size_t max_bytes) const {
+  std::vector<KeyChange> changes;
+  std::size_t bytes = 0;
   base::Bytes block;
-  std::optional<ledger::BlockView> view;  // the parsed block
+  std::optional<ledger::BlockView> view;  // borrows from the block
   for (const state::Version& version : versions) {
-    if (history.changes.size() == limits.max_changes || value_bytes > limits.max_value_bytes) {
-      history.is_complete = false;
-      break;
-    }
+    if (bytes > max_bytes) break;
     if (!view || view->header.number != version.block) {
-      auto read = blocks.Read(version.block);
-      if (!read && read.error().code == ErrorCode::kNotFound) {  // the ledger begins later than the state
-        history.is_complete = false;
-        break;
-      }
+      auto read = Read(version.block);
       if (!read) return std::unexpected(read.error());
       block = std::move(*read);
       auto parsed = ledger::ParseBlock(block);
@@ -47,11 +35,22 @@ Result<KeyHistory> ReadKeyHistory(const JudgedBlocks& blocks, base::ByteView cha
     if (version.transaction >= view->transactions.size()) {
       return Fail(ErrorCode::kCorrupt, "block {} does not have transaction {}", version.block, version.transaction);
     }
-    history.changes.push_back(
-        validation::FindKeyChange(view->transactions[version.transaction], chaincode, key, version));
-    if (history.changes.back().value) value_bytes += history.changes.back().value->size();
+    changes.push_back(validation::FindKeyChange(view->transactions[version.transaction], chaincode, key, version));
+    if (changes.back().value) bytes += changes.back().value->size();
   }
-  return history;
+  return changes;
+}
+
+Result<KeyHistory> ReadKeyHistory(const JudgedState& state, base::ByteView chaincode, base::ByteView key,
+                                  const KeyHistoryLimits& limits) {
+  // One more than the limit shows whether the history goes on.
+  const auto versions = state.VersionsOf(chaincode, key, std::max(limits.max_changes, limits.max_changes + 1));
+  if (!versions) return std::unexpected(versions.error());
+  const auto newest = std::span(*versions).first(std::min(versions->size(), limits.max_changes));
+  auto changes = state.ReadChanges(chaincode, key, newest, limits.max_value_bytes);
+  if (!changes) return std::unexpected(changes.error());
+  const bool is_complete = state.first_block() == 0 && changes->size() == versions->size();
+  return KeyHistory{.changes = std::move(*changes), .is_complete = is_complete};
 }
 
 }  // namespace grapevine::follower

@@ -17,7 +17,7 @@ struct KeyHistoryLimits {
 };
 
 // Blocks on the disk. kUnavailable while the state is not open.
-base::Result<validation::KeyHistory> ReadKeyHistory(const JudgedBlocks& blocks, base::ByteView chaincode,
+base::Result<validation::KeyHistory> ReadKeyHistory(const JudgedState& state, base::ByteView chaincode,
                                                     base::ByteView key, const KeyHistoryLimits& limits = {});
 
 }  // namespace grapevine::follower

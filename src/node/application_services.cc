@@ -76,18 +76,18 @@ void ApplicationServices::Add(const std::string& channel, Offered& offered) {
   }
   std::optional<privatedata::CommittedReader> private_data;
   if (offered.private_blocks != nullptr) private_data = offered.private_blocks->reader();
-  offered.judged.emplace(offered.follower, std::move(private_data));
+  offered.judged = std::make_unique<FollowedChannel>(offered.follower, std::move(private_data));
   events_->AddChannel(channel, *offered.judged, offered.private_blocks);
-  queries_->AddChannel(channel, *offered.judged, &*offered.judged);
+  queries_->AddChannel(channel, *offered.judged);
   if (chaincodes_ && offered.more.endorsed) {
     chaincodes_->AddChannel(channel, offered.follower, *offered.more.endorsed);
   }
   if (gateway_) {
     gateway_->AddChannel(channel, *offered.judged, offered.members,
-                         {.state = &*offered.judged, .orderers = offered.more.orderers});
+                         {.state = offered.judged.get(), .orderers = offered.more.orderers});
   }
   if (discovery_ && offered.members != nullptr) {
-    discovery_->AddChannel(channel, *offered.judged, *offered.judged, *offered.members);
+    discovery_->AddChannel(channel, *offered.judged, *offered.members);
   }
   environment_.log.Info("channel {}: applications get its blocks and queries, {} blocks are judged", channel,
                         offered.judged->height());
@@ -95,8 +95,8 @@ void ApplicationServices::Add(const std::string& channel, Offered& offered) {
 
 void ApplicationServices::OfferQueries() {
   if (queries_ || stopped_) return;
-  queries_ = std::make_unique<services::Endorser>(environment_, server_, identity_, query_config_,
-                                                  chaincodes_ ? &chaincodes_->endorser() : nullptr, more_.control);
+  queries_ = std::make_unique<services::ProposalService>(
+      environment_, server_, identity_, query_config_, chaincodes_ ? &chaincodes_->endorser() : nullptr, more_.control);
 }
 
 void ApplicationServices::Remove(const std::string& channel, Offered& offered) {

@@ -85,7 +85,7 @@ class ApplicationServices {
     const services::Members* members;
     HeldPrivateBlocks* private_blocks;
     ChannelSources more;
-    std::optional<FollowedChannel> judged{};  // nothing: not offered yet
+    std::unique_ptr<FollowedChannel> judged{};  // null: not offered yet
     base::Handle growth{};
   };
 
@@ -110,9 +110,9 @@ class ApplicationServices {
   std::map<std::string, Offered> channels_;
   // Null before the first channel.
   std::unique_ptr<services::BlockEvents> events_;
-  std::unique_ptr<services::Endorser> queries_;     // and after Stop; but for OfferQueries
-  std::unique_ptr<services::Gateway> gateway_;      // and without transport; asks queries_
-  std::unique_ptr<services::Discovery> discovery_;  // but for ShowPeers; and after Stop, or if it is off
+  std::unique_ptr<services::ProposalService> queries_;  // and after Stop; but for OfferQueries
+  std::unique_ptr<services::Gateway> gateway_;          // and without transport; asks queries_
+  std::unique_ptr<services::Discovery> discovery_;      // but for ShowPeers; and after Stop, or if it is off
 };
 
 }  // namespace grapevine::node

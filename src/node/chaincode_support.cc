@@ -45,13 +45,13 @@ void ChaincodeSupport::AddChannel(const std::string& name, follower::Follower& f
     private_data = parts.private_data->reader();
     private_sets_.AddChannel(name, *parts.private_data);
   }
-  Served& served = channels_
-                       .try_emplace(name, Served{.follower = follower,
-                                                 .channel = EndorsedChannel(environment_.executor, follower,
-                                                                            parts.ledger, std::move(private_data)),
-                                                 .advertise = std::move(parts.advertise)})
-                       .first->second;
-  endorser_.AddChannel(name, served.channel);
+  Served& served =
+      channels_
+          .try_emplace(name, Served{.follower = follower,
+                                    .channel = std::make_unique<FollowedChannel>(follower, std::move(private_data)),
+                                    .advertise = std::move(parts.advertise)})
+          .first->second;
+  endorser_.AddChannel(name, *served.channel);
   served.growth = follower.OnGrowth([this, name] { Look(name); });
   Look(name);
 }

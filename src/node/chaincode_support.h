@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,7 @@
 #include "endorsement/invocable.h"
 #include "follower/follower.h"
 #include "ledger/ledger.h"
-#include "node/endorsed_channel.h"
+#include "node/followed_channel.h"
 #include "node/private_set_distributor.h"
 #include "privatedata/private_data.h"
 #include "services/queries/endorser.h"
@@ -69,7 +70,7 @@ class ChaincodeSupport {
  private:
   struct Served {
     const follower::Follower& follower;
-    EndorsedChannel channel;
+    std::unique_ptr<FollowedChannel> channel;
     std::function<void(std::vector<wire::Chaincode>)> advertise;
     std::optional<Invocable> invocable{};
     bool looking = false;  // or pausing

@@ -1,57 +1,50 @@
-// What a follower has judged, as the services for applications see it.
+// Keeps a judged channel where its follower stands.
 #pragma once
 
+#include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 
 #include "follower/follower.h"
-#include "privatedata/committed_store.h"
-#include "services/judged_channel.h"
-#include "services/judged_state.h"
+#include "follower/judged_channel.h"
+#include "privatedata/committed_values.h"
 
 namespace grapevine::node {
 
-// Where the follower stood at the last Refresh. One executor.
-class FollowedChannel : public services::JudgedChannel, public services::JudgedState {
+// One executor.
+class FollowedChannel : public follower::JudgedChannel {
  public:
-  // Borrows the follower, whose height is not 0. `private_data`: what is held here; nothing: nothing is.
+  // Borrows the follower. Without `private_data` no private values are held.
   explicit FollowedChannel(follower::Follower& follower,
                            std::optional<privatedata::CommittedReader> private_data = std::nullopt)
-      : follower_(follower), private_data_(std::move(private_data)) {
-    if (const follower::SnapshotInfo* beginning = follower_.blocks().beginning()) {
-      snapshot_block_ = {.hash = beginning->last_block_hash, .previous_hash = beginning->previous_block_hash};
-    }
+      : JudgedChannel(
+            follower.environment(),
+            [&follower, sets = std::move(private_data)] {
+              return std::make_unique<privatedata::HeldState>(follower.blocks(), sets);
+            },
+            [this] { return CurrentHeight(); }),
+        follower_(follower),
+        growth_(follower.OnGrowth([this] { Refresh(); })) {
     Refresh();
   }
 
-  // The follower has grown. False if it builds its state anew: then this object is no judged channel any more.
-  bool Refresh();
-
-  std::uint64_t height() const override { return height_; }
-  base::Handle OnGrowth(std::function<void()> grown) override { return follower_.OnGrowth(std::move(grown)); }
-  base::Handle ReadBlock(std::uint64_t number, services::Done<base::Bytes> done) override {
-    return follower_.ReadBlock(number, std::move(done));
+  // Moves on to the follower's height. Returns false, and stays, while the follower builds its state anew.
+  bool Refresh() {
+    if (is_rebuilt()) return false;
+    Advance({follower_.height(), follower_.first_block(), follower_.config(), follower_.config_number()});
+    return true;
   }
-  base::Handle ReadBlockByHash(std::string header_hash, services::Done<base::Bytes> done) override {
-    return follower_.ReadBlockByHash(std::move(header_hash), std::move(done));
-  }
-  base::Handle ReadBlockByTransactionId(std::string id, services::Done<base::Bytes> done) override {
-    return follower_.ReadBlockByTransactionId(std::move(id), std::move(done));
-  }
-  base::Handle ReadState(services::StateJob job, services::Done<base::Bytes> done) override;
-  msp::ChannelConfigPtr config() const override { return config_; }
-  std::uint64_t config_number() const override { return config_number_; }
-  std::uint64_t first_block() const override { return follower_.first_block(); }
-  std::optional<services::SnapshotBlock> snapshot_block() const override { return snapshot_block_; }
 
  private:
+  bool is_rebuilt() const { return follower_.height() < JudgedChannel::height(); }
+  std::optional<std::uint64_t> CurrentHeight() const {
+    const std::uint64_t stored = follower_.ledger().height();
+    const bool is_near = follower_.height() >= stored || follower_.status().state == follower::FollowerState::kCurrent;
+    return is_near && !is_rebuilt() ? std::optional(stored) : std::nullopt;
+  }
+
   follower::Follower& follower_;
-  std::optional<privatedata::CommittedReader> private_data_;
-  std::optional<services::SnapshotBlock> snapshot_block_;
-  std::uint64_t height_ = 0;
-  msp::ChannelConfigPtr config_;
-  std::uint64_t config_number_ = 0;
+  base::Handle growth_;
 };
 
 }  // namespace grapevine::node

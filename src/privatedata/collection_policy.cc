@@ -8,6 +8,7 @@
 #include "msp/serialized_identity.h"
 #include "peer/collection.pb.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/policy_resolver.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::privatedata {
@@ -57,19 +58,6 @@ Result<std::string> PolicyOf(const ::protos::StaticCollectionConfig& config) {
   return policy;
 }
 
-// Returns the terms of an organisation's implicit collection.
-CollectionTerms OwnCollection(const std::string& organization) {
-  ::common::MSPRole role;
-  role.set_msp_identifier(organization);
-  role.set_role(::common::MSPRole::MEMBER);
-  ::common::SignaturePolicyEnvelope policy;
-  auto* any = policy.mutable_rule()->mutable_n_out_of();
-  any->set_n(1);
-  any->add_rules()->set_signed_by(0);
-  policy.add_identities()->set_principal(role.SerializeAsString());
-  return {.member_policy = policy.SerializeAsString(), .organizations = {organization}, .block_to_live = 0};
-}
-
 }  // namespace
 
 Result<std::string> MemberPolicy(base::ByteView collection_configs, base::ByteView collection) {
@@ -115,7 +103,8 @@ Result<CollectionTerms> ReadCollection(base::ByteView collection_configs, base::
 
 std::optional<CollectionTerms> FindCollection(base::ByteView collection_configs, base::ByteView collection) {
   if (collection.starts_with(validation::kImplicitCollectionPrefix)) {
-    return OwnCollection(std::string(collection.substr(validation::kImplicitCollectionPrefix.size())));
+    const std::string owner(collection.substr(validation::kImplicitCollectionPrefix.size()));
+    return CollectionTerms{.member_policy = validation::MembersPolicy(1, {owner}), .organizations = {owner}};
   }
   auto terms = ReadCollection(collection_configs, collection);
   if (!terms) return std::nullopt;

@@ -28,6 +28,10 @@ Result<std::optional<::kvrwset::KVRWSet>> ReadWrites(const CommittedReader& sets
   return writes;
 }
 
+std::unexpected<base::Error> StoreIsOpening() {
+  return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened");
+}
+
 }  // namespace
 
 Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteView collection, ByteView key) const {
@@ -103,6 +107,29 @@ Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, Byte
     if (!visit(key, value)) break;
   }
   return {};
+}
+
+Result<std::shared_ptr<const follower::JudgedState>> HeldState::Freeze() const {
+  auto moment = AtOneMoment();
+  if (!moment) return std::unexpected(moment.error());
+  return std::make_shared<const HeldState>(std::move(*moment), sets_);
+}
+
+Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t block) const {
+  if (!collections_) collections_.emplace(*this);
+  return collections_->PackageBefore(chaincode, block);
+}
+
+Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
+  if (!sets_) return std::nullopt;
+  return sets_->IsOpen() ? CommittedValues(*sets_, *this).Find(chaincode, collection, key) : StoreIsOpening();
+}
+
+Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
+                                    const VisitPrivate& visit) const {
+  if (!sets_) return {};
+  return sets_->IsOpen() ? CommittedValues(*sets_, *this).Scan(chaincode, collection, start, end, visit)
+                         : StoreIsOpening();
 }
 
 }  // namespace grapevine::privatedata

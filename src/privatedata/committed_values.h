@@ -4,18 +4,17 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "follower/collection_history.h"
 #include "privatedata/committed_store.h"
 #include "state/state_reader.h"
 
 namespace grapevine::privatedata {
 
-struct KeyValue {
-  std::string value;
-  state::Version version;  // the hashed key's version, unless the value is an older one
-};
+using KeyValue = follower::PrivateValue;
 
 // The world state says which keys there are, and what their values hash to; the values are in the sets that are held.
 // Any thread; all calls block on the disk.
@@ -35,6 +34,26 @@ class CommittedValues {
  private:
   const CommittedReader& sets_;
   const state::StateReader& state_;
+};
+
+// The judged state together with the private values that this peer holds. It serves one job or one simulation, and
+// remembers the collections that it has looked up.
+class HeldState final : public follower::JudgedBlocks {
+ public:
+  // Without `sets` no values are held.
+  explicit HeldState(follower::JudgedBlocks blocks, std::optional<CommittedReader> sets = std::nullopt)
+      : JudgedBlocks(std::move(blocks)), sets_(std::move(sets)) {}
+
+  base::Result<std::shared_ptr<const JudgedState>> Freeze() const override;
+  base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override;
+  base::Result<std::optional<KeyValue>> ReadPrivate(base::ByteView chaincode, base::ByteView collection,
+                                                    base::ByteView key) const override;
+  base::Result<void> ScanPrivate(base::ByteView chaincode, base::ByteView collection, base::ByteView start,
+                                 base::ByteView end, const VisitPrivate& visit) const override;
+
+ private:
+  std::optional<CommittedReader> sets_;
+  mutable std::optional<follower::CollectionHistory> collections_;
 };
 
 }  // namespace grapevine::privatedata

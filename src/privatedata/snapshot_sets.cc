@@ -20,6 +20,26 @@ namespace {
 
 constexpr std::size_t kHashSize = 32;
 
+// A key of a collection as every peer knows it.
+struct HashedKey {
+  std::string key_hash;
+  std::uint64_t block = 0;  // of the transaction that wrote it last
+  std::uint64_t transaction = 0;
+};
+
+// Lists the keys that a collection has now, ascending, behind the one with the hash `after`; `max` at most.
+Result<std::vector<HashedKey>> ListKeys(const CommittedChain& chain, const CollectionName& name,
+                                        const std::string& after, std::size_t max) {
+  std::vector<HashedKey> keys;
+  const auto scanned = chain.Scan(state::HashedNamespace(name.first, name.second), after.empty() ? after : after + '\0',
+                                  {}, [&](ByteView key, const state::StoredValue& value) {
+                                    keys.push_back({std::string(key), value.version.block, value.version.transaction});
+                                    return keys.size() < max;
+                                  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return keys;
+}
+
 // Lists the collections that are defined now, and the organisation's implicit collection of each chaincode, in
 // ascending order.
 Result<std::vector<CollectionName>> ListCollections(CommittedChain& chain, const std::string& organization) {
@@ -139,7 +159,7 @@ Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, CommittedC
   std::size_t left = max_keys;
   auto next = std::ranges::lower_bound(*collections, collection);
   for (; next != collections->end() && left > 0; ++next) {
-    const auto keys = chain.KeysOf(next->first, next->second, *next == collection ? after : std::string(), left);
+    const auto keys = ListKeys(chain, *next, *next == collection ? after : std::string(), left);
     if (!keys) return std::unexpected(keys.error());
     for (const HashedKey& key : *keys) {
       if (key.block >= chain.first_block()) continue;
@@ -156,13 +176,13 @@ Result<std::optional<VerifiedSet>> VerifySnapshotSet(const CommittedStore& store
                                                      const SetPlace& place, const MissingRecord& record,
                                                      ByteView rwset) {
   // What the state has of this transaction: the keys that the record knows, and those that the set names.
-  std::map<std::string, HashedKey, std::less<>> keys;
+  std::map<std::string, std::string, std::less<>> keys;  // the hashes of key and value
   Result<void> looked_up;
   const auto look_up = [&](ByteView key_hash) {
-    auto key = chain.KeyOf(place.chaincode, place.collection, key_hash);
+    auto key = chain.Get(state::HashedNamespace(place.chaincode, place.collection), key_hash);
     if (!key) looked_up = std::unexpected(key.error());
-    if (key && *key && (*key)->block == place.block && (*key)->transaction == place.transaction) {
-      keys.insert_or_assign(std::string(key_hash), std::move(**key));
+    if (key && *key && (*key)->version == state::Version{place.block, place.transaction}) {
+      keys.insert_or_assign(std::string(key_hash), std::move((*key)->value));
     }
   };
   for (ByteView known = record.facts.key_hashes; known.size() >= kHashSize; known.remove_prefix(kHashSize)) {
@@ -176,10 +196,10 @@ Result<std::optional<VerifiedSet>> VerifySnapshotSet(const CommittedStore& store
   writes.reserve(keys.size());
   std::vector<const state::KeyWrite*> expected;
   VerifiedSet verified;
-  for (const auto& [key_hash, key] : keys) {
+  for (const auto& [key_hash, value_hash] : keys) {
     verified.key_hashes += key_hash;
     if (without_value.contains(key_hash)) continue;
-    expected.push_back(&writes.emplace_back(state::KeyWrite{.key = key_hash, .value = key.value_hash}));
+    expected.push_back(&writes.emplace_back(state::KeyWrite{.key = key_hash, .value = value_hash}));
   }
   const bool is_right = HasWrites(rwset, expected, store.PurgedKeysOf(place, looked_up));
   if (!looked_up) return std::unexpected(looked_up.error());

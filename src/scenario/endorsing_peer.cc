@@ -56,10 +56,7 @@ void EndorsingPeer::Endorse(const std::string& channel, base::Bytes signed_propo
   if (peer == nullptr || peer->follower() == nullptr || peer->follower()->config() == nullptr) return;
   if (!channels_.contains(channel)) {
     privatedata::PrivateData& private_data = *peer->private_data();
-    const auto added =
-        channels_
-            .try_emplace(channel, peer_.host().executor(), *peer->follower(), peer->ledger(), private_data.reader())
-            .first;
+    const auto added = channels_.try_emplace(channel, *peer->follower(), private_data.reader()).first;
     endorser_.AddChannel(channel, added->second);
     private_sets_.AddChannel(channel, private_data);
   }

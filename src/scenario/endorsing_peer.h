@@ -8,7 +8,7 @@
 #include "chaincode/chaincodes.h"
 #include "chaincode/installed_packages.h"
 #include "endorsement/endorser.h"
-#include "node/endorsed_channel.h"
+#include "node/followed_channel.h"
 #include "node/private_set_distributor.h"
 #include "scenario/shop.h"
 #include "simulation/node_peer.h"
@@ -32,7 +32,7 @@ class EndorsingPeer {
   chaincode::Chaincodes chaincodes_;
   chaincode::InstalledPackages packages_;
   node::PrivateSetDistributor private_sets_;
-  std::map<std::string, node::EndorsedChannel> channels_;
+  std::map<std::string, node::FollowedChannel> channels_;
   endorsement::Endorser endorser_;
 };
 

@@ -11,6 +11,7 @@
 #include "peer/collection.pb.h"
 #include "peer/proposal.pb.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/system_chaincodes.h"
 
 namespace grapevine::validation {
 namespace {
@@ -20,7 +21,6 @@ using base::Result;
 using ::protos::CollectionConfigPackage;
 using ::protos::StaticCollectionConfig;
 
-constexpr std::array<ByteView, 5> kReservedNames = {"cscc", "escc", "lscc", "qscc", "vscc"};
 constexpr std::int32_t kGolang = 1;
 constexpr std::int32_t kLastType = 4;
 
@@ -38,7 +38,7 @@ bool IsChaincodeName(ByteView name) {
     if (!IsAlphanumeric(c) && (!in_group || (c != '-' && c != '_'))) return false;
     in_group = IsAlphanumeric(c);
   }
-  return in_group && std::ranges::find(kReservedNames, name) == kReservedNames.end();
+  return in_group && !FindSystemName(name).is_reserved;
 }
 
 template <typename Message>

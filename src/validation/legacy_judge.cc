@@ -1,9 +1,9 @@
 #include "validation/legacy_judge.h"
 
 #include <algorithm>
-#include <array>
 
 #include "validation/legacy_deployment.h"
+#include "validation/system_chaincodes.h"
 
 namespace grapevine::validation {
 
@@ -12,9 +12,7 @@ using base::Result;
 
 namespace {
 
-constexpr std::array<ByteView, 5> kSystemChaincodes = {"cscc", "escc", "lscc", "qscc", "vscc"};
-
-bool IsSystemChaincode(ByteView name) { return std::ranges::find(kSystemChaincodes, name) != kSystemChaincodes.end(); }
+bool IsSystemChaincode(ByteView name) { return FindSystemName(name).is_reserved; }
 // Only peers themselves call these.
 bool IsInternalChaincode(ByteView name) { return name == "vscc" || name == "escc"; }
 bool IsWritableByApplications(ByteView name) { return !IsSystemChaincode(name) || name == "qscc"; }

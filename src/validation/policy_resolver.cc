@@ -84,7 +84,7 @@ Result<PolicyPtr> PolicyResolver::Reference(ByteView reference) const {
   return config_->policies().Get(std::string(kChannelPath) + "/" + std::string(relative));
 }
 
-PolicyPtr PolicyResolver::Members(std::size_t count, const std::vector<std::string>& msp_ids) {
+std::string MembersPolicy(std::size_t count, const std::vector<std::string>& msp_ids) {
   ::common::SignaturePolicyEnvelope envelope;
   auto& rule = *envelope.mutable_rule()->mutable_n_out_of();
   rule.set_n(static_cast<std::int32_t>(count));
@@ -95,7 +95,7 @@ PolicyPtr PolicyResolver::Members(std::size_t count, const std::vector<std::stri
     member.set_role(::common::MSPRole::MEMBER);
     envelope.add_identities()->set_principal(member.SerializeAsString());
   }
-  return Signature(envelope.SerializeAsString());
+  return envelope.SerializeAsString();
 }
 
 PolicyPtr PolicyResolver::Lifecycle() {

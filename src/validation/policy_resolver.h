@@ -18,6 +18,10 @@ namespace grapevine::validation {
 // Whether it decodes as a common.ApplicationPolicy.
 bool IsApplicationPolicy(base::ByteView policy);
 
+// Returns the serialised common.SignaturePolicyEnvelope that members of `count` of these organisations satisfy. With
+// one organisation it is the member policy of that organisation's implicit collection.
+std::string MembersPolicy(std::size_t count, const std::vector<std::string>& msp_ids);
+
 // Remembers what it has parsed. One thread. No policy that it returns is null: one that cannot be used denies
 // everything.
 class PolicyResolver {
@@ -32,7 +36,9 @@ class PolicyResolver {
   // A serialised common.SignaturePolicyEnvelope.
   msp::PolicyPtr Signature(base::ByteView policy);
   // Returns the policy that any member of `count` of these organisations satisfies together.
-  msp::PolicyPtr Members(std::size_t count, const std::vector<std::string>& msp_ids);
+  msp::PolicyPtr Members(std::size_t count, const std::vector<std::string>& msp_ids) {
+    return Signature(MembersPolicy(count, msp_ids));
+  }
 
   // Returns the policy for writing chaincode definitions.
   msp::PolicyPtr Lifecycle();

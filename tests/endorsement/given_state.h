@@ -6,11 +6,12 @@
 #include <utility>
 
 #include "endorsement/state_snapshot.h"
+#include "follower/empty_state.h"
 
 namespace grapevine::endorsement::testing {
 
 // Of one chaincode with one collection.
-class GivenState final : public StateSnapshot {
+class GivenState final : public follower::testing::EmptyState {
  public:
   std::map<std::string, state::StoredValue, std::less<>> values;
   std::map<std::string, std::string, std::less<>> private_values;
@@ -22,16 +23,6 @@ class GivenState final : public StateSnapshot {
   base::Result<void> Scan(base::ByteView, base::ByteView start, base::ByteView end,
                           const std::function<bool(base::ByteView, const state::StoredValue&)>& visit) const override {
     return Visit(values, start, end, visit);
-  }
-  base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t) const override { return {}; }
-  std::uint64_t height() const override { return 1; }
-  base::Result<bool> HasTransaction(base::ByteView) const override { return false; }
-  base::Result<std::vector<state::Version>> VersionsOf(base::ByteView, base::ByteView, std::size_t) const override {
-    return {};
-  }
-  base::Result<std::vector<validation::KeyChange>> ReadChanges(base::ByteView, base::ByteView,
-                                                               std::span<const state::Version>) const override {
-    return {};
   }
   base::Result<std::optional<HeldValue>> ReadPrivate(base::ByteView, base::ByteView,
                                                      base::ByteView key) const override {

@@ -38,8 +38,8 @@ RecordedChannel::RecordedChannel(SimulatedWorld& world, const std::string& name,
                                                      follower::FollowerConfig())) {
   for (const auto& [organization, unused] : chain.private_data) {
     auto& index = private_data_[organization] = disk_.OpenIndex(organization).value();
-    views_[organization] = std::make_unique<node::EndorsedChannel>(world_.executor, *follower_, *ledger_,
-                                                                   privatedata::CommittedReader(*index, "channel"));
+    views_[organization] =
+        std::make_unique<node::FollowedChannel>(*follower_, privatedata::CommittedReader(*index, "channel"));
   }
 }
 
@@ -65,8 +65,6 @@ void RecordedChannel::CommitTo(std::uint64_t block) {
     if (!world_.scheduler.RunUntil(is_judged, std::chrono::minutes(1))) {
       throw std::runtime_error("block " + std::to_string(number) + " cannot be judged");
     }
-    if (judged_ == nullptr) judged_ = std::make_unique<node::FollowedChannel>(*follower_);
-    judged_->Refresh();
   }
 }
 

@@ -7,11 +7,11 @@
 #include <string>
 
 #include "base/environment.h"
+#include "endorsement/channel.h"
 #include "endorsement/recorded_family.h"
 #include "follower/follower.h"
 #include "follower/simulated_state_folder.h"
 #include "ledger/ledger.h"
-#include "node/endorsed_channel.h"
 #include "node/followed_channel.h"
 #include "simulation/scheduler.h"
 #include "simulation/simulated_disk.h"
@@ -42,10 +42,7 @@ class RecordedChannel {
 
   // Up to this block, which is there, with its private data. Throws if it cannot be.
   void CommitTo(std::uint64_t block);
-  // Null before the first block.
   Channel& Of(const std::string& organization) { return *views_.at(organization); }
-  // After the first block.
-  services::JudgedChannel& judged() { return *judged_; }
   follower::Follower& follower() { return *follower_; }
   ledger::Ledger& ledger() { return *ledger_; }
 
@@ -59,9 +56,8 @@ class RecordedChannel {
   std::unique_ptr<base::KeyValueIndex> index_;
   std::unique_ptr<ledger::Ledger> ledger_;
   std::unique_ptr<follower::Follower> follower_;
-  std::unique_ptr<node::FollowedChannel> judged_;
   std::map<std::string, std::unique_ptr<base::KeyValueIndex>> private_data_;  // by organisation, as all that follows
-  std::map<std::string, std::unique_ptr<node::EndorsedChannel>> views_;
+  std::map<std::string, std::unique_ptr<node::FollowedChannel>> views_;
 };
 
 }  // namespace grapevine::endorsement::testing

@@ -100,16 +100,16 @@ std::unique_ptr<RecordedNetwork::Attempt> RecordedNetwork::Begin(const RecordedC
                                                  message.ends_with("stream terminated"), HasMaps(recorded)),
               .result = std::nullopt,
               .running = {}});
-  Endorser& endorser = is_newer ? *peer.newer : *peer.older;
+  services::ProposalService& service = is_newer ? *peer.newer_service : *peer.older_service;
   // The same is still running, and its chaincode silent.
   if (message.ends_with(" exists")) {
-    attempt->running.push_back(endorser.Process(base::Bytes(recorded.proposal), [](const base::UnaryResult&) {}));
+    attempt->running.push_back(service.Answer(base::Bytes(recorded.proposal), [](const base::UnaryResult&) {}));
   } else {
     peer.players.Add(attempt->transaction_id, attempt->conversation);
   }
   attempt->running.push_back(
-      endorser.Process(base::Bytes(recorded.proposal),
-                       [&result = attempt->result](base::UnaryResult answer) { result = std::move(answer); }));
+      service.Answer(base::Bytes(recorded.proposal),
+                     [&result = attempt->result](base::UnaryResult answer) { result = std::move(answer); }));
   return attempt;
 }
 

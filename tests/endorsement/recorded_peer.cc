@@ -77,12 +77,18 @@ RecordedPeer::RecordedPeer(SimulatedWorld& in, const RecordedFamily& family, con
                chaincode::BuildServices(in.environment().workers, kBuilderValues)),
       players(in.executor, random),
       chaincodes(in.environment(), players, ConfigOf(family)),
-      others(in.executor),
-      qscc(in.environment(), local.msp, "qscc"),
-      cscc(in.environment(), local.msp, "cscc") {
+      others(in.executor) {
   constexpr auto kTimeWindow = std::chrono::minutes(15);
   newer = MakeEndorser(family, kTimeWindow);
   older = MakeEndorser(family, {});
+  const auto serve = [&](Endorser& endorser) {
+    return std::make_unique<services::ProposalService>(
+        world.environment(), server,
+        services::EndorserIdentity{.msp = local.msp, .identity = local.serialized_identity, .crypto = crypto},
+        services::EndorserConfig(), &endorser);
+  };
+  newer_service = serve(*newer);
+  older_service = serve(*older);
   // The third one is never installed from the beginning.
   for (const char name : {'a', 'b'}) {
     const std::string& package = family.packages.at(name);
@@ -101,24 +107,21 @@ std::unique_ptr<Endorser> RecordedPeer::MakeEndorser(const RecordedFamily& famil
   config.time_window = time_window;
   config.total_query_limit = kUsualQueryLimit;
   if (const auto limit = family.Setting("ledger.state.totalQueryLimit")) config.total_query_limit = std::stoul(*limit);
-  auto endorser = std::make_unique<Endorser>(world.environment(),
-                                             EndorserParts{.msp = local.msp,
-                                                           .identity = local.serialized_identity,
-                                                           .sign = msp::SignerOf(local),
-                                                           .chaincodes = chaincodes,
-                                                           .packages = packages,
-                                                           .private_sets = others},
-                                             config);
-  endorser->AddSystemChaincode("qscc", qscc);
-  endorser->AddSystemChaincode("cscc", cscc);
-  return endorser;
+  return std::make_unique<Endorser>(world.environment(),
+                                    EndorserParts{.msp = local.msp,
+                                                  .identity = local.serialized_identity,
+                                                  .sign = msp::SignerOf(local),
+                                                  .chaincodes = chaincodes,
+                                                  .packages = packages,
+                                                  .private_sets = others},
+                                    config);
 }
 
 void RecordedPeer::AddChannel(const std::string& name, RecordedChannel& channel) {
   newer->AddChannel(name, channel.Of(organization));
   older->AddChannel(name, channel.Of(organization));
-  qscc.AddChannel(name, channel.judged());
-  cscc.AddChannel(name, channel.judged());
+  newer_service->AddChannel(name, channel.Of(organization));
+  older_service->AddChannel(name, channel.Of(organization));
 }
 
 }  // namespace grapevine::endorsement::testing

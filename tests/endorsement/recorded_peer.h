@@ -15,7 +15,7 @@
 #include "endorsement/recorded_channel.h"
 #include "endorsement/recorded_family.h"
 #include "msp/msp_message_crypto.h"
-#include "services/queries/channel_queries.h"
+#include "services/queries/endorser.h"
 
 namespace grapevine::endorsement::testing {
 
@@ -40,6 +40,16 @@ class GivenPeers final : public PrivateSetSink {
   std::map<std::string, Given> given_;  // by transaction
 };
 
+class UnreachableServer final : public base::Server {
+ public:
+  base::Handle ServeStream(std::string, std::function<void(std::unique_ptr<base::Stream>)>) override { return {}; }
+  base::Handle ServeUnary(std::string, std::function<void(std::unique_ptr<base::UnaryCall>)>) override { return {}; }
+  const base::Endpoint& address() const override { return address_; }
+
+ private:
+  base::Endpoint address_;
+};
+
 struct RecordedPeer {
   // With `random` chaincodes take their time. All must outlive it.
   RecordedPeer(SimulatedWorld& world, const RecordedFamily& family, const std::string& organization,
@@ -58,10 +68,12 @@ struct RecordedPeer {
   PlayedChaincodes players;
   chaincode::Chaincodes chaincodes;
   GivenPeers others;
-  services::ChannelQueries qscc;
-  services::ChannelQueries cscc;
   std::unique_ptr<Endorser> newer;
   std::unique_ptr<Endorser> older;  // does not look at the time
+  // Proposals come in by these, as they do in the program.
+  UnreachableServer server;
+  std::unique_ptr<services::ProposalService> newer_service;
+  std::unique_ptr<services::ProposalService> older_service;
 };
 
 }  // namespace grapevine::endorsement::testing

@@ -12,12 +12,20 @@
 #include <vector>
 
 #include "common/common.pb.h"
+#include "follower/empty_state.h"
 #include "ledger/block.h"
 #include "privatedata/committed_chain.h"
 #include "validation/parsed_block.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::privatedata {
+
+struct PlayedKey {
+  std::string key_hash;
+  std::string value_hash;
+  std::uint64_t block = 0;  // of the transaction that wrote it last
+  std::uint64_t transaction = 0;
+};
 
 // Must outlive the views. Grows at its end only.
 class PlayedChain {
@@ -61,55 +69,43 @@ class PlayedChain {
   void Break(std::optional<std::uint64_t> number) { broken_ = number; }
 
   // What the world state has of a collection, by hash of the key.
-  void SetKey(const std::string& chaincode, const std::string& collection, HashedKey key) {
-    keys_[{chaincode, collection}].insert_or_assign(key.key_hash, key);
+  void SetKey(const std::string& chaincode, const std::string& collection, const PlayedKey& key) {
+    state::BlockChanges changes;
+    changes.updates[chaincode].collections[collection][key.key_hash] = {
+        {key.block, key.transaction}, key.value_hash, {}};
+    keys_.Apply(changes);
+    chaincodes_.insert(chaincode);
   }
 
   std::unique_ptr<CommittedChain> View(std::uint64_t height) const { return std::make_unique<ViewOf>(*this, height); }
 
  private:
-  class ViewOf final : public CommittedChain {
+  class ViewOf final : public follower::testing::EmptyState {
    public:
-    ViewOf(const PlayedChain& chain, std::uint64_t height) : chain_(chain), height_(height) {}
+    ViewOf(const PlayedChain& chain, std::uint64_t height) : chain_(chain), height_(height) {
+      memory = state::MemoryState(static_cast<const state::StateReader&>(chain.keys_));
+    }
 
     std::uint64_t height() const override { return height_; }
     std::uint64_t first_block() const override { return chain_.first_block_; }
-    base::Result<base::Bytes> ReadBlock(std::uint64_t number) override {
+    base::Result<base::Bytes> Read(std::uint64_t number) const override {
       if (number == chain_.broken_) return base::Fail(base::ErrorCode::kIo, "block {} cannot be read", number);
       if (number >= chain_.first_block_ && number < height_) return chain_.blocks_[number];
       return base::Fail(base::ErrorCode::kNotFound, "block {} is not judged", number);
     }
-    base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) override {
+    base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override {
       const auto packages = chain_.packages_.find(std::string(chaincode));
       if (packages == chain_.packages_.end()) return std::string();
       const auto next = packages->second.lower_bound(std::min(block, height_));
       return next == packages->second.begin() ? std::string() : std::prev(next)->second;
     }
-    base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) override {
+    base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const override {
       const auto found = chain_.transactions_.find(std::string(id));
       if (found != chain_.transactions_.end() && found->second.block < height_) return found->second;
       return base::Fail(base::ErrorCode::kNotFound, "there is no such transaction");
     }
-    base::Result<std::vector<std::string>> Chaincodes() override {
-      std::set<std::string> names;
-      for (const auto& [collection, unused] : chain_.keys_) names.insert(collection.first);
-      return std::vector<std::string>(names.begin(), names.end());
-    }
-    base::Result<std::optional<HashedKey>> KeyOf(base::ByteView chaincode, base::ByteView collection,
-                                                 base::ByteView key_hash) override {
-      const auto keys = chain_.keys_.find({std::string(chaincode), std::string(collection)});
-      if (keys == chain_.keys_.end() || !keys->second.contains(std::string(key_hash))) return std::nullopt;
-      return keys->second.at(std::string(key_hash));
-    }
-    base::Result<std::vector<HashedKey>> KeysOf(base::ByteView chaincode, base::ByteView collection,
-                                                const std::string& after, std::size_t max) override {
-      std::vector<HashedKey> found;
-      const auto keys = chain_.keys_.find({std::string(chaincode), std::string(collection)});
-      if (keys == chain_.keys_.end()) return found;
-      for (auto key = keys->second.upper_bound(after); key != keys->second.end() && found.size() < max; ++key) {
-        found.push_back(key->second);
-      }
-      return found;
+    base::Result<std::vector<std::string>> Chaincodes() const override {
+      return std::vector(chain_.chaincodes_.begin(), chain_.chaincodes_.end());
     }
 
    private:
@@ -122,7 +118,8 @@ class PlayedChain {
   std::optional<std::uint64_t> broken_;
   std::map<std::string, ledger::TransactionLocation> transactions_;
   std::map<std::string, std::map<std::uint64_t, std::string>> packages_;  // by chaincode and block
-  std::map<std::pair<std::string, std::string>, std::map<std::string, HashedKey>> keys_;
+  state::MemoryState keys_;
+  std::set<std::string> chaincodes_;  // that have keys
 };
 
 }  // namespace grapevine::privatedata

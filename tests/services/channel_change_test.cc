@@ -18,12 +18,12 @@ using ::testing::HasSubstr;
 struct ChangeWorld : QueryWorld {
   ChangeWorld() {
     endorser.reset();
-    endorser = std::make_unique<Endorser>(peer.environment(), peer.server(),
-                                          EndorserIdentity{.msp = local->msp,
-                                                           .identity = local->serialized_identity,
-                                                           .crypto = *crypto,
-                                                           .sign = msp::SignerOf(*local)},
-                                          EndorserConfig{}, nullptr, &control);
+    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(),
+                                                 EndorserIdentity{.msp = local->msp,
+                                                                  .identity = local->serialized_identity,
+                                                                  .crypto = *crypto,
+                                                                  .sign = msp::SignerOf(*local)},
+                                                 EndorserConfig{}, nullptr, &control);
   }
   // As `peer channel ...` asks.
   static Question Change(std::vector<std::string> arguments) {
@@ -102,7 +102,7 @@ TEST(ChannelChangeTest, AllChannelsOfThePeerAreListed) {
 
 TEST(ChannelChangeTest, NothingIsEndorsedWhileLedgersAreIncomplete) {
   ChangeWorld world;
-  world.endorser->AddChannel("mychannel", world.chain, &world.chain);
+  world.endorser->AddChannel("mychannel", world.chain);
   world.control.incomplete = true;
   const Question info{.arguments = {"GetChainInfo", "mychannel"}};
   EXPECT_EQ(world.Send(info).status.message, "endorse requests are blocked while ledgers are being rebuilt");

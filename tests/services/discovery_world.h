@@ -32,7 +32,7 @@ struct DiscoveryWorld : EventWorld {
                                          msp::MspVersion::kV1_4_3, peer.executor().WallNow());
     own_msp = local->msp;
     discoverer = std::make_unique<Discovery>(peer.environment(), peer.server(), own_msp, config);
-    discoverer->AddChannel("mychannel", chain, chain, members);
+    discoverer->AddChannel("mychannel", chain, members);
   }
 
   void Write(const std::string& name_space, const std::string& key, const std::string& value) {

@@ -104,8 +104,12 @@ TEST(Endorser, WhatCannotBeAnswered) {
   EXPECT_THAT(world.Failure("qscc", {"GetBlockByNumber", "mychannel", "4"}), HasSubstr("no such block number [4]"));
   EXPECT_THAT(world.Failure("qscc", {"GetBlockByNumber", "mychannel", "-1"}), HasSubstr("parse"));
   EXPECT_THAT(world.Failure("qscc", {"GetBlockByHash", "mychannel", "\xff\x01"}), HasSubstr("[ff01]"));
-  EXPECT_THAT(world.Failure("qscc", {"GetBlockByHash", "mychannel"}), HasSubstr("needs"));
-  EXPECT_THAT(world.Failure("qscc", {"GetChainInfo"}), HasSubstr("needs a channel"));
+  EXPECT_THAT(world.Failure("qscc", {"GetBlockByHash", "mychannel"}),
+              HasSubstr("missing 3rd argument for GetBlockByHash"));
+  EXPECT_THAT(world.Failure("qscc", {"GetChainInfo"}), HasSubstr("Incorrect number of arguments, 1"));
+  EXPECT_EQ(world.Failure("qscc", {"Nothing", "mychannel", "1"}),
+            "access denied for [Nothing][mychannel]: [Unmapped policy for qscc/Nothing]");
+  EXPECT_EQ(world.Failure("cscc", {"Nothing", "mychannel"}), "Requested function Nothing not found.");
   EXPECT_EQ(world.Failure("qscc", {"GetChainInfo", "other\xff"}), "Invalid chain ID, other?");
   EXPECT_EQ(world.Failure("cscc", {"GetConfigBlock", "other"}),
             "access denied for [GetConfigBlock][other]: Failed to get policy manager for channel [other]");
@@ -162,7 +166,14 @@ TEST(Endorser, ProposalsThatAreRefused) {
       {[](Question& question) { question.nonce = ""; }, base::StatusCode::kUnknown, "nonce"},
       {[](Question& question) { question.clock_offset = 20min; }, base::StatusCode::kUnknown, "timestamp"},
       {[](Question& question) { question.chaincode = "basic"; }, base::StatusCode::kUnimplemented, "basic"},
-      {[](Question& question) { question.arguments[0] = "JoinChain"; }, base::StatusCode::kUnimplemented, "JoinChain"},
+      {[](Question& question) { question = {.chaincode = "cscc", .arguments = {"JoinChain", ""}}; },
+       base::StatusCode::kUnimplemented, "JoinChain"},
+      {[](Question& question) { question = {.chaincode = "lscc", .arguments = {"deploy"}}; },
+       base::StatusCode::kUnimplemented, "deploy"},
+      {[](Question& question) {
+         question = {.chaincode = "_lifecycle", .arguments = {"CommitChaincodeDefinition", ""}};
+       },
+       base::StatusCode::kUnimplemented, "_lifecycle"},
   };
   for (const Refusal& one : refusals) {
     Question question = good;

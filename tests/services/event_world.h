@@ -77,7 +77,7 @@ struct EventWorld {
   simulation::World world{1};
   simulation::Host& peer = world.AddHost("peer");
   simulation::Host& application = world.AddHost("application");
-  JudgedChain chain{peer.executor()};
+  JudgedChain chain{peer.environment()};
   std::unique_ptr<BlockEvents> service;
   std::unique_ptr<base::Connection> connection;
 };

@@ -29,14 +29,15 @@ class NoPeers final : public endorsement::PrivateSetSink {
 struct ExecutingWorld : QueryWorld {
   explicit ExecutingWorld(const EndorserConfig& config = {}, ChannelControl* control = nullptr) {
     endorser.reset();  // there is one for each server
-    endorser = std::make_unique<Endorser>(peer.environment(), peer.server(),
-                                          EndorserIdentity{.msp = local->msp,
-                                                           .identity = local->serialized_identity,
-                                                           .crypto = *crypto,
-                                                           .sign = msp::SignerOf(*local)},
-                                          config, &executor, control);
-    endorser->AddChannel("mychannel", chain, &chain);
+    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(),
+                                                 EndorserIdentity{.msp = local->msp,
+                                                                  .identity = local->serialized_identity,
+                                                                  .crypto = *crypto,
+                                                                  .sign = msp::SignerOf(*local)},
+                                                 config, &executor, control);
+    endorser->AddChannel("mychannel", chain);
   }
+  ~ExecutingWorld() { endorser.reset(); }  // before the executor, which it borrows
 
   NoChaincodes launcher;
   NoPeers peers;

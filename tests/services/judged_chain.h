@@ -12,6 +12,7 @@
 
 #include "base/executor.h"
 #include "common/common.pb.h"
+#include "follower/empty_state.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "services/judged_channel.h"
@@ -33,44 +34,27 @@ inline std::string Judged(const std::string& block, char code = 0) {
   return ledger::SerializeBlock(view);
 }
 
-// Keys in memory; their history is what `history` has, whatever the key.
-struct GivenState final : StateView {
+// Keys in memory. Every key has the history that `history` names.
+struct GivenState {
   void Apply(const state::BlockChanges& changes) { memory.Apply(changes); }
-  base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override {
-    return memory.Get(name_space, key);
-  }
-  base::Result<void> Scan(
-      base::ByteView name_space, base::ByteView start, base::ByteView end,
-      const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const override {
-    return memory.Scan(name_space, start, end, visit);
-  }
-  base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t block) const override {
-    return memory.ExpiringAt(block);
-  }
-  base::Result<validation::KeyHistory> ReadHistory(base::ByteView, base::ByteView) const override { return history; }
-  base::Result<std::optional<std::string>> ReadPrivate(base::ByteView, base::ByteView,
-                                                       base::ByteView key) const override {
-    const auto found = private_data.find(key);
-    return found == private_data.end() ? std::nullopt : std::optional(found->second);
-  }
-  base::Result<std::vector<std::string>> ListPrivate(base::ByteView, base::ByteView, base::ByteView start,
-                                                     base::ByteView end) const override {
-    std::vector<std::string> keys;
-    for (auto entry = private_data.lower_bound(start); entry != private_data.lower_bound(end); ++entry) {
-      keys.push_back(entry->first);
-    }
-    return keys;
-  }
 
   state::MemoryState memory;
-  validation::KeyHistory history;
+  std::vector<state::Version> history;
   std::map<std::string, std::string, std::less<>> private_data;  // of whatever collection
 };
 
-// Configuration blocks take effect as they are added.
-class JudgedChain final : public JudgedChannel, public JudgedState {
+// Configuration blocks take effect as they are added. It counts reads and subscribers.
+class JudgedChain final : public JudgedChannel {
  public:
-  explicit JudgedChain(base::Executor& executor) : executor_(executor) {}
+  explicit JudgedChain(const base::Environment& environment)
+      : JudgedChannel(
+            environment,
+            [this] {
+              ++reads_;
+              return std::make_unique<View>(*this);
+            },
+            [this] { return height(); }),
+        executor_(environment.executor) {}
 
   void Add(std::string block) {
     if (const auto view = ledger::ParseBlock(block).value(); ledger::IsConfigBlock(view)) {
@@ -82,6 +66,7 @@ class JudgedChain final : public JudgedChannel, public JudgedState {
       state.Apply(changes);
     }
     blocks_.emplace_back(std::move(block));
+    Advance({.height = blocks_.size(), .config = config_, .config_number = config_number_});
     growth_ = executor_.After({}, [this] {
       const auto told = subscribers_;  // a subscriber may go while it is told
       for (const auto& [id, subscriber] : told) {
@@ -96,47 +81,73 @@ class JudgedChain final : public JudgedChannel, public JudgedState {
   GivenState state;
   std::uint64_t beginning = 0;  // above 0: there was a snapshot of the blocks before it
 
-  std::uint64_t height() const override { return blocks_.size(); }
   base::Handle OnGrowth(std::function<void()> grown) override {
     const std::uint64_t id = next_id_++;
     subscribers_[id] = std::move(grown);
     return base::Handle([this, id] { subscribers_.erase(id); });
   }
   std::uint64_t first_block() const override { return beginning; }
+  // It needs no worker, so that a test may add blocks meanwhile.
   base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) override {
-    if (number < beginning)
-      return Answer(base::Fail(base::ErrorCode::kNotFound, "it is in the snapshot"), std::move(done));
-    return Answer(blocks_.at(number), std::move(done));
+    ++reads_;
+    return executor_.After(
+        std::chrono::microseconds(100),
+        [block = View(*this).Read(number), done = std::move(done)]() mutable { done(std::move(block)); });
   }
-  base::Handle ReadBlockByHash(std::string header_hash, Done<base::Bytes> done) override {
-    return Find([&](const ledger::BlockView& block) { return block.header.Hash().view() == header_hash; },
-                std::move(done));
-  }
-  base::Handle ReadBlockByTransactionId(std::string id, Done<base::Bytes> done) override {
-    return Find(
-        [&](const ledger::BlockView& block) {
-          return std::ranges::find(block.transactions, id, ledger::TransactionId) != block.transactions.end();
-        },
-        std::move(done));
-  }
-  // What `state` holds.
-  base::Handle ReadState(StateJob job, Done<base::Bytes> done) override { return Answer(job(state), std::move(done)); }
-  std::uint64_t config_number() const override { return config_number_; }
-  msp::ChannelConfigPtr config() const override { return config_; }
 
  private:
-  base::Handle Answer(base::Result<base::Bytes> result, Done<base::Bytes> done) {
-    ++reads_;
-    return executor_.After(std::chrono::microseconds(100),
-                           [result = std::move(result), done = std::move(done)]() mutable { done(std::move(result)); });
-  }
-  template <typename Fits>
-  base::Handle Find(const Fits& fits, Done<base::Bytes> done) {
-    for (const base::Bytes& block : blocks_) {
-      if (fits(ledger::ParseBlock(block).value())) return Answer(block, std::move(done));
+  class View final : public follower::testing::EmptyState {
+   public:
+    explicit View(const JudgedChain& chain) : chain_(chain), height_(chain.height()) {
+      memory = state::MemoryState(static_cast<const state::StateReader&>(chain.state.memory));
     }
-    return Answer(base::Fail(base::ErrorCode::kNotFound, "no such block"), std::move(done));
-  }
+
+    std::uint64_t height() const override { return height_; }
+    std::uint64_t first_block() const override { return chain_.beginning; }
+    base::Result<std::shared_ptr<const follower::JudgedState>> Freeze() const override {
+      return std::make_shared<const View>(chain_);
+    }
+    base::Result<base::Bytes> Read(std::uint64_t number) const override {
+      if (number < first_block()) return base::Fail(base::ErrorCode::kNotFound, "it is in the snapshot");
+      return number < height_ ? base::Result<base::Bytes>(chain_.block(number)) : NoBlock();
+    }
+    base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const override {
+      return Find([&](const ledger::BlockView& block) { return block.header.Hash().view() == header_hash; });
+    }
+    base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const override {
+      return Find([&](const ledger::BlockView& block) {
+        return std::ranges::find(block.transactions, id, ledger::TransactionId) != block.transactions.end();
+      });
+    }
+    base::Result<std::vector<state::Version>> VersionsOf(base::ByteView, base::ByteView, std::size_t) const override {
+      return chain_.state.history;
+    }
+    base::Result<std::optional<follower::PrivateValue>> ReadPrivate(base::ByteView, base::ByteView,
+                                                                    base::ByteView key) const override {
+      const auto found = chain_.state.private_data.find(key);
+      if (found == chain_.state.private_data.end()) return std::nullopt;
+      return follower::PrivateValue{.value = found->second, .version = {}};
+    }
+    base::Result<void> ScanPrivate(base::ByteView, base::ByteView, base::ByteView start, base::ByteView end,
+                                   const VisitPrivate& visit) const override {
+      for (const auto& [key, value] : chain_.state.private_data) {
+        if (key >= start && key < end && !visit(key, value)) break;
+      }
+      return {};
+    }
+
+   private:
+    template <typename Fits>
+    base::Result<base::Bytes> Find(const Fits& fits) const {
+      for (std::uint64_t number = 0; number < height_; ++number) {
+        if (fits(ledger::ParseBlock(chain_.block(number)).value())) return chain_.block(number);
+      }
+      return NoBlock();
+    }
+
+    const JudgedChain& chain_;
+    std::uint64_t height_;
+  };
 
   base::Executor& executor_;
   std::deque<base::Bytes> blocks_;

@@ -76,7 +76,7 @@ class ServicesLoopback : public ::testing::Test {
   runtime::WorkerPool workers_{loop_, 1};
   base::Random random_{1};
   base::Metrics metrics_;
-  JudgedChain chain_{loop_};
+  JudgedChain chain_{{loop_, workers_, random_, metrics_, {}}};
   std::unique_ptr<rpc::GrpcServer> server_;
   std::unique_ptr<BlockEvents> service_;
   std::unique_ptr<rpc::GrpcTransport> transport_;

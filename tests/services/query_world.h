@@ -37,12 +37,12 @@ struct QueryWorld : EventWorld {
                               msp::MspVersion::kV1_4_3, peer.executor().WallNow())
                 .value();
     crypto = std::make_unique<msp::MspMessageCrypto>(peer.environment(), *local);
-    endorser = std::make_unique<Endorser>(peer.environment(), peer.server(),
-                                          EndorserIdentity{.msp = local->msp,
-                                                           .identity = local->serialized_identity,
-                                                           .crypto = *crypto,
-                                                           .sign = msp::SignerOf(*local)});
-    endorser->AddChannel("mychannel", chain, &chain);
+    endorser = std::make_unique<ProposalService>(peer.environment(), peer.server(),
+                                                 EndorserIdentity{.msp = local->msp,
+                                                                  .identity = local->serialized_identity,
+                                                                  .crypto = *crypto,
+                                                                  .sign = msp::SignerOf(*local)});
+    endorser->AddChannel("mychannel", chain);
   }
 
   std::string ProposalOf(const Question& question, const testnet::Member& signer) {
@@ -108,7 +108,7 @@ struct QueryWorld : EventWorld {
 
   std::optional<msp::LocalMsp> local;
   std::unique_ptr<msp::MspMessageCrypto> crypto;
-  std::unique_ptr<Endorser> endorser;
+  std::unique_ptr<ProposalService> endorser;
 };
 
 }  // namespace grapevine::services

@@ -7,11 +7,14 @@
 #include <nlohmann/json.hpp>
 
 #include "chaincode/definition.h"
+#include "crypto/hash.h"
+#include "ledger/rwset/kvrwset/kv_rwset.pb.h"
 #include "peer/configuration.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"
 #include "services/query_world.h"
 #include "support/paths.h"
 #include "validation/golden_folder.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::services {
 namespace {
@@ -58,13 +61,32 @@ TEST(StateQueries, ARangeInParts) {
 
 TEST(StateQueries, TheHistoryOfAKey) {
   StateWorld world;
-  world.chain.state.history = {
-      .changes = {{.version = {.block = 9, .transaction = 0}, .transaction_id = "t2", .seconds = 5, .value = {}},
-                  {.version = {.block = 4, .transaction = 2}, .transaction_id = "t1", .seconds = {}, .value = "old"}},
-      .is_complete = false};
+  const auto add = [&](const std::string& id, const std::string& value) {
+    ::kvrwset::KVRWSet writes;
+    ::kvrwset::KVWrite& write = *writes.add_writes();
+    write.set_key("a");
+    write.set_value(value);
+    write.set_is_delete(value.empty());
+    // From the inside out: rwset.TxReadWriteSet, then the messages of a transaction around it.
+    std::string data = wire::FieldWriter().Bytes(1, "basic").Bytes(2, writes.SerializeAsString()).Take();
+    for (const std::uint32_t field : {2U, 1U, 2U, 1U, 2U, 2U, 1U}) data = wire::FieldWriter().Bytes(field, data).Take();
+    common::ChannelHeader header =
+        testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, "mychannel", base::WallTime(5s));
+    header.set_tx_id(id);
+    const std::string transaction = testnet::MakeEnvelope(header, {}, data, nullptr);
+    ledger::BlockView block;
+    block.has_header = true;
+    block.header.number = world.chain.height();
+    block.transactions = {transaction};
+    world.chain.Add(Judged(ledger::SerializeBlock(block)));
+  };
+  add("t1", "old");
+  add("t2", "");
+  world.chain.state.history = {{.block = 5, .transaction = 0}, {.block = 4, .transaction = 0}};
+  world.chain.beginning = 2;
   EXPECT_EQ(world.Read({"GetHistory", "basic", "a"}), json::parse(R"({"history": [
-              {"block": 9, "transaction": 0, "id": "t2", "seconds": 5, "deleted": true},
-              {"block": 4, "transaction": 2, "id": "t1", "deleted": false, "value": "old"}],
+              {"block": 5, "transaction": 0, "id": "t2", "seconds": 5, "deleted": true},
+              {"block": 4, "transaction": 0, "id": "t1", "seconds": 5, "deleted": false, "value": "old"}],
               "historyComplete": false})"));
 }
 
@@ -82,7 +104,7 @@ TEST(StateQueries, NoChaincodeIsInstalled) {
   QueryWorld world;
   const Question question{.channel = "", .chaincode = "_lifecycle", .arguments = {"QueryInstalledChaincodes", ""}};
   EXPECT_EQ(world.Ask(question, world.admin).response().status(), 200);
-  EXPECT_THAT(world.Ask(question).response().message(), HasSubstr("access denied"));
+  EXPECT_THAT(world.Ask(question).response().message(), HasSubstr("is not an admin"));
 }
 
 TEST(StateQueries, AnUnknownChaincode) {
@@ -101,56 +123,50 @@ class Lifecycle {
  public:
   // The first `height` blocks of the chain.
   explicit Lifecycle(std::size_t height) {
+    state::MemoryState judged;
     const validation::testing::GoldenFolder golden(::grapevine::testing::TestData() / "validation" / "policies");
     validation::testing::TransactionIds ids;
-    validation::ChainJudge judge(state_.memory, golden.database(), ids.Finder(), {});
+    validation::ChainJudge judge(judged, golden.database(), ids.Finder(), {});
     for (std::size_t i = 0; i < height; ++i) {
       const auto changes = judge.Judge(golden.blocks()[i]);
       EXPECT_TRUE(changes);
-      state_.Apply(*changes);
+      judged.Apply(*changes);
+      world_.chain.state.Apply(*changes);
       ids.Add(golden.blocks()[i]);
     }
   }
 
+  QueryWorld& world() { return world_; }
   template <typename Answer>
-  Answer Ask(const char* function, const std::string& argument) const {
-    const std::vector<std::string> arguments = {argument};
-    const std::vector<std::string> organizations = {"Org1MSP", "Org2MSP", "Org3MSP"};
-    const auto answer = FindStateQuery("_lifecycle", function)
-                            ->answer({.state = state_,
-                                      .arguments = arguments,
-                                      .organizations = organizations,
-                                      .own_organization = organizations[0]});
-    EXPECT_TRUE(answer);
+  Answer Ask(const char* function, const std::string& argument) {
     Answer parsed;
-    EXPECT_TRUE(parsed.ParseFromString(answer.value_or("")));
+    EXPECT_TRUE(parsed.ParseFromString(world_.Result("_lifecycle", {function, argument})));
     return parsed;
   }
-  ::lifecycle::QueryChaincodeDefinitionResult Definition(const std::string& name) const {
+  ::lifecycle::QueryChaincodeDefinitionResult Definition(const std::string& name) {
     ::lifecycle::QueryChaincodeDefinitionArgs arguments;
     arguments.set_name(name);
     return Ask<::lifecycle::QueryChaincodeDefinitionResult>("QueryChaincodeDefinition", arguments.SerializeAsString());
   }
-  ::lifecycle::CheckCommitReadinessResult Check(const ::lifecycle::CheckCommitReadinessArgs& proposed) const {
+  ::lifecycle::CheckCommitReadinessResult Check(const ::lifecycle::CheckCommitReadinessArgs& proposed) {
     return Ask<::lifecycle::CheckCommitReadinessResult>("CheckCommitReadiness", proposed.SerializeAsString());
   }
 
  private:
-  GivenState state_;
+  QueryWorld world_;
 };
 
 constexpr std::size_t kApproved = 2;  // by Org1MSP and Org2MSP
 constexpr std::size_t kCommitted = 3;
 
 TEST(LifecycleQueries, WhoHasApprovedADefinition) {
-  const Lifecycle lifecycle(kCommitted);
+  Lifecycle lifecycle(kCommitted);
   const auto definition = lifecycle.Definition("or");
   EXPECT_EQ(definition.sequence(), 1);
   EXPECT_EQ(definition.endorsement_plugin(), "escc");
   EXPECT_EQ(definition.validation_plugin(), "vscc");
   EXPECT_TRUE(definition.approvals().at("Org1MSP"));
   EXPECT_TRUE(definition.approvals().at("Org2MSP"));
-  EXPECT_FALSE(definition.approvals().at("Org3MSP"));
   const auto all = lifecycle.Ask<::lifecycle::QueryChaincodeDefinitionsResult>("QueryChaincodeDefinitions", "");
   EXPECT_GT(all.chaincode_definitions_size(), 5);
   std::size_t without = 0;
@@ -159,6 +175,10 @@ TEST(LifecycleQueries, WhoHasApprovedADefinition) {
     without += chaincode.collections().empty() ? 1 : 0;
   }
   EXPECT_GT(without, 0U);
+  const std::string listed = lifecycle.world().Result("lscc", {"GetChaincodes"});
+  for (const auto& chaincode : all.chaincode_definitions()) {
+    EXPECT_THAT(listed, HasSubstr(wire::FieldWriter().Bytes(1, chaincode.name()).Bytes(2, chaincode.version()).Take()));
+  }
 }
 
 TEST(LifecycleQueries, WhetherADefinitionCanBeCommitted) {
@@ -170,11 +190,10 @@ TEST(LifecycleQueries, WhetherADefinitionCanBeCommitted) {
   proposed.set_validation_parameter(committed.validation_parameter());
   proposed.set_collections(committed.collections());
   proposed.set_init_required(committed.init_required());
-  const Lifecycle lifecycle(kApproved);
+  Lifecycle lifecycle(kApproved);
   const auto ready = lifecycle.Check(proposed);  // the plugins are the default ones
   EXPECT_TRUE(ready.approvals().at("Org1MSP"));
   EXPECT_TRUE(ready.approvals().at("Org2MSP"));
-  EXPECT_EQ(ready.mismatches().at("Org3MSP").items(0), "ChaincodeParameters");
 
   proposed.set_version("another");
   const auto other = lifecycle.Check(proposed);
@@ -196,6 +215,10 @@ TEST(LifecycleQueries, WhatTheOwnOrganizationHasApproved) {
     };
     const auto write = [&](const std::string& key, const std::string& value) {
       values[key] = value;
+      state::BlockChanges changes;
+      changes.updates["_lifecycle"].collections["_implicit_org_Org1MSP"][crypto::Sha256(key).ToString()] = {
+          {}, crypto::Sha256(value).ToString(), {}};
+      world.chain.state.Apply(changes);
       return base::Result<void>();
     };
     ASSERT_TRUE(chaincode::WriteApproval(read, write, name, sequence, parameters, package_id));

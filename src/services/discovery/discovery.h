@@ -48,7 +48,11 @@ class Discovery {
   Discovery& operator=(const Discovery&) = delete;
 
   // Starts serving a channel. All arguments are borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& state, const Members& members);
+  void AddChannel(const std::string& name, JudgedChannel& channel, const Members& members);
+  // Released programs name the channel twice.
+  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& /*state*/, const Members& members) {
+    AddChannel(name, channel, members);
+  }
   // Calls that ask about it are answered with UNAVAILABLE.
   void RemoveChannel(const std::string& name);
 

@@ -138,7 +138,7 @@ void DiscoveryCall::AnswerAboutChannel(const discovery::Query& query, DiscoveryC
 }
 
 void DiscoveryCall::DescribeChannel(DiscoveryChannel& channel) {
-  pending_ = channel.state.ReadState(
+  pending_ = channel.judged.ReadState(
       [](const state::StateReader& state) -> Result<base::Bytes> {
         const auto envelope = state.Get({}, state::kConfigurationKey);
         if (!envelope) return std::unexpected(envelope.error());
@@ -189,7 +189,7 @@ void DiscoveryCall::FindEndorsersOf(const discovery::ChaincodeQuery& query, Disc
 void DiscoveryCall::ReadTerms(std::vector<protos::ChaincodeInterest> interests, DiscoveryChannel& channel,
                               Search search) {
   const auto terms = std::make_shared<Terms>();  // the job's until it is over
-  pending_ = channel.state.ReadState(
+  pending_ = channel.judged.ReadState(
       [terms, interests = std::move(interests),
        config = channel.judged.config()](const state::StateReader& state) -> Result<base::Bytes> {
         for (const protos::ChaincodeInterest& interest : interests) {

@@ -20,7 +20,6 @@ namespace grapevine::services {
 
 struct DiscoveryChannel {
   JudgedChannel& judged;
-  JudgedState& state;
   const Members& members;
   MemberIdentities identities{};
 };

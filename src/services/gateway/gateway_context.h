@@ -35,7 +35,7 @@ struct GatewayChannel {
 
   JudgedChannel& judged;
   const Members* members;                          // null: nothing is passed on
-  JudgedState* state;                              // null: Endorse is passed on
+  JudgedChannel* state;                            // null: Endorse is passed on
   std::function<OrderingService()> find_orderers;  // empty: Submit is passed on
   OutcomeReader outcomes;
   CommitWatch commits;

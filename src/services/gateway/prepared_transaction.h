@@ -10,8 +10,8 @@
 
 namespace grapevine::services {
 
-// Builds the transaction for the client to sign. It has no transient data. `signed_proposal` is one that ParseProposal
-// accepts; `payload` is the protos.ProposalResponsePayload that all have endorsed.
+// Builds the transaction for the client to sign. It has no transient data. `signed_proposal` is one that
+// endorsement::ParseProposal accepts; `payload` is the protos.ProposalResponsePayload that all have endorsed.
 common::Envelope PrepareTransaction(base::ByteView signed_proposal, const std::string& payload,
                                     const std::vector<protos::Endorsement>& endorsements);
 

@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "endorsement/proposal.h"
 #include "gateway/gateway.pb.h"
 #include "services/nested_fields.h"
-#include "services/queries/proposal.h"
 
 namespace grapevine::services {
 
@@ -18,7 +18,7 @@ base::Result<ProposalRequest> ReadProposalRequest(base::ByteView request) {
   }
   if (!parsed.has_proposed_transaction()) return Fail(ErrorCode::kInvalid, "a proposed transaction is required");
   base::Bytes signed_proposal(parsed.proposed_transaction().SerializeAsString());
-  auto proposal = ParseProposal(signed_proposal);
+  auto proposal = endorsement::ParseProposal(signed_proposal);
   if (!proposal) return std::unexpected(proposal.error());
   // The payload, and the map in it: all its entries.
   const auto transient_data = Follow(parsed.proposed_transaction().proposal_bytes(), {{2}, {2, true}});

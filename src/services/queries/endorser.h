@@ -1,15 +1,17 @@
-// Proposals of clients: /protos.Endorser/ProcessProposal for the chaincodes that run here, for the system chaincodes
-// qscc, cscc and _lifecycle, and for the world state itself.
+// Serves /protos.Endorser/ProcessProposal: hands the proposals of clients and of the gateway to the endorser.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
 #include "base/environment.h"
 #include "base/transport.h"
 #include "endorsement/endorser.h"
+#include "endorsement/endorser_metrics.h"
 #include "msp/message_crypto.h"
 #include "msp/msp.h"
 #include "msp/signer.h"
@@ -17,6 +19,8 @@
 #include "services/judged_channel.h"
 #include "services/judged_state.h"
 #include "services/queries/channel_control.h"
+#include "services/queries/system_chaincodes.h"
+#include "services/shared_limit.h"
 
 namespace grapevine::services {
 
@@ -35,30 +39,49 @@ struct EndorserIdentity {
   msp::Signer sign = {};       // the same, for endorsements; needed only where chaincodes are executed
 };
 
-// Serves the method from construction to destruction. One executor.
-class Endorser final : public LocalQueries {
+// Serves the method from construction to destruction, and adds qscc, cscc, lscc and _state to the endorser. One
+// executor.
+class ProposalService final : public LocalQueries {
  public:
-  // `server` is borrowed and must outlive it, as must `chaincodes`, which executes chaincodes and changes definitions.
-  // Without it nothing is executed: other functions and chaincodes are answered with UNIMPLEMENTED, so that clients
-  // turn to another peer, and what is endorsed writes nothing. `control` lets administrators join channels; borrowed
-  // likewise.
-  Endorser(const base::Environment& environment, base::Server& server, EndorserIdentity identity,
-           EndorserConfig config = {}, endorsement::Endorser* chaincodes = nullptr, ChannelControl* control = nullptr);
-  ~Endorser() override;
-  Endorser(const Endorser&) = delete;
-  Endorser& operator=(const Endorser&) = delete;
+  // `server` is borrowed and must outlive it, as must `chaincodes`, which then has its own time window. Without
+  // `chaincodes` only queries of system chaincodes are answered, all else with UNIMPLEMENTED, so that clients turn to
+  // another peer. `control` lets administrators join channels; it is borrowed too.
+  ProposalService(const base::Environment& environment, base::Server& server, EndorserIdentity identity,
+                  EndorserConfig config = {}, endorsement::Endorser* chaincodes = nullptr,
+                  ChannelControl* control = nullptr);
+  ProposalService(const ProposalService&) = delete;
+  ProposalService& operator=(const ProposalService&) = delete;
 
-  // Starts serving a channel. `channel` and `state` are borrowed until RemoveChannel or destruction. Without `state`
-  // only queries about blocks are answered.
-  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState* state = nullptr);
-  // Calls that ask it are answered with UNAVAILABLE.
-  void RemoveChannel(const std::string& name);
+  // Answers queries about a channel, which is borrowed until RemoveChannel or destruction. It has its own state.
+  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState* /*state*/ = nullptr) {
+    system_.AddChannel(name, channel);
+  }
+  // Proposals in the channel that are under way end with UNAVAILABLE.
+  void RemoveChannel(const std::string& name) { system_.RemoveChannel(name); }
 
+  // The caller has its own limit for its clients.
   base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override;
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  struct Running {
+    base::Handle place;
+    base::Handle answer;
+  };
+
+  void Serve(std::unique_ptr<base::UnaryCall> call);
+
+  base::Executor& executor_;
+  const EndorserConfig config_;
+  ChannelControl* const control_;
+  const endorsement::EndorserMetrics metrics_;
+  std::unique_ptr<endorsement::Endorser> own_endorser_;  // null if one was given
+  endorsement::Endorser& endorser_;
+  SystemChaincodes system_;
+  SharedLimit places_;
+  std::uint64_t next_id_ = 0;
+  std::map<std::uint64_t, Running> calls_;
+  base::Handle method_;
 };
+using Endorser = ProposalService;
 
 }  // namespace grapevine::services

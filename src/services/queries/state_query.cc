@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "base/base64.h"
-#include "services/queries/lifecycle_query.h"
+#include "endorsement/invocable.h"
+#include "follower/key_history.h"
 #include "wire/field_reader.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::services {
 
@@ -80,7 +82,7 @@ Result<std::string> GetRange(const StateQuestion& question) {
 }
 
 Result<std::string> GetHistory(const StateQuestion& question) {
-  const auto history = question.state.ReadHistory(question.arguments[0], question.arguments[1]);
+  const auto history = follower::ReadKeyHistory(question.state, question.arguments[0], question.arguments[1]);
   if (!history) return std::unexpected(history.error());
   json changes = json::array();
   for (const validation::KeyChange& change : history->changes) {
@@ -94,23 +96,30 @@ Result<std::string> GetHistory(const StateQuestion& question) {
   return Serialize({{"history", std::move(changes)}, {"historyComplete", history->is_complete}});
 }
 
+// Returns a protos.ChaincodeQueryResponse, for explorers that know no other way to list chaincodes.
+Result<std::string> GetChaincodes(const StateQuestion& question) {
+  const auto definitions = endorsement::ListDefinitions(question.state);
+  if (!definitions) return std::unexpected(definitions.error());
+  wire::FieldWriter response;
+  for (const auto& [name, definition] : *definitions) {
+    const auto& [endorsement, validation, collections] = definition.parameters;
+    response.Element(1, wire::FieldWriter()
+                            .Bytes(1, name)
+                            .Bytes(2, endorsement.version())
+                            .Bytes(5, endorsement.endorsement_plugin())
+                            .Bytes(6, validation.validation_plugin())
+                            .Take());
+  }
+  return response.Take();
+}
+
 constexpr char kReadBlocks[] = "event/Block";
 constexpr std::array kStateQueries = {
-    StateQuery{"_lifecycle", "QueryChaincodeDefinition", "_lifecycle/QueryChaincodeDefinition", "Writers", 1, 1,
-               QueryChaincodeDefinition},
-    StateQuery{"_lifecycle", "QueryChaincodeDefinitions", "_lifecycle/QueryChaincodeDefinitions", "Writers", 1, 1,
-               QueryChaincodeDefinitions},
-    StateQuery{"_lifecycle", "CheckCommitReadiness", "_lifecycle/CheckCommitReadiness", "Writers", 1, 1,
-               CheckCommitReadiness},
-    StateQuery{"lscc", "getchaincodes", "lscc/GetInstantiatedChaincodes", "Readers", 0, 0, GetChaincodes},
-    StateQuery{"_lifecycle", "QueryApprovedChaincodeDefinition", nullptr, nullptr, 1, 1,
-               QueryApprovedChaincodeDefinition},
-    StateQuery{"_lifecycle", "QueryApprovedChaincodeDefinitions", nullptr, nullptr, 1, 1,
-               QueryApprovedChaincodeDefinitions},
-    StateQuery{"lscc", "GetChaincodes", "lscc/GetInstantiatedChaincodes", "Readers", 0, 0, GetChaincodes},
-    StateQuery{kStateChaincode, "Get", kReadBlocks, "Readers", 2, 2, GetValue},
-    StateQuery{kStateChaincode, "GetRange", kReadBlocks, "Readers", 3, 4, GetRange},
-    StateQuery{kStateChaincode, "GetHistory", kReadBlocks, "Readers", 2, 2, GetHistory},
+    StateQuery{"lscc", "getchaincodes", "lscc/GetInstantiatedChaincodes", 0, 0, GetChaincodes},
+    StateQuery{"lscc", "GetChaincodes", "lscc/GetInstantiatedChaincodes", 0, 0, GetChaincodes},
+    StateQuery{kStateChaincode, "Get", kReadBlocks, 2, 2, GetValue},
+    StateQuery{kStateChaincode, "GetRange", kReadBlocks, 3, 4, GetRange},
+    StateQuery{kStateChaincode, "GetHistory", kReadBlocks, 2, 2, GetHistory},
 };
 
 }  // namespace

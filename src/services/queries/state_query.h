@@ -1,5 +1,4 @@
-// Queries that follow from the world state: those of `_lifecycle` and `lscc`, and those by which applications read the
-// state itself.
+// Queries that the world state answers: those of `_state`, by which applications read it, and the one of `lscc`.
 #pragma once
 
 #include <cstddef>
@@ -7,33 +6,29 @@
 #include <vector>
 
 #include "base/result.h"
-#include "services/judged_state.h"
+#include "follower/judged_state.h"
+#include "validation/system_chaincodes.h"
 
 namespace grapevine::services {
 
-// The name by which this peer answers for the state of all chaincodes. No chaincode can have it.
-inline constexpr char kStateChaincode[] = "_state";
+using validation::kStateChaincode;
 
 struct StateQuestion {
-  const StateView& state;
-  const std::vector<std::string>& arguments;      // behind the function
-  const std::vector<std::string>& organizations;  // MSP ids of the channel's application group
-  const std::string& own_organization;            // of them
-  std::string channel{};                          // for messages
+  const follower::JudgedState& state;
+  const std::vector<std::string>& arguments;  // behind the function
 };
 
 struct StateQuery {
   const char* chaincode;
   const char* function;
-  const char* resource;  // of the channel's ACLs; null: for administrators of the peer's own organisation
-  const char* policy;    // of the application group: in force if the ACLs do not name the resource
+  const char* resource;  // in the channel's ACLs; readers may ask if these do not name it
   std::size_t min_arguments;
   std::size_t max_arguments;
-  // The payload of the response. kNotFound: what is asked about does not exist. On a worker.
+  // Returns the payload of the response. It runs on a worker.
   base::Result<std::string> (*answer)(const StateQuestion& question);
 };
 
-// Null if it is not served.
+// Returns null if there is no such query.
 const StateQuery* FindStateQuery(const std::string& chaincode, const std::string& function);
 
 }  // namespace grapevine::services

@@ -1,0 +1,56 @@
+#include "follower/judged_channel.h"
+
+namespace grapevine::follower {
+
+void JudgedChannel::Advance(Tip tip) {
+  const bool has_grown = tip.height > tip_.height;
+  tip_ = std::move(tip);
+  if (has_grown) observers_.Tell();
+}
+
+base::Handle JudgedChannel::ReadBlock(std::uint64_t number, BlockDone done) {
+  return ReadState([number](const JudgedState& state) { return state.Read(number); }, std::move(done));
+}
+
+base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone done) const {
+  return ReadState([id = std::move(id)](const JudgedState& state) { return state.ReadByTransactionId(id); },
+                   std::move(done));
+}
+
+base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
+  const std::optional<std::uint64_t> wanted = current_height_();
+  if (wanted && tip_.height >= *wanted) return Freeze(std::move(use), std::move(done));
+  struct Wait {
+    UseState use;
+    base::Task done;
+    base::Handle growth;
+    base::Handle pending;
+  };
+  auto owned = std::make_unique<Wait>(std::move(use), std::move(done), base::Handle(), base::Handle());
+  Wait* const wait = owned.get();
+  wait->pending = executor_.After(wanted ? kMaxWait : base::Duration::zero(), [wait] {
+    wait->growth.Reset();
+    wait->use(base::Fail(base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"));
+    auto report = std::move(wait->done);  // which may end the wait
+    report();
+  });
+  if (wanted) {
+    wait->growth = observers_.Add([this, wait, wanted] {
+      if (tip_.height < *wanted) return;
+      wait->growth.Reset();
+      wait->pending = Freeze(std::move(wait->use), std::move(wait->done));
+    });
+  }
+  return base::Handle([owned = std::move(owned)]() mutable { owned.reset(); });
+}
+
+base::Handle JudgedChannel::Freeze(UseState use, base::Task done) const {
+  return ReadState(
+      [use = std::move(use)](const JudgedState& state) mutable {
+        use(state.Freeze());
+        return true;
+      },
+      [done = std::move(done)](bool) mutable { done(); });
+}
+
+}  // namespace grapevine::follower

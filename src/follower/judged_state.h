@@ -1,0 +1,84 @@
+// What the judged blocks of a channel have come to, as endorsements, queries and private data read it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "follower/snapshot_info.h"
+#include "ledger/block_index.h"
+#include "state/state_reader.h"
+#include "validation/key_change.h"
+
+namespace grapevine::follower {
+
+// A value of a collection that this peer holds.
+struct PrivateValue {
+  std::string value;
+  state::Version version;  // equals that of the hashed key, unless the value is an older one
+};
+
+// The blocks below a height, and the world state that comes of them, or of a few more unless it is frozen. One thread
+// at a time; all calls may block on the disk, and fail with kUnavailable while the state is not open. JudgedBlocks
+// implements it; tests have given ones.
+class JudgedState : public state::StateReader {
+ public:
+  virtual std::uint64_t height() const = 0;
+  // Returns the number of the first block that can be read: a snapshot stands for the earlier ones.
+  virtual std::uint64_t first_block() const = 0;
+  // Returns that snapshot. Null if there is none, or while the state is not open.
+  virtual const SnapshotInfo* beginning() const = 0;
+  // Returns the newest state, which no longer changes. Holding it does not delay the judging of blocks.
+  virtual base::Result<std::shared_ptr<const JudgedState>> Freeze() const = 0;
+
+  // These read a serialised common.Block with its true codes and commit hash. kNotFound if no judged block fits,
+  // kInvalid for a transaction that precedes the snapshot. Of several transactions with one id the first counts.
+  virtual base::Result<base::Bytes> Read(std::uint64_t number) const = 0;
+  virtual base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const = 0;
+  virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const = 0;
+  // Finds the first transaction with this id; kNotFound if no judged block has it.
+  virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const = 0;
+  // Returns whether a transaction has the id, valid or not, in a block or in the snapshot.
+  virtual base::Result<bool> HasTransaction(base::ByteView id) const = 0;
+
+  // Lists the valid transactions that wrote or deleted a public key, newest first, `max` at most.
+  virtual base::Result<std::vector<state::Version>> VersionsOf(base::ByteView chaincode, base::ByteView key,
+                                                               std::size_t max) const = 0;
+  // Reads from their blocks what these transactions did to the key. It stops once the values exceed `max_bytes`.
+  base::Result<std::vector<validation::KeyChange>> ReadChanges(base::ByteView chaincode, base::ByteView key,
+                                                               std::span<const state::Version> versions,
+                                                               std::size_t max_bytes = SIZE_MAX) const;
+
+  // Lists the chaincodes that either lifecycle has defined, ascending.
+  virtual base::Result<std::vector<std::string>> Chaincodes() const = 0;
+  // Returns the serialised protos.CollectionConfigPackage of a chaincode that is in force for the transactions of
+  // `block`; the newest one if that is above the height. Empty if there is none.
+  virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const = 0;
+
+  // Returns the newest value that this peer holds of a private key that exists; nothing if it holds none. Only
+  // privatedata::HeldState holds any.
+  virtual base::Result<std::optional<PrivateValue>> ReadPrivate(base::ByteView /*chaincode*/,
+                                                                base::ByteView /*collection*/,
+                                                                base::ByteView /*key*/) const {
+    return std::nullopt;
+  }
+  // Visits the private values that this peer holds and that are up to date, as Scan does.
+  using VisitPrivate = std::function<bool(base::ByteView key, base::ByteView value)>;
+  virtual base::Result<void> ScanPrivate(base::ByteView /*chaincode*/, base::ByteView /*collection*/,
+                                         base::ByteView /*start*/, base::ByteView /*end*/,
+                                         const VisitPrivate& /*visit*/) const {
+    return {};
+  }
+};
+
+// Returns what is judged now, for one job. It is called on the executor.
+using GetJudgedState = std::function<std::unique_ptr<JudgedState>()>;
+
+}  // namespace grapevine::follower

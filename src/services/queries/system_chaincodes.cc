@@ -1,0 +1,214 @@
+#include "services/queries/system_chaincodes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "endorsement/access.h"
+#include "peer/endorser.pb.h"
+#include "services/queries/channel_change.h"
+#include "services/queries/channel_query.h"
+#include "services/queries/state_query.h"
+#include "validation/chaincode_definitions.h"
+
+namespace grapevine::services {
+
+using base::Result;
+using endorsement::ErrorResponse;
+
+namespace {
+
+// The endorser simulates `_lifecycle` itself.
+bool NeedsNoSimulation(base::ByteView name) {
+  return endorsement::IsSystemChaincode(name) && name != validation::kLifecycleNamespace;
+}
+
+// Arguments are bytes, messages are text.
+std::string Printable(std::string text) {
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+protos::Response ResponseOf(Result<std::string> payload) {
+  return payload ? endorsement::SuccessResponse(std::move(*payload)) : ErrorResponse(payload.error().message);
+}
+
+// The configuration may be another one than that of the proposal's channel. It runs on a worker.
+Result<void> CheckReadAccess(const msp::ChannelConfig& config, const std::string& resource,
+                             const msp::SignedData& request) {
+  return endorsement::CheckAccess(config, resource, "Readers",
+                                  msp::AcceptedSigners(config.msp_manager(), std::span(&request, 1)));
+}
+
+}  // namespace
+
+SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
+                                   msp::MspPtr own, ChannelControl* control)
+    : environment_(environment), endorser_(endorser), own_(std::move(own)), control_(control) {
+  for (const validation::SystemName& system : validation::kSystemNames) {
+    if (NeedsNoSimulation(system.name)) endorser_.AddSystemChaincode(std::string(system.name), *this);
+  }
+}
+
+SystemChaincodes::~SystemChaincodes() {
+  for (const auto& [name, unused] : channels_) endorser_.SetQueriedChannel(name, nullptr);
+  for (const validation::SystemName& system : validation::kSystemNames) {
+    if (NeedsNoSimulation(system.name)) endorser_.RemoveSystemChaincode(std::string(system.name));
+  }
+}
+
+void SystemChaincodes::AddChannel(const std::string& name, JudgedChannel& channel) {
+  channels_[name] = &channel;
+  endorser_.SetQueriedChannel(name, &channel);
+}
+
+void SystemChaincodes::RemoveChannel(const std::string& name) {
+  channels_.erase(name);
+  endorser_.SetQueriedChannel(name, nullptr);
+}
+
+std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& channel) const {
+  if (control_ == nullptr || channels_.contains(channel)) return std::nullopt;
+  if (!std::ranges::binary_search(control_->Channels(), channel)) return std::nullopt;
+  return fmt::format("nothing of channel '{}' is judged here yet: try again, or ask another peer", channel);
+}
+
+// The checks come in the order in which Fabric's peers make them.
+base::Handle SystemChaincodes::Invoke(const endorsement::Proposal& proposal, Respond done) {
+  const auto& arguments = proposal.input.args();
+  const std::string function = arguments.empty() ? "" : Printable(arguments[0]);
+  const bool is_cscc = proposal.chaincode == "cscc";
+  if (!is_cscc && proposal.chaincode != "qscc") return AskState(proposal, function, std::move(done));
+  const ChannelChange* const change = is_cscc ? FindChannelChange(function) : nullptr;
+  const bool lists_channels = is_cscc && function == "GetChannels";
+  if (arguments.size() < 2 && !lists_channels && (change == nullptr || change->check != nullptr)) {
+    return Refuse(std::move(done), fmt::format("Incorrect number of arguments, {}", arguments.size()));
+  }
+  if (proposal.invoked_chaincode != proposal.chaincode) {
+    return Refuse(std::move(done),
+                  endorsement::RejectIndirectCall(proposal.chaincode, proposal.invoked_chaincode).message());
+  }
+  if (lists_channels) return ListChannels(proposal, std::move(done));
+  return change != nullptr ? ChangeChannels(proposal, *change, std::move(done))
+                           : AskChannel(proposal, function, std::move(done));
+}
+
+// The channel of the header counts: the chaincodes that are asked about live in it.
+base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, const std::string& function,
+                                        Respond done) {
+  const StateQuery* const query = FindStateQuery(proposal.chaincode, function);
+  if (query == nullptr) {
+    return Refuse(std::move(done), fmt::format("this peer does not answer '{}' of {}", function, proposal.chaincode),
+                  kUnimplemented);
+  }
+  const auto channel = channels_.find(proposal.channel);
+  if (channel == channels_.end()) return Refuse(std::move(done), proposal.chaincode + " is asked in a channel");
+  std::vector arguments(proposal.input.args().begin() + 1, proposal.input.args().end());
+  const std::size_t expected = std::clamp(arguments.size(), query->min_arguments, query->max_arguments);
+  if (arguments.size() != expected) {
+    return Refuse(std::move(done), fmt::format("{} of {} takes {} arguments, not {}", function, proposal.chaincode,
+                                               expected, arguments.size()));
+  }
+  return channel->second->ReadState(
+      [query, arguments = std::move(arguments), config = channel->second->config(),
+       request = proposal.request](const follower::JudgedState& state) {
+        if (const auto allowed = CheckReadAccess(*config, query->resource, request); !allowed) {
+          return ErrorResponse("Failed to authorize invocation due to failed ACL check: " + allowed.error().message);
+        }
+        return ResponseOf(query->answer({.state = state, .arguments = arguments}));
+      },
+      std::move(done));
+}
+
+// The channel of the arguments counts, not the header's.
+base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal, const std::string& function,
+                                          Respond done) {
+  const auto& arguments = proposal.input.args();
+  const bool is_qscc = proposal.chaincode == "qscc";
+  const std::string resource = proposal.chaincode + "/" + function;
+  const ChannelQuery query = FindChannelQuery(resource);
+  if (is_qscc && function != "GetChainInfo" && arguments.size() < 3) {
+    return Refuse(std::move(done), "missing 3rd argument for " + function);
+  }
+  if (!is_qscc && query == nullptr)
+    return Refuse(std::move(done), fmt::format("Requested function {} not found.", function));
+  if (auto why = DescribeUnready(arguments[1])) return Refuse(std::move(done), std::move(*why), kUnavailable);
+  const std::string name = Printable(arguments[1]);
+  const std::string denied = fmt::format("access denied for [{}][{}]: ", function, name);
+  const auto channel = channels_.find(arguments[1]);
+  if (channel == channels_.end()) {
+    return Refuse(std::move(done), is_qscc
+                                       ? "Invalid chain ID, " + name
+                                       : denied + fmt::format("Failed to get policy manager for channel [{}]", name));
+  }
+  if (query == nullptr) return Refuse(std::move(done), fmt::format("{}[Unmapped policy for {}]", denied, resource));
+  return channel->second->ReadState(
+      [query, resource, denied, is_qscc, argument = arguments.size() > 2 ? arguments[2] : "",
+       request = proposal.request, config = channel->second->config(),
+       number = channel->second->config_number()](const follower::JudgedState& state) {
+        const auto allowed = CheckReadAccess(*config, resource, request);
+        if (allowed) return ResponseOf(query({.state = state, .argument = argument, .config_number = number}));
+        return ErrorResponse(denied + (is_qscc ? "[" + allowed.error().message + "]" : allowed.error().message));
+      },
+      std::move(done));
+}
+
+// Members of the peer's own organisation may ask.
+base::Handle SystemChaincodes::ListChannels(const endorsement::Proposal& proposal, Respond done) {
+  protos::ChannelQueryResponse list;
+  if (control_ != nullptr) {
+    for (const std::string& name : control_->Channels()) list.add_channels()->set_channel_id(name);
+  } else {
+    for (const auto& [name, unused] : channels_) list.add_channels()->set_channel_id(name);
+  }
+  return environment_.workers.Run(
+      base::WorkKind::kVerify,
+      [own = own_, identity = proposal.request.identity, payload = list.SerializeAsString()] {
+        const auto member = endorsement::FindMember(*own, identity);
+        const Result<void> allowed = member ? (*member)->validation() : std::unexpected(member.error());
+        if (!allowed) return ErrorResponse("access denied for [GetChannels]: " + allowed.error().message);
+        return endorsement::SuccessResponse(payload);
+      },
+      std::move(done));
+}
+
+// Administrators of the peer's own organisation may ask.
+base::Handle SystemChaincodes::ChangeChannels(const endorsement::Proposal& proposal, const ChannelChange& change,
+                                              Respond done) {
+  if (control_ == nullptr) {
+    return Refuse(std::move(done), fmt::format("this peer does not answer '{}' of cscc", change.function),
+                  kUnimplemented);
+  }
+  std::string argument;
+  if (change.check != nullptr) {
+    argument = proposal.input.args(1);
+    if (const auto good = change.check(argument); !good) return Refuse(std::move(done), good.error().message);
+  }
+  auto wait = std::make_unique<base::Lifetime>();  // of the client: the change goes on without it
+  base::Handle job = environment_.workers.Run(
+      base::WorkKind::kVerify,
+      [own = own_, identity = proposal.request.identity] { return endorsement::CheckAdmin(*own, identity); },
+      [control = control_, &change, argument = std::move(argument),
+       done = wait->Guard(std::move(done))](const Result<void>& allowed) mutable {
+        if (!allowed) {
+          return done(ErrorResponse(fmt::format("access denied for [{}]{}: [{}]", change.function,
+                                                change.describe(argument), allowed.error().message)));
+        }
+        change.make(*control, argument, [respond = std::move(done)](Result<std::string> payload) mutable {
+          respond(ResponseOf(std::move(payload)));
+        });
+      });
+  return base::Handle([job = std::move(job), wait = std::move(wait)] {});
+}
+
+base::Handle SystemChaincodes::Refuse(Respond done, std::string message, int status) const {
+  return environment_.executor.After(
+      {}, [done = std::move(done), response = ErrorResponse(std::move(message), status)]() mutable {
+        done(std::move(response));
+      });
+}
+
+}  // namespace grapevine::services

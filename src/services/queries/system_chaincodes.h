@@ -1,0 +1,52 @@
+// The system chaincodes that need no simulation: qscc, cscc, lscc and _state. Internal to the room.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/environment.h"
+#include "endorsement/endorser.h"
+#include "services/judged_channel.h"
+#include "services/queries/channel_control.h"
+
+namespace grapevine::services {
+
+struct ChannelChange;
+
+// They answer within an endorser from construction to destruction. One executor.
+class SystemChaincodes final : public endorsement::SystemChaincode {
+ public:
+  // `own` is the MSP of the peer's organisation. `endorser` is borrowed, as is `control`, without which clients join no
+  // channels.
+  SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser, msp::MspPtr own,
+                   ChannelControl* control);
+  ~SystemChaincodes() override;
+  SystemChaincodes(const SystemChaincodes&) = delete;
+  SystemChaincodes& operator=(const SystemChaincodes&) = delete;
+
+  // `channel` is borrowed until RemoveChannel or destruction.
+  void AddChannel(const std::string& name, JudgedChannel& channel);
+  void RemoveChannel(const std::string& name);
+  // Returns what clients are told if the peer is in the channel and has judged nothing of it yet.
+  std::optional<std::string> DescribeUnready(const std::string& channel) const;
+
+  using Respond = std::move_only_function<void(protos::Response)>;
+  base::Handle Invoke(const endorsement::Proposal& proposal, Respond done) override;
+
+ private:
+  base::Handle AskState(const endorsement::Proposal& proposal, const std::string& function, Respond done);
+  base::Handle AskChannel(const endorsement::Proposal& proposal, const std::string& function, Respond done);
+  base::Handle ListChannels(const endorsement::Proposal& proposal, Respond done);
+  base::Handle ChangeChannels(const endorsement::Proposal& proposal, const ChannelChange& change, Respond done);
+  base::Handle Refuse(Respond done, std::string message, int status = 500) const;
+
+  const base::Environment environment_;
+  endorsement::Endorser& endorser_;
+  const msp::MspPtr own_;
+  ChannelControl* const control_;
+  std::map<std::string, JudgedChannel*> channels_;
+};
+
+}  // namespace grapevine::services

@@ -1,0 +1,43 @@
+// The names under which peers themselves answer.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+
+#include "base/bytes.h"
+
+namespace grapevine::validation {
+
+// This peer answers for the state of all chaincodes under this name. No chaincode can have it.
+inline constexpr char kStateChaincode[] = "_state";
+
+enum class AnsweredBy : std::uint8_t {
+  kNoPeer,     // the name is that of a plugin, or of an application's chaincode
+  kEveryPeer,  // each one says as much as it knows
+  kThisPeer,   // Fabric's peers lack it, at least in some releases
+};
+
+struct SystemName {
+  base::ByteView name;
+  AnsweredBy answered_by = AnsweredBy::kNoPeer;
+  bool is_reserved = false;  // Fabric 1 had it: no definition may take it, and that version's rules treat it specially
+};
+
+inline constexpr std::array kSystemNames = {
+    SystemName{"qscc", AnsweredBy::kEveryPeer, true},
+    SystemName{"cscc", AnsweredBy::kEveryPeer, true},
+    SystemName{"_lifecycle", AnsweredBy::kEveryPeer, false},
+    SystemName{"lscc", AnsweredBy::kThisPeer, true},
+    SystemName{kStateChaincode, AnsweredBy::kThisPeer, false},
+    SystemName{"escc", AnsweredBy::kNoPeer, true},
+    SystemName{"vscc", AnsweredBy::kNoPeer, true},
+};
+
+// Returns the default values for the chaincode of an application.
+inline SystemName FindSystemName(base::ByteView name) {
+  const auto* const found = std::ranges::find(kSystemNames, name, &SystemName::name);
+  return found == kSystemNames.end() ? SystemName() : *found;
+}
+
+}  // namespace grapevine::validation
