@@ -37,6 +37,12 @@ struct GivenAnswers {
   bool is_silent = false;
   std::vector<std::string> asked{};  // the proposals
 
+  void LackChaincode() {
+    payload.clear();
+    status = 500;
+    message = "chaincode is not installed";
+  }
+
   base::UnaryResult Answer() const {
     if (!failure.ok()) return {.status = failure, .response = {}};
     protos::ProposalResponse response;

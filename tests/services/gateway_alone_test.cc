@@ -126,6 +126,7 @@ TEST(GatewayAlone, NodesDoNotPassCallsToEachOther) {
   EXPECT_THAT(world.Endorse(), ElementsAre("peer1.org1"));
   EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kUnavailable);
   world.members.members.back().chaincodes = {LifecycleOfNode()};
+  world.own.answers.LackChaincode();
   EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kFailedPrecondition);
   EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(calls, IsEmpty());

@@ -4,7 +4,6 @@
 
 #include "peer/collection.pb.h"
 #include "services/endorse_world.h"
-#include "services/queries/proposal.h"
 
 namespace grapevine::services {
 namespace {
@@ -52,7 +51,7 @@ TEST(GatewayEndorse, WhatTheClientSigns) {
   // As validators compute it.
   EXPECT_EQ(crypto::Sha256({payload.header().channel_header(), payload.header().signature_header(),
                             action.chaincode_proposal_payload()}),
-            ParseProposal(asked.proposed_transaction().SerializeAsString())->hash);
+            endorsement::ParseProposal(base::Bytes(asked.proposed_transaction().SerializeAsString()))->hash);
 }
 
 TEST(GatewayEndorse, AnotherPeerInThePlaceOfOneThatFails) {
@@ -125,12 +124,12 @@ TEST(GatewayEndorse, KeysWithPoliciesOfTheirOwn) {
 // Its policy counts, whatever it touches.
 TEST(GatewayEndorse, AChaincodeThatOnlyCallsAnother) {
   EndorseWorld world;
-  world.AddEndorser(1, 0);
   DefineChaincode(world.chain, "called", 1, SignedByMembersOf({"Org1MSP"}));
   world.own.answers.interest.add_chaincodes()->set_name("called");
   const auto call = world.Ask("Endorse", world.EndorseRequest());
   EXPECT_EQ(call->code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(call->end()->message, HasSubstr("no combination of peers can be derived"));
+  world.AddEndorser(1, 0);
   for (Member& member : world.members.members) member.chaincodes.push_back({"called", "1", {}});
   EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer0.org2"));
 }
@@ -140,6 +139,50 @@ TEST(GatewayEndorse, AChaincodeThatHasJustBeenUpgraded) {
   EndorseWorld world;
   DefineChaincode(world.chain, "basic", 2, SignedByMembersOf({"Org1MSP"}));
   EXPECT_THAT(world.Endorse(), ElementsAre("own"));
+}
+
+// No peer has advertised it yet.
+struct NewChaincodeWorld : EndorseWorld {
+  NewChaincodeWorld() {
+    AddEndorser(1, 0);
+    for (Member& member : members.members) member.chaincodes = {LifecycleOfNode()};
+  }
+};
+
+TEST(GatewayEndorse, AChaincodeWorksRightAfterItsFirstCommit) {
+  NewChaincodeWorld world;
+  for (const std::string& request :
+       {world.EndorseRequest(), world.EndorseRequest({}, "secret"), world.EndorseRequest({"Org1MSP", "Org2MSP"})}) {
+    EXPECT_THAT(world.Endorse(request), UnorderedElementsAre("own", "peer0.org2"));
+  }
+  const auto evaluated = world.Ask("Evaluate", world.ProposalRequest());
+  EXPECT_EQ(evaluated->Parsed<::gateway::EvaluateResponse>().result().payload(), "result of own");
+  world.own.answers.status = 500;
+  world.own.answers.message = "the asset exists";
+  for (const auto& [method, code] : {std::pair("Endorse", StatusCode::kAborted), {"Evaluate", StatusCode::kUnknown}}) {
+    const auto refused = world.Ask(method, world.EndorseRequest());
+    EXPECT_EQ(refused->code(), code);
+    EXPECT_THAT(refused->end()->details, HasSubstr("the asset exists"));
+  }
+}
+
+TEST(GatewayEndorse, AChaincodeThatPeersReallyLackIsReportedWithTheirReasons) {
+  NewChaincodeWorld world;
+  const auto expect_refusal = [&](const char* method, const std::string& request, StatusCode code, const char* text) {
+    const auto call = world.Ask(method, request);
+    EXPECT_EQ(call->code(), code) << text;
+    EXPECT_THAT(call->end()->message, HasSubstr(text));
+    EXPECT_THAT(call->end()->details, HasSubstr("chaincode is not installed")) << text;
+  };
+  world.others[0]->answers.LackChaincode();
+  expect_refusal("Endorse", world.EndorseRequest(), StatusCode::kFailedPrecondition, "no combination of peers");
+  expect_refusal("Endorse", world.EndorseRequest({"Org2MSP"}), StatusCode::kUnavailable, "for org(s): Org2MSP");
+  world.own.answers.LackChaincode();
+  world.others[0]->answers.asked.clear();
+  expect_refusal("Endorse", world.EndorseRequest(), StatusCode::kFailedPrecondition, "no peer in channel mychannel");
+  expect_refusal("Endorse", world.EndorseRequest({}, "secret"), StatusCode::kFailedPrecondition, "transient data");
+  expect_refusal("Evaluate", world.ProposalRequest(), StatusCode::kFailedPrecondition, "no peers available");
+  EXPECT_TRUE(world.others[0]->answers.asked.empty());
 }
 
 // A collection of chaincode "basic", and results that write into it.
@@ -183,6 +226,7 @@ TEST(GatewayEndorse, TransientDataStaysIfNobodyHereHasTheChaincode) {
   EndorseWorld world;
   world.members.members[0].chaincodes = {LifecycleOfNode()};
   OtherEndorser& other = world.AddEndorser(1, 0);
+  world.own.answers.LackChaincode();
   const auto refused = world.Ask("Endorse", world.EndorseRequest({}, "password"));
   EXPECT_EQ(refused->code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(refused->end()->message, HasSubstr("retry specifying endorsing organization(s)"));

@@ -25,7 +25,6 @@ void EndorseCall::Start() {
                                      [&](const Member& peer) { return peer.organization == own && TakesCalls(peer); });
   if (can_pass_on_ && !HasChaincode(peers.self, request_.chaincode)) return PassOn();
   std::vector<Member> endorsers = InOrder(context_, channel_, std::move(peers));
-  std::erase_if(endorsers, [&](const Member& peer) { return !HasChaincode(peer, request_.chaincode); });
   request_.organizations.empty() ? AskFirst(std::move(endorsers)) : AskNamed(std::move(endorsers));
 }
 
@@ -34,19 +33,22 @@ void EndorseCall::PassOn() { call_.Run(std::make_unique<RelayedCall>(context_, c
 
 void EndorseCall::AskFirst(std::vector<Member> endorsers) {
   const std::string& own = context_.identity.msp->id();
+  Member self = *std::ranges::find_if(endorsers, &Member::is_self);
+  std::erase_if(endorsers, [&](const Member& peer) { return !HasChaincode(peer, request_.chaincode); });
   const auto is_elsewhere = [&](const Member& peer) { return peer.organization != own; };
   if (!std::ranges::all_of(endorsers, is_elsewhere)) {
     std::erase_if(endorsers, is_elsewhere);
   } else if (request_.has_transient_data) {
-    return Fail(StatusCode::kFailedPrecondition,
-                "no endorsers found in the gateway's organization; retry specifying endorsing organization(s) to "
-                "protect transient data");
+    Guess(StatusCode::kFailedPrecondition,
+          "no endorsers found in the gateway's organization; retry specifying endorsing organization(s) to "
+          "protect transient data");
   } else if (endorsers.empty()) {
-    return Fail(StatusCode::kFailedPrecondition,
-                fmt::format("no combination of peers can be derived which satisfy the endorsement policy: no peer in "
-                            "channel {} has chaincode {}",
-                            request_.channel, request_.chaincode));
+    Guess(StatusCode::kFailedPrecondition,
+          fmt::format("no combination of peers can be derived which satisfy the endorsement policy: no peer in "
+                      "channel {} has chaincode {}",
+                      request_.channel, request_.chaincode));
   }
+  if (refusal_) endorsers = {std::move(self)};
   endorsers_ = std::move(endorsers);
   EndorsementPlan::Endorsers anyone(endorsers_.size());
   std::iota(anyone.begin(), anyone.end(), std::size_t{0});
@@ -67,17 +69,26 @@ void EndorseCall::AskNamed(std::vector<Member> endorsers) {
     for (std::size_t i = 0; i < endorsers_.size(); ++i) {
       if (endorsers_[i].organization == organization) group.push_back(i);
     }
-    if (group.empty()) missing.push_back(organization);
+    const auto is_silent = [&](std::size_t i) { return !HasChaincode(endorsers_[i], request_.chaincode); };
+    if (std::ranges::all_of(group, is_silent)) {
+      missing.push_back(organization);
+    } else {
+      std::erase_if(group, is_silent);
+    }
   }
   if (!missing.empty()) {
-    return Fail(StatusCode::kUnavailable,
-                fmt::format("failed to find any endorsing peers for org(s): {}", fmt::join(missing, ", ")));
+    Guess(StatusCode::kUnavailable,
+          fmt::format("failed to find any endorsing peers for org(s): {}", fmt::join(missing, ", ")));
   }
   plan_ = EndorsementPlan(Standings(), std::move(groups), {std::move(layout)});
   Continue();
 }
 
-void EndorseCall::FindOthers() {
+void EndorseCall::Guess(StatusCode code, std::string message) {
+  refusal_ = {.code = code, .message = std::move(message), .details = {}};
+}
+
+void EndorseCall::FindOthers(bool is_guess) {
   struct Search {  // the job's until it is over
     EndorsedTransaction transaction;
     std::vector<Candidate> candidates;
@@ -85,27 +96,33 @@ void EndorseCall::FindOthers() {
     std::optional<Result<EndorsementPlan>> plan;
   };
   asked_.clear();
+  if (!is_guess) refusal_.reset();
   config_ = channel_.judged.config();
   endorsers_ = InOrder(context_, channel_, ListPeers(context_, channel_, request_.chaincode));
-  const auto search =
-      std::make_shared<Search>(Search{.transaction = {.chaincode = request_.chaincode,
-                                                      .interest = interest_,
-                                                      .payload = payload_,
-                                                      .has_transient_data = request_.has_transient_data},
-                                      .candidates = channel_.identities.Recognize(endorsers_, config_),
-                                      .standings = Standings(),
-                                      .plan = {}});
+  const auto search = std::make_shared<Search>(Search{.transaction = {.chaincode = request_.chaincode,
+                                                                      .interest = interest_,
+                                                                      .payload = payload_,
+                                                                      .has_transient_data = request_.has_transient_data,
+                                                                      .presumes_chaincodes = is_guess},
+                                                      .candidates = channel_.identities.Recognize(endorsers_, config_),
+                                                      .standings = Standings(),
+                                                      .plan = {}});
   search_ = channel_.state->ReadState(
-      [search, config = config_,
-       random = context_.environment.random.Split()](const StateView& state) -> Result<base::Bytes> {
+      [search, config = config_, random = context_.environment.random.Split()](const follower::JudgedState& state) {
         search->plan =
             PlanEndorsements(search->transaction, state, config, search->candidates, search->standings, random);
-        return base::Bytes();
+        return true;
       },
-      [this, search](const Result<base::Bytes>& read) {
-        if (!read) return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + read.error().message);
+      [this, search, is_guess](bool) {
+        if (!*search->plan && search->plan->error().code == base::ErrorCode::kUnavailable) {
+          return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + search->plan->error().message);
+        }
         channel_.identities.Remember(search->candidates, config_);
-        if (!*search->plan) return Fail(StatusCode::kFailedPrecondition, search->plan->error().message);
+        if (!*search->plan && is_guess) return Fail(refusal_->code, refusal_->message);
+        if (!*search->plan) {
+          Guess(StatusCode::kFailedPrecondition, search->plan->error().message);
+          return FindOthers(/*is_guess=*/true);
+        }
         plan_ = std::move(**search->plan);
         Continue();
       });
@@ -113,6 +130,7 @@ void EndorseCall::FindOthers() {
 
 void EndorseCall::Continue() {
   if (plan_->team().empty()) {
+    if (refusal_) return Fail(refusal_->code, refusal_->message);
     return Fail(StatusCode::kAborted, is_first() ? "failed to endorse transaction, see attached details for more info"
                                                  : "failed to collect enough transaction endorsements, see attached "
                                                    "details for more info");
@@ -135,6 +153,7 @@ void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
   const auto over = asked_.extract(endorser);
   const Member& peer = endorsers_[endorser];
   if (answer.status.code == StatusCode::kUnimplemented && can_pass_on_ && endorsements_.empty()) return PassOn();
+  if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
   if (base::Status failure = Check(answer); failure.ok()) {
     endorsements_[AddressOf(peer)] = std::move(*answer.response.mutable_endorsement());
     plan_->Endorsed(endorser);

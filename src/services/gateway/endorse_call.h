@@ -34,7 +34,10 @@ class EndorseCall final : public GatewayTask {
   void PassOn();
   void AskFirst(std::vector<Member> endorsers);
   void AskNamed(std::vector<Member> endorsers);
-  void FindOthers();
+  // No peer that is needed has advertised the chaincode. That takes a while after its definition is committed, so
+  // others are asked all the same. The client gets this status if that fails.
+  void Guess(base::StatusCode code, std::string message);
+  void FindOthers(bool is_guess = false);
   // Asks who is still missing, or ends the call.
   void Continue();
   void Ask(std::size_t endorser);
@@ -61,6 +64,7 @@ class EndorseCall final : public GatewayTask {
   std::map<PeerAddress, protos::Endorsement> endorsements_;
   std::set<PeerAddress> failed_;
   std::vector<PeerFailure> failures_;
+  std::optional<base::Status> refusal_;  // see Guess
   base::Handle search_;
 };
 

@@ -53,10 +53,10 @@ protos::ChaincodeInterest InterestOf(const EndorsedTransaction& transaction) {
 
 Result<EndorsementPlan> Combine(const EndorsementTerms& terms, const msp::ChannelConfig& config,
                                 std::vector<Candidate>& candidates, const std::vector<Standing>& standings,
-                                base::Random random) {
+                                bool presumes_chaincodes, base::Random random) {
   // A peer that has endorsed has the chaincodes, even if it has not told others yet.
   for (std::size_t i = 0; i < candidates.size(); ++i) {
-    if (standings[i] != Standing::kEndorsed) continue;
+    if (standings[i] != Standing::kEndorsed && !presumes_chaincodes) continue;
     for (const auto& [name, version] : terms.chaincodes) {
       candidates[i].member.chaincodes.push_back({.name = name, .version = version, .metadata = {}});
     }
@@ -89,7 +89,7 @@ Result<EndorsementPlan> PlanEndorsements(const EndorsedTransaction& transaction,
   const auto plan = [&](const std::vector<CollectionName>& collections) -> Result<EndorsementPlan> {
     const auto terms = ReadEndorsementTerms(interest, state, config, collections);
     if (!terms) return base::Wrap(terms.error(), kImpossible);
-    return Combine(*terms, *config, candidates, standings, random);
+    return Combine(*terms, *config, candidates, standings, transaction.presumes_chaincodes, random);
   };
   auto found = plan(guarded);
   if (found || guarded.empty()) return found;

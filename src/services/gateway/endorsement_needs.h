@@ -20,6 +20,7 @@ struct EndorsedTransaction {
   protos::ChaincodeInterest interest;  // whatever else it touched
   std::string payload;                 // the endorsed protos.ProposalResponsePayload
   bool has_transient_data = false;     // only members of the collections that it writes get that
+  bool presumes_chaincodes = false;    // peers count whether or not they have advertised them
 };
 
 // Plans among the `candidates`, which come best first, with their `standings`. An error is for the client. Any thread.

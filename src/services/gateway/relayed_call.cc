@@ -4,13 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <utility>
 
 #include "gateway/gateway.pb.h"
 #include "services/gateway/peer_choice.h"
-#include "services/queries/state_query.h"
+#include "validation/system_chaincodes.h"
 
 namespace grapevine::services {
 
@@ -18,16 +17,11 @@ using base::StatusCode;
 
 namespace {
 
-// Every peer answers them, each as much as it knows. Fabric's gateways ask the one with the most blocks.
-constexpr std::array kSharedChaincodes = {"qscc", "cscc", "_lifecycle"};
-// Other peers do not have these chaincodes, or not in every release.
-constexpr std::array kOwnChaincodes = {"lscc", kStateChaincode};
 // An ordering service that did not answer is no longer the first choice for so long.
 constexpr base::Duration kOrderersAvoided = std::chrono::minutes(5);
 
-template <std::size_t kSize>
-bool Contains(const std::array<const char*, kSize>& names, const std::string& name) {
-  return std::ranges::find(names, name) != names.end();
+bool IsAnsweredHereOnly(const std::string& chaincode) {
+  return validation::FindSystemName(chaincode).answered_by == validation::AnsweredBy::kThisPeer;
 }
 
 // The peer was not asked, or has nobody else to ask: the next one may.
@@ -93,7 +87,9 @@ bool RelayedCall::MayAsk(const std::string& organization) const {
 
 void RelayedCall::ChoosePeers() {
   const std::string& own = context_.identity.msp->id();
-  const bool is_shared = Contains(kSharedChaincodes, request_.chaincode);
+  // Fabric's gateways ask the peer with the most blocks.
+  const bool is_shared =
+      validation::FindSystemName(request_.chaincode).answered_by == validation::AnsweredBy::kEveryPeer;
   const std::string chaincode = is_shared ? "" : request_.chaincode;
   ChannelPeers peers = ListPeers(context_, *channel_, chaincode);
   self_ = std::move(peers.self);
@@ -108,8 +104,9 @@ void RelayedCall::ChoosePeers() {
   if (peers_.empty()) choose(executes);
   std::ranges::reverse(peers_);
   if (method_.is_query) {
-    may_answer_ =
-        context_.queries != nullptr && (is_shared || Contains(kOwnChaincodes, request_.chaincode) || executes(self_));
+    const bool has_it = is_shared || IsAnsweredHereOnly(request_.chaincode) || executes(self_);
+    is_guess_ = !has_it && peers_.empty() && MayAsk(own);
+    may_answer_ = context_.queries != nullptr && (has_it || is_guess_);
   } else {
     may_answer_ = !method_.has_proposal && context_.orderers != nullptr && channel_->find_orderers;
   }
@@ -118,7 +115,7 @@ void RelayedCall::ChoosePeers() {
 bool RelayedCall::IsBestHere() const {
   if (peers_.empty()) return true;
   if (!method_.has_proposal) return context_.environment.executor.Now() >= channel_->orderers_avoided_until;
-  return Contains(kOwnChaincodes, request_.chaincode) || !KnowsMore(context_, *channel_, peers_.back());
+  return IsAnsweredHereOnly(request_.chaincode) || !KnowsMore(context_, *channel_, peers_.back());
 }
 
 void RelayedCall::AskHere() {
@@ -165,7 +162,7 @@ void RelayedCall::AskEndorser(const Member& endorser) {
 
 void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {
   if (answer.status.code == StatusCode::kUnimplemented) return AskNext();
-  if (answer.status.ok() || answer.is_final || Contains(kOwnChaincodes, request_.chaincode)) {
+  if (answer.status.ok() || answer.is_final || IsAnsweredHereOnly(request_.chaincode)) {
     return call_.Finish(EvaluationResult(std::move(answer), FailureOf(endorser, {})));
   }
   TryNext(endorser, std::move(answer.status));
@@ -206,7 +203,7 @@ void RelayedCall::TryNext(const Member& failed, base::Status failure) {
 
 void RelayedCall::GiveUp() {
   if (refusal_) return call_.Finish({.status = std::move(*refusal_), .response = {}});
-  const bool nobody = failures_.empty();
+  const bool nobody = failures_.empty() || is_guess_;
   StatusCode code = nobody ? method_.no_peers : method_.all_failed;
   // A peer, not its chaincode, has failed.
   if (!nobody && failures_.back().status.code == StatusCode::kAborted) code = StatusCode::kAborted;

@@ -94,7 +94,9 @@ class RelayedCall final : public GatewayTask {
   base::Bytes envelope_;     // Submit's envelope
   GatewayChannel* channel_ = nullptr;
   Member self_;
-  bool may_answer_ = false;              // this peer itself, which has not been asked yet
+  bool may_answer_ = false;  // this peer itself, which has not been asked yet
+  // No peer has advertised the chaincode. This one is asked all the same: its definition may just have been committed.
+  bool is_guess_ = false;
   std::vector<Member> peers_;            // to be asked, the best last
   std::optional<base::Status> refusal_;  // the first gateway's that has answered
   std::vector<PeerFailure> failures_;
