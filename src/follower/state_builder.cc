@@ -71,6 +71,13 @@ Result<JudgedChain> FindChain(const state::Savepoint& savepoint, const state::St
     return Fail(ErrorCode::kCorrupt, "it ends with block {}, and the ledger begins with a snapshot of block {}",
                 savepoint.block, beginning->last_block);
   }
+  // Such a state lacks the snapshot's transaction ids and collections, and its history names blocks that are gone.
+  const auto earlier = beginning ? store.VerdictOf(beginning->last_block) : std::nullopt;
+  if (!earlier) return std::unexpected(earlier.error());
+  if (*earlier) {
+    return Fail(ErrorCode::kCorrupt, "it comes of an earlier ledger, and this one begins with a snapshot of block {}",
+                beginning->last_block);
+  }
   const auto hash = HashOf(savepoint.block, blocks, beginning);
   if (!hash) return std::unexpected(hash.error());
   if (*hash != savepoint.block_hash) {

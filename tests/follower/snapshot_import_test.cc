@@ -3,10 +3,12 @@
 #include <gtest/gtest.h>
 
 #include "follower/follower_world.h"
+#include "follower/key_history.h"
 #include "follower/snapshot_folder.h"
 #include "follower/snapshot_reader.h"
 #include "follower/snapshot_writer.h"
 #include "ledger/block.h"
+#include "ledger/transaction_id.h"
 
 namespace grapevine::follower {
 namespace {
@@ -115,6 +117,30 @@ TEST(SnapshotBeginningTest, AnOlderStateMakesRoom) {
   world.CommitAll();
   ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
   EXPECT_EQ(world.Compare(), "");
+}
+
+// The peer joins again by a snapshot of its own, or by one that it has passed.
+TEST(SnapshotBeginningTest, TheStateOfAnEarlierLedgerIsNotKept) {
+  const auto maker = MakeSnapshotAt("state", 20);
+  for (const std::uint64_t height : {20U, 22U}) {
+    SCOPED_TRACE(height);
+    FollowerWorld world("state");
+    world.Start();
+    world.Commit(height);
+    ASSERT_TRUE(world.Reaches(height));
+    ASSERT_FALSE(ReadKeyHistory(world.follower->blocks(), "s", "a").value().changes.empty());
+    world.RemoveLedger();
+    BeginWith(*maker, world);
+    world.Start();
+    world.CommitAll();
+    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
+    const auto history = ReadKeyHistory(world.follower->blocks(), "s", "a");
+    ASSERT_TRUE(history) << history.error().message;
+    EXPECT_FALSE(history->is_complete);
+    for (const validation::KeyChange& change : history->changes) EXPECT_GE(change.version.block, 20U);
+    const auto early = ledger::ParseBlock(world.golden->blocks()[5]).value();
+    EXPECT_TRUE(world.follower->blocks().HasTransaction(ledger::TransactionId(early.transactions[0])).value());
+  }
 }
 
 TEST(SnapshotBeginningTest, TellsWhichFileIsDamaged) {
