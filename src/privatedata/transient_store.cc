@@ -131,7 +131,9 @@ void TransientStore::Discount(const AgeRecord& record) {
   use_.bytes -= record.bytes;
   for (const wire::PkiId& name : {record.sender, record.organization, record.client}) {
     const auto own = accounts_.find(name);
-    if (own != accounts_.end() && (own->second.bytes -= record.bytes) == 0) accounts_.erase(own);
+    if (own == accounts_.end()) continue;
+    own->second.bytes -= record.bytes;
+    if (own->second.bytes == 0) accounts_.erase(own);
   }
 }
 

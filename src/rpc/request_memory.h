@@ -57,7 +57,9 @@ class RequestMemory {
   }
   void GiveBack(const std::string& host, std::size_t bytes) {
     held_ -= bytes;
-    if (const auto own = held_by_.find(host); (own->second -= bytes) == 0) held_by_.erase(own);
+    const auto own = held_by_.find(host);
+    own->second -= bytes;
+    if (own->second == 0) held_by_.erase(own);
   }
 
   std::size_t max_bytes_;

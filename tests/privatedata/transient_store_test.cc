@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
@@ -80,6 +81,15 @@ TEST_F(TransientSharesTest, OnlyTheAbandonedSetsOfAFullShareMakeRoom) {
   }
   EXPECT_FALSE(Has(1001));
   EXPECT_TRUE(Has(1000)) << "another client may submit late";
+}
+
+// Earlier releases did not store the time.
+TEST_F(TransientSharesTest, SetsOfUnknownAgeAreNotAbandoned) {
+  const base::WallTime today = std::exchange(now_, {});
+  ASSERT_GT(Fill(0), 5);
+  now_ = today;
+  Restart();
+  EXPECT_EQ(Fill(0), 0);
 }
 
 TEST_F(TransientSharesTest, AnEndorserGetsItsShareBackAsItsClientsDo) {

@@ -36,7 +36,7 @@ class RawClient {
     watch_ = loop.Watch(socket_.descriptor(), [this](base::IoReady ready) { OnReady(ready); });
     watch_->SetInterest(true, true);
   }
-  void Send(std::string bytes) {
+  void Send(const std::string& bytes) {
     unsent_ += bytes;
     watch_->SetInterest(true, true);
   }
