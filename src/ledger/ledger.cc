@@ -3,6 +3,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/backoff.h"
+
 namespace grapevine::ledger {
 
 using base::Bytes;
@@ -64,18 +66,28 @@ Ledger::Ledger(base::Environment environment, OpenedLedger opened, LedgerConfig 
     : environment_(std::move(environment)),
       config_(config),
       store_(std::move(opened.store)),
+      channel_(store_->channel()),
       reader_(store_->reader()),
       first_block_(store_->first_block()),
       height_(store_->height()),
       current_hash_(store_->current_hash()),
       config_block_(std::move(opened.config_block)),
-      height_gauge_(environment_.metrics.GetGauge("ledger_blockchain_height", "Number of blocks, all durable.",
-                                                  {{"channel", store_->channel()}})) {
+      trouble_(environment_.metrics.GetGauge(
+          "grapevine_ledger_trouble", "1 while verified blocks cannot be stored, else 0", {{"channel", channel_}})) {
   LogRecovery(environment_.log, *store_);
-  height_gauge_.Set(static_cast<std::int64_t>(height_));
+  base::Metrics& metrics = environment_.metrics;
+  const base::Labels labels = {{"channel", channel_}};
+  height_gauges_ = {&metrics.GetGauge("ledger_blockchain_height", "Number of blocks, all durable.", labels),
+                    &metrics.GetGauge("gossip_state_height", "Blocks of the ledger, all durable", labels)};
+  durations_ = {&metrics.GetTimeHistogram("gossip_state_commit_duration",
+                                          "Seconds from a verified block to a durable one", labels),
+                &metrics.GetTimeHistogram("ledger_blockstorage_commit_time", "Seconds to store a block", labels),
+                &metrics.GetTimeHistogram("ledger_blockstorage_and_pvtdata_commit_time",
+                                          "Seconds to store a block; private data is stored apart", labels)};
+  for (base::Gauge* gauge : height_gauges_) gauge->Set(static_cast<std::int64_t>(height_));
 }
 
-Ledger::~Ledger() = default;
+Ledger::~Ledger() { trouble_.Set(0); }
 
 Handle Ledger::Commit(msp::Block block, Done<void> done) {
   auto shared_done = std::make_shared<Done<void>>(std::move(done));
@@ -91,8 +103,73 @@ Handle Ledger::Commit(msp::Block block, Done<void> done) {
   return handle;
 }
 
+Handle Ledger::Store(msp::Block block, base::Task stored) {
+  const base::SteadyTime since = environment_.executor.Now();
+  auto done = std::make_shared<Done<void>>([this, since, stored = std::move(stored)](const Result<void>&) mutable {
+    Stored(since);
+    stored();
+  });
+  waiting_.push_back({std::move(block), done, since});
+  if (storing_++ == 0) {
+    is_paused_ = false;  // a new caller does not wait for the pause of an earlier one
+    Watch();
+  }
+  WriteNext();
+  return Handle(lifetime_.Guard([this, done] {
+    if (!std::exchange(*done, nullptr) || --storing_ > 0) return;
+    watch_.Reset();
+    SetHealth({});
+  }));
+}
+
+void Ledger::Stored(base::SteadyTime since) {
+  if (!is_paused_) {  // else a later block of the same group has failed
+    if (!health_) environment_.log.Info("blocks of channel {} are stored again, the height is {}", channel_, height_);
+    SetHealth({});
+  }
+  --storing_;
+  Watch();
+  for (base::Histogram* histogram : durations_) histogram->Observe(environment_.executor.Now() - since);
+}
+
+void Ledger::Pause(const base::Error& error) {
+  SetHealth(base::Wrap(error, "block {} of channel {} cannot be stored, the height stays {} until it can", height_,
+                       channel_, height_));
+  is_paused_ = true;
+  watch_.Reset();
+  retry_ =
+      environment_.executor.After(base::DoublingPause(failures_++, config_.first_retry, config_.last_retry), [this] {
+        is_paused_ = false;
+        Watch();
+        WriteNext();
+      });
+}
+
+// Reports trouble if the next block of Store takes too long.
+void Ledger::Watch() {
+  watch_.Reset();
+  if (storing_ == 0 || is_paused_) return;
+  watch_ = environment_.executor.After(config_.slow_commit, [this] {
+    SetHealth(
+        Fail(ErrorCode::kTimeout,
+             "block {} of channel {} is not durable after {} s, the height stays {} until it is: the disk is slow",
+             height_, channel_, config_.slow_commit / std::chrono::seconds(1), height_));
+  });
+}
+
+// Logs one line for each kind of trouble, however often it is tried.
+void Ledger::SetHealth(Result<void> health) {
+  if (!health && (health_ || health_.error().code != health.error().code))
+    environment_.log.Error("{}", health.error().message);
+  if (health) failures_ = 0;
+  trouble_.Set(health ? 0 : 1);
+  health_ = std::move(health);
+}
+
 void Ledger::Close(base::Task closed) {
   waiting_.clear();
+  watch_.Reset();
+  retry_.Reset();
   closed_ = std::move(closed);
   TellClosed();
 }
@@ -102,7 +179,7 @@ void Ledger::TellClosed() {
 }
 
 void Ledger::WriteNext() {
-  if (!writing_.empty() || waiting_.empty()) return;
+  if (!writing_.empty() || waiting_.empty() || is_paused_) return;
   std::vector<msp::Block> blocks;
   std::size_t bytes = 0;
   while (!waiting_.empty() && blocks.size() < config_.max_group_blocks) {
@@ -137,11 +214,21 @@ void Ledger::Written(CommitResult result) {
   height_ = result.height;
   current_hash_ = std::move(result.current_hash);
   if (result.config_block) config_block_ = std::move(result.config_block);
-  height_gauge_.Set(static_cast<std::int64_t>(height_));
+  for (base::Gauge* gauge : height_gauges_) gauge->Set(static_cast<std::int64_t>(height_));
 
   std::vector<PendingCommit> finished = std::exchange(writing_, {});
-  // What follows a refused block has not had its turn.
-  const std::size_t ended = result.outcome.appended + (result.outcome.error ? 1 : 0);
+  // The blocks behind a refused one have not had their turn. A refused block of Store waits for the next attempt,
+  // unless it is there after all: the store finds that out when it recovers.
+  std::size_t ended = result.outcome.appended;
+  if (result.outcome.error) {
+    const PendingCommit& refused = finished[ended];
+    const auto& view = refused.block.view();
+    if (!refused.is_kept() || (view && view->header.number < height_)) {
+      ++ended;
+    } else if (!closed_) {
+      Pause(*result.outcome.error);
+    }
+  }
   waiting_.insert(waiting_.begin(), std::make_move_iterator(finished.begin() + static_cast<std::ptrdiff_t>(ended)),
                   std::make_move_iterator(finished.end()));
   finished.resize(ended);

@@ -21,6 +21,11 @@ struct LedgerConfig {
   // Waiting commits that are written together, sharing the cost of making them durable.
   std::size_t max_group_blocks = 64;
   std::size_t max_group_bytes = 8 * 1024 * 1024;
+  // The pause between two attempts of Store doubles from the first value to the last.
+  base::Duration first_retry = std::chrono::seconds(1);
+  base::Duration last_retry = std::chrono::seconds(30);
+  // A block of Store that takes longer to become durable is trouble too, though nothing has failed.
+  base::Duration slow_commit = std::chrono::seconds(5);
 };
 
 // The newest configuration block of the chain.
@@ -74,6 +79,12 @@ class Ledger {
   // the current hash, its data hash right; else kInvalid. Commits happen one after the other in the order of the calls.
   // `done` with success: the block is durable and the height includes it.
   base::Handle Commit(msp::Block block, Done<void> done);
+  // Appends like Commit, but tries again for as long as the handle lives. A full, read-only or slow disk stops the
+  // height and nothing else: what is stored is served, and storing goes on when the disk takes blocks again. The caller
+  // bounds the blocks that wait. Precondition: the block follows the one before.
+  base::Handle Store(msp::Block block, base::Task stored);
+  // Holds an error while the blocks of Store cannot be stored.
+  const base::Result<void>& health() const { return health_; }
   // Prepares the ledger for being opened again: commits that wait are dropped, and there must be no further ones.
   // `closed` runs as an event of its own when none is being written any more; once the ledger is destroyed then, its
   // folder is free.
@@ -93,7 +104,10 @@ class Ledger {
  private:
   struct PendingCommit {
     msp::Block block;
-    std::shared_ptr<Done<void>> done;  // null inside when suppressed
+    std::shared_ptr<Done<void>> done;         // null inside when suppressed
+    std::optional<base::SteadyTime> since{};  // set by Store
+
+    bool is_kept() const { return since && *done; }
   };
   struct CommitResult {
     AppendOutcome outcome;
@@ -106,19 +120,32 @@ class Ledger {
   void WriteNext();
   void Written(CommitResult result);
   void TellClosed();
+  void Stored(base::SteadyTime since);
+  void Pause(const base::Error& error);
+  void Watch();
+  void SetHealth(base::Result<void> health);
 
   base::Environment environment_;
   LedgerConfig config_;
   const std::shared_ptr<BlockStore> store_;  // used by the one write job only
+  const std::string channel_;
   const BlockReader reader_;
   const std::uint64_t first_block_;
   std::uint64_t height_;
   std::string current_hash_;
   std::optional<ConfigBlock> config_block_;
-  base::Gauge& height_gauge_;
+  std::vector<base::Gauge*> height_gauges_;  // Fabric has several names for one figure
+  std::vector<base::Histogram*> durations_;
+  base::Gauge& trouble_;
 
   std::deque<PendingCommit> waiting_;
   std::vector<PendingCommit> writing_;
+  std::size_t storing_ = 0;     // the calls of Store that wait for their blocks
+  std::uint64_t failures_ = 0;  // in a row
+  bool is_paused_ = false;      // nothing is written until retry_ fires
+  base::Result<void> health_;
+  base::Handle retry_;
+  base::Handle watch_;
   base::Task closed_;  // null unless it is being closed
   base::Lifetime lifetime_;
 };

@@ -12,6 +12,7 @@ BlockCommitter::BlockCommitter(base::Environment environment, msp::MessageCrypto
                                BlockCommitterConfig config, Observers observers)
     : environment_(std::move(environment)),
       crypto_(crypto),
+      ledger_(ledger),
       config_(std::move(config)),
       observers_(std::move(observers)),
       invalid_(environment_.metrics.GetCounter("grapevine_blocks_invalid", "Blocks that verification refused",
@@ -22,9 +23,7 @@ BlockCommitter::BlockCommitter(base::Environment environment, msp::MessageCrypto
                                               "Blocks that wait for those before them, or for verification",
                                               {{"channel", config_.channel}})),
       next_(ledger.height()),
-      last_hash_(ledger.current_hash()),
-      writer_(environment_, ledger, {.channel = config_.channel},
-              [this](std::uint64_t number, const base::Bytes& block) { Written(number, block); }) {}
+      last_hash_(ledger.current_hash()) {}
 
 base::Handle BlockCommitter::Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin origin, Verdict done) {
   if (origin == BlockOrigin::kGossip) return VerifyAtOnce(number, std::move(block), std::move(done));
@@ -122,8 +121,7 @@ void BlockCommitter::TakeVerified() {
 }
 
 bool BlockCommitter::MayCommitMore() const {
-  if (writer_.pending() == 0) return true;
-  return writer_.pending() < config_.max_commits && writer_.pending_bytes() < config_.max_commit_bytes;
+  return storing_.empty() || (storing_.size() < config_.max_commits && storing_bytes_ < config_.max_commit_bytes);
 }
 
 void BlockCommitter::StartVerifications() {
@@ -181,7 +179,8 @@ void BlockCommitter::Take(const Candidate& candidate) {
     Resolve(copy, {});
   }
   buffered_.Set(static_cast<std::int64_t>(pending_.size()));
-  writer_.Write(number, block);
+  storing_bytes_ += block.size();
+  storing_.push_back(ledger_.Store(block, [this, number, block] { Written(number, block.bytes()); }));
   if (origin != BlockOrigin::kGossip && observers_.verified) observers_.verified(number, block, origin);
 }
 
@@ -210,6 +209,8 @@ void BlockCommitter::Resolve(Candidate& candidate, const base::Result<void>& ver
 }
 
 void BlockCommitter::Written(std::uint64_t number, const base::Bytes& block) {
+  storing_.pop_front();
+  storing_bytes_ -= block.size();
   const auto alive = lifetime_.Watch();
   observers_.committed(number, block, configuration_ == number);
   if (alive.expired()) return;

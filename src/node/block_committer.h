@@ -15,7 +15,6 @@
 #include "ledger/block_sink.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
-#include "node/ledger_writer.h"
 
 namespace grapevine::node {
 
@@ -61,7 +60,7 @@ class BlockCommitter final : public ledger::BlockSink {
   // ledger::BlockSink.
   std::uint64_t next() const override { return next_; }
   std::uint64_t limit() const override { return next_ + config_.window; }
-  std::size_t pending_bytes() const override { return pending_bytes_ + writer_.pending_bytes(); }
+  std::size_t pending_bytes() const override { return pending_bytes_ + storing_bytes_; }
   base::Handle Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin origin, Verdict done) override;
 
   // Sets the sequence of the configuration in force.
@@ -71,7 +70,7 @@ class BlockCommitter final : public ledger::BlockSink {
   bool is_storing_configuration() const { return configuration_.has_value(); }
 
   // Holds an error while verified blocks cannot be stored.
-  const base::Result<void>& health() const { return writer_.health(); }
+  const base::Result<void>& health() const { return ledger_.health(); }
   // The newest verdict against a block: which one and why. Others may offer a good copy of it.
   const std::optional<base::Error>& last_refusal() const { return last_refusal_; }
 
@@ -105,6 +104,7 @@ class BlockCommitter final : public ledger::BlockSink {
 
   base::Environment environment_;
   msp::MessageCrypto& crypto_;
+  ledger::Ledger& ledger_;
   BlockCommitterConfig config_;
   Observers observers_;
   base::Counter& invalid_;
@@ -119,7 +119,8 @@ class BlockCommitter final : public ledger::BlockSink {
   std::uint64_t epoch_ = 0;
   std::optional<std::uint64_t> configuration_;  // number of a configuration block that is being stored
   std::optional<base::Error> last_refusal_;
-  LedgerWriter writer_;
+  std::deque<base::Handle> storing_;  // verified blocks that are not durable yet, in order
+  std::size_t storing_bytes_ = 0;
   base::Lifetime lifetime_;
 };
 

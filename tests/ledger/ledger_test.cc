@@ -30,6 +30,10 @@ class LedgerTest : public ::testing::Test {
       outcomes_.push_back(fmt::format("{}: {} at height {}", number, Message(result), ledger_->height()));
     }));
   }
+  void Store(std::uint64_t number, const Bytes& block) {
+    handles_.push_back(ledger_->Store(block, [this, number] { stored_.push_back(number); }));
+  }
+  std::int64_t Trouble() { return metrics_.Snapshot().at("grapevine_ledger_trouble{channel=\"mychannel\"}"); }
   void Run() { ASSERT_TRUE(scheduler_.RunUntilQuiescent(std::chrono::seconds(10))); }
   std::int64_t HeightGauge() { return metrics_.Snapshot().at("ledger_blockchain_height{channel=\"mychannel\"}"); }
 
@@ -43,6 +47,7 @@ class LedgerTest : public ::testing::Test {
   std::unique_ptr<Ledger> ledger_;
   std::vector<base::Handle> handles_;
   std::vector<std::string> outcomes_;
+  std::vector<std::uint64_t> stored_;
 };
 
 // Given commits queued at once and four workers, then they happen in order, one writer at a time, and the height rises
@@ -58,6 +63,61 @@ TEST_F(LedgerTest, CommitsInOrderWithOneWriter) {
                                                  "3: ok at height 5", "4: ok at height 5"}));
   EXPECT_EQ(workers_.submitted(), 3U);  // groups 0, 1-2, 3-4
   EXPECT_EQ(HeightGauge(), 5);
+}
+
+TEST_F(LedgerTest, StoringGoesOnByItselfWhenTheDiskTakesBlocksAgain) {
+  Open();
+  const auto chain = MakeChain(4, 100);
+  disk_.SetReadOnly(true);
+  for (std::size_t i = 0; i < 3; ++i) Store(i, chain[i]);
+  scheduler_.RunFor(std::chrono::seconds(100));
+  Store(3, chain[3]);
+  EXPECT_EQ(workers_.submitted(), 8U);  // at 0, 1, 3, 7, 15, 31, 61 and 91 s
+  EXPECT_TRUE(stored_.empty());
+  EXPECT_FALSE(ledger_->health());
+  EXPECT_EQ(Trouble(), 1);
+
+  disk_.SetReadOnly(false);
+  scheduler_.RunFor(std::chrono::seconds(30));
+  EXPECT_EQ(stored_, (std::vector<std::uint64_t>{0, 1, 2, 3}));
+  EXPECT_TRUE(ledger_->health());
+  EXPECT_EQ(Trouble(), 0);
+  Run();  // no timer is left
+}
+
+TEST_F(LedgerTest, EachBlockIsStoredOnceWhicheverOperationFails) {
+  Open();
+  const auto chain = MakeChain(120, 100);
+  std::vector<std::uint64_t> expected;
+  for (std::uint64_t round = 0; round < 40; ++round) {
+    disk_.FailAt(disk_.operations() + round / 2, /*index_applied=*/round % 2 == 0);
+    for (std::uint64_t number = 3 * round; number < 3 * round + 3; ++number) {
+      Store(number, chain[number]);
+      expected.push_back(number);
+    }
+    Run();
+    ASSERT_EQ(stored_, expected);
+    ASSERT_TRUE(ledger_->health());
+  }
+}
+
+TEST_F(LedgerTest, TroubleEndsWithItsCallerAndTheNextOneDoesNotWait) {
+  Open();
+  const auto chain = MakeChain(2, 100);
+  disk_.SetReadOnly(true);
+  Store(0, chain[0]);
+  Store(1, chain[1]);
+  scheduler_.RunFor(std::chrono::seconds(100));
+  handles_.clear();
+  EXPECT_TRUE(ledger_->health());
+  EXPECT_EQ(Trouble(), 0);
+
+  disk_.SetReadOnly(false);
+  Store(0, chain[0]);
+  Store(1, chain[1]);
+  scheduler_.RunFor(std::chrono::seconds(1));
+  EXPECT_EQ(stored_, (std::vector<std::uint64_t>{0, 1}));
+  EXPECT_EQ(ledger_->height(), 2U);
 }
 
 TEST_F(LedgerTest, ARefusedBlockDoesNotStopTheOthers) {
