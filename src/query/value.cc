@@ -23,172 +23,78 @@ constexpr double kExponentBelow = 1e-6;
 
 // ---- Reading
 
-// Reads text that is known to be JSON.
-class ValueReader {
- public:
-  ValueReader(ByteView text, bool is_stored) : rest_(text), is_stored_(is_stored) {}
-
-  std::optional<Value> Read() {
-    Value value = ReadValue(0);
-    if (is_too_deep_) return std::nullopt;
-    return value;
+// Sorts by name. If several members have one name, the last one stays.
+void SortMembers(Value::Object& members) {
+  const auto is_before = [](const Member& a, const Member& b) { return a.name < b.name; };
+  const auto unordered = [&](const Member& a, const Member& b) { return !is_before(a, b); };
+  if (std::ranges::adjacent_find(members, unordered) == members.end()) return;
+  std::vector<std::size_t> order(members.size());
+  for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
+  std::ranges::sort(order, [&](std::size_t a, std::size_t b) {
+    return members[a].name == members[b].name ? a < b : members[a].name < members[b].name;
+  });
+  Value::Object sorted;
+  for (const std::size_t i : order) {
+    if (!sorted.empty() && sorted.back().name == members[i].name) sorted.pop_back();
+    sorted.push_back(std::move(members[i]));
   }
+  members = std::move(sorted);
+}
 
- private:
-  Value ReadValue(std::size_t depth) {
-    SkipSpace();
-    switch (rest_.front()) {
-      case '{':
-        return ReadObject(depth + 1);
-      case '[':
-        return ReadArray(depth + 1);
-      case '"':
-        return {ReadString()};
-      case 't':
-        rest_.remove_prefix(4);
-        return {true};
-      case 'f':
-        rest_.remove_prefix(5);
-        return {false};
-      case 'n':
-        rest_.remove_prefix(4);
-        return {nullptr};
-      default:
-        return {ReadNumber()};
+// Decodes the text of a JsonToken as Go does: whatever is no character becomes U+FFFD.
+std::string Unescape(ByteView rest) {
+  const auto is_special = [](char c) { return c == '\\' || static_cast<unsigned char>(c) >= 0x80; };
+  std::string text;
+  while (!rest.empty()) {
+    if (const auto unit = state::TakeJsonEscape(rest)) {
+      ByteView behind = rest;
+      const auto pair = JoinSurrogates(*unit, state::TakeJsonEscape(behind).value_or(0));
+      if (pair) rest = behind;
+      AppendCharacter(pair.value_or(IsSurrogate(*unit) ? kReplacement : *unit), text);
+      continue;
     }
+    const auto plain = static_cast<std::size_t>(std::ranges::find_if(rest, is_special) - rest.begin());
+    const std::size_t size = plain > 0 ? plain : CharacterSize(rest);
+    if (size == 0) AppendCharacter(kReplacement, text);
+    text += rest.substr(0, size);
+    rest.remove_prefix(std::max<std::size_t>(size, 1));
   }
+  return text;
+}
 
-  Value ReadArray(std::size_t depth) {
-    Value::Array elements;
-    if (!Begin(depth)) return {nullptr};
-    while (!Take(']') && !is_too_deep_) {
-      elements.push_back(ReadValue(depth));
-      Take(',');
-    }
-    return {std::move(elements)};
-  }
-
-  Value ReadObject(std::size_t depth) {
-    Value::Object members;
-    if (!Begin(depth)) return {nullptr};
-    while (!Take('}') && !is_too_deep_) {
-      std::string name = ReadString();
-      Take(':');
-      members.push_back({std::move(name), ReadValue(depth)});
-      Take(',');
-    }
-    Sort(members);
-    return {std::move(members)};
-  }
-
-  bool Begin(std::size_t depth) {
-    is_too_deep_ = is_too_deep_ || depth > kMaxDepth;
-    rest_.remove_prefix(1);
-    return !is_too_deep_;
-  }
-
-  // Ascending by name; of several with one name the last one stays.
-  static void Sort(Value::Object& members) {
-    const auto is_before = [](const Member& a, const Member& b) { return a.name < b.name; };
-    const auto unordered = [&](const Member& a, const Member& b) { return !is_before(a, b); };
-    if (std::ranges::adjacent_find(members, unordered) == members.end()) return;
-    std::vector<std::size_t> order(members.size());
-    for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
-    std::ranges::sort(order, [&](std::size_t a, std::size_t b) {
-      return members[a].name == members[b].name ? a < b : members[a].name < members[b].name;
-    });
-    Value::Object sorted;
-    for (const std::size_t i : order) {
-      if (!sorted.empty() && sorted.back().name == members[i].name) sorted.pop_back();
-      sorted.push_back(std::move(members[i]));
-    }
-    members = std::move(sorted);
-  }
-
-  Number ReadNumber() {
-    const std::size_t size = std::min(rest_.find_first_not_of("+-.0123456789eE"), rest_.size());
-    const ByteView text = rest_.substr(0, size);
-    rest_.remove_prefix(size);
-    Number number;
-    std::from_chars(text.data(), text.data() + text.size(), number.value);  // what is too small for a double is 0
-    if (is_stored_) {
-      number.is_integer = std::trunc(number.value) == number.value && std::abs(number.value) < kExponentFrom;
-    } else {
-      number.is_integer = text.find_first_of(".eE") == ByteView::npos;
-    }
-    return number;
-  }
-
-  std::string ReadString() {
-    SkipSpace();
-    rest_.remove_prefix(1);
-    std::string text;
-    while (rest_.front() != '"') {
-      const auto byte = static_cast<unsigned char>(rest_.front());
-      if (byte == '\\') {
-        ReadEscape(text);
-      } else if (byte < 0x80) {
-        const std::size_t size = PlainSize();
-        text += rest_.substr(0, size);
-        rest_.remove_prefix(size);
-      } else if (const std::size_t size = CharacterSize(rest_); size > 0) {
-        text += rest_.substr(0, size);
-        rest_.remove_prefix(size);
-      } else {
-        AppendCharacter(kReplacement, text);
-        rest_.remove_prefix(1);
-      }
-    }
-    rest_.remove_prefix(1);
-    return text;
-  }
-
-  std::size_t PlainSize() const {
-    std::size_t size = 1;
-    while (rest_[size] != '"' && rest_[size] != '\\' && static_cast<unsigned char>(rest_[size]) < 0x80) ++size;
-    return size;
-  }
-
-  void ReadEscape(std::string& text) {
-    constexpr ByteView kEscapes = "\"\\/bfnrt";
-    constexpr ByteView kMeanings = "\"\\/\b\f\n\r\t";
-    if (const std::size_t at = kEscapes.find(rest_[1]); at != ByteView::npos) {
-      text.push_back(kMeanings[at]);
-      return rest_.remove_prefix(2);
-    }
-    const std::uint32_t unit = *UnitAt(rest_);
-    rest_.remove_prefix(6);
-    if (!IsSurrogate(unit)) return AppendCharacter(unit, text);
-    const auto second = UnitAt(rest_);
-    const auto pair = second ? JoinSurrogates(unit, *second) : std::nullopt;
-    if (pair) rest_.remove_prefix(6);
-    AppendCharacter(pair.value_or(kReplacement), text);
-  }
-
-  // The value of the \uXXXX with which `text` begins.
-  static std::optional<std::uint32_t> UnitAt(ByteView text) {
-    if (!text.starts_with("\\u")) return std::nullopt;
-    std::uint32_t unit = 0;
-    std::from_chars(text.data() + 2, text.data() + 6, unit, 16);
-    return unit;
-  }
-
-  void SkipSpace() { rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size())); }
-  bool Take(char c) {
-    SkipSpace();
-    if (!rest_.starts_with(c)) return false;
-    rest_.remove_prefix(1);
-    return true;
-  }
-
-  ByteView rest_;
-  const bool is_stored_;
-  bool is_too_deep_ = false;
-};
+Value ValueOfToken(const state::JsonToken& token, bool is_stored) {
+  using enum state::JsonToken::Kind;
+  if (token.kind == kObject) return {Value::Object()};
+  if (token.kind == kArray) return {Value::Array()};
+  if (token.kind == kString) return {Unescape(token.text)};
+  if (token.kind == kNull) return {nullptr};
+  if (token.kind != kNumber) return {token.kind == kTrue};
+  const bool is_integer = is_stored ? std::trunc(token.number) == token.number && std::abs(token.number) < kExponentFrom
+                                    : token.text.find_first_of(".eE") == ByteView::npos;
+  return {Number{token.number, is_integer}};
+}
 
 std::optional<Value> Parse(ByteView text, bool is_stored) {
-  if (!state::JsonObjectMembers(text)) return std::nullopt;
-  return ValueReader(text, is_stored).Read();
+  using enum state::JsonToken::Kind;
+  Value root;
+  std::vector<Value*> open;  // the objects and arrays around the next token; only the last one grows
+  const bool is_object = state::ReadJsonObject(text, [&](const state::JsonToken& token) {
+    auto* const members = open.empty() ? nullptr : std::get_if<Value::Object>(&open.back()->content);
+    if (token.kind == kName) {
+      std::get<Value::Object>(open.back()->content).push_back({Unescape(token.text), {}});
+    } else if (token.kind == kEnd) {
+      if (members != nullptr) SortMembers(*members);
+      open.pop_back();
+    } else {
+      Value& value = open.empty()         ? root
+                     : members != nullptr ? members->back().value
+                                          : std::get<Value::Array>(open.back()->content).emplace_back();
+      value = ValueOfToken(token, is_stored);
+      if (token.kind == kObject || token.kind == kArray) open.push_back(&value);
+    }
+    return open.size() <= kMaxDepth;
+  });
+  return is_object ? std::optional(std::move(root)) : std::nullopt;
 }
 
 // ---- Writing

@@ -2,12 +2,12 @@
 
 #include <charconv>
 #include <cmath>
-#include <cstdint>
 
 namespace grapevine::state {
 namespace {
 
 using base::ByteView;
+using TokenKind = JsonToken::Kind;
 
 constexpr std::size_t kMaxDepth = 10'000;
 constexpr char kBeyondAscii = '\xff';
@@ -36,22 +36,15 @@ bool IsLarge(ByteView number) {
   return exponent > -magnitude;
 }
 
-bool FitsDouble(ByteView number) {
-  double value = 0;
-  const auto read = std::from_chars(number.data(), number.data() + number.size(), value);
-  if (read.ec == std::errc::result_out_of_range) return !IsLarge(number);
-  return std::isfinite(value);
-}
-
 class JsonReader {
  public:
-  explicit JsonReader(ByteView text) : rest_(text) {}
+  JsonReader(ByteView text, const std::function<bool(const JsonToken&)>& take) : rest_(text), take_(take) {}
 
-  bool ReadObject(std::vector<std::string>& members) {
+  bool ReadObject() {
     SkipSpace();
     if (!rest_.starts_with('{')) return false;
     do {
-      if (!ReadValue(members)) return false;
+      if (!ReadValue()) return false;
     } while (!open_.empty());
     SkipSpace();
     return rest_.empty();
@@ -59,62 +52,44 @@ class JsonReader {
 
  private:
   // Reads a value, or the beginning of one that has parts, and what closes values behind it.
-  bool ReadValue(std::vector<std::string>& members) {
+  bool ReadValue() {
     SkipSpace();
-    if (rest_.empty()) return false;
-    const char first = rest_[0];
-    if (first == '{' || first == '[') {
-      rest_.remove_prefix(1);
-      if (open_.size() == kMaxDepth) return false;
-      open_.push_back(first);
-      SkipSpace();
-      if (!rest_.starts_with(Closing())) return first == '[' || ReadName(members);
-    } else if (!ReadScalar(first)) {
-      return false;
-    }
-    return CloseValues(members);
+    const bool is_object = Take('{');
+    if (!is_object && !Take('[')) return ReadScalar() && CloseValues();
+    if (open_.size() == kMaxDepth || !Emit(is_object ? TokenKind::kObject : TokenKind::kArray)) return false;
+    open_.push_back(is_object ? '}' : ']');
+    SkipSpace();
+    return rest_.starts_with(open_.back()) ? CloseValues() : !is_object || ReadName();
   }
 
-  char Closing() const { return open_.back() == '{' ? '}' : ']'; }
-
   // Reads what follows a value: the brackets that close its containers, then the comma before the next one.
-  bool CloseValues(std::vector<std::string>& members) {
+  bool CloseValues() {
     while (!open_.empty()) {
       SkipSpace();
-      if (Take(',')) return open_.back() == '[' || ReadName(members);
-      if (!Take(Closing())) return false;
+      if (Take(',')) return open_.back() == ']' || ReadName();
+      if (!Take(open_.back())) return false;
       open_.pop_back();
+      if (!Emit(TokenKind::kEnd)) return false;
     }
     return true;
   }
 
-  bool ReadName(std::vector<std::string>& members) {
+  bool ReadName() {
     SkipSpace();
-    std::string name;
-    if (!ReadString(name)) return false;
-    if (open_.size() == 1) members.push_back(std::move(name));
+    if (!Take('"') || !ReadString(TokenKind::kName)) return false;
     SkipSpace();
     return Take(':');
   }
 
-  bool ReadScalar(char first) {
-    std::string ignored;
-    switch (first) {
-      case '"':
-        return ReadString(ignored);
-      case 't':
-        return TakeWord("true");
-      case 'f':
-        return TakeWord("false");
-      case 'n':
-        return TakeWord("null");
-      default:
-        return ReadNumber();
-    }
+  bool ReadScalar() {
+    if (Take('"')) return ReadString(TokenKind::kString);
+    if (TakeWord("true")) return Emit(TokenKind::kTrue);
+    if (TakeWord("false")) return Emit(TokenKind::kFalse);
+    return TakeWord("null") ? Emit(TokenKind::kNull) : ReadNumber();
   }
 
   bool ReadNumber() {
-    const ByteView start = rest_;
+    const char* const start = rest_.data();
     Take('-');
     if (!Take('0') && !TakeDigits()) return false;
     if (Take('.') && !TakeDigits()) return false;
@@ -122,45 +97,27 @@ class JsonReader {
       if (!Take('+')) Take('-');
       if (!TakeDigits()) return false;
     }
-    return FitsDouble(start.substr(0, start.size() - rest_.size()));
+    const ByteView text(start, rest_.data());
+    double value = 0;
+    const bool is_beyond = std::from_chars(start, rest_.data(), value).ec == std::errc::result_out_of_range;
+    return (is_beyond ? !IsLarge(text) : std::isfinite(value)) && Emit(TokenKind::kNumber, text, value);
   }
 
-  bool ReadString(std::string& content) {
-    if (!Take('"')) return false;
-    while (!rest_.empty()) {
-      const char c = rest_[0];
-      rest_.remove_prefix(1);
-      if (c == '"') return true;
-      const auto byte = static_cast<unsigned char>(c);
-      if (byte < 0x20) return false;
-      if (c == '\\') {
-        if (!ReadEscape(content)) return false;
-      } else {
-        content.push_back(byte < 0x80 ? c : kBeyondAscii);
+  // Reads what follows an opening quote.
+  bool ReadString(TokenKind kind) {
+    const char* const start = rest_.data();
+    while (!rest_.empty() && static_cast<unsigned char>(rest_[0]) >= 0x20) {
+      if (Take('"')) return Emit(kind, {start, rest_.data() - 1});
+      if (rest_[0] != '\\') {
+        rest_.remove_prefix(1);
+      } else if (!TakeJsonEscape(rest_)) {
+        return false;
       }
     }
     return false;
   }
 
-  bool ReadEscape(std::string& content) {
-    constexpr ByteView kEscapes = "\"\\/bfnrt";
-    constexpr ByteView kMeanings = "\"\\/\b\f\n\r\t";
-    if (rest_.empty()) return false;
-    const char c = rest_[0];
-    rest_.remove_prefix(1);
-    if (const std::size_t at = kEscapes.find(c); at != ByteView::npos) {
-      content.push_back(kMeanings[at]);
-      return true;
-    }
-    if (c != 'u' || rest_.size() < 4) return false;
-    unsigned value = 0;
-    const auto read = std::from_chars(rest_.data(), rest_.data() + 4, value, 16);
-    if (read.ec != std::errc() || read.ptr != rest_.data() + 4) return false;
-    rest_.remove_prefix(4);
-    content.push_back(value < 0x80 ? static_cast<char>(value) : kBeyondAscii);
-    return true;
-  }
-
+  bool Emit(TokenKind kind, ByteView text = {}, double number = 0) { return take_({kind, open_.size(), text, number}); }
   void SkipSpace() {
     while (!rest_.empty() && ByteView(" \t\r\n").find(rest_[0]) != ByteView::npos) rest_.remove_prefix(1);
   }
@@ -177,15 +134,45 @@ class JsonReader {
   }
 
   ByteView rest_;
-  std::string open_;  // the brackets around the next value
+  const std::function<bool(const JsonToken&)>& take_;
+  std::string open_;  // the brackets that will close the values around the next one
 };
 
 }  // namespace
 
+bool ReadJsonObject(ByteView text, const std::function<bool(const JsonToken&)>& take) {
+  return JsonReader(text, take).ReadObject();
+}
+
+std::optional<std::uint32_t> TakeJsonEscape(ByteView& text) {
+  constexpr ByteView kEscapes = "\"\\/bfnrt";
+  constexpr ByteView kMeanings = "\"\\/\b\f\n\r\t";
+  if (text.size() < 2 || text[0] != '\\') return std::nullopt;
+  if (const std::size_t at = kEscapes.find(text[1]); at != ByteView::npos) {
+    text.remove_prefix(2);
+    return kMeanings[at];
+  }
+  if (text[1] != 'u' || text.size() < 6) return std::nullopt;
+  std::uint32_t unit = 0;
+  if (std::from_chars(text.data() + 2, text.data() + 6, unit, 16).ptr != text.data() + 6) return std::nullopt;
+  text.remove_prefix(6);
+  return unit;
+}
+
 std::optional<std::vector<std::string>> JsonObjectMembers(ByteView text) {
   std::vector<std::string> members;
-  if (!JsonReader(text).ReadObject(members)) return std::nullopt;
-  return members;
+  const bool is_object = ReadJsonObject(text, [&](const JsonToken& token) {
+    if (token.kind != TokenKind::kName || token.depth != 1) return true;
+    std::string& name = members.emplace_back();
+    for (ByteView rest = token.text; !rest.empty();) {
+      const auto escape = TakeJsonEscape(rest);
+      const std::uint32_t unit = escape ? *escape : static_cast<unsigned char>(rest[0]);
+      if (!escape) rest.remove_prefix(1);
+      name += unit < 0x80 ? static_cast<char>(unit) : kBeyondAscii;
+    }
+    return true;
+  });
+  return is_object ? std::optional(std::move(members)) : std::nullopt;
 }
 
 }  // namespace grapevine::state
