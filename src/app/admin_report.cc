@@ -1,6 +1,5 @@
 #include "app/admin_report.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -9,7 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "rpc/headers.h"
+#include "base/base64.h"
+#include "base/utc_time.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {
@@ -60,7 +60,7 @@ json DescribeDelivery(const delivery::DeliverState& state) {
   json delivery = {{"endpoint", state.endpoint}, {"failures", state.failures}, {"lastFailure", state.last_failure}};
   if (state.suspicion) {
     delivery["suspicion"] = {{"block", state.suspicion->block},
-                             {"since", FormatTime(state.suspicion->since)},
+                             {"since", base::FormatRfc3339(state.suspicion->since)},
                              {"headersFrom", state.suspicion->headers_from}};
   }
   return delivery;
@@ -106,16 +106,6 @@ json DescribeMember(const membership::Member& member, const SharedChannels& shar
 }
 
 }  // namespace
-
-std::string FormatTime(base::WallTime time) {
-  return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", std::chrono::time_point_cast<std::chrono::seconds>(time));
-}
-
-std::string Base64(base::ByteView bytes) {
-  std::string text = rpc::EncodeBase64(bytes);
-  text.append((4 - text.size() % 4) % 4, '=');
-  return text;
-}
 
 std::string DescribeResuming(const std::string& channel) {
   return fmt::format("stop the node and run `grapevine node resume -c {}`", channel);
@@ -163,7 +153,7 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   json info = {{"channel", name},
                {"height", ledger.height()},
                {"firstBlock", ledger.first_block()},
-               {"currentBlockHash", Base64(ledger.current_hash())}};
+               {"currentBlockHash", base::EncodePaddedBase64(ledger.current_hash())}};
   if (const auto config = peer.FindConfig(name)) info["configSequence"] = config->sequence();
   node::ChannelPeer* channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
   if (channel == nullptr) return info;
@@ -197,11 +187,11 @@ json DescribePeer(runtime::Peer& peer) {
                  {"endpoint", peer.endpoint()},
                  {"externalEndpoint", peer.external_endpoint()},
                  {"tls", configuration.tls.enabled},
-                 {"certificateExpires", FormatTime(peer.identity().identity->not_after())},
+                 {"certificateExpires", base::FormatRfc3339(peer.identity().identity->not_after())},
                  {"dataFolder", configuration.data_folder}};
   const runtime::CertificateWatch& certificates = peer.certificates();
   for (const runtime::PeerCertificate& certificate : certificates.certificates()) {
-    json entry = {{"use", ToString(certificate.use)}, {"expires", FormatTime(certificate.expires)}};
+    json entry = {{"use", ToString(certificate.use)}, {"expires", base::FormatRfc3339(certificate.expires)}};
     if (std::string notice = certificates.Describe(certificate); !notice.empty()) entry["notice"] = std::move(notice);
     status["certificates"].push_back(std::move(entry));
   }

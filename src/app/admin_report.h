@@ -24,9 +24,4 @@ nlohmann::json DescribePeers(runtime::Peer& peer, const std::string& channel);
 // or its ledger not open yet.
 base::Error NotInChannel(const runtime::Peer& peer, const std::string& channel);
 
-// Formats a time in UTC, as "2026-01-31T09:00:00Z".
-std::string FormatTime(base::WallTime time);
-// Encodes as padded base64, the way Fabric's command line shows hashes.
-std::string Base64(base::ByteView bytes);
-
 }  // namespace grapevine::app

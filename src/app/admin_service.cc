@@ -18,6 +18,7 @@
 #include "app/relay_report.h"
 #include "app/state_report.h"
 #include "app/transaction_report.h"
+#include "base/base64.h"
 #include "msp/block.h"
 #include "node/config_channel.h"
 #include "rpc/server.h"
@@ -177,7 +178,8 @@ void AdminService::GetInfo(const CallPtr& call) {
     node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
     if (joined != nullptr && joined->follower() != nullptr) {
       const follower::JudgedBlocks blocks = joined->follower()->blocks();
-      if (blocks.beginning() != nullptr) info["previousBlockHash"] = Base64(blocks.beginning()->previous_block_hash);
+      if (blocks.beginning() != nullptr)
+        info["previousBlockHash"] = base::EncodePaddedBase64(blocks.beginning()->previous_block_hash);
     }
     return Answer(*call, info);
   }
@@ -188,8 +190,8 @@ void AdminService::GetInfo(const CallPtr& call) {
     json info = DescribeChannel(peer_, channel);
     // Height and hashes all come from this block, even if a newer one has been committed meanwhile.
     info["height"] = view->header.number + 1;
-    info["currentBlockHash"] = Base64(view->header.Hash().view());
-    info["previousBlockHash"] = Base64(view->header.previous_hash);
+    info["currentBlockHash"] = base::EncodePaddedBase64(view->header.Hash().view());
+    info["previousBlockHash"] = base::EncodePaddedBase64(view->header.previous_hash);
     Answer(*call, info);
   });
 }

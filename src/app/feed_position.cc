@@ -2,12 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
 #include "app/printable.h"
+#include "base/ascii.h"
 #include "base/text.h"
+#include "ledger/chain_start.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/read_file.h"
 
@@ -17,22 +18,12 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-namespace {
-
-std::optional<std::uint64_t> ParseCount(base::ByteView text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
-
-}  // namespace
-
 Result<FeedPosition> ParseFeedPosition(const std::string& text) {
   const base::ByteView view = text;
   const std::size_t colon = view.find(':');
-  const auto block = ParseCount(view.substr(0, colon));
-  const auto transaction = colon == base::ByteView::npos ? std::uint64_t{0} : ParseCount(view.substr(colon + 1));
+  const auto block = base::ParseNumber<std::uint64_t>(view.substr(0, colon));
+  const auto transaction =
+      colon == base::ByteView::npos ? std::uint64_t{0} : base::ParseNumber<std::uint64_t>(view.substr(colon + 1));
   if (block && transaction) return FeedPosition{.block = *block, .transaction = *transaction};
   return Fail(ErrorCode::kInvalid, "'{}' is no position: a block is wanted (4711), or a transaction of one (4711:3)",
               text);
@@ -67,16 +58,9 @@ Result<std::optional<FeedPosition>> ReadFeedPosition(const std::string& path, co
 
 Result<void> WriteFeedPosition(const std::string& path, const std::string& channel, const FeedPosition& position) {
   const std::string content = CompactJson({{"channel", channel}, {"from", ToString(position)}}) + "\n";
-  const std::string draft = path + ".new";
-  const std::string folder = std::filesystem::path(path).parent_path();
+  const std::filesystem::path file(path);
   runtime::PosixFileSystem files;
-  auto file = files.OpenForAppend(draft);
-  if (!file) return std::unexpected(file.error());
-  if (auto emptied = (*file)->Truncate(0); !emptied) return emptied;
-  if (auto written = (*file)->Append(content); !written) return written;
-  if (auto synced = (*file)->Sync(); !synced) return synced;
-  if (auto renamed = files.Rename(draft, path); !renamed) return renamed;
-  return files.SyncFolder(folder.empty() ? "." : folder);
+  return ledger::WriteFileOnce(files, file.has_parent_path() ? file.parent_path() : ".", file.filename(), content);
 }
 
 }  // namespace grapevine::app

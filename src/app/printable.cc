@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/admin_report.h"
+#include "base/base64.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {
@@ -67,7 +68,7 @@ void AddBytes(ByteView bytes, const std::string& name, nlohmann::json& descripti
   if (IsText(bytes)) {
     description[name] = bytes;
   } else {
-    description[name + "Base64"] = Base64(bytes);
+    description[name + "Base64"] = base::EncodePaddedBase64(bytes);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "app/admin_report.h"
+#include "base/utc_time.h"
 
 namespace grapevine::app {
 
@@ -60,7 +61,7 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
     sets.shown.push_back({{"block", place.block},
                           {"transaction", place.transaction},
                           {"id", record.tx_id},
-                          {"since", FormatTime(record.since)}});
+                          {"since", base::FormatRfc3339(record.since)}});
   }
   json collections = json::array();
   for (const auto& [name, use] : facts.collections) {
@@ -68,7 +69,7 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
                        {"bytes", use.bytes},      {"missing", use.missing},    {"expired", use.expired},
                        {"purged", use.purged}};
     if (const auto sets = missing.find(name); sets != missing.end()) {
-      collection["missingSince"] = FormatTime(sets->second.since);
+      collection["missingSince"] = base::FormatRfc3339(sets->second.since);
       collection["missingSets"] = std::move(sets->second.shown);
     }
     const auto asked = facts.asked.find(name);
@@ -79,7 +80,8 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
                       {"height", facts.height},
                       {"pushed", {{"sets", facts.pushed.sets}, {"bytes", facts.pushed.bytes}}},
                       {"collections", std::move(collections)}};
-  if (facts.loss) description["lost"] = {{"height", facts.loss->end}, {"since", FormatTime(facts.loss->since)}};
+  if (facts.loss)
+    description["lost"] = {{"height", facts.loss->end}, {"since", base::FormatRfc3339(facts.loss->since)}};
   return description;
 }
 

@@ -5,6 +5,7 @@
 
 #include "app/printable.h"
 #include "app/transaction_report.h"
+#include "base/utc_time.h"
 #include "follower/key_history.h"
 
 namespace grapevine::app {
@@ -20,7 +21,7 @@ json DescribeChange(const validation::KeyChange& change) {
   json description = {{"block", change.version.block},
                       {"transaction", change.version.transaction},
                       {"id", change.transaction_id},
-                      {"time", change.seconds ? FormatTime(*change.seconds) : std::string()},
+                      {"time", change.seconds ? base::FormatRfc3339(*change.seconds) : std::string()},
                       {"deleted", !change.value}};
   if (change.value) AddBytes(*change.value, "value", description);
   return description;

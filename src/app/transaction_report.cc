@@ -1,11 +1,11 @@
 #include "app/transaction_report.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
+#include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "ledger/block.h"
 #include "msp/certificate.h"
@@ -57,17 +57,10 @@ json DescribeIdentity(ByteView serialized) {
   return {{"mspId", identity->msp_id}, {"subject", certificate ? (*certificate)->subject_text() : ""}};
 }
 
-std::string FormatTime(std::int64_t seconds) {
-  constexpr std::int64_t kYear1 = -62'135'596'800;
-  constexpr std::int64_t kYear10000 = 253'402'300'800;
-  if (seconds < kYear1 || seconds >= kYear10000) return {};
-  return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(static_cast<std::time_t>(seconds)));
-}
-
 std::string TimeOf(const validation::Transaction& transaction) {
   ::common::ChannelHeader header;
   if (!Decode(transaction.channel_header, header) || !header.has_timestamp()) return {};
-  return FormatTime(header.timestamp().seconds());
+  return base::FormatRfc3339(header.timestamp().seconds());
 }
 
 Result<json> DescribeTransaction(const follower::JudgedBlocks& blocks, const std::string& channel,

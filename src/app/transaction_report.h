@@ -18,8 +18,6 @@ base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedBlocks& b
                                                  const std::string& id);
 // {"mspId", "subject"} of a serialised identity; both empty if it is none.
 nlohmann::json DescribeIdentity(base::ByteView serialized);
-// Formats seconds since 1970 as "2026-01-31T12:00:00Z". Returns an empty text if they are out of range.
-std::string FormatTime(std::int64_t seconds);
 // Returns the transaction's timestamp, which its client may set to anything. Empty if it is not a valid time.
 std::string TimeOf(const validation::Transaction& transaction);
 

@@ -1,5 +1,6 @@
 #include "base/base64.h"
 
+#include <array>
 #include <cstdint>
 
 namespace grapevine::base {
@@ -7,6 +8,17 @@ namespace grapevine::base {
 namespace {
 
 constexpr ByteView kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr std::uint8_t kNoSymbol = 0xff;
+
+// Maps a symbol to its six bits.
+constexpr std::array<std::uint8_t, 256> kSymbolValues = [] {
+  std::array<std::uint8_t, 256> values{};
+  values.fill(kNoSymbol);
+  for (std::size_t i = 0; i < kAlphabet.size(); ++i) {
+    values[static_cast<unsigned char>(kAlphabet[i])] = static_cast<std::uint8_t>(i);
+  }
+  return values;
+}();
 
 }  // namespace
 
@@ -35,8 +47,8 @@ std::optional<std::string> DecodeBase64(ByteView text) {
   std::uint32_t bits = 0;
   int count = 0;
   for (const char c : text) {
-    const auto digit = kAlphabet.find(c);
-    if (digit == ByteView::npos) return std::nullopt;
+    const std::uint8_t digit = kSymbolValues[static_cast<unsigned char>(c)];
+    if (digit == kNoSymbol) return std::nullopt;
     bits = (bits << 6) | static_cast<std::uint32_t>(digit);
     count += 6;
     if (count >= 8) {

@@ -9,6 +9,8 @@
 #include <limits>
 #include <optional>
 
+#include "base/ascii.h"
+
 namespace grapevine::base {
 namespace {
 
@@ -32,12 +34,6 @@ std::string_view TakeDigits(std::string_view& text) {
   const std::string_view digits = text.substr(0, end);
   text.remove_prefix(end);
   return digits;
-}
-
-bool TakeSign(std::string_view& text) {
-  const bool negative = text.starts_with('-');
-  if (negative || text.starts_with('+')) text.remove_prefix(1);
-  return negative;
 }
 
 // whole.fraction times `unit`; what is less than a nanosecond is cut off. Nothing: beyond 292 years.

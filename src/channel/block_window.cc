@@ -1,9 +1,10 @@
 #include "channel/block_window.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <utility>
+
+#include "base/ascii.h"
 
 namespace grapevine::channel {
 
@@ -60,12 +61,8 @@ std::vector<std::uint64_t> BlockWindow::Numbers() const {
 base::Bytes EncodeBlockId(std::uint64_t number) { return base::Bytes(std::to_string(number)); }
 
 std::optional<std::uint64_t> ParseBlockId(base::ByteView id) {
-  std::uint64_t number = 0;
-  const char* end = id.data() + id.size();
-  const auto [stop, error] = std::from_chars(id.data(), end, number);
-  // from_chars takes no sign for unsigned numbers and no space, but it takes leading zeros.
-  if (error != std::errc() || stop != end || (id.front() == '0' && id.size() > 1)) return std::nullopt;
-  return number;
+  if (id.size() > 1 && id.front() == '0') return std::nullopt;  // each number has one id only
+  return base::ParseNumber<std::uint64_t>(id);
 }
 
 }  // namespace grapevine::channel

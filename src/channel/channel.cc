@@ -80,13 +80,7 @@ void Channel::Leave() {
 void Channel::PeerHeight(const wire::PkiId& peer, std::uint64_t height) {
   meter_.Known(height);
   blocks_.PeerHeight(peer, height);
-  for (const auto& [id, observer] : height_observers_) observer(peer, height);
-}
-
-base::Handle Channel::OnPeerHeight(PeerHeightObserver observer) {
-  const std::uint64_t id = next_observer_++;
-  height_observers_.emplace(id, std::move(observer));
-  return base::Handle(lifetime_.Guard([this, id] { height_observers_.erase(id); }));
+  height_observers_.Tell(peer, height);
 }
 
 void Channel::Refuse(const comm::ReceivedMessage& received, const char* reason) {

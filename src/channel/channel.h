@@ -3,12 +3,13 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "base/observers.h"
 #include "channel/block_exchange.h"
 #include "channel/config.h"
 #include "channel/dissemination_meter.h"
@@ -55,8 +56,8 @@ class Channel {
   std::optional<std::uint64_t> HeightOf(const wire::PkiId& peer) const { return state_infos_.HeightOf(peer); }
   std::vector<ChannelMember> Members() const { return state_infos_.Members(); }
   // `observer` hears whenever the state info of another member is new or raises its height; it must not destroy the
-  // channel, nor the handle of any observer. Destroying the handle, also after the channel, ends it.
-  base::Handle OnPeerHeight(PeerHeightObserver observer);
+  // channel. Destroying the handle, also after the channel, ends it.
+  base::Handle OnPeerHeight(PeerHeightObserver observer) { return height_observers_.Add(std::move(observer)); }
 
   const std::string& name() const { return name_; }
   StateInfoExchange& state_infos() { return state_infos_; }
@@ -95,8 +96,7 @@ class Channel {
   bool started_ = false;
   bool left_ = false;
   std::set<std::string> organizations_;  // none while the own organisation is not in the channel
-  std::map<std::uint64_t, PeerHeightObserver> height_observers_;
-  std::uint64_t next_observer_ = 1;
+  base::Observers<const wire::PkiId&, std::uint64_t> height_observers_;
   base::Lifetime lifetime_;
 };
 

@@ -8,6 +8,7 @@
 
 #include "channel/channel_macs.h"
 #include "channel/relay.h"
+#include "comm/ack_summary.h"
 #include "comm/demultiplexer.h"
 #include "gossip/envelope_verifier.h"
 #include "gossip/select_peers.h"
@@ -365,13 +366,8 @@ base::Handle GossipService::Impl::SendByCriteria(
   std::vector<comm::RemotePeer> peers;
   for (const gossip::Peer* peer : chosen) peers.push_back(peer->remote());
   auto answered = [min_ack = criteria.min_ack, done = std::move(done)](std::vector<comm::AckResult> results) mutable {
-    const auto acknowledged =
-        std::ranges::count_if(results, [](const auto& result) { return result.outcome.has_value(); });
-    if (static_cast<std::size_t>(acknowledged) >= min_ack) return done(std::move(results));
-    std::string outcomes;
-    for (const auto& result : results) {
-      if (!result.outcome) outcomes += fmt::format("; {}: {}", result.peer.endpoint, result.outcome.error().message);
-    }
+    const auto [acknowledged, outcomes] = comm::AckSummary(results);
+    if (acknowledged >= min_ack) return done(std::move(results));
     done(base::Fail(ErrorCode::kUnavailable, "{} of {} peers acknowledged{}", acknowledged, min_ack, outcomes));
   };
   return comm_.SendWithAck(message, criteria.timeout, criteria.min_ack, peers, std::move(answered));

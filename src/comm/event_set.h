@@ -2,15 +2,14 @@
 // room.
 #pragma once
 
-#include <cstdint>
 #include <functional>
-#include <map>
-#include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "base/executor.h"
 #include "base/handle.h"
+#include "base/observers.h"
 #include "wire/pki_id.h"
 
 namespace grapevine::comm {
@@ -29,36 +28,26 @@ class EventSet {
     if (std::exchange(scheduled_, true)) return;
     executor_.Post(lifetime_.Guard([this] { Tell(); }));
   }
-  base::Handle Observe(Observer observer) {
-    const std::uint64_t id = next_id_++;
-    observers_[id] = std::make_shared<Observer>(std::move(observer));
-    return base::Handle(lifetime_.Guard([this, id] { observers_.erase(id); }));
-  }
+  base::Handle Observe(Observer observer) { return observers_->Add(std::move(observer)); }
   // Nobody is told anything any more; allowed inside an observer.
   void Close() {
     pending_.clear();
-    observers_.clear();
+    observers_.emplace();
   }
 
  private:
   void Tell() {
     scheduled_ = false;
     const auto alive = lifetime_.Watch();
-    const auto events = std::exchange(pending_, {});
-    const auto observers = observers_;
-    for (const wire::PkiId& pki_id : events) {
-      for (const auto& [id, observer] : observers) {
-        if (alive.expired()) return;
-        if (observers_.contains(id)) (*observer)(pki_id);
-      }
+    for (const wire::PkiId& pki_id : std::exchange(pending_, {})) {
+      if (!alive.expired()) observers_->Tell(pki_id);
     }
   }
 
   base::Executor& executor_;
   std::set<wire::PkiId> pending_;
   bool scheduled_ = false;
-  std::uint64_t next_id_ = 1;
-  std::map<std::uint64_t, std::shared_ptr<Observer>> observers_;
+  std::optional<base::Observers<const wire::PkiId&>> observers_{std::in_place};
   base::Lifetime lifetime_;
 };
 

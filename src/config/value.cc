@@ -11,6 +11,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/ascii.h"
+
 namespace grapevine::config {
 namespace {
 
@@ -19,12 +21,6 @@ using base::Fail;
 using base::Result;
 
 constexpr std::uint64_t kMaxMagnitude = std::numeric_limits<std::int64_t>::max();
-
-bool TakeSign(std::string_view& text) {
-  const bool negative = text.starts_with('-');
-  if (negative || text.starts_with('+')) text.remove_prefix(1);
-  return negative;
-}
 
 // Digits of a base with Go's underscores, which stand between digits (or behind the prefix) only.
 std::optional<std::uint64_t> ParseDigits(std::string_view text, int number_base, bool has_prefix) {
@@ -71,7 +67,7 @@ bool IsBracketedAddress(std::string_view host) {
 
 Result<std::int64_t> ParseInteger(std::string_view text) {
   std::string_view rest = text;
-  const bool negative = TakeSign(rest);
+  const bool negative = base::TakeSign(rest);
   int number_base = 10;
   if (rest.size() > 1 && rest[0] == '0') {
     const char letter = static_cast<char>(std::tolower(static_cast<unsigned char>(rest[1])));
@@ -112,11 +108,7 @@ std::vector<std::string> SplitList(std::string_view text) {
   return elements;
 }
 
-std::string_view Trim(std::string_view text) {
-  static constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
+std::string_view Trim(std::string_view text) { return base::Trim(text); }
 
 std::string CleanVariable(std::string_view text) {
   text = Trim(text);
@@ -139,9 +131,7 @@ Result<void> CheckEndpoint(std::string_view endpoint) {
   if (!IsHostName(host) && !IsBracketedAddress(host)) {
     return Fail(ErrorCode::kInvalid, "has no valid host; it must be host:port");
   }
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (error != std::errc() || end != port.data() + port.size() || number < 1 || number > 65535) {
+  if (base::ParseNumber<std::uint16_t>(port).value_or(0) == 0) {
     return Fail(ErrorCode::kInvalid, "has no valid port; it must be 1 to 65535");
   }
   return {};

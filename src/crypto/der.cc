@@ -11,21 +11,6 @@ constexpr char kIntegerTag = 0x02;
 constexpr char kOctetStringTag = 0x04;
 constexpr char kSequenceTag = 0x30;
 
-std::string Encode(char tag, base::ByteView content) {
-  std::string der(1, tag);
-  if (content.size() < 0x80) {
-    der.push_back(static_cast<char>(content.size()));
-  } else {
-    std::string length;
-    for (std::size_t rest = content.size(); rest != 0; rest >>= 8)
-      length.insert(length.begin(), static_cast<char>(rest));
-    der.push_back(static_cast<char>(0x80 | length.size()));
-    der += length;
-  }
-  der += content;
-  return der;
-}
-
 base::ByteView WithoutLeadingZeros(base::ByteView big_endian) {
   const auto first = big_endian.find_first_not_of('\0');
   return first == base::ByteView::npos ? base::ByteView() : big_endian.substr(first);
@@ -135,10 +120,19 @@ std::string DerInteger(std::uint64_t value) {
 std::string DerInteger(base::ByteView big_endian) {
   const base::ByteView magnitude = WithoutLeadingZeros(big_endian);
   const bool sign_byte = magnitude.empty() || static_cast<unsigned char>(magnitude[0]) >= 0x80;
-  return Encode(kIntegerTag, std::string(sign_byte ? 1 : 0, '\0').append(magnitude));
+  return EncodeDer(kIntegerTag, std::string(sign_byte ? 1 : 0, '\0').append(magnitude));
 }
 
-std::string DerOctetString(base::ByteView content) { return Encode(kOctetStringTag, content); }
-std::string DerSequence(base::ByteView content) { return Encode(kSequenceTag, content); }
+std::string EncodeDer(unsigned char tag, base::ByteView content) {
+  std::string der(1, static_cast<char>(tag));
+  if (content.size() >= 0x80) {
+    for (std::size_t rest = content.size(); rest != 0; rest >>= 8) der.insert(1, 1, static_cast<char>(rest));
+  }
+  der.insert(1, 1, static_cast<char>(content.size() < 0x80 ? content.size() : 0x80 | (der.size() - 1)));
+  return der.append(content);
+}
+
+std::string DerOctetString(base::ByteView content) { return EncodeDer(kOctetStringTag, content); }
+std::string DerSequence(base::ByteView content) { return EncodeDer(kSequenceTag, content); }
 
 }  // namespace grapevine::crypto

@@ -31,6 +31,8 @@ std::optional<std::string> LowerS(const std::string& s, KeyAlgorithm algorithm);
 // Whether s <= n / 2. Precondition: IsEcdsa(algorithm).
 bool IsLowS(const std::string& s, KeyAlgorithm algorithm);
 
+// Encodes one element: its tag, the length, and `content`.
+std::string EncodeDer(unsigned char tag, base::ByteView content);
 std::string DerInteger(std::uint64_t value);
 // Non-negative, from big-endian bytes, however many leading zero bytes they have.
 std::string DerInteger(base::ByteView big_endian);

@@ -23,30 +23,9 @@ std::size_t VerificationCache::SeededHash::operator()(const Digest& digest) cons
 }
 
 std::optional<bool> VerificationCache::Find(const Digest& verification) {
-  const auto found = entries_.find(verification);
-  if (found == entries_.end()) {
-    ++misses_;
-    return std::nullopt;
-  }
-  ++hits_;
-  by_use_.splice(by_use_.end(), by_use_, found->second.use);
-  return found->second.valid;
-}
-
-void VerificationCache::Store(const Digest& verification, bool valid) {
-  if (capacity_ == 0) return;
-  const auto [entry, added] = entries_.try_emplace(verification, Entry{valid, by_use_.end()});
-  if (!added) {
-    entry->second.valid = valid;
-    by_use_.splice(by_use_.end(), by_use_, entry->second.use);
-    return;
-  }
-  entry->second.use = by_use_.insert(by_use_.end(), &entry->first);
-  if (entries_.size() > capacity_) {
-    const Digest* oldest = by_use_.front();
-    by_use_.pop_front();
-    entries_.erase(entries_.find(*oldest));
-  }
+  const bool* valid = verdicts_.Find(verification);
+  ++(valid == nullptr ? misses_ : hits_);
+  return valid == nullptr ? std::nullopt : std::optional(*valid);
 }
 
 }  // namespace grapevine::crypto

@@ -6,11 +6,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <optional>
 #include <unordered_map>
 
 #include "base/bytes.h"
+#include "base/lru_cache.h"
 #include "crypto/hash.h"
 #include "crypto/keys.h"
 
@@ -23,21 +23,17 @@ class VerificationCache {
                       HashAlgorithm hash = HashAlgorithm::kSha256);
 
   // Remembers up to `capacity` verdicts, the longest unused are forgotten; 0 switches the cache off.
-  explicit VerificationCache(std::size_t capacity) : capacity_(capacity) {}
+  explicit VerificationCache(std::size_t capacity) : verdicts_(capacity) {}
 
   // The verdict, if known; counts a hit or a miss.
   std::optional<bool> Find(const Digest& verification);
-  void Store(const Digest& verification, bool valid);
+  void Store(const Digest& verification, bool valid) { verdicts_.Store(verification, valid); }
 
-  std::size_t size() const { return entries_.size(); }
+  std::size_t size() const { return verdicts_.size(); }
   std::uint64_t hits() const { return hits_; }
   std::uint64_t misses() const { return misses_; }
 
  private:
-  struct Entry {
-    bool valid;
-    std::list<const Digest*>::iterator use;
-  };
   // The hash is seeded, so that a sender that chooses messages cannot choose their places in the table.
   class SeededHash {
    public:
@@ -48,9 +44,7 @@ class VerificationCache {
     std::uint64_t seed_;
   };
 
-  std::size_t capacity_;
-  std::unordered_map<Digest, Entry, SeededHash> entries_;  // looked up only
-  std::list<const Digest*> by_use_;                        // the longest unused first; points to the keys of entries_
+  base::LruCache<Digest, bool, std::unordered_map, SeededHash> verdicts_;
   std::uint64_t hits_ = 0;
   std::uint64_t misses_ = 0;
 };

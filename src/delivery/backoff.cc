@@ -25,10 +25,4 @@ base::Duration GrowingPause(std::uint64_t failures, base::Duration longest) {
   return std::chrono::floor<std::chrono::milliseconds>(base::Duration(pause >> kPlaces));
 }
 
-base::Duration DoublingPause(std::uint64_t doublings, base::Duration first, base::Duration longest) {
-  base::Duration pause = first;
-  for (; doublings > 0 && pause < longest; --doublings) pause = pause > longest / 2 ? longest : pause * 2;
-  return pause;
-}
-
 }  // namespace grapevine::delivery

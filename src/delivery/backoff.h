@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "base/executor.h"
+#include "base/backoff.h"
 
 namespace grapevine::delivery {
 
@@ -13,7 +13,6 @@ namespace grapevine::delivery {
 // `longest`. More than three days count as three days.
 base::Duration GrowingPause(std::uint64_t failures, base::Duration longest);
 
-// `first` x 2^doublings, at most `longest`; at least `first`.
-base::Duration DoublingPause(std::uint64_t doublings, base::Duration first, base::Duration longest);
+using base::DoublingPause;
 
 }  // namespace grapevine::delivery

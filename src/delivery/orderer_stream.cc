@@ -1,10 +1,9 @@
 #include "delivery/orderer_stream.h"
 
-#include <fmt/chrono.h>
-
 #include <chrono>
 #include <utility>
 
+#include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "delivery/deliver_messages.h"
 #include "msp/block.h"
@@ -21,9 +20,9 @@ std::string Explain(std::int32_t status, base::WallTime now) {
   switch (status) {
     case common::BAD_REQUEST:
       return fmt::format(
-          ": clocks may differ by 15 minutes, and this machine's says {:%Y-%m-%d %H:%M} UTC; or TLS ends on the way to "
+          ": clocks may differ by 15 minutes, and this machine's says {}; or TLS ends on the way to "
           "an orderer that wants client certificates",
-          std::chrono::time_point_cast<std::chrono::seconds>(now));
+          base::FormatUtcMinute(now));
     case common::FORBIDDEN:
       return ": the channel does not let this peer read, or its certificate has expired";
     case common::NOT_FOUND:

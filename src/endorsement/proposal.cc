@@ -1,6 +1,5 @@
 #include "endorsement/proposal.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "endorsement/access.h"
 #include "msp/certificate.h"
@@ -52,10 +52,6 @@ Problem Decode(ByteView bytes, google::protobuf::Message& message, const char* w
   return {};
 }
 
-std::string Time(base::WallTime time) {
-  return fmt::format("{:%Y-%m-%dT%H:%M:%S}Z", std::chrono::floor<std::chrono::seconds>(time));
-}
-
 // Formats a duration of a second or more as Go does.
 std::string Period(base::Duration period) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(period).count();
@@ -92,7 +88,7 @@ Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& te
   const base::WallTime shown{std::chrono::seconds(std::clamp<std::int64_t>(stated, 0, kLast))};
   return Refuse(
       fmt::format("request unauthorized due to incorrect timestamp {}, peer time {}, peer.authentication.timewindow {}",
-                  Time(shown), Time(terms.now), Period(terms.time_window)));
+                  base::FormatRfc3339(shown), base::FormatRfc3339(terms.now), Period(terms.time_window)));
 }
 
 // Without `terms` no time is looked at.

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
+
 namespace grapevine::follower {
 
 using base::Bytes;
@@ -20,7 +22,6 @@ Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, 
       channel_(std::move(channel)),
       config_(config),
       metrics_(environment_.metrics, channel_),
-      pause_(config_.first_retry),
       relative_(std::move(relative)) {
   if (ledger_.first_block() == 0 || folder_.snapshot()) {
     Open();
@@ -98,7 +99,6 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
   const std::uint64_t judged = outcome.chain.height - chain_.height;
   if (judged > 0) {
     failures_ = 0;
-    pause_ = config_.first_retry;
     chain_ = outcome.chain;
     metrics_.SetHeight(chain_.height);
     const base::SteadyTime now = environment_.executor.Now();
@@ -141,8 +141,8 @@ void Follower::Retry(const base::Error& error) {
     reason_ = error.message;
     metrics_.SetTrouble(true);
   }
-  retry_ = environment_.executor.After(pause_, [this] { Open(); });
-  pause_ = std::min(2 * pause_, config_.last_retry);
+  const base::Duration pause = base::DoublingPause(failures_ - 1, config_.first_retry, config_.last_retry);
+  retry_ = environment_.executor.After(pause, [this] { Open(); });
 }
 
 void Follower::Rebuild(const std::string& reason) {

@@ -149,7 +149,6 @@ class Follower {
   std::uint64_t hold_ = std::numeric_limits<std::uint64_t>::max();
   base::SteadyTime writes_since_;  // the outcome of what was judged last
   std::size_t failures_ = 0;       // in a row
-  base::Duration pause_;
   base::Handle retry_;
 
   // Where it began to catch up.

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/base64.h"
 #include "follower/collection_history.h"
 #include "follower/snapshot_files.h"
 #include "ledger/block.h"
@@ -24,22 +25,6 @@ using base::Result;
 namespace {
 
 constexpr ByteView kHashedMark = "$$h";  // in namespaces of hashed keys, and in no chaincode's name
-
-// Base64 without padding.
-std::string ToBase64(ByteView bytes) {
-  static constexpr ByteView kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  constexpr unsigned kBits = 6;
-  constexpr unsigned kMask = (1U << kBits) - 1;
-  std::string text;
-  unsigned pending = 0;
-  unsigned count = 0;  // the number of bits in it
-  for (const char byte : bytes) {
-    pending = pending << 8 | static_cast<unsigned char>(byte);
-    for (count += 8; count >= kBits; count -= kBits) text += kDigits[pending >> (count - kBits) & kMask];
-  }
-  if (count > 0) text += kDigits[pending << (kBits - count) & kMask];
-  return text;
-}
 
 // Values by namespace, and how many each one has.
 class StatePairWriter {
@@ -60,7 +45,7 @@ class StatePairWriter {
     std::string record =
         wire::FieldWriter().Bytes(1, key).Bytes(2, value.value).Bytes(3, value.metadata).Bytes(4, version).Take();
     if (!as_text_) return pair_.Add(record);
-    held_.emplace(ToBase64(key), std::move(record));
+    held_.emplace(base::EncodeBase64(key), std::move(record));
     return {};
   }
 

@@ -1,8 +1,8 @@
 #include "ledger/block_files.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/ascii.h"
 #include "ledger/varint.h"
 
 namespace grapevine::ledger {
@@ -29,10 +29,8 @@ Result<std::vector<std::uint64_t>> ListBlockFiles(base::FileSystem& files, const
   std::vector<std::uint64_t> numbers;
   for (const std::string& name : *names) {
     if (!name.starts_with(kNamePrefix)) continue;
-    std::uint64_t number = 0;
-    const char* const end = name.data() + name.size();
-    const auto [last, error] = std::from_chars(name.data() + kNamePrefix.size(), end, number);
-    if (error == std::errc() && last == end) numbers.push_back(number);
+    const auto number = base::ParseNumber<std::uint64_t>(base::ByteView(name).substr(kNamePrefix.size()));
+    if (number) numbers.push_back(*number);
   }
   std::sort(numbers.begin(), numbers.end());
   for (std::size_t i = 1; i < numbers.size(); ++i) {

@@ -10,10 +10,11 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "wire/field_reader.h"
 
 namespace grapevine::ledger {
 
-std::size_t VarintSize(std::uint64_t value);
+using wire::VarintSize;
 void AppendVarint(std::string& out, std::uint64_t value);
 
 // Takes things off the front of borrowed bytes. Total: hostile bytes give nullopt, never more than the input holds.

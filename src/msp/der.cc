@@ -59,19 +59,4 @@ bool IsStrictDer(base::ByteView der) {
   return TakeDer(rest) && rest.empty() && AreStrictElements(der, 0);
 }
 
-std::string EncodeDer(unsigned char tag, base::ByteView content) {
-  std::string length;
-  for (std::size_t rest = content.size(); rest > 0; rest >>= 8) {
-    length.insert(length.begin(), static_cast<char>(rest & 0xff));
-  }
-  std::string der(1, static_cast<char>(tag));
-  if (content.size() >= 0x80) {
-    der += static_cast<char>(0x80 | length.size());
-    der += length;
-  } else {
-    der += static_cast<char>(content.size());
-  }
-  return der.append(content);
-}
-
 }  // namespace grapevine::msp

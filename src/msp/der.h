@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "crypto/der.h"
 
 namespace grapevine::msp {
 
@@ -26,6 +27,6 @@ std::optional<DerElement> TakeDer(base::ByteView& input);
 // level that the tags show.
 bool IsStrictDer(base::ByteView der);
 
-std::string EncodeDer(unsigned char tag, base::ByteView content);
+using crypto::EncodeDer;
 
 }  // namespace grapevine::msp

@@ -1,12 +1,12 @@
 #include "msp/msp_message_crypto.h"
 
-#include <list>
 #include <map>
 #include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "base/lru_cache.h"
 #include "crypto/verification_cache.h"
 #include "msp/block_verifier.h"
 #include "msp/identity_judge.h"
@@ -38,41 +38,7 @@ base::Handle CancelOf(const OperationPtr<T>& operation) {
 // manager, or ("") all MSPs of the node.
 using VerdictKey = std::pair<std::string, crypto::Digest>;
 using VerdictPtr = std::shared_ptr<const IdentityVerdict>;
-
-class VerdictCache {
- public:
-  explicit VerdictCache(std::size_t capacity) : capacity_(capacity) {}
-
-  VerdictPtr Find(const VerdictKey& key) {
-    const auto it = entries_.find(key);
-    if (it == entries_.end()) return nullptr;
-    by_use_.splice(by_use_.end(), by_use_, it->second.use);
-    return it->second.verdict;
-  }
-
-  void Store(const VerdictKey& key, VerdictPtr verdict) {
-    if (capacity_ == 0 || entries_.contains(key)) return;
-    if (entries_.size() >= capacity_) {
-      entries_.erase(by_use_.front());
-      by_use_.pop_front();
-    }
-    entries_[key] = {std::move(verdict), by_use_.insert(by_use_.end(), key)};
-  }
-
-  void Clear() {
-    entries_.clear();
-    by_use_.clear();
-  }
-
- private:
-  struct Entry {
-    VerdictPtr verdict;
-    std::list<VerdictKey>::iterator use;
-  };
-  std::size_t capacity_;
-  std::map<VerdictKey, Entry> entries_;
-  std::list<VerdictKey> by_use_;
-};
+using VerdictCache = base::LruCache<VerdictKey, VerdictPtr>;
 
 // Digests of good identities by where those lie in memory, which an entry keeps so: identities that the mapper holds
 // are judged with every message, and hashing one takes microseconds.
@@ -212,7 +178,8 @@ void MspMessageCrypto::State::FindVerdict(const std::string& channel, const base
                                           VerdictJobs::Consumer consumer, Job job) {
   const crypto::Digest* const digest = digests.Find(identity);
   const VerdictKey key(channel, digest != nullptr ? *digest : crypto::Sha256(identity));
-  if (const VerdictPtr known = verdicts.Find(key)) {
+  if (const VerdictPtr* cached = verdicts.Find(key)) {
+    const VerdictPtr known = *cached;
     if (digest == nullptr && known->identity) digests.Remember(identity, key.second);
     return consumer(known);
   }

@@ -3,10 +3,11 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <cctype>
 #include <memory>
 #include <string>
 #include <vector>
+
+#include "base/ascii.h"
 
 namespace grapevine::msp {
 namespace {
@@ -35,17 +36,11 @@ ByteView Value(const GENERAL_NAME& name) {
           static_cast<std::size_t>(ASN1_STRING_length(value))};
 }
 
-std::string Lower(ByteView text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return lower;
-}
-
 // `constraint` "" allows all, "a.b" a.b and what is below it, ".a.b" only what is below.
 bool DomainMatches(ByteView domain, ByteView constraint) {
   if (constraint.empty()) return true;
-  const std::string name = Lower(domain);
-  const std::string limit = Lower(constraint);
+  const std::string name = base::ToLower(domain);
+  const std::string limit = base::ToLower(constraint);
   if (limit.starts_with('.')) return name.size() > limit.size() && name.ends_with(limit);
   return name == limit || name.ends_with("." + limit);
 }
@@ -56,7 +51,7 @@ bool EmailMatches(ByteView address, ByteView constraint) {
   const std::size_t constraint_at = constraint.rfind('@');
   if (constraint_at == ByteView::npos) return DomainMatches(address.substr(at + 1), constraint);
   return address.substr(0, at) == constraint.substr(0, constraint_at) &&
-         Lower(address.substr(at + 1)) == Lower(constraint.substr(constraint_at + 1));
+         base::ToLower(address.substr(at + 1)) == base::ToLower(constraint.substr(constraint_at + 1));
 }
 
 // The host of scheme://[user@]host[:port][/...]; empty if there is none.

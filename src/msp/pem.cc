@@ -1,9 +1,9 @@
 #include "msp/pem.h"
 
-#include <array>
 #include <cstddef>
-#include <cstdint>
 #include <utility>
+
+#include "base/base64.h"
 
 namespace grapevine::msp {
 namespace {
@@ -11,19 +11,7 @@ namespace {
 constexpr base::ByteView kBegin = "-----BEGIN ";
 constexpr base::ByteView kEnd = "\n-----END ";
 constexpr base::ByteView kDashes = "-----";
-constexpr base::ByteView kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 constexpr std::size_t kColumns = 64;
-constexpr std::uint8_t kNoSymbol = 0xff;
-
-// Symbol -> its six bits.
-constexpr std::array<std::uint8_t, 256> kSymbolValues = [] {
-  std::array<std::uint8_t, 256> values{};
-  values.fill(kNoSymbol);
-  for (std::size_t i = 0; i < kAlphabet.size(); ++i) {
-    values[static_cast<unsigned char>(kAlphabet[i])] = static_cast<std::uint8_t>(i);
-  }
-  return values;
-}();
 
 // Takes a line off `text`, without its line break and the blanks at its end.
 base::ByteView TakeLine(base::ByteView& text) {
@@ -41,39 +29,8 @@ std::optional<std::string> DecodeBase64(base::ByteView text) {
   for (const char c : text) {
     if (c != '\n' && c != '\r' && c != ' ' && c != '\t') symbols += c;
   }
-  if (symbols.size() % 4 != 0) return std::nullopt;
-  std::size_t padding = 0;
-  while (padding < 2 && symbols.ends_with('=')) {
-    symbols.pop_back();
-    ++padding;
-  }
-  std::string bytes;
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char c : symbols) {
-    const std::uint8_t value = kSymbolValues[static_cast<unsigned char>(c)];
-    if (value == kNoSymbol) return std::nullopt;
-    bits = bits << 6 | value;
-    count += 6;
-    if (count >= 8) {
-      count -= 8;
-      bytes += static_cast<char>(bits >> count & 0xff);
-    }
-  }
-  return bytes;
-}
-
-std::string EncodeBase64(base::ByteView bytes) {
-  std::string text;
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const base::ByteView group = bytes.substr(i, 3);
-    std::uint32_t bits = 0;
-    for (std::size_t j = 0; j < 3; ++j) {
-      bits = bits << 8 | (j < group.size() ? static_cast<unsigned char>(group[j]) : 0U);
-    }
-    for (std::size_t j = 0; j < 4; ++j) text += j <= group.size() ? kAlphabet[bits >> (18 - 6 * j) & 0x3f] : '=';
-  }
-  return text;
+  if (symbols.size() % 4 != 0 || symbols.ends_with("===")) return std::nullopt;
+  return base::DecodeBase64(symbols);
 }
 
 // The lines with a colon that a body may begin with. Whether there were any.
@@ -126,7 +83,7 @@ std::optional<PemBlock> DecodePem(base::ByteView text) {
 }
 
 std::string EncodePem(base::ByteView type, base::ByteView content) {
-  const std::string encoded = EncodeBase64(content);
+  const std::string encoded = base::EncodePaddedBase64(content);
   std::string pem = std::string(kBegin).append(type).append(kDashes) + "\n";
   for (std::size_t i = 0; i < encoded.size(); i += kColumns) pem += encoded.substr(i, kColumns) + "\n";
   return pem.append(kEnd.substr(1)).append(type).append(kDashes) + "\n";

@@ -55,19 +55,8 @@ void OrderedLedger::SupplyChanged(bool is_supplied) {
   Tell();
 }
 
-base::Handle OrderedLedger::OnGrowth(std::function<void()> grown) {
-  const std::uint64_t id = next_id_++;
-  listeners_[id] = std::move(grown);
-  return base::Handle([this, id] { listeners_.erase(id); });
-}
-
 void OrderedLedger::Tell() {
-  telling_ = environment_.executor.After({}, [this] {
-    const auto told = listeners_;  // a listener may go while it is told
-    for (const auto& [id, listener] : told) {
-      if (listeners_.contains(id)) listener();
-    }
-  });
+  telling_ = environment_.executor.After({}, [this] { listeners_.Tell(); });
 }
 
 }  // namespace grapevine::node

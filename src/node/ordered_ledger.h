@@ -5,8 +5,10 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "base/environment.h"
+#include "base/observers.h"
 #include "ledger/ledger.h"
 #include "node/supply_monitor.h"
 #include "services/relay/ordered_channel.h"
@@ -35,7 +37,7 @@ class OrderedLedger final : public services::OrderedChannel {
 
   std::uint64_t height() const override { return height_; }
   std::uint64_t first_block() const override { return ledger_.first_block(); }
-  base::Handle OnGrowth(std::function<void()> grown) override;
+  base::Handle OnGrowth(std::function<void()> grown) override { return listeners_.Add(std::move(grown)); }
   base::Handle ReadBlock(std::uint64_t number, services::Done<base::Bytes> done) override;
   msp::ChannelConfigPtr config() const override { return config_; }
   bool is_supplied() const override { return supply_.is_supplied(); }
@@ -53,8 +55,7 @@ class OrderedLedger final : public services::OrderedChannel {
   std::uint64_t height_;
   msp::ChannelConfigPtr config_;
   services::OrderingService service_;
-  std::uint64_t next_id_ = 0;
-  std::map<std::uint64_t, std::function<void()>> listeners_;
+  base::Observers<> listeners_;
   base::Handle telling_;
   std::map<std::uint64_t, base::Bytes> storing_;  // shown, and not in the ledger yet
 };

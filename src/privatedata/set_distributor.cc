@@ -6,6 +6,8 @@
 #include <iterator>
 #include <utility>
 
+#include "comm/ack_summary.h"
+
 namespace grapevine::privatedata {
 
 using base::ErrorCode;
@@ -163,15 +165,7 @@ void SetDistributor::Push(std::uint64_t id, std::size_t index) {
 void SetDistributor::Pushed(std::uint64_t id, std::size_t index, const std::vector<comm::AckResult>& results) {
   Distribution& distribution = distributions_.at(id);
   const Share& share = distribution.shares[index];
-  std::size_t acknowledged = 0;
-  std::string refusals;
-  for (const comm::AckResult& result : results) {
-    if (result.outcome) {
-      ++acknowledged;
-    } else {
-      refusals += fmt::format("; {}: {}", result.peer.endpoint, result.outcome.error().message);
-    }
-  }
+  const auto [acknowledged, refusals] = comm::AckSummary(results);
   const std::size_t required = share.required();
   distribution.failed += required - std::min(required, acknowledged);
   if (acknowledged < std::max<std::size_t>(required, 1) && log_limit_.Allow()) {

@@ -1,12 +1,12 @@
 #include "query/field.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <utility>
 
+#include "base/ascii.h"
 #include "query/refusal.h"
 
 namespace grapevine::query {
@@ -19,10 +19,8 @@ namespace {
 // The element that a part of a path names.
 const Value* ElementAt(const Value::Array& elements, ByteView name) {
   if (name.starts_with('+')) name.remove_prefix(1);
-  std::size_t index = 0;
-  const auto read = std::from_chars(name.data(), name.data() + name.size(), index);
-  if (read.ec != std::errc() || read.ptr != name.data() + name.size()) return nullptr;
-  return index < elements.size() ? &elements[index] : nullptr;
+  const auto index = base::ParseNumber<std::size_t>(name);
+  return index && *index < elements.size() ? &elements[*index] : nullptr;
 }
 
 void SetPart(Value& object, std::span<const std::string> path, const Value& field) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/backoff.h"
 #include "rpc/client_connection.h"
 #include "rpc/http_connection.h"
 #include "rpc/proxy_tunnel.h"
@@ -53,12 +54,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
  public:
   PendingDial(std::shared_ptr<GrpcTransport::Shared> shared, std::uint64_t id, DialKind kind, Endpoint endpoint,
               DialDone done)
-      : shared_(std::move(shared)),
-        id_(id),
-        kind_(kind),
-        endpoint_(std::move(endpoint)),
-        done_(std::move(done)),
-        pause_(shared_->options.first_retry) {}
+      : shared_(std::move(shared)), id_(id), kind_(kind), endpoint_(std::move(endpoint)), done_(std::move(done)) {}
 
   void Start(Duration timeout) {
     limit_ = shared_->loop.After(timeout, [this] {
@@ -222,8 +218,8 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
     } else if (!may_pass || kind_ == DialKind::kOnce) {
       Finish(base::Wrap(*last_error_, "dial {}", endpoint_));
     } else {
-      step_ = shared_->loop.After(pause_, [this] { LookUp(); });
-      pause_ = std::min(pause_ * 2, shared_->options.last_retry);
+      const Duration pause = base::DoublingPause(retries_++, shared_->options.first_retry, shared_->options.last_retry);
+      step_ = shared_->loop.After(pause, [this] { LookUp(); });
     }
   }
   void Finish(Result<std::unique_ptr<base::Connection>> result) {
@@ -240,7 +236,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   DialKind kind_;
   Endpoint endpoint_;
   DialDone done_;
-  Duration pause_;
+  std::uint64_t retries_ = 0;
   std::string host_;
   const Proxy* proxy_ = nullptr;
   bool is_unix_ = false;

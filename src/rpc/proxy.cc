@@ -3,11 +3,10 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <cctype>
-#include <charconv>
 #include <cstring>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "rpc/socket.h"
 #include "rpc/status_mapping.h"
@@ -42,30 +41,16 @@ bool IsIn(const Address& address, const Address& network, int prefix_bits) {
   return rest == 0 || (address[whole] ^ network[whole]) >> (8 - rest) == 0;
 }
 
-std::string Lower(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return lower;
-}
-
-std::string_view WithoutBlanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
 std::optional<int> ParseNumber(std::string_view text, int most) {
-  int number = -1;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool is_number = error == std::errc() && end == text.data() + text.size() && number >= 0 && number <= most;
-  return is_number ? std::optional(number) : std::nullopt;
+  const auto number = base::ParseNumber<int>(text);
+  return number && *number >= 0 && *number <= most ? number : std::nullopt;
 }
 
 Result<Proxy> ParseProxy(std::string_view url) {
   constexpr std::string_view kSchemeEnd = "://";
   if (const std::size_t end = url.find(kSchemeEnd); end != std::string_view::npos) {
     // HTTP is spoken with both, as by gRPC's library in Fabric: TLS begins behind the proxy.
-    const std::string scheme = Lower(url.substr(0, end));
+    const std::string scheme = base::ToLower(url.substr(0, end));
     if (scheme != "http" && scheme != "https") {
       return Fail(ErrorCode::kInvalid, "is no HTTP proxy, and no other kind is used");
     }
@@ -110,7 +95,7 @@ std::optional<ProxyRules::Exception> ProxyRules::ParseException(std::string_view
   if (exception.network) return exception;
   if (host.starts_with("*.")) host.remove_prefix(1);
   exception.only_below = host.starts_with('.');
-  exception.domain = (exception.only_below ? "" : ".") + Lower(host);
+  exception.domain = (exception.only_below ? "" : ".") + base::ToLower(host);
   return exception;
 }
 
@@ -120,7 +105,7 @@ Result<ProxyRules> ProxyRules::Parse(std::string_view https_proxy, std::string_v
   auto proxy = ParseProxy(https_proxy);
   if (!proxy) return std::unexpected(proxy.error());
   while (!no_proxy.empty()) {
-    const std::string_view entry = WithoutBlanks(no_proxy.substr(0, no_proxy.find(',')));
+    const std::string_view entry = base::Trim(no_proxy.substr(0, no_proxy.find(',')));
     no_proxy.remove_prefix(std::min(no_proxy.find(','), no_proxy.size() - 1) + 1);
     if (entry == "*") return ProxyRules();
     if (auto exception = ParseException(entry)) rules.exceptions_.push_back(std::move(*exception));
@@ -131,7 +116,7 @@ Result<ProxyRules> ProxyRules::Parse(std::string_view https_proxy, std::string_v
 
 const Proxy* ProxyRules::For(std::string_view host, std::string_view port) const {
   if (!proxy_) return nullptr;
-  const std::string name = Lower(host);
+  const std::string name = base::ToLower(host);
   const auto address = ParseAddress(name);
   static const Address kLoopback4 = *ParseAddress("127.0.0.0");
   static const Address kLoopback6 = *ParseAddress("::1");

@@ -8,10 +8,11 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <memory>
 #include <optional>
+
+#include "base/ascii.h"
 
 namespace grapevine::rpc {
 
@@ -131,10 +132,7 @@ Result<HostPort> SplitEndpoint(const base::Endpoint& endpoint) {
   const auto malformed = [&] { return Fail(ErrorCode::kInvalid, "'{}' is not an endpoint (host:port)", endpoint); };
   if (colon == std::string::npos) return malformed();
   HostPort parts{.host = endpoint.substr(0, colon), .port = endpoint.substr(colon + 1)};
-  unsigned number = 0;
-  const char* const last = parts.port.data() + parts.port.size();
-  const auto [end, error] = std::from_chars(parts.port.data(), last, number);
-  if (error != std::errc() || end != last || number > 65535) return malformed();
+  if (!base::ParseNumber<std::uint16_t>(parts.port)) return malformed();
   if (parts.host.starts_with('[')) {
     if (!parts.host.ends_with(']')) return malformed();
     parts.host = parts.host.substr(1, parts.host.size() - 2);

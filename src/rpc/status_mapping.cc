@@ -3,24 +3,13 @@
 #include <fmt/core.h>
 #include <nghttp2/nghttp2.h>
 
-#include <charconv>
+#include "base/ascii.h"
 
 namespace grapevine::rpc {
 
 using base::ByteView;
 using base::Status;
 using base::StatusCode;
-
-namespace {
-
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-}  // namespace
 
 Status StatusOfReset(std::uint32_t http2_error) {
   StatusCode code = StatusCode::kInternal;
@@ -75,10 +64,8 @@ Status StatusOfHttp(int http_status) {
 }
 
 Status StatusOfTrailers(ByteView code, ByteView message, ByteView details) {
-  int value = -1;
-  const auto [end, error] = std::from_chars(code.data(), code.data() + code.size(), value);
-  const bool known = error == std::errc() && end == code.data() + code.size() && value >= 0 &&
-                     value <= static_cast<int>(StatusCode::kUnauthenticated);
+  const int value = base::ParseNumber<int>(code).value_or(-1);
+  const bool known = value >= 0 && value <= static_cast<int>(StatusCode::kUnauthenticated);
   if (!known) {
     return {.code = StatusCode::kUnknown,
             .message = fmt::format("unknown grpc-status '{}': {}", PercentEncode(code), PercentDecode(message)),
@@ -104,16 +91,9 @@ std::string PercentDecode(ByteView text) {
   std::string decoded;
   decoded.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size()) {
-      const int high = HexDigit(text[i + 1]);
-      const int low = HexDigit(text[i + 2]);
-      if (high >= 0 && low >= 0) {
-        decoded += static_cast<char>(high * 16 + low);
-        i += 2;
-        continue;
-      }
-    }
-    decoded += text[i];
+    const std::string byte = text[i] == '%' ? base::FromHex(text.substr(i + 1, 2)).value_or("") : "";
+    decoded += byte.empty() ? text[i] : byte.front();
+    if (!byte.empty()) i += 2;
   }
   return decoded;
 }

@@ -1,10 +1,11 @@
 #include "runtime/certificate_watch.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
+
+#include "base/utc_time.h"
 
 namespace grapevine::runtime {
 
@@ -34,10 +35,6 @@ Meaning MeaningOf(Use use) {
   return {"enrolment", "enrolment certificate (signcerts in peer.mspConfigPath)", "other peers refuse this one"};
 }
 
-std::string FormatTime(base::WallTime time) {
-  return fmt::format("{:%Y-%m-%d %H:%M} UTC", std::chrono::floor<std::chrono::seconds>(time));
-}
-
 }  // namespace
 
 const char* ToString(Use use) { return MeaningOf(use).label; }
@@ -62,7 +59,7 @@ bool CertificateWatch::HasExpired(const PeerCertificate& certificate) const {
 
 std::string CertificateWatch::Describe(const PeerCertificate& certificate) const {
   const Meaning meaning = MeaningOf(certificate.use);
-  const std::string time = FormatTime(certificate.expires);
+  const std::string time = base::FormatUtcMinute(certificate.expires);
   if (HasExpired(certificate)) {
     return fmt::format("the {} expired on {}: {} until it is renewed", meaning.name, time, meaning.consequence);
   }
@@ -81,7 +78,8 @@ void CertificateWatch::Look() {
     Told& told = told_[certificate.use];
     if (text == told.text && (text.empty() || executor_.Now() - told.at < kReminder)) continue;
     if (text.empty()) {
-      log_.Info("the {} is valid until {}", MeaningOf(certificate.use).name, FormatTime(certificate.expires));
+      log_.Info("the {} is valid until {}", MeaningOf(certificate.use).name,
+                base::FormatUtcMinute(certificate.expires));
     } else if (HasExpired(certificate)) {
       log_.Error("{}", text);
     } else {

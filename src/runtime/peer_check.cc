@@ -1,6 +1,5 @@
 #include "runtime/peer_check.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -17,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/utc_time.h"
 #include "config/check.h"
 #include "config/value.h"
 #include "crypto/keys.h"
@@ -40,11 +40,6 @@ using config::Configuration;
 using config::Severity;
 
 constexpr std::string_view kMspFolder = "peer.mspConfigPath";
-
-std::string FormatDate(base::WallTime time) {
-  const std::time_t seconds = std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count();
-  return fmt::format("{:%Y-%m-%d %H:%M} UTC", fmt::gmtime(seconds));
-}
 
 class Checker {
  public:
@@ -117,13 +112,15 @@ class Checker {
   void CheckExpiry(std::string_view key, const std::string& path, const msp::Certificate& certificate) {
     if (now_ > certificate.not_after()) {
       Warn(key, path,
-           "the certificate expired on " + FormatDate(certificate.not_after()) + ", and connections with it fail",
+           "the certificate expired on " + base::FormatUtcMinute(certificate.not_after()) +
+               ", and connections with it fail",
            "have it renewed");
     } else if (now_ < certificate.not_before()) {
-      Warn(key, path, "the certificate is not valid before " + FormatDate(certificate.not_before()),
+      Warn(key, path, "the certificate is not valid before " + base::FormatUtcMinute(certificate.not_before()),
            "set the machine's clock, or have it issued anew");
     } else if (certificate.not_after() - now_ < kCertificateNotice) {
-      Warn(key, path, "the certificate expires on " + FormatDate(certificate.not_after()), "have it renewed");
+      Warn(key, path, "the certificate expires on " + base::FormatUtcMinute(certificate.not_after()),
+           "have it renewed");
     }
   }
 

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <optional>
 
+#include "base/ascii.h"
 #include "config/edit_distance.h"
 
 namespace grapevine::scenario {
@@ -36,10 +36,9 @@ std::vector<std::string> AllOrderers(const Scenario& scenario) {
 std::optional<Meaning> AsShare(std::string_view word) {
   const bool percent = word.ends_with('%');
   if (percent) word.remove_suffix(1);
-  std::size_t count = 0;
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), count);
-  if (error != std::errc() || end != word.data() + word.size() || (percent && count > 100)) return std::nullopt;
-  return Meaning{.kind = Meaning::Kind::kShare, .count = count, .percent = percent};
+  const auto count = base::ParseNumber<std::size_t>(word);
+  if (!count || (percent && *count > 100)) return std::nullopt;
+  return Meaning{.kind = Meaning::Kind::kShare, .count = *count, .percent = percent};
 }
 
 bool Has(const std::vector<std::string>& names, std::string_view name) {

@@ -1,26 +1,16 @@
 #include "testnet/der.h"
 
 #include <fmt/core.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <cstddef>
 
+#include "base/base64.h"
+#include "crypto/der.h"
+
 namespace grapevine::testnet {
 
-std::string Der(unsigned char tag, base::ByteView content) {
-  std::string length;
-  if (content.size() < 0x80) {
-    length.push_back(static_cast<char>(content.size()));
-  } else {
-    for (std::size_t rest = content.size(); rest > 0; rest >>= 8) length.insert(0, 1, static_cast<char>(rest & 0xff));
-    length.insert(0, 1, static_cast<char>(0x80 | length.size()));
-  }
-  std::string element(1, static_cast<char>(tag));
-  element += length;
-  element += content;
-  return element;
-}
+std::string Der(unsigned char tag, base::ByteView content) { return crypto::EncodeDer(tag, content); }
 
 std::string DerObjectIdentifier(base::ByteView content) { return Der(0x06, content); }
 
@@ -38,10 +28,7 @@ std::string DerBitString(base::ByteView content, unsigned char unused_bits) {
 
 std::string Pem(std::string_view type, base::ByteView der) {
   constexpr std::size_t kLine = 64;
-  std::string base64((der.size() + 2) / 3 * 4 + 1, '\0');
-  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(base64.data()), reinterpret_cast<const unsigned char*>(der.data()),
-                  static_cast<int>(der.size()));
-  base64.pop_back();  // the terminating zero
+  const std::string base64 = base::EncodePaddedBase64(der);
   std::string pem = fmt::format("-----BEGIN {}-----\n", type);
   for (std::size_t at = 0; at < base64.size(); at += kLine) pem += base64.substr(at, kLine) + "\n";
   return pem + fmt::format("-----END {}-----\n", type);

@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <nlohmann/json.hpp>
 
+#include "base/ascii.h"
 #include "view/record.h"
 
 namespace grapevine::view {
@@ -69,10 +69,8 @@ std::uint64_t Record::Since(std::string_view cursor) const {
   const std::string record = fmt::format("{}-", source_.started.time_since_epoch().count());
   if (!cursor.starts_with(record)) return 0;
   cursor.remove_prefix(record.size());
-  std::uint64_t since = 0;
-  const auto [end, error] = std::from_chars(cursor.data(), cursor.data() + cursor.size(), since);
-  const bool is_ours = error == std::errc() && end == cursor.data() + cursor.size() && since <= sequence_;
-  return is_ours && since >= thinned_at_ ? since : 0;
+  const std::uint64_t since = base::ParseNumber<std::uint64_t>(cursor).value_or(0);
+  return since <= sequence_ && since >= thinned_at_ ? since : 0;
 }
 
 std::string Record::ToJson(std::string_view cursor) const {

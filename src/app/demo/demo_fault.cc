@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "app/demo/demo.h"
+#include "base/ascii.h"
 
 namespace grapevine::app {
 
@@ -15,10 +16,8 @@ constexpr std::string_view kLeader = "leader";
 
 // Seconds with an optional fraction, as milliseconds; nothing if it is not a number.
 std::optional<base::Duration> ParseSeconds(std::string_view text) {
-  double seconds = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
-  if (error != std::errc() || end != text.data() + text.size() || !(seconds >= 0 && seconds < 86400))
-    return std::nullopt;
+  const double seconds = base::ParseNumber<double>(text).value_or(-1);
+  if (!(seconds >= 0 && seconds < 86400)) return std::nullopt;
   return std::chrono::milliseconds(static_cast<std::int64_t>(seconds * 1000));
 }
 

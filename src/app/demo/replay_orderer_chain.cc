@@ -1,8 +1,9 @@
 #include "app/demo/replay_orderer_chain.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
+
+#include "services/access.h"
 
 namespace grapevine::app {
 
@@ -20,16 +21,6 @@ base::Result<msp::ChannelConfigPtr> ReadConfiguration(const RecordedChain& recor
   auto config = msp::ChannelConfig::FromBlock(*block);
   if (!config) return base::Wrap(config.error(), "the configuration in block {} cannot be applied", number);
   return config;
-}
-
-// Evaluates the policy on a worker.
-base::Result<base::WallTime> JudgeReader(const msp::ChannelConfig& config, const msp::SignedData& request) {
-  const auto identity = config.msp_manager().Deserialize(request.identity);
-  if (!identity) return std::unexpected(identity.error());
-  if (const auto allowed = config.policies().Get(kReaders)->Evaluate(std::array{request}); !allowed) {
-    return std::unexpected(allowed.error());
-  }
-  return (*identity)->not_after();
 }
 
 }  // namespace
@@ -113,7 +104,7 @@ base::Handle ReplayChain::CheckAccess(base::Bytes identity, base::Bytes signatur
       [config = config_, request = msp::SignedData{.data = std::move(message),
                                                    .identity = std::move(identity),
                                                    .signature = std::move(signature)}] {
-        return JudgeReader(*config, request);
+        return services::CheckPolicy(*config, kReaders, request);
       },
       std::move(done));
 }

@@ -1,6 +1,5 @@
 #include "runtime/operations/log_output.h"
 
-#include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <unistd.h>
 
@@ -8,6 +7,8 @@
 #include <cctype>
 #include <cerrno>
 #include <utility>
+
+#include "base/utc_time.h"
 
 namespace grapevine::runtime {
 
@@ -58,12 +59,9 @@ void AppendEscaped(std::string& output, std::string_view text, bool json) {
 }
 
 std::string ConsoleLine(WallTime now, LogLevel level, std::string_view logger, std::string_view text) {
-  const auto milliseconds = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch());
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(milliseconds);
   std::string name = LowerName(level);
   std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  std::string line = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z {:<5} [{}] ", fmt::gmtime(seconds.count()),
-                                 (milliseconds - seconds).count(), name, logger);
+  std::string line = fmt::format("{} {:<5} [{}] ", base::FormatRfc3339Milliseconds(now), name, logger);
   AppendEscaped(line, text, false);
   return line + "\n";
 }

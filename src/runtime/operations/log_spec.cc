@@ -1,9 +1,10 @@
 #include "runtime/operations/log_spec.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 #include <vector>
+
+#include "base/ascii.h"
 
 namespace grapevine::runtime {
 
@@ -64,9 +65,7 @@ Result<LogSpec::Level> LogSpec::ParseLevel(std::string_view name) {
       {"critical", {"error", LogLevel::kError}}, {"error", {"error", LogLevel::kError}},
       {"dpanic", {"dpanic", LogLevel::kOff}},    {"panic", {"panic", LogLevel::kOff}},
       {"fatal", {"fatal", LogLevel::kOff}}};
-  std::string lower(name);
-  std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  const auto found = kLevels.find(lower);
+  const auto found = kLevels.find(base::ToLower(name));
   if (found != kLevels.end()) return found->second;
   return Fail(ErrorCode::kInvalid, "'{}' is not a level (debug, info, warn, error, panic, fatal)", name);
 }

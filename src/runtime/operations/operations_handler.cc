@@ -1,13 +1,12 @@
 #include "runtime/operations/operations_handler.h"
 
-#include <fmt/chrono.h>
-
 #include <algorithm>
 #include <cctype>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
+#include "base/utc_time.h"
 #include "runtime/operations/operations_text.h"
 #include "view/page.h"
 
@@ -44,12 +43,6 @@ std::optional<std::string> SpecIn(const Json& body) {
 }
 
 bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD"; }
-
-std::string Rfc3339(base::WallTime time) {
-  const auto milliseconds = std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch());
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(milliseconds);
-  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(seconds.count()), (milliseconds - seconds).count());
-}
 
 }  // namespace
 
@@ -115,7 +108,8 @@ OperationsResponse OperationsHandler::Metrics() {
 OperationsResponse OperationsHandler::Health(const std::function<std::vector<FailedCheck>()>& check,
                                              bool shows_reasons) const {
   const auto failed = check ? check() : std::vector<FailedCheck>();
-  Json body = {{"status", failed.empty() ? "OK" : "Service Unavailable"}, {"time", Rfc3339(executor_.WallNow())}};
+  Json body = {{"status", failed.empty() ? "OK" : "Service Unavailable"},
+               {"time", base::FormatRfc3339Milliseconds(executor_.WallNow())}};
   for (const auto& [component, reason] : failed) {
     body["failed_checks"].push_back({{"component", component}, {"reason", shows_reasons ? reason : "failed"}});
   }

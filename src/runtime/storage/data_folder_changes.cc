@@ -3,11 +3,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "base/ascii.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "runtime/platform/remove_folder.h"
@@ -103,9 +103,7 @@ Result<std::uint64_t> DataFolder::ResetHeight(const std::string& channel) const 
   if (!file) return std::unexpected(file.error());
   const auto text = (*file)->ReadAt(0, kMaxNumberBytes);
   if (!text) return std::unexpected(text.error());
-  std::uint64_t height = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), height);
-  if (error == std::errc() && end == text->data() + text->size()) return height;
+  if (const auto height = base::ParseNumber<std::uint64_t>(*text)) return *height;
   return Fail(ErrorCode::kCorrupt, "'{}' holds no number: remove it", path);
 }
 
