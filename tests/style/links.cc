@@ -79,6 +79,29 @@ Findings CheckPageLinks(std::string_view path, std::string_view markdown, const 
   return findings;
 }
 
+Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, const Pages& pages) {
+  static const std::regex kPath(R"(`(([\w-]+)/[\w./-]*[\w-])[/ `])");
+  static const std::regex kSource(R"(.*\.(h|cc))");
+  const std::string beside = std::filesystem::path(path).remove_filename().string();
+  Findings findings;
+  ForEachLine(markdown, [&](std::string_view line, int number) {
+    using Matches = std::regex_iterator<std::string_view::const_iterator>;
+    for (Matches match(line.begin(), line.end(), kPath); match != Matches(); ++match) {
+      const std::string quoted = (*match)[1];
+      const std::string top = (*match)[2];
+      // Rooms share their names with folders of Fabric's, as msp/signcerts does: only their sources count.
+      const bool is_ours = (top != "build" && pages.contains(top)) || std::regex_match(quoted, kSource);
+      const auto exists_in = [&](const std::string& folder) {
+        return pages.contains(folder + quoted) || pages.contains(folder + quoted + ".h");
+      };
+      if (is_ours && !exists_in("") && !exists_in("src/") && !exists_in("testing/") && !exists_in(beside)) {
+        findings.push_back(fmt::format("{}:{}: there is no {}", path, number, quoted));
+      }
+    }
+  });
+  return findings;
+}
+
 Findings CheckCitations(std::string_view path, std::string_view source, const Pages& pages) {
   static const std::regex kCitation(R"((docs/[\w/-]+\.md)(#([\w-]+))?)");
   Findings findings;

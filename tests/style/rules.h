@@ -21,6 +21,8 @@ Findings CheckSleeping(std::string_view path, std::string_view source);
 Findings CheckOutside(std::string_view path, std::string_view source);
 // Functions and files that fit into a head.
 Findings CheckLengths(std::string_view path, std::string_view source);
+// A block of comment lines does not begin in the middle of a sentence.
+Findings CheckComments(std::string_view path, std::string_view source);
 
 // The room of a path ("comm" of src/comm/handshake.cc), empty outside of src.
 std::string_view RoomOf(std::string_view path);

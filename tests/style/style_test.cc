@@ -82,14 +82,15 @@ TEST(SourceTree, IsFound) { EXPECT_GT(AllSources().size(), 20U) << "no sources b
 TEST(SourceTree, NothingSleeps) { EXPECT_EQ(Report(CheckSleeping, ""), ""); }
 TEST(SourceTree, PureRoomsReachTheOutsideThroughBase) { EXPECT_EQ(Report(CheckOutside, "src/"), ""); }
 TEST(SourceTree, FunctionsAndFilesAreShort) { EXPECT_EQ(Report(CheckLengths, "src/"), ""); }
+TEST(SourceTree, CommentsCanBeReadAlone) { EXPECT_EQ(Report(CheckComments, "src/"), ""); }
 
 TEST(SourceTree, LinksAndCitationsLeadSomewhere) {
   std::string report;
   for (const auto& [path, anchors] : AllPages()) {
     if (!path.ends_with(".md")) continue;
-    for (const std::string& finding : CheckPageLinks(path, TextOf(testing::SourceFolder() / path), AllPages())) {
-      report += finding + "\n";
-    }
+    const std::string text = TextOf(testing::SourceFolder() / path);
+    for (const std::string& finding : CheckPageLinks(path, text, AllPages())) report += finding + "\n";
+    for (const std::string& finding : CheckQuotedPaths(path, text, AllPages())) report += finding + "\n";
   }
   for (const SourceFile& file : AllSources()) {
     if (file.path.starts_with("tests/style/")) continue;
@@ -216,6 +217,24 @@ TEST(Links, LeadToHeadingsAndMarks) {
               ElementsAre("docs/a.md:2: there is no docs/b.md", "docs/a.md:2: docs/a.md has no heading #r5"));
   EXPECT_THAT(CheckCitations("src/x.h", "// As promised (docs/a.md#r4).\n// docs/a.md\n", pages), IsEmpty());
   EXPECT_THAT(CheckCitations("src/x.h", "// (docs/a.md#no-heading)\n", pages), SizeIs(1));
+}
+
+TEST(Links, PathsInBackticksExist) {
+  const Pages pages = {{"src", {}}, {"src/node", {}}, {"src/node/node.h", {}}, {"docs", {}}, {"docs/x/a.cc", {}}};
+  EXPECT_THAT(
+      CheckQuotedPaths("docs/a.md", "`src/node/` `node/node.h` `x/a.cc` `msp/signcerts` `src/*.cc` `build/x`", pages),
+      IsEmpty());
+  EXPECT_THAT(CheckQuotedPaths("docs/a.md", "`src/gone --all`\n`node/gone.cc`", pages),
+              ElementsAre("docs/a.md:1: there is no src/gone", "docs/a.md:2: there is no node/gone.cc"));
+}
+
+TEST(Comments, AreFoundIfTheyBeginWithoutASubject) {
+  for (const char* bad : {"// Of the ledger.", "int a;\n  // The same, sorted.\n", "// Likewise: the hash."}) {
+    EXPECT_THAT(CheckComments("src/x.h", bad), SizeIs(1)) << bad;
+  }
+  for (const char* good : {"// Offers a block.", "// Returns the height.\n// For tests only.", "//\n", "// Format."}) {
+    EXPECT_THAT(CheckComments("src/x.h", good), IsEmpty()) << good;
+  }
 }
 
 std::string Lines(int count) {
