@@ -129,8 +129,14 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
     if (!found) return std::unexpected(found.error());
     chain = std::move(*found);
   }
-  return std::unique_ptr<StateBuilder>(new StateBuilder(std::move(state), blocks, database, std::move(chain),
-                                                        *savepoint ? (*savepoint)->commit_hash : std::string()));
+  std::unique_ptr<StateBuilder> builder(new StateBuilder(state, blocks, database, std::move(chain),
+                                                         *savepoint ? (*savepoint)->commit_hash : std::string()));
+  const auto scanned = state->store.ScanSnapshotIds({}, [&](base::ByteView) {
+    builder->has_snapshot_ids_ = true;
+    return false;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return builder;
 }
 
 StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::BlockReader& blocks,
@@ -146,7 +152,7 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
 Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t height) const {
   const auto found = blocks_.FindTransaction(id, height);
   if (found) return true;
-  if (found.error().code == ErrorCode::kNotFound) return state_->store.HasSnapshotId(id);
+  if (found.error().code == ErrorCode::kNotFound) return has_snapshot_ids_ ? state_->store.HasSnapshotId(id) : false;
   return std::unexpected(OfLedger(found.error()));
 }
 

@@ -73,6 +73,7 @@ class StateBuilder {
   state::MemoryState pending_;  // what is not written yet, over what is
   validation::ChainJudge judge_;
   JudgedChain chain_;
+  bool has_snapshot_ids_ = false;  // most states have none, and need not be asked for each transaction
 };
 
 }  // namespace grapevine::follower

@@ -1,6 +1,7 @@
 #include "runtime/platform/leveldb_index.h"
 
 #include <leveldb/db.h>
+#include <leveldb/env.h>
 #include <leveldb/filter_policy.h>
 #include <leveldb/iterator.h>
 #include <leveldb/write_batch.h>
@@ -22,6 +23,39 @@ const leveldb::FilterPolicy* Filter() {
   static const leveldb::FilterPolicy* const kFilter = leveldb::NewBloomFilterPolicy(kBitsPerKey);
   return kFilter;
 }
+
+// LevelDB flushes a table after each block of 4 KiB, which is a system call each. Nothing reads a table before it is
+// synced and closed, so its file may as well fill its buffer first.
+class TableFile final : public leveldb::WritableFile {
+ public:
+  explicit TableFile(leveldb::WritableFile* file) : file_(file) {}
+
+  leveldb::Status Append(const leveldb::Slice& data) override { return file_->Append(data); }
+  leveldb::Status Flush() override { return leveldb::Status::OK(); }
+  leveldb::Status Sync() override { return file_->Sync(); }
+  leveldb::Status Close() override { return file_->Close(); }
+
+ private:
+  std::unique_ptr<leveldb::WritableFile> file_;
+};
+
+class BufferedTables final : public leveldb::EnvWrapper {
+ public:
+  // Like LevelDB's own environment it is never destroyed, because its background thread never ends.
+  static leveldb::Env* Instance() {
+    static leveldb::Env* const kInstance = new BufferedTables();
+    return kInstance;
+  }
+
+  leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override {
+    leveldb::Status status = target()->NewWritableFile(name, file);
+    if (status.ok() && name.ends_with(".ldb")) *file = new TableFile(*file);
+    return status;
+  }
+
+ private:
+  BufferedTables() : EnvWrapper(leveldb::Env::Default()) {}
+};
 
 leveldb::Slice ToSlice(base::ByteView bytes) { return {bytes.data(), bytes.size()}; }
 base::ByteView ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
@@ -73,6 +107,7 @@ Result<void> LevelDbIndex::OpenDatabase() {
   // A damaged index must be noticed: silently skipping entries would make blocks disappear.
   options.paranoid_checks = true;
   options.filter_policy = Filter();
+  options.env = BufferedTables::Instance();
   leveldb::DB* database = nullptr;
   const leveldb::Status status = leveldb::DB::Open(options, folder_, &database);
   if (!status.ok()) return Refused("open", status);
