@@ -4,6 +4,7 @@
 // slot 4 the commit hash. What the block files have there may be another peer's claim, so it is never shown.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -33,6 +34,8 @@ struct OpenState {
   std::unique_ptr<base::KeyValueIndex> index;
   state::StateStore store;
   std::optional<SnapshotInfo> beginning{};  // the snapshot before the first block; nothing: there is none
+  // No judged block from this one on touches or defines a collection. The state's builder raises it before it writes.
+  std::atomic<std::uint64_t> public_from = UINT64_MAX;
 };
 
 // The serialised common.Block with other content in slots 2 and 4.
@@ -66,6 +69,7 @@ class JudgedBlocks : public JudgedState {
                                                        std::size_t max) const override;
   base::Result<std::vector<std::string>> Chaincodes() const override;
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override;
+  bool IsPublic(std::uint64_t number) const override { return state_ != nullptr && number >= state_->public_from; }
 
   // Visits each id that a transaction in these blocks has, valid or not, once; ascending by length, then bytewise,
   // until `visit` returns false, which must not use the ledger. The ids that came with a snapshot are in the state.

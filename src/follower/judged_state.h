@@ -61,6 +61,8 @@ class JudgedState : public state::StateReader {
   // Returns the serialised protos.CollectionConfigPackage of a chaincode that is in force for the transactions of
   // `block`; the newest one if that is above the height. Empty if there is none.
   virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const = 0;
+  // Returns true if the judged block is known to neither touch nor define a collection. False says nothing.
+  virtual bool IsPublic(std::uint64_t /*number*/) const { return false; }
 
   // Returns the newest value that this peer holds of a private key that exists; nothing if it holds none. Only
   // privatedata::HeldState holds any.

@@ -42,6 +42,19 @@ void Count(const NextBlock& block, const std::string& codes, std::map<Transactio
   }
 }
 
+// Transactions that are not valid count too, as private data looks at them.
+bool IsPublic(const NextBlock& block) {
+  if (block.prepared == nullptr) return false;
+  return std::ranges::all_of(block.prepared->block.transactions, [](const Transaction& transaction) {
+    if (!transaction.results) return true;
+    return std::ranges::all_of(transaction.results->namespaces, [](const state::NamespaceSet& set) {
+      const bool holds_definitions =
+          set.name == validation::kLifecycleNamespace || set.name == validation::kLegacyNamespace;
+      return set.collections.empty() && (!holds_definitions || set.writes.empty());
+    });
+  });
+}
+
 // The ledger's own damage is no reason to build the state anew.
 base::Error OfLedger(const base::Error& error) {
   return {error.code == ErrorCode::kCorrupt || error.code == ErrorCode::kInvalid ? ErrorCode::kIo : error.code,
@@ -147,7 +160,9 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
       pending_(written_),
       judge_(pending_, database, [this](base::ByteView id, std::uint64_t height) { return HasTransaction(id, height); },
              {.height = chain.height, .commit_hash = std::move(commit_hash), .config = chain.config}),
-      chain_(std::move(chain)) {}
+      chain_(std::move(chain)) {
+  state_->public_from = chain_.height;
+}
 
 Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t height) const {
   const auto found = blocks_.FindTransaction(id, height);
@@ -166,6 +181,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
       break;
     }
     pending_.Apply(*judged);
+    if (!IsPublic(block)) state_->public_from = block.number + 1;
     Count(block, judged->codes, outcome.transactions);
     if (judge_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;
     outcome.chain.config = judge_.position().config;

@@ -90,6 +90,7 @@ class Gatherer::BlockStep {
       : gatherer_(gatherer), chain_(chain), rights_(rights), now_(now), gathered_(gathered) {}
 
   Result<void> Look(std::uint64_t number) {
+    if (chain_.IsPublic(number)) return {};
     const auto block = ReadParsed(chain_, number);
     if (!block) return std::unexpected(block.error());
     for (std::size_t i = 0; i < block->transactions.size(); ++i) {

@@ -4,6 +4,7 @@
 
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include "follower/follower_world.h"
 #include "ledger/varint.h"
@@ -53,6 +54,32 @@ TEST_P(CollectionHistoryTest, KnowsWhatFabricsPeersRecorded) {
   }
   EXPECT_FALSE(entries.empty());
   EXPECT_EQ(entries, RecordedEntries(GetParam()));
+}
+
+TEST_P(CollectionHistoryTest, NoBlockThatTouchesOrDefinesACollectionIsSaidToBePublic) {
+  FollowerWorld world(GetParam());
+  world.Start();
+  std::set<std::uint64_t> concerned;
+  for (const auto& [chaincode, entries] : RecordedEntries(GetParam())) {
+    for (const auto& [block, package] : entries) concerned.insert(block);
+  }
+  std::size_t skipped = 0;
+  for (std::uint64_t number = 0; number < world.golden->blocks().size(); ++number) {
+    const auto block = validation::ParsedBlock::Parse(world.golden->blocks()[number]).value();
+    for (const validation::Transaction& transaction : block.transactions) {
+      if (!transaction.results) continue;
+      for (const state::NamespaceSet& set : transaction.results->namespaces) {
+        if (!set.collections.empty()) concerned.insert(number);
+      }
+    }
+    if (number % 16 == 15) world.Start();  // a restart knows nothing of earlier blocks
+    world.Commit(1);
+    ASSERT_TRUE(world.Reaches(number + 1));
+    const JudgedBlocks blocks = world.follower->blocks();
+    for (const std::uint64_t other : concerned) EXPECT_FALSE(other <= number && blocks.IsPublic(other)) << other;
+    skipped += blocks.IsPublic(number) ? 1 : 0;
+  }
+  EXPECT_GT(skipped, 0U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Chains, CollectionHistoryTest,
