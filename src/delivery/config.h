@@ -41,7 +41,7 @@ struct DeliverClientConfig {
 // Bounds without a key.
 struct DeliverLimits {
   std::size_t max_unverified_blocks = 64;        // received, verdict outstanding; then the stream is not read
-  std::size_t max_unverified_bytes = 4UL << 20;  // one block is always taken
+  std::size_t max_unverified_bytes = 2UL << 20;  // one block is always taken
   base::Duration offer_retry = 100ms;            // a block for which there was no room is offered again
 
   // BFT.

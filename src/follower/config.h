@@ -15,15 +15,15 @@ struct FollowerConfig {
 
   // Blocks that are read and prepared before their turn: as many, and as many bytes, but one block.
   std::size_t max_ahead_blocks = 200;
-  std::size_t max_ahead_bytes = 4UL << 20;
+  std::size_t max_ahead_bytes = 2UL << 20;
   // The most bytes that one job reads ahead.
-  std::size_t max_read_bytes = 1UL << 20;
+  std::size_t max_read_bytes = 512UL << 10;
   // Jobs at a time that check signatures, and the transactions that each of them takes.
   std::size_t max_jobs = 4;
   std::size_t max_job_transactions = 64;
   // Blocks that are judged and written together, sharing the cost of making them durable.
   std::size_t max_group_blocks = 64;
-  std::size_t max_group_bytes = 2UL << 20;
+  std::size_t max_group_bytes = 1UL << 20;
 
   // Pauses between attempts while the disk refuses: doubled from the first to the last.
   base::Duration first_retry = std::chrono::milliseconds(100);

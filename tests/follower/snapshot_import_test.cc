@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <set>
+
 #include "follower/follower_world.h"
 #include "follower/key_history.h"
 #include "follower/snapshot_folder.h"
@@ -70,6 +73,29 @@ TEST_P(SnapshotImportTest, GoesOnAsIfAllBlocksWereThere) {
 INSTANTIATE_TEST_SUITE_P(Chains, SnapshotImportTest,
                          ::testing::Values("policies", "state", "malformed", "legacy", "couch", "random", "large"),
                          [](const auto& chain) { return chain.param; });
+
+TEST(SnapshotBeginningTest, AnIdThatOnlyTheSnapshotHasIsStillTaken) {
+  const auto& blocks = testing::Golden("malformed").blocks();
+  // The snapshot ends before the first block that repeats the id of an earlier block.
+  std::set<std::string> ids;
+  const auto repeats = std::ranges::find_if(blocks, [&](const base::Bytes& block) {
+    const auto view = ledger::ParseBlock(block).value();
+    std::set<std::string> own;
+    for (const base::ByteView envelope : view.transactions) own.insert(ledger::TransactionId(envelope));
+    own.erase("");
+    ids.merge(own);  // leaves the repeated ones behind
+    return !own.empty();
+  });
+  ASSERT_NE(repeats, blocks.end());
+  const auto maker = MakeSnapshotAt("malformed", static_cast<std::uint64_t>(repeats - blocks.begin()));
+  FollowerWorld world("malformed");
+  BeginWith(*maker, world);
+  world.Start();
+  world.Commit(1);
+  ASSERT_TRUE(world.Reaches(maker->follower->height() + 1)) << world.follower->status().reason;
+  EXPECT_TRUE(world.follower->status().codes.transactions.contains("DUPLICATE_TXID"));
+  EXPECT_EQ(world.Compare(), "");
+}
 
 TEST(SnapshotBeginningTest, SurvivesCrashesAndDamage) {
   const auto maker = MakeSnapshotAt("state", 20);
