@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 
 namespace grapevine::runtime {
@@ -14,6 +15,26 @@ std::string ReadAll(const base::KeyValueIndex& index) {
     return true;
   }));
   return all;
+}
+
+// Opening a database turns its log into a table, which is written through a buffer.
+TEST(LevelDbIndex, TablesAreWhole) {
+  const std::filesystem::path folder = std::filesystem::path(::testing::TempDir()) / "leveldb_index_tables_test";
+  std::filesystem::remove_all(folder);
+  base::IndexBatch batch;
+  std::string expected;
+  for (int key = 100'000; key < 130'000; ++key) {
+    const std::string value = std::to_string(key * 7919);
+    batch.Put(std::to_string(key), value);
+    expected += std::to_string(key) + "=" + value + " ";
+  }
+  ASSERT_TRUE(LevelDbIndex::Open(folder).value()->Write(batch, true));
+  for (int opening = 0; opening < 2; ++opening) {
+    EXPECT_TRUE(ReadAll(*LevelDbIndex::Open(folder, LevelDbIndex::Damage::kReport).value()) == expected);
+  }
+  EXPECT_TRUE(std::ranges::any_of(std::filesystem::directory_iterator(folder),
+                                  [](const auto& file) { return file.path().extension() == ".ldb"; }));
+  std::filesystem::remove_all(folder);
 }
 
 TEST(LevelDbIndex, SnapshotsStayAsTheyWere) {
