@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::size_t end = std::min(bytes.find('\n'), size);
   const base::ByteView value = bytes.substr(std::min(end + 1, size));
   (void)query::ReadBookmark(value);
-  if (query::Rewrite(query::Rewrite(value)) != query::Rewrite(value)) __builtin_trap();
+  if (const auto read = query::ParseStored(value); read && !query::ParseStored(query::Write(*read))) __builtin_trap();
   const auto find = query::Find::Parse(bytes.substr(0, end), "");
   if (!find) return 0;
   const query::Document document("key", value);

@@ -4,8 +4,10 @@
 #pragma once
 
 #include <memory>
+#include <span>
 
 #include "base/bytes.h"
+#include "query/effort.h"
 #include "query/value.h"
 
 struct UCollator;
@@ -20,9 +22,10 @@ class Collator {
   // by bytes.
   static Collator ForIds() { return Collator(nullptr); }
 
-  // Below 0: `a` is first.
-  int Compare(const Value& a, const Value& b) const;
-  int CompareTexts(base::ByteView a, base::ByteView b) const;
+  // Below 0: `a` is first. The work is counted in `effort`, unless that is null.
+  int Compare(const Value& a, const Value& b, Effort* effort = nullptr) const;
+  int CompareArrays(std::span<const Value> a, std::span<const Value> b, Effort* effort = nullptr) const;
+  int CompareTexts(base::ByteView a, base::ByteView b, Effort* effort = nullptr) const;
 
  private:
   struct Close {
@@ -32,7 +35,7 @@ class Collator {
   explicit Collator(UCollator* texts) : texts_(texts) {}
 
   int RankOf(const Value& value) const;
-  int CompareObjects(const Value::Object& a, const Value::Object& b) const;
+  int CompareObjects(const Value::Object& a, const Value::Object& b, Effort* effort) const;
 
   std::unique_ptr<UCollator, Close> texts_;  // null: by bytes
 };

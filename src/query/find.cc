@@ -1,9 +1,11 @@
 #include "query/find.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
-#include <array>
 #include <utility>
 
+#include "query/options.h"
 #include "query/refusal.h"
 
 namespace grapevine::query {
@@ -15,103 +17,66 @@ using base::Result;
 
 namespace {
 
-constexpr ByteView kId = "_id";
-constexpr ByteView kAttachments = "_attachments";
+// Copying so many bytes of a value counts as one step.
+constexpr std::size_t kCopiedInStep = 4;
 
-// What CouchDB takes besides. Fabric's peers replace the limit; the others change how CouchDB works, not what it finds.
-constexpr std::array<ByteView, 13> kKnownKeys = {
-    "selector", "sort",  "skip",   "fields", "bookmark",        "limit",         "use_index",
-    "r",        "stale", "update", "stable", "execution_stats", "allow_fallback"};
-
-Result<std::pair<std::string, bool>> ReadSortField(const Value& field) {
-  if (const auto* name = field.As<std::string>(); name != nullptr && !name->empty()) return std::pair(*name, false);
-  const auto* members = field.As<Value::Object>();
-  if (members == nullptr || members->size() != 1) {
-    return Refuse("invalid_sort_field", "Invalid sort field: {}", Write(field));
+// Returns the text up to the bracket that closes its first value: Fabric's peers read no further.
+ByteView FirstValueOf(ByteView text) {
+  std::size_t depth = 0;
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') is_in_string = !is_in_string;
+    if (is_in_string) {
+      if (text[i] == '\\') ++i;
+    } else if (text[i] == '{') {
+      ++depth;
+    } else if (text[i] == '}' && --depth == 0) {
+      return text.substr(0, i + 1);
+    }
   }
-  const auto* direction = (*members)[0].value.As<std::string>();
-  if (direction == nullptr || (*direction != "asc" && *direction != "desc")) {
-    return Refuse("invalid_sort_dir", "Invalid sort direction: {}", Write((*members)[0].value));
-  }
-  return std::pair((*members)[0].name, *direction == "desc");
+  return text;
 }
 
-// "design", "_design/design", "design/name", or an array of one or both.
-Result<std::vector<std::string>> ReadIndexName(const Value& use) {
-  std::vector<std::string> names;
-  if (use.As<std::nullptr_t>() != nullptr) return names;
-  if (const auto* text = use.As<std::string>()) {
-    ByteView rest = *text;
-    if (rest.starts_with("_design/")) rest.remove_prefix(8);
-    const std::size_t end = std::min(rest.find('/'), rest.size());
-    names.emplace_back(rest.substr(0, end));
-    if (end < rest.size()) names.emplace_back(rest.substr(end + 1));
-  } else if (const auto* parts = use.As<Value::Array>()) {
-    for (const Value& part : *parts) {
-      if (const auto* name = part.As<std::string>()) names.push_back(*name);
-    }
-    if (names.size() != parts->size() || names.size() > 2) names.clear();
-    if (names.empty() && !parts->empty()) return Refuse("invalid_index_name", "Invalid index name: {}", Write(use));
-    if (!names.empty() && names[0].starts_with("_design/")) names[0].erase(0, 8);
-  } else {
-    return Refuse("invalid_index_name", "Invalid index name: {}", Write(use));
+bool IsVersionField(const FieldPath& field) {
+  return !field.empty() && (field[0] == kRevisionField || field[0] == kVersionField);
+}
+
+bool TestsVersion(const Condition& condition) {
+  return IsVersionField(condition.field) || std::ranges::any_of(condition.children, TestsVersion);
+}
+
+// Checks a query that says "allow_fallback": false. CouchDB then wants the index that the query names, or without a
+// name a choice of two, of which the order of keys may be one.
+Result<void> CheckNoFallback(const IndexWish& wish, const Index* chosen, std::size_t choices) {
+  if (wish.use.empty()) {
+    if (choices > 1) return {};
+    return Refuse("invalid_index", "You must specify an index with the `use_index` parameter.");
   }
-  return names;
+  if (chosen != nullptr && wish.Names(*chosen)) return {};
+  return Refuse("invalid_index", "_design/{} specified by `use_index` could not be found or it is not suitable.",
+                fmt::join(wish.use, ", "));
 }
 
 }  // namespace
 
-// ---- Documents
-
-Document::Document(ByteView key, ByteView value) {
-  auto parsed = ParseStored(value);
-  is_json = parsed.has_value();
-  if (is_json) {
-    content = std::move(*parsed);
-  } else {
-    content = Value{Value::Object()};
-    SetField(content, {std::string(kAttachments), "valueBytes", "length"},
-             Value{Number{.value = static_cast<double>(value.size()), .is_integer = true}});
-  }
-  SetField(content, {std::string(kId)}, Value{std::string(key)});
-}
-
 // ---- Reading
 
 Result<Find> Find::Parse(ByteView query, ByteView bookmark, std::span<const Index> indexes) {
-  const auto parsed = ParseAsked(query);
+  if (query.size() > kMaxQueryBytes) {
+    return Fail(ErrorCode::kExhausted, "the query has {} bytes, and may have {}: divide it into several", query.size(),
+                kMaxQueryBytes);
+  }
+  const auto parsed = ParseAsked(FirstValueOf(query));
   if (!parsed) return Fail(ErrorCode::kInvalid, "the query is no JSON object: {}", query.substr(0, 100));
   Find find;
-  // A Fabric peer looks at it first.
-  if (const Value* fields = parsed->Find("fields")) {
-    if (auto read = find.ReadFields(*fields); !read) return std::unexpected(read.error());
-  }
-  for (const Member& member : *parsed->As<Value::Object>()) {
-    if (std::ranges::find(kKnownKeys, ByteView(member.name)) == kKnownKeys.end()) {
-      return Refuse("invalid_key", "Invalid key {} for this request.", member.name);
-    }
-  }
-  const Value* selector = parsed->Find("selector");
-  if (selector == nullptr) return Refuse("missing_required_key", "Missing required key: selector");
-  auto read = Selector::Parse(*selector);
-  if (!read) return std::unexpected(read.error());
-  find.selector_ = std::move(*read);
-  if (auto skip = find.ReadSkip(*parsed); !skip) return std::unexpected(skip.error());
-  IndexWish wish;
-  if (const Value* sort = parsed->Find("sort")) {
-    if (auto sorted = find.ReadSort(*sort, wish); !sorted) return std::unexpected(sorted.error());
-  }
-  if (const Value* use = parsed->Find("use_index")) {
-    auto names = ReadIndexName(*use);
-    if (!names) return std::unexpected(names.error());
-    wish.use = std::move(*names);
-  }
-  find.Order(wish, indexes);
   find.bookmark_ = bookmark;
-  if (bookmark.empty()) {
-    if (auto begun = find.ReadBookmarkOf(*parsed); !begun) return std::unexpected(begun.error());
+  IndexWish wish;
+  if (auto read = find.ReadMembers(*parsed, wish); !read) return std::unexpected(read.error());
+  const Value* fallback = parsed->Find("allow_fallback");
+  if (auto planned = find.Plan(wish, indexes, fallback == nullptr || *fallback->As<bool>()); !planned) {
+    return std::unexpected(planned.error());
   }
-  if (!find.bookmark_.empty()) {
+  if (!find.bookmark_.empty() && !find.keys_.is_empty) {
     auto place = ReadBookmark(find.bookmark_);
     if (!place) return std::unexpected(place.error());
     find.after_ = std::move(*place);
@@ -119,20 +84,31 @@ Result<Find> Find::Parse(ByteView query, ByteView bookmark, std::span<const Inde
   return find;
 }
 
-void Find::Order(const IndexWish& wish, std::span<const Index> indexes) {
-  const Index* index = ChooseIndex(indexes, selector_, wish);
-  const std::vector<std::string>& order = index == nullptr ? wish.sort : index->columns;
-  if (order != std::vector{std::string(kId)}) {
-    for (const std::string& name : order) order_.push_back(ParseField(name).value_or(FieldPath()));
+// Reads the members in CouchDB's order, so that the first error is the same.
+Result<void> Find::ReadMembers(const Value& query, IndexWish& wish) {
+  if (const Value* fields = query.Find("fields"); fields != nullptr && fields->As<Value::Array>() == nullptr) {
+    return Fail(ErrorCode::kInvalid, "fields definition must be an array");  // a Fabric peer's own check
   }
-  keys_ = KeysOf(selector_, collator_);
-  // CouchDB does not use the order of keys when it has an index, so a key range might leave out matching documents.
-  if (index != nullptr && !keys_.is_empty && keys_.last != keys_.first) keys_ = {};
-}
-
-bool Find::is_by_key() const {
-  return !is_descending_ &&
-         std::ranges::all_of(order_, [&](const FieldPath& field) { return IsConstant(selector_.root(), field); });
+  const Value* text = query.Find("selector");
+  if (text == nullptr) return Refuse("missing_required_key", "Missing required key: selector");
+  auto selector = Selector::Parse(*text);
+  if (!selector) return std::unexpected(selector.error());
+  selector_ = std::move(*selector);
+  if (const Value* use = query.Find("use_index")) {
+    auto names = ReadIndexName(*use);
+    if (!names) return std::unexpected(names.error());
+    wish.use = std::move(*names);
+  }
+  if (auto read = ReadBookmarkOf(query); !read) return read;
+  if (auto read = ReadSkip(query); !read) return read;
+  if (const Value* fields = query.Find("sort")) {
+    auto sort = ReadSort(*fields);
+    if (!sort) return std::unexpected(sort.error());
+    wish.sort = std::move(sort->fields);
+    is_descending_ = sort->is_descending;
+  }
+  if (auto read = ReadFields(query); !read) return read;
+  return CheckOtherOptions(query);
 }
 
 Result<void> Find::ReadSkip(const Value& query) {
@@ -140,47 +116,31 @@ Result<void> Find::ReadSkip(const Value& query) {
   const Value* skip = query.Find("skip");
   if (skip == nullptr) return {};
   const auto* number = skip->As<Number>();
-  if (number == nullptr || !number->is_integer || number->value < 0 || number->value > kMost) {
+  if (number == nullptr || !number->is_integer || number->value < 0) {
     return Refuse("invalid_non_neg_integer", "{} is not an integer greater than or equal to zero", Write(*skip));
   }
-  skip_ = static_cast<std::uint64_t>(number->value);
+  skip_ = static_cast<std::uint64_t>(std::min(number->value, kMost));
   return {};
 }
 
 Result<void> Find::ReadBookmarkOf(const Value& query) {
   const Value* bookmark = query.Find("bookmark");
-  if (bookmark == nullptr || bookmark->As<std::nullptr_t>() != nullptr) return {};
+  if (!bookmark_.empty() || bookmark == nullptr || bookmark->As<std::nullptr_t>() != nullptr) return {};
   const auto* text = bookmark->As<std::string>();
-  if (text == nullptr) return Refuse("invalid_bookmark", "Invalid bookmark value: {}", Write(*bookmark));
+  if (text == nullptr) return RefuseAsFault("a bookmark is a text, not {}", Write(*bookmark));
   bookmark_ = *text;
   return {};
 }
 
-Result<void> Find::ReadSort(const Value& sort, IndexWish& wish) {
-  const auto* fields = sort.As<Value::Array>();
-  if (fields == nullptr) {
-    return Refuse("invalid_sort_json", "Sort must be an array of sort specs, not: {}", Write(sort));
-  }
-  for (const Value& one : *fields) {
-    const auto field = ReadSortField(one);
-    if (!field) return std::unexpected(field.error());
-    if (&one != fields->data() && field->second != is_descending_) {
-      return Refuse("unsupported_mixed_sort", "Sorts currently only support a single direction for all fields.");
-    }
-    is_descending_ = field->second;
-    auto path = ParseField(field->first);
-    if (!path) return std::unexpected(path.error());
-    wish.sort.push_back(field->first);
-  }
-  return {};
-}
-
-Result<void> Find::ReadFields(const Value& fields) {
-  const auto* names = fields.As<Value::Array>();
-  if (names == nullptr) return Fail(ErrorCode::kInvalid, "fields definition must be an array");
+Result<void> Find::ReadFields(const Value& query) {
+  const Value* fields = query.Find("fields");
+  if (fields == nullptr) return {};
+  const auto& names = *fields->As<Value::Array>();
+  if (auto few = CheckFieldCount("fields", names.size()); !few) return few;
   fields_.emplace();
-  for (const Value& one : *names) {
+  for (const Value& one : names) {
     const auto* name = one.As<std::string>();
+    if (name == nullptr && one.As<Value::Object>() != nullptr) return RefuseAsFault("{} is no field", Write(one));
     if (name == nullptr) return Refuse("invalid_field", "Invalid JSON for field spec: {}", Write(one));
     auto path = ParseField(*name);
     if (!path) return std::unexpected(path.error());
@@ -189,25 +149,94 @@ Result<void> Find::ReadFields(const Value& fields) {
   return {};
 }
 
-// ---- Order
+// ---- Planning
+
+Result<void> Find::Plan(const IndexWish& wish, std::span<const Index> indexes, bool allows_fallback) {
+  if (std::ranges::any_of(indexes, [&](const Index& one) { return wish.Admits(one); })) {
+    if (auto good = CheckBesideIndexes(selector_); !good) return good;
+  }
+  const Index* index = ChooseIndex(indexes, selector_, wish);
+  const FieldRanges ranges = RangesOf(selector_, collator_);
+  const FieldPath id = {std::string(kIdField)};
+  const bool sorts_by_id = wish.sort == id;
+  const bool can_use_keys = wish.sort.empty() || (sorts_by_id && ranges.contains(id));
+  if (index == nullptr && !can_use_keys) missing_index_ = wish.sort;
+  if (!allows_fallback) {
+    if (!missing_index_.empty())
+      return Refuse("no_usable_index", "No index exists for this sort, try indexing by the sort fields.");
+    const std::size_t choices = UsableIndexes(indexes, selector_, wish).size() + (can_use_keys ? 1 : 0);
+    if (auto good = CheckNoFallback(wish, index, choices); !good) return good;
+  }
+  keys_ = KeysOf(selector_, collator_);
+  if (index != nullptr) {
+    if (auto used = UseIndex(*index, ranges); !used) return used;
+  } else if (!sorts_by_id) {
+    for (const std::string& name : wish.sort) order_.push_back(*ParseField(name));
+  }
+  is_by_key_ = !is_descending_ && std::ranges::all_of(order_, [&](const FieldPath& field) {
+    const auto range = ranges.find(field);
+    return range != ranges.end() && range->second.first && range->second.last &&
+           collator_.Compare(range->second.first->value, range->second.last->value) == 0;
+  });
+  needs_version_ = TestsVersion(selector_.root()) || (filter_ && TestsVersion(filter_->root())) ||
+                   std::ranges::any_of(order_, IsVersionField);
+  return {};
+}
+
+Result<void> Find::UseIndex(const Index& index, const FieldRanges& ranges) {
+  has_index_ = true;
+  if (index.filter) {
+    auto filter = Selector::Parse(*index.filter);
+    if (!filter) return std::unexpected(filter.error());
+    filter_ = std::move(*filter);
+  }
+  for (const std::string& name : index.columns) order_.push_back(ParseField(name).value_or(FieldPath()));
+  // CouchDB does not use the order of keys when it has an index, so a key range might leave out matching documents.
+  if (keys_.is_empty || keys_.last != keys_.first) keys_ = {};
+  keys_.is_empty = selector_.is_void();
+  for (std::size_t i = 0; i < order_.size() && ranges.contains(order_[i]); ++i) {
+    const FieldRange& range = ranges.at(order_[i]);
+    keys_.is_empty = keys_.is_empty || range.is_empty;
+    if (range.first && first_values_.size() == i) first_values_.push_back(range.first->value);
+    if (range.last && last_values_.size() == i) last_values_.push_back(range.last->value);
+  }
+  return {};
+}
+
+// ---- Documents
+
+Result<bool> Find::Matches(const Document& document, Effort& effort) const {
+  if (filter_ && !filter_->Matches(document.content, collator_, &effort).value_or(false)) return false;
+  return selector_.Matches(document.content, collator_, &effort);
+}
+
+void Find::SpendOnCopies(const Document& document, Effort& effort) const {
+  const auto spend = [&](const FieldPath& field) {
+    const Value* found = FindField(document.content, field).value;
+    return effort.Spend(field.size() + (found == nullptr ? 0 : MemoryOf(*found) / kCopiedInStep));
+  };
+  if (std::ranges::all_of(order_, spend) && fields_) (void)std::ranges::all_of(*fields_, spend);
+}
 
 std::optional<Place> Find::PlaceOf(ByteView key, const Document& document) const {
-  Place place{.id = std::string(key)};
+  Place place{.id = std::string(key), .is_in_index = has_index_};
   for (const FieldPath& field : order_) {
     const FoundField found = FindField(document.content, field);
     if (found.value == nullptr) return std::nullopt;
     place.values.push_back(*found.value);
   }
+  const auto compare_with = [&](const Value::Array& bound) {
+    return collator_.CompareArrays(std::span(place.values).first(bound.size()), bound);
+  };
+  if (compare_with(first_values_) < 0 || compare_with(last_values_) > 0) return std::nullopt;
   return place;
 }
 
-bool Find::IsBefore(const Place& a, const Place& b) const {
-  const int order = collator_.Compare(Value{a.values}, Value{b.values});
+bool Find::IsBefore(const Place& a, const Place& b, Effort* effort) const {
+  const int order = collator_.CompareArrays(a.values, b.values, effort);
   if (order != 0) return (order < 0) != is_descending_;
   return is_descending_ ? b.id < a.id : a.id < b.id;
 }
-
-// ---- Results
 
 std::string Find::Extract(const Document& document, ByteView value) const {
   Value result = Value{Value::Object()};
@@ -220,9 +249,11 @@ std::string Find::Extract(const Document& document, ByteView value) const {
         SetField(result, field, *found.value);
       }
     }
-    if (result.Find(kAttachments) != nullptr) return std::string(value);
+    if (result.Find(kAttachmentsField) != nullptr) return std::string(value);
   }
-  std::erase_if(std::get<Value::Object>(result.content), [](const Member& member) { return member.name == kId; });
+  std::erase_if(std::get<Value::Object>(result.content), [](const Member& member) {
+    return member.name == kIdField || member.name == kRevisionField || member.name == kVersionField;
+  });
   return Write(result);
 }
 

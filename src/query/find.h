@@ -2,6 +2,7 @@
 // it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -11,6 +12,8 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "query/collator.h"
+#include "query/document.h"
+#include "query/effort.h"
 #include "query/field.h"
 #include "query/index.h"
 #include "query/key_range.h"
@@ -20,19 +23,15 @@
 
 namespace grapevine::query {
 
-// A key and its value as CouchDB has them. What is no JSON object is attached to a document without fields.
-struct Document {
-  Document(base::ByteView key, base::ByteView value);
-
-  bool is_json = false;
-  Value content;  // with _id
-};
+// The longest text of a query: some 30,000 hashes in a list.
+inline constexpr std::size_t kMaxQueryBytes = std::size_t{2} << 20;
 
 // One thread at a time.
 class Find {
  public:
-  // `bookmark` replaces that of the query, unless it is empty. `indexes` are those that CouchDB would have. Errors have
-  // the words of CouchDB and Fabric.
+  // `bookmark` replaces that of the query, unless it is empty. `indexes` are those that CouchDB would have. What
+  // follows the first JSON value of `query` is ignored. kInvalid with CouchDB's name for the error if CouchDB refuses
+  // the query; kExhausted if it passes a bound.
   static base::Result<Find> Parse(base::ByteView query, base::ByteView bookmark, std::span<const Index> indexes = {});
 
   const Selector& selector() const { return selector_; }
@@ -44,29 +43,47 @@ class Find {
   const std::optional<Place>& after() const { return after_; }
   // Keys beyond it cannot match, or CouchDB does not look there.
   const KeyRange& keys() const { return keys_; }
+  // The fields by which the query sorts, if none of the indexes can. CouchDB refuses it then, unless it has further
+  // indexes.
+  const std::vector<std::string>& missing_index() const { return missing_index_; }
+  // Whether documents need Document::AddVersion.
+  bool needs_version() const { return needs_version_; }
+
+  // Whether the selector wants the document, and a partial index in use holds it. Errors are the selector's.
+  base::Result<bool> Matches(const Document& document, Effort& effort) const;
+  // Counts what PlaceOf and Extract would copy of the document, before they do.
+  void SpendOnCopies(const Document& document, Effort& effort) const;
 
   // Documents come in the order of their keys, bytewise.
-  bool is_by_key() const;
-  // Returns the place of a document with this key; nothing if it lacks a field by which the query sorts, and so is left
-  // out.
+  bool is_by_key() const { return is_by_key_; }
+  // Returns the place of a document with this key. Nothing if the document is left out: it lacks a field by which the
+  // query sorts, or lies outside of the part of the index that CouchDB reads.
   std::optional<Place> PlaceOf(base::ByteView key, const Document& document) const;
   // Whether a place comes before another one.
-  bool IsBefore(const Place& a, const Place& b) const;
+  bool IsBefore(const Place& a, const Place& b, Effort* effort = nullptr) const;
 
   // What the chaincode gets: sorted JSON with the fields that the query names; `value` itself if that is no JSON.
   std::string Extract(const Document& document, base::ByteView value) const;
 
  private:
-  base::Result<void> ReadSort(const Value& sort, IndexWish& wish);
-  void Order(const IndexWish& wish, std::span<const Index> indexes);
-  base::Result<void> ReadFields(const Value& fields);
+  base::Result<void> ReadMembers(const Value& query, IndexWish& wish);
+  base::Result<void> ReadFields(const Value& query);
   base::Result<void> ReadSkip(const Value& query);
   base::Result<void> ReadBookmarkOf(const Value& query);
+  base::Result<void> Plan(const IndexWish& wish, std::span<const Index> indexes, bool allows_fallback);
+  base::Result<void> UseIndex(const Index& index, const FieldRanges& ranges);
 
   Selector selector_;
+  std::optional<Selector> filter_;  // the partial index's
   Collator collator_;
   std::vector<FieldPath> order_;  // none: by key
+  bool has_index_ = false;
+  Value::Array first_values_;  // the part of the index that is read: bounds of its first columns, both included
+  Value::Array last_values_;
   bool is_descending_ = false;
+  bool is_by_key_ = true;
+  std::vector<std::string> missing_index_;
+  bool needs_version_ = false;
   std::uint64_t skip_ = 0;
   std::optional<std::vector<FieldPath>> fields_;
   std::string bookmark_;

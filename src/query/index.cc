@@ -1,18 +1,20 @@
 #include "query/index.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include "query/document.h"
 #include "query/field.h"
+#include "query/key_range.h"
+#include "query/refusal.h"
 #include "query/value.h"
 
 namespace grapevine::query {
 
 using base::ByteView;
-using base::ErrorCode;
-using base::Fail;
 using base::Result;
 
 namespace {
@@ -35,26 +37,6 @@ Fields WithoutRequired(const Condition& condition, Fields fields) {
   return fields;
 }
 
-// Fields of which an index could give a range.
-void CollectRanges(const Condition& condition, Fields& fields) {
-  switch (condition.op) {
-    case Operator::kAnd:
-      for (const Condition& child : condition.children) CollectRanges(child, fields);
-      return;
-    case Operator::kLess:
-    case Operator::kAtMost:
-    case Operator::kEqual:
-    case Operator::kAtLeast:
-    case Operator::kGreater:
-    case Operator::kPrefix:
-    case Operator::kExists:
-      if (!condition.is_inverted) fields.insert(condition.field);
-      return;
-    default:
-      return;
-  }
-}
-
 FieldPath PathOf(const std::string& column) { return ParseField(column).value_or(FieldPath()); }
 
 bool CanSort(std::span<const std::string> columns, const std::vector<std::string>& sort, const Selector& selector) {
@@ -72,44 +54,50 @@ bool CanSort(std::span<const std::string> columns, const std::vector<std::string
 bool IsUsable(const Index& index, const Selector& selector, const IndexWish& wish) {
   Fields required;
   for (const std::string& column : index.columns) {
-    if (column != "_id" && std::ranges::find(wish.sort, column) == wish.sort.end()) required.insert(PathOf(column));
+    if (column == kIdField || column == kRevisionField) continue;  // all documents have them
+    if (std::ranges::find(wish.sort, column) == wish.sort.end()) required.insert(PathOf(column));
   }
   return WithoutRequired(selector.root(), std::move(required)).empty() && CanSort(index.columns, wish.sort, selector);
 }
 
-bool IsWished(const Index& index, const IndexWish& wish) {
-  return !wish.use.empty() && index.design == wish.use[0] && (wish.use.size() < 2 || index.name == wish.use[1]);
+// CouchDB looks through a selector for $text before it uses an index. It stops at the first one, and fails at values
+// that it does not expect.
+enum class TextSearch : std::uint8_t { kNone, kFound, kFails };
+
+template <typename Elements, typename Search>
+TextSearch SearchEach(const Elements& elements, const Search& search) {
+  for (const auto& element : elements) {
+    if (const TextSearch outcome = search(element); outcome != TextSearch::kNone) return outcome;
+  }
+  return TextSearch::kNone;
+}
+
+TextSearch SearchArgument(const Value& argument) {
+  if (const auto* members = argument.As<Value::Object>()) {
+    if (members->size() > 1) return TextSearch::kFails;
+    return members->empty() ? TextSearch::kNone : SearchArgument(members->front().value);
+  }
+  const auto* elements = argument.As<Value::Array>();
+  if (elements == nullptr) return TextSearch::kNone;
+  return SearchEach(*elements, [](const Value& element) {
+    const bool is_expected = element.As<std::nullptr_t>() == nullptr && element.As<Value::Array>() == nullptr;
+    return is_expected ? SearchArgument(element) : TextSearch::kFails;
+  });
+}
+
+TextSearch SearchForText(const Condition& condition) {
+  if (condition.op == Operator::kText) return TextSearch::kFound;
+  return condition.children.empty() ? SearchArgument(condition.argument)
+                                    : SearchEach(condition.children, SearchForText);
 }
 
 }  // namespace
 
-Result<Index> ParseIndex(ByteView text) {
-  const auto parsed = ParseAsked(text);
-  const Value* definition = parsed ? parsed->Find("index") : nullptr;
-  const Value* fields = definition == nullptr ? nullptr : definition->Find("fields");
-  const auto* columns = fields == nullptr ? nullptr : fields->As<Value::Array>();
-  if (columns == nullptr || columns->empty()) return Fail(ErrorCode::kInvalid, "it has no \"index\" with \"fields\"");
-  if (definition->Find("partial_filter_selector") != nullptr) {
-    return Fail(ErrorCode::kInvalid, "it is one of a part of the documents (partial_filter_selector)");
-  }
-  const auto text_of = [&](ByteView key) {
-    const Value* value = parsed->Find(key);
-    const auto* found = value == nullptr ? nullptr : value->As<std::string>();
-    return found == nullptr ? std::string() : *found;
-  };
-  if (const std::string type = text_of("type"); !type.empty() && type != "json") {
-    return Fail(ErrorCode::kInvalid, "it is of type '{}', not \"json\"", type);
-  }
-  Index index{.design = text_of("ddoc"), .name = text_of("name"), .columns = {}};
-  if (index.design.starts_with("_design/")) index.design.erase(0, 8);
-  for (const Value& column : *columns) {
-    const auto* members = column.As<Value::Object>();
-    const auto* name = column.As<std::string>();
-    if (members != nullptr && members->size() == 1) name = &members->front().name;
-    if (name == nullptr || !ParseField(*name)) return Fail(ErrorCode::kInvalid, "{} is no field", Write(column));
-    index.columns.push_back(*name);
-  }
-  return index;
+Result<void> CheckBesideIndexes(const Selector& selector) {
+  if (SearchForText(selector.root()) != TextSearch::kFails) return {};
+  return RefuseAsFault(
+      "function_clause: with an index CouchDB cannot compare with an object of several members, nor with a list that "
+      "holds null or an array: name the fields one by one, or use $or");
 }
 
 bool IsConstant(const Condition& condition, const FieldPath& field) {
@@ -119,18 +107,24 @@ bool IsConstant(const Condition& condition, const FieldPath& field) {
   return condition.op == Operator::kEqual && condition.field == field;
 }
 
-const Index* ChooseIndex(std::span<const Index> indexes, const Selector& selector, const IndexWish& wish) {
+std::vector<const Index*> UsableIndexes(std::span<const Index> indexes, const Selector& selector,
+                                        const IndexWish& wish) {
   std::vector<const Index*> usable;
+  if (SearchForText(selector.root()) == TextSearch::kFound) return usable;
   for (const Index& index : indexes) {
-    if (IsUsable(index, selector, wish)) usable.push_back(&index);
+    if (wish.Admits(index) && IsUsable(index, selector, wish)) usable.push_back(&index);
   }
-  const auto is_wished = [&](const Index* index) { return IsWished(*index, wish); };
+  return usable;
+}
+
+const Index* ChooseIndex(std::span<const Index> indexes, const Selector& selector, const IndexWish& wish) {
+  std::vector<const Index*> usable = UsableIndexes(indexes, selector, wish);
+  const auto is_wished = [&](const Index* index) { return wish.Names(*index); };
   if (std::ranges::any_of(usable, is_wished))
     std::erase_if(usable, [&](const Index* index) { return !is_wished(index); });
   if (usable.empty()) return nullptr;
 
-  Fields ranges;
-  CollectRanges(selector.root(), ranges);
+  const FieldRanges ranges = RangesOf(selector, Collator());
   const auto rank = [&](const Index* index) {
     const auto end = std::ranges::find_if(index->columns,
                                           [&](const std::string& column) { return !ranges.contains(PathOf(column)); });

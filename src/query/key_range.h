@@ -1,6 +1,7 @@
-// What a selector says about keys (_id), so that not all of them are read.
+// Finds the ranges to which a selector narrows fields and keys (_id), as CouchDB does before it reads an index.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -9,10 +10,25 @@
 
 namespace grapevine::query {
 
+// The bounds of a field in CouchDB's usual order.
+struct FieldRange {
+  struct Bound {
+    Value value;
+    bool is_included = true;
+  };
+  std::optional<Bound> first;
+  std::optional<Bound> last;
+  bool is_empty = false;
+};
+using FieldRanges = std::map<FieldPath, FieldRange>;
+
+// Returns the fields of which an index could give a range. If a range is empty, it is the only one.
+FieldRanges RangesOf(const Selector& selector, const Collator& collator);
+
 struct KeyRange {
   std::string first;
   std::optional<std::string> last;  // included; nothing: to the end
-  bool is_empty = false;
+  bool is_empty = false;            // CouchDB does not begin to read
 };
 
 // Bounds are found in CouchDB's order of texts, and then hold bytewise, as in CouchDB: where the two orders differ,

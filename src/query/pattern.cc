@@ -5,6 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
+
+#include "query/pattern_dialect.h"
 
 namespace grapevine::query {
 
@@ -15,7 +18,9 @@ using base::Result;
 namespace {
 
 struct Steps {
-  std::size_t left;
+  Effort& effort;
+  std::size_t left;       // before the text counts as no match
+  std::size_t weight;     // what a callout costs
   std::size_t place = 0;  // the last step's place
 };
 
@@ -25,47 +30,77 @@ int CountStep(pcre2_callout_block* step, void* data) {
   auto& steps = *static_cast<Steps*>(data);
   const std::size_t place = step->current_position;
   const std::size_t passed = place > steps.place ? place - steps.place : steps.place - place;
-  const std::size_t cost = 1 + passed / Pattern::kStride;
-  if (cost > steps.left) return PCRE2_ERROR_MATCHLIMIT;
-  steps = {.left = steps.left - cost, .place = place};
+  const std::size_t cost = steps.weight + passed / Pattern::kStride;
+  if (cost > steps.left || !steps.effort.Spend(cost)) return PCRE2_ERROR_MATCHLIMIT;
+  steps.left -= cost;
+  steps.place = place;
   return 0;
+}
+
+// Returns the pattern with one callout, at each place where a match may begin. Settings such as (*UTF) stay first.
+std::string WithFirstCallout(std::string text) {
+  std::size_t at = 0;
+  while (text.compare(at, 2, "(*") == 0 && text.find(')', at) != std::string::npos) at = text.find(')', at) + 1;
+  return text.insert(at, "(?C)");
 }
 
 }  // namespace
 
 void Pattern::Free::operator()(pcre2_real_code_8* code) const { pcre2_code_free(code); }
-void Pattern::Free::operator()(pcre2_real_match_data_8* data) const { pcre2_match_data_free(data); }
-void Pattern::Free::operator()(pcre2_real_match_context_8* context) const { pcre2_match_context_free(context); }
 
 Result<Pattern> Pattern::Compile(const std::string& text) {
+  const std::unique_ptr<pcre2_compile_context, decltype(&pcre2_compile_context_free)> context(
+      pcre2_compile_context_create(nullptr), &pcre2_compile_context_free);
+  pcre2_set_character_tables(context.get(), Latin1Tables());
   int error = 0;
   std::size_t place = 0;
   Pattern pattern;
-  const auto compile = [&](std::uint32_t options) {
-    pattern.code_.reset(
-        pcre2_compile(reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), options, &error, &place, nullptr));
+  const auto compile = [&](const std::string& source, std::uint32_t options) {
+    pattern.code_.reset(pcre2_compile(reinterpret_cast<PCRE2_SPTR>(source.data()), source.size(), options, &error,
+                                      &place, context.get()));
     return pattern.code_ != nullptr;
   };
-  const bool is_counted = compile(PCRE2_AUTO_CALLOUT);
-  if (!is_counted) compile(0);  // takes less room
+  const std::string source = compile(text, 0) ? text : WithLiteralsEscaped(text);
+  if (pattern.code_ != nullptr || compile(source, 0)) {
+    pattern.is_long_ = !compile(source, PCRE2_AUTO_CALLOUT);
+    if (pattern.is_long_) compile(WithFirstCallout(source), 0);  // takes less room
+  }
   if (!pattern.code_) {
     PCRE2_UCHAR reason[128] = {};
     pcre2_get_error_message(error, reason, sizeof reason);
     return Fail(ErrorCode::kInvalid, "{} at character {}", reinterpret_cast<const char*>(reason), place);
   }
-  pattern.data_.reset(pcre2_match_data_create(1, nullptr));
-  pattern.limits_.reset(pcre2_match_context_create(nullptr));
-  if (!is_counted) pcre2_set_match_limit(pattern.limits_.get(), kMaxStepsOfLong);
-  pcre2_set_heap_limit(pattern.limits_.get(), kMaxKilobytes);
+  pattern.has_repetition_ = source.find_first_of("*+{") != std::string::npos;
   return pattern;
 }
 
-bool Pattern::Matches(base::ByteView text) const {
-  Steps steps{.left = kMaxSteps + kMaxStepsPerCharacter * text.size()};
-  pcre2_set_callout(limits_.get(), &CountStep, &steps);
+std::size_t Pattern::bytes() const {
+  std::size_t size = 0;
+  pcre2_pattern_info(code_.get(), PCRE2_INFO_SIZE, &size);
+  return size;
+}
+
+bool Pattern::Matches(base::ByteView text, Effort* effort) const {
+  Effort unlimited;
+  Steps steps{.effort = effort == nullptr ? unlimited : *effort,
+              .left = kMaxSteps + kMaxStepsPerCharacter * text.size(),
+              .weight = 1};
+  // The memory of a match stays with its data, so that a pattern must not keep them.
+  const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> data(pcre2_match_data_create(1, nullptr),
+                                                                                 &pcre2_match_data_free);
+  const std::unique_ptr<pcre2_match_context, decltype(&pcre2_match_context_free)> limits(
+      pcre2_match_context_create(nullptr), &pcre2_match_context_free);
+  if (is_long_) {  // its steps cannot be counted, so each place costs the most that it can take
+    pcre2_set_match_limit(limits.get(), kMaxStepsOfLong);
+    steps.left = std::numeric_limits<std::size_t>::max();
+    steps.weight = kMaxStepsOfLong * (1 + (has_repetition_ ? text.size() / kStride : 0));
+  }
+  pcre2_set_heap_limit(limits.get(), kMaxKilobytes);
+  pcre2_set_callout(limits.get(), &CountStep, &steps);
+  steps.effort.Spend(kStride + text.size() / kStride);  // preparing, and looking for the first place
   // Errors, too, are no match: that a limit is reached, above all.
-  return pcre2_match(code_.get(), reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), 0, 0, data_.get(),
-                     limits_.get()) >= 0;
+  return pcre2_match(code_.get(), reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), 0, 0, data.get(),
+                     limits.get()) >= 0;
 }
 
 }  // namespace grapevine::query

@@ -1,4 +1,4 @@
-// Regular expressions as CouchDB has them: Perl's, on bytes.
+// Regular expressions as CouchDB has them: Perl's, on bytes, of which those above 127 count as Latin-1.
 #pragma once
 
 #include <cstddef>
@@ -8,10 +8,9 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "query/effort.h"
 
 struct pcre2_real_code_8;
-struct pcre2_real_match_data_8;
-struct pcre2_real_match_context_8;
 
 namespace grapevine::query {
 
@@ -31,21 +30,22 @@ class Pattern {
   // kInvalid, and why.
   static base::Result<Pattern> Compile(const std::string& text);
 
-  // Whether some part of `text` matches.
-  bool Matches(base::ByteView text) const;
+  // Whether some part of `text` matches. The steps are counted in `effort`, unless that is null; once it is exhausted,
+  // nothing matches.
+  bool Matches(base::ByteView text, Effort* effort = nullptr) const;
+  // The memory that the pattern keeps.
+  std::size_t bytes() const;
 
  private:
   struct Free {
     void operator()(pcre2_real_code_8* code) const;
-    void operator()(pcre2_real_match_data_8* data) const;
-    void operator()(pcre2_real_match_context_8* context) const;
   };
 
   Pattern() = default;
 
   std::unique_ptr<pcre2_real_code_8, Free> code_;
-  std::unique_ptr<pcre2_real_match_data_8, Free> data_;
-  std::unique_ptr<pcre2_real_match_context_8, Free> limits_;
+  bool is_long_ = false;
+  bool has_repetition_ = false;
 };
 
 }  // namespace grapevine::query

@@ -4,14 +4,15 @@
 
 #include <algorithm>
 #include <bit>
-#include <cmath>
 #include <cstdint>
 #include <cstring>
 #include <optional>
 #include <utility>
 
 #include "base/base64.h"
+#include "query/number.h"
 #include "query/refusal.h"
+#include "query/term.h"
 
 namespace grapevine::query {
 
@@ -21,105 +22,8 @@ using base::Result;
 namespace {
 
 // Bookmarks are terms in Erlang's external format: [{startkey_docid, Id}, {startkey, Key}].
-enum Tag : std::uint8_t {
-  kVersion = 131,
-  kCompressed = 'P',
-  kFloat = 'F',
-  kSmallInteger = 'a',
-  kInteger = 'b',
-  kSmallBig = 'n',
-  kAtom = 'd',
-  kAtomUtf8 = 'v',
-  kSmallAtom = 's',
-  kSmallAtomUtf8 = 'w',
-  kSmallTuple = 'h',
-  kNil = 'j',
-  kBytesAsList = 'k',
-  kList = 'l',
-  kBinary = 'm',
-};
-
 constexpr ByteView kIdAtom = "startkey_docid";
 constexpr ByteView kKeyAtom = "startkey";
-
-// ---- Writing
-
-class TermWriter {
- public:
-  void Byte(std::uint8_t byte) { out_.push_back(static_cast<char>(byte)); }
-  void Number(std::uint64_t value, int bytes) {
-    while (bytes-- > 0) Byte(static_cast<std::uint8_t>(value >> (8 * bytes)));
-  }
-  void Atom(ByteView name) {
-    Byte(kAtom);
-    Number(name.size(), 2);
-    out_ += name;
-  }
-  void Binary(ByteView bytes) {
-    Byte(kBinary);
-    Number(bytes.size(), 4);
-    out_ += bytes;
-  }
-  void Tuple(std::uint8_t size) {
-    Byte(kSmallTuple);
-    Byte(size);
-  }
-  // `add` appends one element.
-  template <typename Elements, typename AddOne>
-  void List(const Elements& elements, const AddOne& add) {
-    if (!elements.empty()) {
-      Byte(kList);
-      Number(elements.size(), 4);
-      for (const auto& element : elements) add(element);
-    }
-    Byte(kNil);
-  }
-
-  void Add(const Value& value) {
-    if (const auto* boolean = value.As<bool>()) return Atom(*boolean ? "true" : "false");
-    if (const auto* number = value.As<query::Number>()) return Add(*number);
-    if (const auto* text = value.As<std::string>()) return Binary(*text);
-    if (const auto* elements = value.As<Value::Array>()) return List(*elements, [this](const Value& v) { Add(v); });
-    const auto* members = value.As<Value::Object>();
-    if (members == nullptr) return Atom("null");
-    Tuple(1);
-    List(*members, [this](const Member& member) {
-      Tuple(2);
-      Binary(member.name);
-      Add(member.value);
-    });
-  }
-
-  std::string Take() { return std::move(out_); }
-
- private:
-  void Add(const query::Number& number) {
-    if (!number.is_integer) {
-      Byte(kFloat);
-      return Number(std::bit_cast<std::uint64_t>(number.value), 8);
-    }
-    if (number.value >= 0 && number.value < 256) {
-      Byte(kSmallInteger);
-      return Byte(static_cast<std::uint8_t>(number.value));
-    }
-    if (std::abs(number.value) < 0x7fffffff) {
-      Byte(kInteger);
-      return Number(static_cast<std::uint64_t>(static_cast<std::int64_t>(number.value)), 4);
-    }
-    std::string digits;  // to the base of 256, the lowest first
-    for (double rest = std::abs(number.value); rest >= 1; rest = std::floor(rest / 256)) {
-      digits.push_back(static_cast<char>(static_cast<std::uint8_t>(std::fmod(rest, 256))));
-    }
-    Byte(kSmallBig);
-    Byte(static_cast<std::uint8_t>(digits.size()));
-    Byte(number.value < 0 ? 1 : 0);
-    out_ += digits;
-  }
-
-  std::string out_;
-};
-
-// ---- Reading
 
 // Nothing: the bytes are no such term.
 class TermReader {
@@ -129,11 +33,11 @@ class TermReader {
   std::optional<Place> ReadPlace() {
     std::optional<Value> id;
     std::optional<Value> key;
-    if (Byte() != kList) return std::nullopt;
+    if (Byte() != term::kList) return std::nullopt;
     const auto count = Number(4);
     if (!count || *count != 2) return std::nullopt;
     for (int i = 0; i < 2; ++i) {
-      if (Byte() != kSmallTuple || Byte() != 2) return std::nullopt;
+      if (Byte() != term::kSmallTuple || Byte() != 2) return std::nullopt;
       const auto name = ReadAtom(Byte());
       auto value = Read(0);
       if (!name || !value) return std::nullopt;
@@ -151,18 +55,18 @@ class TermReader {
     const auto tag = Byte();
     if (!tag) return std::nullopt;
     switch (*tag) {
-      case kBinary:
+      case term::kBinary:
         return Text(Number(4));
-      case kList:
-      case kNil:
-      case kBytesAsList:
+      case term::kList:
+      case term::kNil:
+      case term::kBytesAsList:
         return ReadList(*tag, depth + 1);
-      case kSmallTuple:
+      case term::kSmallTuple:
         return ReadObject(depth + 1);
-      case kFloat:
-      case kSmallInteger:
-      case kInteger:
-      case kSmallBig:
+      case term::kFloat:
+      case term::kSmallInteger:
+      case term::kInteger:
+      case term::kSmallBig:
         return ReadNumber(*tag);
       default:
         return ReadConstant(ReadAtom(tag));
@@ -178,42 +82,42 @@ class TermReader {
 
   std::optional<Value> ReadNumber(std::uint8_t tag) {
     const auto integer = [](double value) { return Value{query::Number{.value = value, .is_integer = true}}; };
-    if (tag == kFloat) {
+    if (tag == term::kFloat) {
       const auto bits = Number(8);
       if (!bits) return std::nullopt;
       return Value{query::Number{.value = std::bit_cast<double>(*bits), .is_integer = false}};
     }
-    if (tag == kSmallBig) {
+    if (tag == term::kSmallBig) {
       const auto size = Byte();
       const auto sign = Byte();
       const auto digits = Take(size);
-      if (!sign || !digits) return std::nullopt;
-      double value = 0;
+      if (!sign || !digits || digits->size() >= sizeof(Integer)) return std::nullopt;
+      Integer value = 0;
       for (std::size_t i = digits->size(); i-- > 0;) value = value * 256 + static_cast<std::uint8_t>((*digits)[i]);
-      return integer(*sign == 0 ? value : -value);
+      return Value{FromInteger(*sign == 0 ? value : -value)};
     }
-    const auto value = Number(tag == kInteger ? 4 : 1);
+    const auto value = Number(tag == term::kInteger ? 4 : 1);
     if (!value) return std::nullopt;
-    return integer(tag == kInteger ? static_cast<std::int32_t>(*value) : static_cast<double>(*value));
+    return integer(tag == term::kInteger ? static_cast<std::int32_t>(*value) : static_cast<double>(*value));
   }
 
   std::optional<Value> ReadList(std::uint8_t tag, std::size_t depth) {
     Value::Array elements;
-    if (tag == kBytesAsList) {
+    if (tag == term::kBytesAsList) {
       const auto bytes = Take(Number(2));
       if (!bytes) return std::nullopt;
       for (const char c : *bytes) {
         const auto byte = static_cast<std::uint8_t>(c);
         elements.push_back({query::Number{.value = static_cast<double>(byte), .is_integer = true}});
       }
-    } else if (tag == kList) {
+    } else if (tag == term::kList) {
       const auto count = Number(4);
       for (std::uint64_t i = 0; i < count.value_or(1); ++i) {
         auto element = Read(depth);
         if (!element) return std::nullopt;
         elements.push_back(std::move(*element));
       }
-      if (Byte() != kNil) return std::nullopt;
+      if (Byte() != term::kNil) return std::nullopt;
     }
     return Value{std::move(elements)};
   }
@@ -223,22 +127,22 @@ class TermReader {
     if (Byte() != 1) return std::nullopt;
     Value::Object members;
     const auto tag = Byte();
-    const auto count = tag == kNil ? 0 : tag == kList ? Number(4) : std::nullopt;
+    const auto count = tag == term::kNil ? 0 : tag == term::kList ? Number(4) : std::nullopt;
     if (!count) return std::nullopt;
     for (std::uint64_t i = 0; i < *count; ++i) {
-      if (Byte() != kSmallTuple || Byte() != 2 || Byte() != kBinary) return std::nullopt;
+      if (Byte() != term::kSmallTuple || Byte() != 2 || Byte() != term::kBinary) return std::nullopt;
       const auto name = Take(Number(4));
       auto value = name ? Read(depth) : std::nullopt;
       if (!value) return std::nullopt;
       members.push_back({std::string(*name), std::move(*value)});
     }
-    if (tag == kList && Byte() != kNil) return std::nullopt;
+    if (tag == term::kList && Byte() != term::kNil) return std::nullopt;
     return Value{std::move(members)};
   }
 
   std::optional<ByteView> ReadAtom(std::optional<std::uint8_t> tag) {
-    if (tag == kAtom || tag == kAtomUtf8) return Take(Number(2));
-    if (tag == kSmallAtom || tag == kSmallAtomUtf8) return Take(Number(1));
+    if (tag == term::kAtom || tag == term::kAtomUtf8) return Take(Number(2));
+    if (tag == term::kSmallAtom || tag == term::kSmallAtomUtf8) return Take(Number(1));
     return std::nullopt;
   }
 
@@ -283,38 +187,38 @@ std::optional<std::string> Unpack(ByteView packed) {
   return unpacked;
 }
 
-std::optional<Place> ReadTerm(ByteView term) {
-  if (term.size() < 2 || static_cast<std::uint8_t>(term[0]) != kVersion) return std::nullopt;
-  term.remove_prefix(1);
-  if (term[0] != kCompressed) return TermReader(term).ReadPlace();
-  const auto unpacked = Unpack(term.substr(1));
+std::optional<Place> ReadTerm(ByteView bytes) {
+  if (bytes.size() < 2 || static_cast<std::uint8_t>(bytes[0]) != term::kVersion) return std::nullopt;
+  bytes.remove_prefix(1);
+  if (bytes[0] != term::kCompressed) return TermReader(bytes).ReadPlace();
+  const auto unpacked = Unpack(bytes.substr(1));
   return unpacked ? TermReader(*unpacked).ReadPlace() : std::nullopt;
 }
 
 }  // namespace
 
 std::string WriteBookmark(const Place& place) {
-  TermWriter term;
-  term.Byte(kList);
-  term.Number(2, 4);
-  term.Tuple(2);
-  term.Atom(kIdAtom);
-  term.Binary(place.id);
-  term.Tuple(2);
-  term.Atom(kKeyAtom);
-  term.Add(place.values.empty() ? Value{place.id} : Value{place.values});
-  term.Byte(kNil);
-  const std::string plain = term.Take();
+  constexpr std::size_t kPackedHeaderBytes = 5;
+  TermWriter terms;
+  terms.BeginList(2);
+  terms.Tuple(2);
+  terms.Atom(kIdAtom);
+  terms.Binary(place.id);
+  terms.Tuple(2);
+  terms.Atom(kKeyAtom);
+  terms.Add(place.values.empty() && !place.is_in_index ? Value{place.id} : Value{place.values});
+  terms.EndList();
+  const std::string plain = terms.Take();
 
   std::string packed(compressBound(plain.size()), '\0');
   uLongf size = packed.size();
   compress(reinterpret_cast<Bytef*>(packed.data()), &size, reinterpret_cast<const Bytef*>(plain.data()), plain.size());
   TermWriter whole;
-  whole.Byte(kVersion);
-  const bool is_packed = size < plain.size();
+  whole.Byte(term::kVersion);
+  const bool is_packed = kPackedHeaderBytes + size <= plain.size();
   if (is_packed) {
-    whole.Byte(kCompressed);
-    whole.Number(plain.size(), 4);
+    whole.Byte(term::kCompressed);
+    whole.BigEndian(plain.size(), 4);
   }
   std::string text = base::EncodeBase64(whole.Take() + (is_packed ? packed.substr(0, size) : plain));
   std::ranges::replace(text, '+', '-');
@@ -326,8 +230,8 @@ Result<Place> ReadBookmark(ByteView bookmark) {
   std::string text(bookmark);
   std::ranges::replace(text, '-', '+');
   std::ranges::replace(text, '_', '/');
-  const auto term = base::DecodeBase64(text);
-  auto place = term ? ReadTerm(*term) : std::nullopt;
+  const auto bytes = base::DecodeBase64(text);
+  auto place = bytes && bytes->size() <= kMaxBookmarkBytes ? ReadTerm(*bytes) : std::nullopt;
   if (!place) return Refuse("invalid_bookmark", "Invalid bookmark value: {}", Write(Value{std::string(bookmark)}));
   return std::move(*place);
 }

@@ -17,6 +17,7 @@ namespace grapevine::query {
 struct Place {
   Value::Array values = {};  // by which the query sorts; none: by key
   std::string id;            // the key
+  bool is_in_index = false;  // the values are those of an index, even if it has no columns
 };
 
 // What a bookmark may unpack to.

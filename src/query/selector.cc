@@ -1,10 +1,10 @@
 #include "query/selector.h"
 
 #include <algorithm>
-#include <cmath>
 #include <optional>
 #include <utility>
 
+#include "query/number.h"
 #include "query/refusal.h"
 #include "query/unicode.h"
 
@@ -17,14 +17,18 @@ namespace {
 
 constexpr ByteView kTypes[] = {"null", "boolean", "number", "string", "array", "object"};  // in Value's order
 
+// Comparing or copying so many bytes as they are counts as one step.
+constexpr std::size_t kBytesOfStep = 64;
+
 // Evaluates conditions. What CouchDB cannot evaluate fails all around it, up to the next condition on elements.
 class Matcher {
  public:
-  explicit Matcher(const Collator& collator) : order_(&collator) {}
+  Matcher(const Collator& collator, Effort& effort) : effort_(effort), order_(&collator) {}
 
   bool has_failed() const { return has_failed_; }
 
   bool Matches(const Condition& condition, const Value& value) {
+    if (!effort_.Spend(1 + condition.field.size())) return false;
     const auto matches = [&](const Condition& child) { return Matches(child, value); };
     switch (condition.op) {
       case Operator::kAnd:
@@ -35,6 +39,8 @@ class Matcher {
         return !Matches(condition.children[0], value);
       case Operator::kNever:
         return Fail();
+      case Operator::kText:
+        return true;
       default:
         return MatchesField(condition, value);
     }
@@ -63,17 +69,17 @@ class Matcher {
     const Value& argument = condition.argument;
     switch (condition.op) {
       case Operator::kLess:
-        return order_->Compare(value, argument) < 0;
+        return order_->Compare(value, argument, &effort_) < 0;
       case Operator::kAtMost:
-        return order_->Compare(value, argument) <= 0;
+        return order_->Compare(value, argument, &effort_) <= 0;
       case Operator::kEqual:
-        return order_->Compare(value, argument) == 0;
+        return order_->Compare(value, argument, &effort_) == 0;
       case Operator::kUnequal:
-        return order_->Compare(value, argument) != 0;
+        return order_->Compare(value, argument, &effort_) != 0;
       case Operator::kAtLeast:
-        return order_->Compare(value, argument) >= 0;
+        return order_->Compare(value, argument, &effort_) >= 0;
       case Operator::kGreater:
-        return order_->Compare(value, argument) > 0;
+        return order_->Compare(value, argument, &effort_) > 0;
       case Operator::kIn:
         return IsIn(value, *argument.As<Value::Array>());
       case Operator::kNotIn:
@@ -83,7 +89,7 @@ class Matcher {
       case Operator::kType:
         return kTypes[value.content.index()] == *argument.As<std::string>();
       case Operator::kModulo:
-        return LeavesRest(value, *argument.As<Value::Array>());
+        return HasRest(value, *argument.As<Value::Array>());
       case Operator::kSize: {
         const auto* elements = value.As<Value::Array>();
         return elements != nullptr && static_cast<double>(elements->size()) == argument.As<Number>()->value;
@@ -92,7 +98,9 @@ class Matcher {
       case Operator::kPrefix: {
         const auto* text = value.As<std::string>();
         if (text == nullptr) return false;
-        return condition.pattern ? condition.pattern->Matches(*text) : BeginsWith(*text, *argument.As<std::string>());
+        if (condition.pattern) return condition.pattern->Matches(*text, &effort_);
+        effort_.Spend(MemoryOf(argument) / kBytesOfStep);
+        return BeginsWith(*text, *argument.As<std::string>());
       }
       default:
         return HoldsForElements(condition, value);
@@ -102,27 +110,31 @@ class Matcher {
   // Whether `value` is among `wanted`; an array is if one of its elements is.
   bool IsIn(const Value& value, const Value::Array& wanted) const {
     const auto is_wanted = [&](const Value& one) {
-      return std::ranges::any_of(wanted, [&](const Value& other) { return order_->Compare(one, other) == 0; });
+      return std::ranges::any_of(wanted, [&](const Value& other) {
+        return effort_.is_exhausted() || order_->Compare(one, other, &effort_) == 0;
+      });
     };
     const auto* elements = value.As<Value::Array>();
     return elements == nullptr ? is_wanted(value) : std::ranges::any_of(*elements, is_wanted);
   }
 
-  static bool HasAll(const Value& value, const Value::Array& wanted) {
+  bool HasAll(const Value& value, const Value::Array& wanted) {
     const auto* elements = value.As<Value::Array>();
     if (elements == nullptr || wanted.empty()) return false;
     if (wanted.size() == 1 && IsSame(wanted[0], value)) return true;
     return std::ranges::all_of(wanted, [&](const Value& one) {
-      return std::ranges::any_of(*elements, [&](const Value& element) { return IsSame(element, one); });
+      const std::size_t steps = 1 + MemoryOf(one) / kBytesOfStep;
+      return std::ranges::any_of(*elements,
+                                 [&](const Value& element) { return !effort_.Spend(steps) || IsSame(element, one); });
     });
   }
 
-  bool LeavesRest(const Value& value, const Value::Array& argument) {
+  bool HasRest(const Value& value, const Value::Array& argument) {
     const auto* number = value.As<Number>();
     if (number == nullptr || !number->is_integer) return false;
-    const double divisor = argument[0].As<Number>()->value;
-    if (divisor == 0) return Fail();
-    return std::fmod(number->value, divisor) == argument[1].As<Number>()->value;
+    const Number& divisor = *argument[0].As<Number>();
+    if (divisor.value == 0) return Fail();
+    return LeavesRest(*number, divisor, *argument[1].As<Number>());
   }
 
   static bool BeginsWith(ByteView text, ByteView prefix) {
@@ -135,7 +147,10 @@ class Matcher {
     if (condition.op == Operator::kAnyName) {
       Value::Array names;
       if (const auto* members = value.As<Value::Object>()) {
-        for (const Member& member : *members) names.push_back({member.name});
+        for (const Member& member : *members) {
+          effort_.Spend(1 + member.name.size() / kBytesOfStep);
+          names.push_back({member.name});
+        }
       }
       return HoldsForAny(wanted, names);
     }
@@ -162,6 +177,7 @@ class Matcher {
     return std::exchange(has_failed_, false) ? std::nullopt : std::optional(matches);
   }
 
+  Effort& effort_;
   const Collator id_order_ = Collator::ForIds();
   const Collator* order_;  // the order for the current field, and all in it
   bool has_failed_ = false;
@@ -169,10 +185,11 @@ class Matcher {
 
 }  // namespace
 
-Result<bool> Selector::Matches(const Value& document, const Collator& collator) const {
-  Matcher matcher(collator);
+Result<bool> Selector::Matches(const Value& document, const Collator& collator, Effort* effort) const {
+  Effort unlimited;
+  Matcher matcher(collator, effort == nullptr ? unlimited : *effort);
   const bool matches = matcher.Matches(root_, document);
-  if (matcher.has_failed()) return Refuse("badarith", "the selector divides by 0 ($mod)");
+  if (matcher.has_failed()) return RefuseAsFault("badarith: the selector divides by 0 ($mod)");
   return matches;
 }
 

@@ -1,6 +1,6 @@
 // Selectors become conditions: names of fields and negations go down to the operators that they are about.
 #include <array>
-#include <cmath>
+#include <cstddef>
 #include <string_view>
 #include <utility>
 
@@ -60,8 +60,6 @@ bool Takes(Operator op, const Value& argument) {
     case Operator::kExists:
       return argument.As<bool>() != nullptr;
     case Operator::kType:
-    case Operator::kPattern:
-    case Operator::kPrefix:
       return argument.As<std::string>() != nullptr;
     case Operator::kModulo:
       return IsPairOfIntegers(argument);
@@ -80,10 +78,18 @@ std::unexpected<base::Error> RefuseArgument(ByteView name, const Value& argument
   return Refuse("bad_arg", "Bad argument for operator {}: {}", name, Write(argument));
 }
 
+std::size_t MemoryOfPath(const FieldPath& field) {
+  std::size_t bytes = 0;
+  for (const std::string& part : field) bytes += sizeof(std::string) + part.size();
+  return bytes;
+}
+
+bool IsForElements(Operator op) { return op >= Operator::kAnyElement && op <= Operator::kAnyName; }
+
 class SelectorParser {
  public:
-  // Conditions on elements keep their negations where they are.
-  explicit SelectorParser(bool is_for_elements) : is_for_elements_(is_for_elements) {}
+  // Conditions on elements keep their negations where they are. `memory` counts bytes.
+  SelectorParser(bool is_for_elements, Effort& memory) : is_for_elements_(is_for_elements), memory_(memory) {}
 
   Result<Condition> Parse(const Value& text, const FieldPath& field, bool is_negated) const {
     const auto* members = text.As<Value::Object>();
@@ -99,6 +105,14 @@ class SelectorParser {
   }
 
  private:
+  Result<void> Keep(std::size_t bytes) const {
+    if (memory_.Spend(bytes)) return {};
+    return base::Fail(
+        base::ErrorCode::kExhausted,
+        "the selector would take more than {} MiB of memory: divide the query, or shorten the names of its fields",
+        Selector::kMaxBytes >> 20);
+  }
+
   Result<Condition> ParseMember(const Member& member, const FieldPath& field, bool is_negated) const {
     const auto& [name, value] = member;
     if (name == "$and") return ParseList(member, field, is_negated ? Operator::kOr : Operator::kAnd, is_negated);
@@ -109,9 +123,12 @@ class SelectorParser {
       return ParseList(member, field, is_negated ? Operator::kOr : Operator::kAnd, !is_negated);
     }
     if (name == "$not") return ParseNot(value, field, is_negated);
+    if (name == "$text") return ParseText(value, field, is_negated);
     if (name.starts_with('$')) return ParseOperator(name, value, field, is_negated);
+    if (name.empty() && field.empty() && !is_for_elements_) return Parse(value, field, is_negated);
     auto inner = ParseField(name);
     if (!inner) return std::unexpected(inner.error());
+    if (auto kept = Keep(MemoryOfPath(field) + MemoryOfPath(*inner)); !kept) return std::unexpected(kept.error());
     inner->insert(inner->begin(), field.begin(), field.end());
     return Parse(value, *inner, is_negated);
   }
@@ -126,9 +143,19 @@ class SelectorParser {
     return opposite;
   }
 
+  static Result<Condition> ParseText(const Value& text, const FieldPath& field, bool is_negated) {
+    if (text.As<std::string>() == nullptr && text.As<Number>() == nullptr && text.As<bool>() == nullptr) {
+      return RefuseArgument("$text", text);
+    }
+    if (!field.empty()) return Refuse("bad_field", "$text is about whole documents, not about a field");
+    if (is_negated) return Refuse("bad_arg", "Bad argument for operator $not: $text");
+    return Condition{.op = Operator::kText};
+  }
+
   Result<Condition> ParseList(const Member& member, const FieldPath& field, Operator op, bool is_negated) const {
     const auto* elements = member.value.As<Value::Array>();
     if (elements == nullptr) return RefuseArgument(member.name, member.value);
+    if (auto kept = Keep(sizeof(Condition)); !kept) return std::unexpected(kept.error());
     Condition list{.op = op};
     for (const Value& element : *elements) {
       auto child = Parse(element, field, is_negated);
@@ -138,53 +165,52 @@ class SelectorParser {
     return list;
   }
 
-  static Result<Condition> ParseOperator(ByteView name, const Value& argument, const FieldPath& field,
-                                         bool is_negated) {
+  Result<Condition> ParseOperator(ByteView name, const Value& argument, const FieldPath& field, bool is_negated) const {
     for (const FieldOperator& known : kFieldOperators) {
       if (known.name != name) continue;
+      const bool takes_text = known.op == Operator::kPattern || known.op == Operator::kPrefix;
+      if (takes_text && argument.As<std::string>() == nullptr) {
+        return Refuse("invalid_operator", "Invalid operator: {}: it takes a text, not {}", name, Write(argument));
+      }
       if (!Takes(known.op, argument)) return RefuseArgument(name, argument);
-      Condition condition{.op = is_negated ? known.opposite : known.op, .field = field, .argument = argument};
+      const std::size_t bytes =
+          sizeof(Condition) + MemoryOfPath(field) + (IsForElements(known.op) ? 0 : MemoryOf(argument));
+      if (auto kept = Keep(bytes); !kept) return std::unexpected(kept.error());
+      Condition condition{.op = is_negated ? known.opposite : known.op, .field = field};
       condition.is_inverted = is_negated && known.op == known.opposite;
-      return Complete(std::move(condition));
+      return Complete(std::move(condition), argument);
     }
-    constexpr std::array<ByteView, 6> kUnsupported = {"$where", "$geoWithin",  "$geoIntersects",
-                                                      "$near",  "$nearSphere", "$text"};
+    constexpr std::array<ByteView, 5> kUnsupported = {"$where", "$geoWithin", "$geoIntersects", "$near", "$nearSphere"};
     for (const ByteView unsupported : kUnsupported) {
       if (unsupported == name) return Refuse("not_supported", "Unsupported operator: {}", name);
     }
     return Refuse("invalid_operator", "Invalid operator: {}", name);
   }
 
-  // What some operators need besides their argument.
-  static Result<Condition> Complete(Condition condition) {
-    switch (condition.op) {
-      case Operator::kExists:
-        if (condition.is_inverted) condition.argument = Value{!*condition.argument.As<bool>()};
-        condition.is_inverted = false;
-        return condition;
-      case Operator::kPattern: {
-        auto pattern = Pattern::Compile(*condition.argument.As<std::string>());
-        if (!pattern) {
-          return Refuse("bad_arg", "Bad argument for operator $regex: {}: {}", Write(condition.argument),
-                        pattern.error().message);
-        }
-        condition.pattern = std::move(*pattern);
-        return condition;
-      }
-      case Operator::kAnyElement:
-      case Operator::kAllElements:
-      case Operator::kAnyName: {
-        auto child = SelectorParser(true).Parse(condition.argument, {}, false);
-        if (!child) return child;
-        condition.children.push_back(std::move(*child));
-        return condition;
-      }
-      default:
-        return condition;
+  // Gives the condition its argument in the form that the operator needs.
+  Result<Condition> Complete(Condition condition, const Value& argument) const {
+    if (IsForElements(condition.op)) {
+      auto child = SelectorParser(true, memory_).Parse(argument, {}, false);
+      if (!child) return child;
+      condition.children.push_back(std::move(*child));
+      return condition;
     }
+    condition.argument = argument;
+    if (condition.op == Operator::kExists && std::exchange(condition.is_inverted, false)) {
+      condition.argument = Value{!*argument.As<bool>()};
+    } else if (condition.op == Operator::kPattern) {
+      auto pattern = Pattern::Compile(*argument.As<std::string>());
+      if (!pattern) {
+        return Refuse("bad_arg", "Bad argument for operator $regex: {}: {}", Write(argument), pattern.error().message);
+      }
+      if (auto kept = Keep(pattern->bytes()); !kept) return std::unexpected(kept.error());
+      condition.pattern = std::move(*pattern);
+    }
+    return condition;
   }
 
   const bool is_for_elements_;
+  Effort& memory_;
 };
 
 bool IsOfConditions(Operator op) { return op <= Operator::kNever; }
@@ -198,12 +224,13 @@ Result<Selector> Selector::Parse(const Value& text) {
   }
   Selector selector;
   if (members->empty()) return selector;
-  auto root = SelectorParser(false).Parse(text, {}, false);
+  Effort memory(kMaxBytes);
+  auto root = SelectorParser(false, memory).Parse(text, {}, false);
   if (!root) return std::unexpected(root.error());
   selector.root_ = std::move(*root);
   if (IsOfConditions(selector.root_.op)) {
     selector.is_void_ = selector.root_.children.empty();
-  } else if (selector.root_.field.empty()) {
+  } else if (selector.root_.field.empty() && selector.root_.op != Operator::kText) {
     return Refuse("invalid_selector", "One or more conditions is missing a field name.");
   }
   return selector;

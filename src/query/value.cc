@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cmath>
 #include <cstdint>
 #include <utility>
 
+#include "query/number.h"
 #include "query/unicode.h"
 #include "state/json_object.h"
 
@@ -16,10 +16,6 @@ namespace grapevine::query {
 using base::ByteView;
 
 namespace {
-
-// Numbers from this size on are written with an exponent, and are no longer integers.
-constexpr double kExponentFrom = 1e21;
-constexpr double kExponentBelow = 1e-6;
 
 // ---- Reading
 
@@ -69,9 +65,7 @@ Value ValueOfToken(const state::JsonToken& token, bool is_stored) {
   if (token.kind == kString) return {Unescape(token.text)};
   if (token.kind == kNull) return {nullptr};
   if (token.kind != kNumber) return {token.kind == kTrue};
-  const bool is_integer = is_stored ? std::trunc(token.number) == token.number && std::abs(token.number) < kExponentFrom
-                                    : token.text.find_first_of(".eE") == ByteView::npos;
-  return {Number{token.number, is_integer}};
+  return {is_stored ? ReadStoredNumber(token.text) : ReadAskedNumber(token.text)};
 }
 
 std::optional<Value> Parse(ByteView text, bool is_stored) {
@@ -98,39 +92,6 @@ std::optional<Value> Parse(ByteView text, bool is_stored) {
 }
 
 // ---- Writing
-
-void WriteNumber(double value, std::string& out) {
-  if (value == 0) {
-    out += '0';
-    return;
-  }
-  char buffer[32];
-  const auto end = std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::scientific).ptr;
-  ByteView text(buffer, end);
-  if (text.starts_with('-')) {
-    out += '-';
-    text.remove_prefix(1);
-  }
-  const std::size_t e = text.find('e');
-  int exponent = 0;
-  std::from_chars(text.data() + e + (text[e + 1] == '+' ? 2 : 1), text.data() + text.size(), exponent);
-  if (std::abs(value) < kExponentBelow || std::abs(value) >= kExponentFrom) {
-    out += fmt::format("{}e{:+}", text.substr(0, e), exponent);
-    return;
-  }
-  std::string digits(1, text[0]);
-  if (e > 2) digits += text.substr(2, e - 2);
-  if (exponent < 0) {
-    out += "0." + std::string(static_cast<std::size_t>(-exponent - 1), '0') + digits;
-    return;
-  }
-  const auto whole = static_cast<std::size_t>(exponent) + 1;  // digits before the point
-  if (digits.size() <= whole) {
-    out += digits + std::string(whole - digits.size(), '0');
-  } else {
-    out += digits.substr(0, whole) + '.' + digits.substr(whole);
-  }
-}
 
 void WriteString(ByteView text, std::string& out) {
   constexpr ByteView kMeanings = "\"\\\b\f\n\r\t";
@@ -159,7 +120,7 @@ void WriteValue(const Value& value, std::string& out) {
   } else if (const auto* boolean = value.As<bool>()) {
     out += *boolean ? "true" : "false";
   } else if (const auto* number = value.As<Number>()) {
-    WriteNumber(number->value, out);
+    WriteNumber(*number, out);
   } else if (const auto* text = value.As<std::string>()) {
     WriteString(*text, out);
   } else if (const auto* elements = value.As<Value::Array>()) {
@@ -203,6 +164,18 @@ bool IsSame(const Value& a, const Value& b) {
   if (const auto* number = a.As<Number>()) return *number == *b.As<Number>();
   if (const auto* text = a.As<std::string>()) return *text == *b.As<std::string>();
   return true;
+}
+
+std::size_t MemoryOf(const Value& value) {
+  std::size_t bytes = sizeof(Value);
+  if (const auto* text = value.As<std::string>()) {
+    bytes += text->size();
+  } else if (const auto* elements = value.As<Value::Array>()) {
+    for (const Value& element : *elements) bytes += MemoryOf(element);
+  } else if (const auto* members = value.As<Value::Object>()) {
+    for (const Member& member : *members) bytes += sizeof(std::string) + member.name.size() + MemoryOf(member.value);
+  }
+  return bytes;
 }
 
 std::optional<Value> ParseStored(ByteView text) { return Parse(text, true); }

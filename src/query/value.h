@@ -1,5 +1,6 @@
-// JSON values as they are in CouchDB after a Fabric peer has written them there: numbers are doubles, text is UTF-8
-// whatever it was before, members are in the order of their names, and of several with one name the last one counts.
+// JSON values as they are in CouchDB after a Fabric peer has written them there: numbers have passed through a
+// double, text is UTF-8 whatever it was before, members are in the order of their names, and of several with one name
+// the last one counts.
 //
 // Pure functions, any thread.
 #pragma once
@@ -20,6 +21,7 @@ inline constexpr std::size_t kMaxDepth = 500;
 struct Number {
   double value = 0;
   bool is_integer = false;  // some operators tell 1 from 1.0
+  double excess = 0;        // by how much a whole number beyond 2^53 is greater than `value`, the nearest double
 
   friend bool operator==(const Number&, const Number&) = default;
 };
@@ -48,6 +50,9 @@ struct Member {
 
 // Equal in everything: texts byte by byte, 1 and 1.0 not at all.
 bool IsSame(const Value& a, const Value& b);
+
+// Returns about how many bytes of memory a value takes.
+std::size_t MemoryOf(const Value& value);
 
 // Nothing if `text` is no object for Go's encoding/json.
 std::optional<Value> ParseStored(base::ByteView text);

@@ -1,6 +1,7 @@
 // Whole queries: what is refused, where pages go on, which keys are looked at.
 #include "query/find.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -9,6 +10,8 @@
 
 namespace grapevine::query {
 namespace {
+
+using ::testing::HasSubstr;
 
 std::string RefusalOf(const std::string& query) {
   const auto find = Find::Parse(query, "");
@@ -48,6 +51,7 @@ TEST(Find, LooksAtTheKeysThatASelectorNames) {
   EXPECT_EQ(keys(R"({"$or":[{"_id":"a"},{"_id":"b"}]})"), " to the end");
   EXPECT_EQ(keys(R"({"_id":{"$beginsWith":"x"}})"), "x to x\uffff");
   EXPECT_EQ(keys(R"({"$and":[{"_id":"a"},{"_id":"b"}]})"), "none");
+  EXPECT_EQ(keys(R"({"_id":{"$gt":"a","$lte":"a"}})"), "none");
   EXPECT_EQ(keys(R"({"$or":[]})"), "none");
 }
 
@@ -71,6 +75,7 @@ TEST(Find, BookmarksAreThoseOfCouchDb) {
 
 TEST(Find, BookmarksKeepEveryPlace) {
   for (const char* values : {R"({"v":[]})", R"({"v":[null,true,0,255,256,-1,1e20,-1.25]})",
+                             R"({"v":[2147483647,-2147483648,1700000000123456789,-1700000000123456789]})",
                              R"({"v":["",{"a":{"b":[[]]}},"é\u0000",[1,2,3]]})"}) {
     const Value parsed = *ParseStored(values);
     const Place place{.values = *parsed.Find("v")->As<Value::Array>(), .id = "key"};
@@ -78,6 +83,61 @@ TEST(Find, BookmarksKeepEveryPlace) {
     ASSERT_TRUE(read);
     EXPECT_TRUE(IsSame(Value{read->values}, Value{place.values})) << values;
   }
+}
+
+TEST(Find, RefusesQueriesThatWouldTakeTooMuchMemory) {
+  std::string field = "a";
+  for (int i = 0; i < 5000; ++i) field += ".a";
+  std::string conditions = "1";
+  for (int i = 0; i < 2000; ++i) conditions += ",1";
+  EXPECT_THAT(RefusalOf(R"({"selector":{")" + field + R"(":{"$or":[)" + conditions + "]}}}"),
+              HasSubstr("more than 16 MiB"));
+  EXPECT_EQ(RefusalOf(R"({"selector":{"a":{"$or":[)" + conditions + "]}}}"), "none");
+  std::string patterns = "1";
+  for (int i = 0; i < 1000; ++i) patterns += R"(,{"$regex":"(?:ab){4000}"})";
+  EXPECT_THAT(RefusalOf(R"({"selector":{"a":{"$or":[)" + patterns + "]}}}"), HasSubstr("more than 16 MiB"));
+  EXPECT_THAT(RefusalOf(R"({"selector":{}})" + std::string(kMaxQueryBytes, ' ')), HasSubstr("may have 2097152"));
+  std::string names = "\"a\"";
+  for (int i = 0; i < 10'000; ++i) names += ",\"a\"";
+  EXPECT_THAT(RefusalOf(R"({"selector":{},"fields":[)" + names + "]}"), HasSubstr("may name 10000"));
+  EXPECT_THAT(RefusalOf(R"({"selector":{},"sort":[)" + names + "]}"), HasSubstr("may name 10000"));
+}
+
+TEST(Find, ReadsTheFirstValueOfTheText) {
+  EXPECT_EQ(RefusalOf(R"( {"selector":{"a":"\"}}"}}}; {)"), "none");
+  EXPECT_THAT(RefusalOf(R"(}{"selector":{}})"), HasSubstr("no JSON object"));
+}
+
+TEST(Find, WithoutFallbackNeedsAnIndex) {
+  const std::vector<Index> indexes = {{.design = "d", .name = "n", .columns = {"a"}}};
+  const auto refusal = [&](const std::string& members) {
+    const auto find = Find::Parse(R"({"allow_fallback":false,)" + members + "}", "", indexes);
+    return find ? "none" : find.error().message;
+  };
+  EXPECT_EQ(refusal(R"("selector":{"a":1})"), "none");
+  EXPECT_EQ(refusal(R"("selector":{"a":1},"use_index":"d/n","sort":["a"])"), "none");
+  EXPECT_THAT(refusal(R"("selector":{"b":1})"), HasSubstr("You must specify an index"));
+  EXPECT_THAT(refusal(R"("selector":{"a":1},"use_index":["d","m"])"), HasSubstr("_design/d, m specified by"));
+  EXPECT_THAT(refusal(R"("selector":{"b":1},"sort":["b"])"), HasSubstr("no_usable_index"));
+}
+
+TEST(Find, RefusesWhatCouchDbCannotDoOnlyBesideAnIndex) {
+  const std::vector<Index> indexes = {{.design = "d", .name = "n", .columns = {"other"}}};
+  for (const std::string condition :
+       {R"({"$in":[1,null]})", "[[1]]", R"({"$gt":{"a":1,"b":2}})", R"({"$elemMatch":{"$ne":[null]}})"}) {
+    const std::string query = R"({"selector":{"a":)" + condition + "}}";
+    EXPECT_TRUE(Find::Parse(query, "")) << query;
+    EXPECT_FALSE(Find::Parse(query, "", indexes)) << query;
+  }
+  EXPECT_TRUE(Find::Parse(R"({"selector":{"a":{"$eq":{"b":null}},"c":null}})", "", indexes));
+}
+
+// PCRE 8, which is Erlang's, gives these answers.
+TEST(Find, APatternMayHaveWhatOnlyTheOlderSyntaxTakes) {
+  EXPECT_TRUE(Pattern::Compile(R"(^[\w-.]+@[[:alpha:]-.]+$)")->Matches("a-b.c@x-y.org"));
+  EXPECT_FALSE(Pattern::Compile(R"(^[\w-.]+$)")->Matches("a,b"));
+  EXPECT_TRUE(Pattern::Compile(R"(^\y\8[]\R]\Q\y\E\d-$)")->Matches("y8R\\y1-"));
+  EXPECT_FALSE(Pattern::Compile(R"([a-\d])"));
 }
 
 TEST(Find, APatternThatTakesTooLongDoesNotMatch) {
@@ -95,6 +155,9 @@ TEST(Find, APatternMayPassLongTexts) {
   std::string names = "tom";
   for (int i = 0; i < 2000; ++i) names += "|name" + std::to_string(i);
   EXPECT_TRUE(Pattern::Compile(names)->Matches(text + "name1999"));
+  Effort effort(1'000'000);
+  EXPECT_FALSE(Pattern::Compile(names)->Matches(std::string(1'000'000, 'n'), &effort));
+  EXPECT_TRUE(effort.is_exhausted()) << "the steps of a long pattern count, too";
 }
 
 }  // namespace

@@ -27,6 +27,10 @@ TEST(Value, IsUtf8WhateverWasWritten) {
   EXPECT_EQ(Rewrite("{\"\xed\xa0\x80\":1}"), "{\"\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd\":1}");
 }
 
+TEST(Value, LosesTheSmallestNumbersAsInCouchDb) {
+  EXPECT_EQ(Rewrite(R"({"a":[4.9e-324,1e-310,2.2e-308,-0.0]})"), R"({"a":[0.0,1e-310,2.2e-308,0]})");
+}
+
 TEST(Value, IsNoJsonIfItIsNestedTooDeep) {
   const auto nested = [](std::size_t depth) {
     return R"({"b":0,"a":)" + std::string(depth - 1, '[') + std::string(depth - 1, ']') + "}";

@@ -1,0 +1,21 @@
+// Says in what CouchDB's regular expressions differ from PCRE2's own: Erlang has tables for Latin-1, and up to its
+// release 27 an older PCRE. Internal to the room.
+//
+// Pure functions, any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/bytes.h"
+
+namespace grapevine::query {
+
+// Returns the tables for pcre2_set_character_tables, which say which bytes are letters, digits and so on.
+const std::uint8_t* Latin1Tables();
+
+// Rewrites what the older PCRE takes literally and PCRE2 refuses: unknown escapes such as \y, references \8 and \9, and
+// a hyphen behind a class within brackets, as in [\w-.].
+std::string WithLiteralsEscaped(base::ByteView pattern);
+
+}  // namespace grapevine::query
