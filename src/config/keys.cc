@@ -313,6 +313,12 @@ constexpr ConfigKey kKeys[] = {
     {"ledger.state.totalQueryLimit", kUnlessPositive, "chaincode", &At<&C::chaincode, &H::total_query_limit>,
      "rows that a query of a chaincode gets; it is part of what endorsers sign, so all of a channel should have the "
      "same"},
+    {"ledger.state.couchDBConfig.internalQueryLimit", kUnlessPositive, "chaincode",
+     &At<&C::chaincode, &H::internal_query_limit>,
+     "with CouchDB: a query's skip counts anew after so many rows; set it as on the Fabric peers of the channel"},
+    {"ledger.state.couchDBConfig.cacheSize", kWhenAbsent, "chaincode", &At<&C::chaincode, &H::cache_megabytes>,
+     "with CouchDB: megabytes of values that GetState may give as they were written, 0 for none; set it as on the "
+     "Fabric peers of the channel"},
     // Deliver client.
     {"peer.deliveryclient.blockGossipEnabled", kWhenAbsent, "deliver client",
      &At<&C::deliver, &D::block_gossip_enabled>,
@@ -377,7 +383,8 @@ constexpr NotApplicablePart kNotApplicable[] = {
     {"ledger.pvtdataStore.collElgProcMaxDbBatchSize", "private data has a store of its own"},
     {"ledger.pvtdataStore.deprioritizedDataReconcilerInterval", "all missing private data is asked for alike"},
     {"ledger.pvtdataStore.purgeInterval", "private data is purged with each block"},
-    {"ledger.state.couchDBConfig", "the world state is kept in LevelDB"},
+    {"ledger.state.couchDBConfig",
+     "the world state is kept in LevelDB; only cacheSize and internalQueryLimit are read"},
     {"peer.BCCSP.PKCS11", "private keys are read from files"},
     {"peer.adminService", "Fabric has had none since 2.0"},
     {"peer.client", "concerns Fabric's command line only"},

@@ -65,7 +65,9 @@ struct ChaincodeConfig {
   std::string mode = "net";  // or kDevelopmentMode
   base::Duration execute_timeout = 30s;
   base::Duration startup_timeout = 5s;
-  std::uint64_t total_query_limit = 10'000;  // rows of a query
+  std::uint64_t total_query_limit = 10'000;   // rows of a query
+  std::uint64_t internal_query_limit = 1000;  // rows that Fabric's peers fetch from CouchDB at a time
+  std::uint64_t cache_megabytes = 64;         // their cache of CouchDB's values
   bool use_write_batch = false;
   std::uint64_t max_write_batch = 1000;
   bool use_read_batch = false;

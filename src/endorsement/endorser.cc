@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "endorsement/endorser_context.h"
@@ -11,17 +12,22 @@ namespace grapevine::endorsement {
 
 struct Endorser::Impl {
   Impl(const base::Environment& environment, EndorserContext::Parts parts, const EndorserConfig& config)
-      : context{.environment = environment,
+      : values(config.database == state::StateDatabase::kCouchDb ? config.cache_bytes : 0),
+        context{.environment = environment,
                 .parts = std::move(parts),
                 .config = config,
                 .metrics = EndorserMetrics(environment.metrics),
                 .creators = creators,
                 .chaincodes = chaincodes,
-                .indexes = indexes} {}
+                .indexes = indexes,
+                .values = values,
+                .searches = searches,
+                .told_of_index = told_of_index} {}
 
   void Leave(const std::string& channel) {
     creators.Forget(channel);
     chaincodes.Forget(channel);
+    values.Forget(channel);
     for (const auto& [id, run] : runs) {
       if (run->Concerns(channel)) run->Abort(base::StatusCode::kUnavailable, "the peer leaves the channel");
     }
@@ -30,6 +36,9 @@ struct Endorser::Impl {
   KnownCreators creators;
   KnownChaincodes chaincodes;
   KnownIndexes indexes;
+  ValueCache values;
+  Searches searches;
+  std::set<std::string> told_of_index;
   EndorserContext context;
   std::uint64_t next_id = 0;
   std::map<std::uint64_t, std::unique_ptr<ProposalRun>> runs;

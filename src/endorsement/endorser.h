@@ -31,6 +31,11 @@ struct EndorserConfig {
   state::StateDatabase database = state::StateDatabase::kLevelDb;
   ImplicitCollections implicit_collections;
   bool refuses_expired = true;  // whether proposals of clients with expired certificates are refused
+  // The settings of Fabric's peers with CouchDB that change what they answer: the rows that they fetch at a time, and
+  // the size of their cache (docs/chaincode.md#rich-queries).
+  std::size_t internal_query_limit = 1000;
+  std::size_t cache_bytes = std::size_t{64} << 20;
+  std::size_t max_answer_bytes = std::size_t{100} << 20;  // an answer to a chaincode; the stream takes no larger one
 };
 
 // Borrowed; must outlive the endorser.

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,7 +15,9 @@
 #include "endorsement/known_chaincodes.h"
 #include "endorsement/known_creators.h"
 #include "endorsement/package_indexes.h"
+#include "endorsement/searches.h"
 #include "endorsement/simulation.h"
+#include "endorsement/value_cache.h"
 
 namespace grapevine::endorsement {
 
@@ -38,6 +41,9 @@ struct EndorserContext {
   KnownCreators& creators;
   KnownChaincodes& chaincodes;
   KnownIndexes& indexes;
+  ValueCache& values;
+  Searches& searches;
+  std::set<std::string>& told_of_index;  // the chaincodes whose missing index the log has named
   std::map<std::string, Channel*> channels{};
   std::map<std::string, Channel*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};

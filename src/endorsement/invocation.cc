@@ -1,5 +1,7 @@
 #include "endorsement/invocation.h"
 
+#include <fmt/ranges.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -31,27 +33,45 @@ bool IsQuick(const Message& request) {
 // Answers by as many jobs as it takes, so that those of others begin in between.
 class RequestAnswer {
  public:
-  RequestAnswer(std::shared_ptr<Scope> scope, std::shared_ptr<StateRequests> requests, chaincode::Responder respond)
-      : scope_(std::move(scope)), requests_(std::move(requests)), respond_(std::move(respond)) {}
+  RequestAnswer(const EndorserContext& context, std::shared_ptr<Scope> scope, std::shared_ptr<StateRequests> requests,
+                chaincode::Responder respond)
+      : context_(context), scope_(std::move(scope)), requests_(std::move(requests)), respond_(std::move(respond)) {}
 
   // Call it once. Destroying this object gives it up.
   void Start(Message request) {
+    is_search_ = requests_->IsSearch(request);
+    requests_->forms() = context_.values.Find(scope_->config->channel_id(), requests_->chaincode(), request);
     Run([requests = requests_, request = std::move(request)] { return requests->Answer(request); });
   }
 
  private:
   // No template: a job that names itself in its own type never ends to compile.
-  void Run(std::move_only_function<Result<QueryAnswer>()> job) {
-    pending_ = scope_->jobs.Run(std::move(job), [this](Result<QueryAnswer> answer) {
+  void Run(Searches::Job job) {
+    Searches::Done done = [this](Result<QueryAnswer> answer) {
       if (answer && !*answer) return Run([requests = requests_] { return requests->Continue(); });
+      context_.values.Update(std::exchange(requests_->forms(), {}));
+      TellOfMissingIndex();
       auto respond = std::move(respond_);  // may destroy this object
       respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
-    });
+    };
+    pending_ = is_search_ ? context_.searches.Run({scope_, &scope_->jobs}, std::move(job), std::move(done))
+                          : scope_->jobs.Run(std::move(job), std::move(done));
   }
 
+  void TellOfMissingIndex() const {
+    const std::vector<std::string>& fields = requests_->missing_index();
+    if (fields.empty() || !context_.told_of_index.insert(requests_->chaincode()).second) return;
+    context_.environment.log.Warn(
+        "chaincode {} sorts by {:.200}, and no index of its package serves that query: this node answers, but a Fabric "
+        "peer with CouchDB refuses; add the index to META-INF/statedb/couchdb",
+        requests_->chaincode(), fmt::to_string(fmt::join(fields, ", ")));
+  }
+
+  const EndorserContext& context_;
   const std::shared_ptr<Scope> scope_;
   const std::shared_ptr<StateRequests> requests_;
   chaincode::Responder respond_;
+  bool is_search_ = false;
   base::Handle pending_;
 };
 
@@ -105,7 +125,7 @@ void Invocation::Run(const std::string& package_id) {
                                                      .indexes = has_rich_queries ? indexes->second : nullptr,
                                                      .config = scope_->config,
                                                      .proposal = proposal_->request},
-                                              context_.config.total_query_limit, context_.config.database);
+                                              context_.config);
   pending_ = context_.parts.chaincodes->Invoke(
       package_id,
       {.is_init = input_.is_init(),
@@ -133,7 +153,7 @@ base::Handle Invocation::Answer(Message request, chaincode::Responder respond) {
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};
   }
-  auto answer = std::make_unique<RequestAnswer>(scope_, requests_, std::move(respond));
+  auto answer = std::make_unique<RequestAnswer>(context_, scope_, requests_, std::move(respond));
   answer->Start(std::move(request));
   return base::Handle([answer = std::move(answer)]() mutable { answer.reset(); });
 }

@@ -4,6 +4,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -21,12 +22,18 @@ using query::Place;
 
 namespace {
 
-// What is looked at before others get their turn: bytes of values, and for each of them those of the query.
-constexpr std::size_t kBytesOfPart = std::size_t{1} << 20;
-// Fabric's peers ask CouchDB for so many rows at a time, and each time the query's "skip" counts anew.
-constexpr std::size_t kRowsOfCouchDb = 1000;
+// The steps after which others get their turn: some milliseconds. Each byte of a value that is read counts as one.
+constexpr std::uint64_t kStepsOfPart = 500'000;
+// Finding a key takes about as long as so many steps.
+constexpr std::uint64_t kStepsOfKey = 100;
 // Rows that are read ahead.
 constexpr std::size_t kRowsAhead = 100;
+
+std::size_t MemoryOfPlace(const Place& place) {
+  std::size_t bytes = sizeof(Place) + place.id.size();
+  for (const query::Value& value : place.values) bytes += query::MemoryOf(value);
+  return bytes;
+}
 
 class RichRows final : public RowSource {
  public:
@@ -35,7 +42,7 @@ class RichRows final : public RowSource {
         query_(std::move(query)),
         find_(std::move(find)),
         is_ranked_(!find_.is_by_key()),
-        max_ranked_(max + find_.skip() * (max / kRowsOfCouchDb + 1)),
+        max_ranked_(max + find_.skip() * (max / query_.rows_at_a_time + 1)),
         next_(find_.keys().first),
         to_skip_(find_.skip()) {
     if (find_.keys().last) end_ = *find_.keys().last + '\0';
@@ -44,14 +51,21 @@ class RichRows final : public RowSource {
   }
 
   Result<bool> Prepare() override {
-    if (!rows_.empty()) return true;
-    if (!is_scanned_) {
-      if (auto scanned = ScanPart(); !scanned) return std::unexpected(scanned.error());
-      if (is_scanned_) std::ranges::sort_heap(ranked_, IsBefore());
-    } else if (auto read = ReadRanked(); !read) {
-      return std::unexpected(read.error());
+    // A page is one answer, whose rows may take many parts.
+    while (rows_.empty() && !is_over() && !part_.is_exhausted()) {
+      Result<void> done;
+      if (!is_scanned_) {
+        done = ScanPart();
+      } else if (in_heap_ > 0) {
+        SortPart();
+      } else {
+        done = ReadRanked();
+      }
+      if (!done) return std::unexpected(done.error());
     }
-    return !rows_.empty() || (is_scanned_ && ranked_taken_ == ranked_.size());
+    if (!rows_.empty() || is_over()) return true;
+    part_ = query::Effort(kStepsOfPart);
+    return false;
   }
 
   Result<std::optional<std::string>> Next() override {
@@ -77,31 +91,34 @@ class RichRows final : public RowSource {
     state::Version version;
     std::string value;
   };
-  using Visit = std::function<bool(ByteView key, ByteView value, const state::Version& version)>;
+  using Visit = std::function<bool(ByteView key, ByteView value, const state::Version& version, ByteView metadata)>;
 
-  std::function<bool(const Place&, const Place&)> IsBefore() const {
-    return [this](const Place& a, const Place& b) { return find_.IsBefore(a, b); };
+  bool is_over() const { return is_scanned_ && ranked_taken_ == ranked_.size(); }
+  bool has_room() const { return !part_.is_exhausted() && rows_.size() < kRowsAhead; }
+
+  std::function<bool(const Place&, const Place&)> IsBefore() {
+    return [this](const Place& a, const Place& b) { return find_.IsBefore(a, b, &part_); };
   }
 
   Result<void> Scan(const Visit& visit) const {
     const StateSnapshot& state = simulation_.state();
     if (!query_.collection.empty()) {
       return state.ScanPrivate(query_.chaincode, query_.collection, next_, end_,
-                               [&](ByteView key, ByteView value) { return visit(key, value, {}); });
+                               [&](ByteView key, ByteView value) { return visit(key, value, {}, {}); });
     }
     return state.Scan(query_.chaincode, next_, end_, [&](ByteView key, const state::StoredValue& stored) {
-      return visit(key, stored.value, stored.version);
+      return visit(key, stored.value, stored.version, stored.metadata);
     });
   }
 
   Result<void> ScanPart() {
-    std::size_t bytes = 0;
     std::string next;
     Result<void> taken;
-    const auto scanned = Scan([&](ByteView key, ByteView value, const state::Version& version) {
-      taken = Take(key, value, version);
-      bytes += value.size() + query_.text.size();
-      if (taken && bytes < kBytesOfPart && rows_.size() < kRowsAhead) return true;
+    const auto scanned = Scan([&](ByteView key, ByteView value, const state::Version& version, ByteView metadata) {
+      Document document(key, value);
+      if (find_.needs_version()) document.AddVersion(version, metadata);
+      taken = Take(key, value, version, document);
+      if (taken && has_room()) return true;
       next = std::string(key) + '\0';
       return false;
     });
@@ -111,43 +128,66 @@ class RichRows final : public RowSource {
     return taken;
   }
 
-  Result<void> Take(ByteView key, ByteView value, const state::Version& version) {
-    const Document document(key, value);
-    const auto matches = find_.selector().Matches(document.content, find_.collator());
+  Result<void> Take(ByteView key, ByteView value, const state::Version& version, const Document& document) {
+    query::Effort effort(kMaxStepsOfDocument);
+    const auto matches = find_.Matches(document, effort);
+    if (matches.value_or(false)) find_.SpendOnCopies(document, effort);
+    if (effort.is_exhausted()) {
+      return Fail(ErrorCode::kExhausted,
+                  "the query takes more than {} steps on one document: give it fewer conditions or fields, or simpler "
+                  "regular expressions",
+                  kMaxStepsOfDocument);
+    }
+    part_.Spend(kStepsOfKey + value.size() + effort.spent());
     if (!matches) return std::unexpected(matches.error());
-    if (!*matches) return {};
-    auto place = find_.PlaceOf(key, document);
+    auto place = *matches ? find_.PlaceOf(key, document) : std::nullopt;
     if (!place) return {};
-    if (is_ranked_) {
-      Rank(std::move(*place));
-    } else if (!IsSkipped()) {
+    if (is_ranked_) return Rank(std::move(*place));
+    if (!IsSkipped()) {
       rows_.push_back({.place = std::move(*place), .version = version, .value = find_.Extract(document, value)});
     }
     return {};
   }
 
   // Keeps the first ones of all that were seen; the last of them is at the front.
-  void Rank(Place place) {
-    if (find_.after() && !find_.IsBefore(*find_.after(), place)) return;
+  Result<void> Rank(Place place) {
+    const auto is_before = IsBefore();
+    if (find_.after() && !is_before(*find_.after(), place)) return {};
     if (ranked_.size() == max_ranked_) {
-      if (!find_.IsBefore(place, ranked_.front())) return;
-      std::ranges::pop_heap(ranked_, IsBefore());
+      if (!is_before(place, ranked_.front())) return {};
+      std::ranges::pop_heap(ranked_, is_before);
+      ranked_bytes_ -= MemoryOfPlace(ranked_.back());
       ranked_.pop_back();
     }
+    ranked_bytes_ += MemoryOfPlace(place);
+    if (ranked_bytes_ > query_.max_sorted_bytes) {
+      return Fail(ErrorCode::kExhausted,
+                  "sorting the rows takes more than {} bytes of memory: ask for pages, or sort by smaller fields",
+                  query_.max_sorted_bytes);
+    }
     ranked_.push_back(std::move(place));
-    std::ranges::push_heap(ranked_, IsBefore());
+    std::ranges::push_heap(ranked_, is_before);
+    in_heap_ = ranked_.size();
+    return {};
+  }
+
+  void SortPart() {
+    const auto is_before = IsBefore();
+    for (; in_heap_ > 0 && part_.Spend(1); --in_heap_)
+      std::ranges::pop_heap(std::span(ranked_).first(in_heap_), is_before);
   }
 
   // Reads the values of the ranked rows only now, because there may be many.
   Result<void> ReadRanked() {
-    std::size_t bytes = 0;
-    while (ranked_taken_ < ranked_.size() && rows_.size() < kRowsAhead && bytes < kBytesOfPart) {
+    while (ranked_taken_ < ranked_.size() && has_room()) {
       Place& place = ranked_[ranked_taken_++];
       if (IsSkipped()) continue;
       auto row = Read(place.id);
       if (!row) return std::unexpected(row.error());
-      bytes += row->value.size();
-      row->value = find_.Extract(Document(place.id, row->value), row->value);
+      const Document document(place.id, row->value);
+      part_.Spend(kStepsOfKey + row->value.size());
+      find_.SpendOnCopies(document, part_);
+      row->value = find_.Extract(document, row->value);
       row->place = std::move(place);
       rows_.push_back(std::move(*row));
     }
@@ -173,7 +213,7 @@ class RichRows final : public RowSource {
       --to_skip_;
       return true;
     }
-    if (++found_ % kRowsOfCouchDb == 0) to_skip_ = find_.skip();
+    if (++found_ % query_.rows_at_a_time == 0) to_skip_ = find_.skip();
     return false;
   }
 
@@ -185,7 +225,10 @@ class RichRows final : public RowSource {
   std::string next_;              // to be looked at
   std::string end_;
   bool is_scanned_ = false;
-  std::vector<Place> ranked_;  // a heap until all are seen, then in order
+  query::Effort part_{kStepsOfPart};  // the work since others last had their turn
+  std::vector<Place> ranked_;         // a heap until all are seen, then put in order from the end
+  std::size_t in_heap_ = 0;
+  std::size_t ranked_bytes_ = 0;
   std::size_t ranked_taken_ = 0;
   std::deque<Row> rows_;  // found, and not given out yet
   std::uint64_t to_skip_;
@@ -198,7 +241,8 @@ class RichRows final : public RowSource {
 Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const RichQuery& query, std::size_t max) {
   auto find = query::Find::Parse(query.text, query.bookmark, query.indexes);
   if (!find) return std::unexpected(find.error());
-  if (!find->is_by_key() && find->skip() > kMaxSkippedRows / (max / kRowsOfCouchDb + 1)) {
+  if (query.missing_index != nullptr) *query.missing_index = find->missing_index();
+  if (!find->is_by_key() && find->skip() > kMaxSkippedRows / (max / query.rows_at_a_time + 1)) {
     return Fail(ErrorCode::kInvalid, "a query with \"sort\" cannot skip {} rows: use bookmarks", find->skip());
   }
   return std::make_unique<RichRows>(simulation, query, std::move(*find), max);

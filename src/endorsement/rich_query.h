@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "endorsement/simulation.h"
@@ -17,6 +19,11 @@ namespace grapevine::endorsement {
 // Passed over at most by a query that sorts, since it remembers what comes before its rows.
 inline constexpr std::size_t kMaxSkippedRows = 1'000'000;
 
+// The memory of what such a query remembers: the keys of its rows, and the values by which it sorts them.
+inline constexpr std::size_t kMaxSortedBytes = std::size_t{256} << 20;
+// The steps that a query may take on one document (query::Effort): about a second of work.
+inline constexpr std::uint64_t kMaxStepsOfDocument = 50'000'000;
+
 struct RichQuery {
   std::string chaincode;
   std::string collection;  // empty: the public state, where rows are recorded as keys that were read
@@ -24,6 +31,11 @@ struct RichQuery {
   std::string bookmark;    // where the page begins, unless it is empty
   // The indexes of the chaincode's package, which decide the order of the rows. Used within the call only.
   std::span<const query::Index> indexes = {};
+  // Fabric's peers ask CouchDB for so many rows at a time, and each time the query's "skip" counts anew.
+  std::size_t rows_at_a_time = 1000;
+  std::size_t max_sorted_bytes = kMaxSortedBytes;
+  // Gets query::Find::missing_index within the call, unless it is null.
+  std::vector<std::string>* missing_index = nullptr;
 };
 
 // `max` rows at most. The state is read in parts, from one end to the other unless the query names a range of keys.

@@ -22,6 +22,10 @@ namespace {
 
 // Rows that are read from the disk at a time: those of an answer, and the one ahead.
 constexpr std::size_t kRowsReadAtOnce = 101;
+// Fewer rows are read once they have so many bytes. Each reading of a collection looks at all of its keys, so it takes
+// more.
+constexpr std::size_t kBytesReadAtOnce = std::size_t{4} << 20;
+constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{64} << 20;
 
 std::string Row(ByteView name_space, ByteView key, ByteView value) {
   return FieldWriter().Bytes(1, name_space).Bytes(2, key).Bytes(3, value).Take();
@@ -57,7 +61,10 @@ class PublicRange final : public RowSource {
   Result<std::string> Bookmark() override {
     if (auto read = Read(); !read) return std::unexpected(read.error());
     if (!rows_.empty()) return rows_.front().key;
-    return database_ == StateDatabase::kCouchDb ? end_ : std::string();  // Fabric's way to say that there is none
+    if (database_ != StateDatabase::kCouchDb) return std::string();
+    // A Fabric peer says that there is no further row by the end of the range, escaped as it has sent it to CouchDB.
+    const std::string quoted = query::Write(query::Value{end_});
+    return quoted.substr(1, quoted.size() - 2);
   }
 
  private:
@@ -68,12 +75,15 @@ class PublicRange final : public RowSource {
 
   Result<void> Read() {
     if (!rows_.empty() || is_over_) return {};
+    std::size_t bytes = 0;
+    const auto has_room = [&] { return rows_.size() < kRowsReadAtOnce && bytes < kBytesReadAtOnce; };
     const auto scanned = state_.Scan(chaincode_, next_, end_, [&](ByteView key, const state::StoredValue& value) {
       rows_.push_back({std::string(key), value});
-      return rows_.size() < kRowsReadAtOnce;
+      bytes += key.size() + value.value.size();
+      return has_room();
     });
     if (!scanned) return scanned;
-    is_over_ = rows_.size() < kRowsReadAtOnce;
+    is_over_ = has_room();
     if (!rows_.empty()) next_ = rows_.back().key + '\0';
     return {};
   }
@@ -96,17 +106,22 @@ class PrivateRange final : public RowSource {
         database_(database),
         chaincode_(std::move(chaincode)),
         collection_(std::move(collection)),
-        start_(std::move(start)),
+        next_(std::move(start)),
         end_(std::move(end)),
         max_(max) {}
 
   Result<std::optional<std::string>> Next() override {
-    if (!std::exchange(is_read_, true)) {
-      const auto scanned = state_.ScanPrivate(chaincode_, collection_, start_, end_, [&](ByteView key, ByteView value) {
-        rows_.push_back(Row(chaincode_, key, AsRead(database_, value)));
-        return rows_.size() < max_;
+    if (rows_.empty() && !is_over_) {
+      std::size_t bytes = 0;
+      std::string last;
+      const auto scanned = state_.ScanPrivate(chaincode_, collection_, next_, end_, [&](ByteView key, ByteView value) {
+        bytes += rows_.emplace_back(Row(chaincode_, key, AsRead(database_, value))).size();
+        last = key;
+        return rows_.size() < max_ && bytes < kPrivateBytesReadAtOnce;
       });
       if (!scanned) return std::unexpected(scanned.error());
+      is_over_ = bytes < kPrivateBytesReadAtOnce;
+      next_ = last + '\0';
     }
     if (rows_.empty()) return std::nullopt;
     std::string row = std::move(rows_.front());
@@ -119,10 +134,10 @@ class PrivateRange final : public RowSource {
   const StateDatabase database_;
   const std::string chaincode_;
   const std::string collection_;
-  const std::string start_;
+  std::string next_;
   const std::string end_;
   const std::size_t max_;
-  bool is_read_ = false;
+  bool is_over_ = false;
   std::deque<std::string> rows_;
 };
 
@@ -140,10 +155,10 @@ class History final : public RowSource {
     if (rows_.empty()) {
       const auto some =
           std::span(*versions_).subspan(read_).first(std::min(versions_->size() - read_, kRowsReadAtOnce));
-      const auto changes = state_.ReadChanges(chaincode_, key_, some);
+      const auto changes = state_.ReadChanges(chaincode_, key_, some, kBytesReadAtOnce);
       if (!changes) return std::unexpected(changes.error());
       for (const validation::KeyChange& change : *changes) rows_.push_back(Describe(change));
-      read_ += some.size();
+      read_ += changes->size();
     }
     if (rows_.empty()) return std::nullopt;
     std::string row = std::move(rows_.front());
@@ -194,6 +209,12 @@ std::unique_ptr<RowSource> HistoryOf(const StateSnapshot& state, const std::stri
 
 // ---- Answers
 
+std::unexpected<base::Error> AnswerTooLarge(std::size_t max_bytes) {
+  return Fail(ErrorCode::kExhausted,
+              "the answer has more than the {} bytes that chaincodes take: ask for smaller pages or fewer keys",
+              max_bytes);
+}
+
 Result<QueryAnswer> StateQueries::Open(std::unique_ptr<RowSource> rows) {
   return Add({.rows = std::move(rows), .limit = total_limit_});
 }
@@ -237,6 +258,7 @@ Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
   rest.mutable_results()->Add(std::move(*query.next.mutable_results()->rbegin()));
   query.next.mutable_results()->RemoveLast();
   protos::QueryResponse response = std::exchange(query.next, std::move(rest));
+  query.bytes = query.next.results(0).content().size();
   response.set_id(id);
   response.set_has_more(true);
   return response.SerializeAsString();
@@ -250,6 +272,9 @@ Result<bool> StateQueries::Fill(Query& query) const {
     if (!row) return std::unexpected(row.error());
     if (!*row) break;
     ++query.taken;
+    query.bytes += (*row)->size();
+    const bool is_ahead = !query.is_page && query.next.results_size() == kRowsOfAnswer;
+    if (query.bytes > max_answer_bytes_ && !is_ahead) return AnswerTooLarge(max_answer_bytes_);
     query.next.add_results()->set_content(std::move(**row));
   }
   return true;

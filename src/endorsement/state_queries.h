@@ -46,11 +46,16 @@ std::unique_ptr<RowSource> HistoryOf(const StateSnapshot& state, const std::stri
 // next.
 using QueryAnswer = std::optional<std::string>;
 
+// Returns the error for an answer that has passed `max_bytes` while it was put together.
+std::unexpected<base::Error> AnswerTooLarge(std::size_t max_bytes);
+
 // One thread at a time.
 class StateQueries {
  public:
-  // `total_limit`: of the rows of each query. All endorsers of a channel should have the same.
-  explicit StateQueries(std::size_t total_limit) : total_limit_(total_limit) {}
+  // `total_limit` bounds the rows of each query; all endorsers of a channel should have the same. A query ends with an
+  // error as soon as the rows of one answer pass `max_answer_bytes`.
+  StateQueries(std::size_t total_limit, std::size_t max_answer_bytes)
+      : total_limit_(total_limit), max_answer_bytes_(max_answer_bytes) {}
 
   base::Result<QueryAnswer> Open(std::unique_ptr<RowSource> rows);
   // `size` rows at most, if it is above 0; with a bookmark for the next page.
@@ -72,6 +77,7 @@ class StateQueries {
     bool is_page = false;
     std::size_t taken = 0;
     protos::QueryResponse next = {};  // rows that are taken and not yet given
+    std::size_t bytes = 0;            // their size
   };
   base::Result<QueryAnswer> Add(Query query);
   base::Result<QueryAnswer> Answer(const std::string& id);
@@ -81,6 +87,7 @@ class StateQueries {
   static base::Result<QueryAnswer> LastAnswer(const std::string& id, Query query);
 
   const std::size_t total_limit_;
+  const std::size_t max_answer_bytes_;
   std::uint64_t last_id_ = 0;
   std::string current_;  // the query that is being answered
   std::map<std::string, Query> queries_;

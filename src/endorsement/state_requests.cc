@@ -93,6 +93,11 @@ Result<QueryAnswer> StateRequests::Answer(const Message& request) {
   }
 }
 
+bool StateRequests::IsSearch(const Message& request) const {
+  return has_couchdb() && (request.type() == Message::GET_QUERY_RESULT ||
+                           (request.type() == Message::QUERY_STATE_NEXT && has_searched_));
+}
+
 // ---- Who may
 
 Result<void> StateRequests::BeginRead(const std::string& collection) {
@@ -115,26 +120,38 @@ Result<void> StateRequests::CheckMetadata() const {
 // ---- Reading
 
 Result<std::string> StateRequests::Get(const protos::GetState& request) {
-  if (request.collection().empty()) {
-    auto value = simulation_->Get(caller_.chaincode, request.key());
-    if (!value) return std::unexpected(value.error());
-    return ContentOf(std::move(*value));
-  }
+  if (!request.collection().empty()) return GetPrivate(request);
+  if (auto fits = CheckFits(request.key()); !fits) return std::unexpected(fits.error());
+  auto value = simulation_->Get(caller_.chaincode, request.key());
+  if (!value) return std::unexpected(value.error());
+  if (!has_couchdb()) return ContentOf(std::move(*value));
+  return forms_.Read(simulation_->state(), {}, request.key(), std::move(*value));
+}
+
+Result<std::string> StateRequests::GetPrivate(const protos::GetState& request) {
   if (auto begun = BeginRead(request.collection()); !begun) return std::unexpected(begun.error());
   if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
+  if (auto fits = CheckFits(request.key()); !fits) return std::unexpected(fits.error());
   auto value = simulation_->GetPrivate(caller_.chaincode, request.collection(), request.key());
   if (!value) return std::unexpected(value.error());
-  return value->has_value() ? std::move(**value) : std::string();
+  if (!has_couchdb()) return std::move(*value).value_or("");
+  auto stored = simulation_->GetPrivateHash(caller_.chaincode, request.collection(), request.key());  // its version
+  if (!stored) return std::unexpected(stored.error());
+  if (*stored) (*stored)->value = std::move(*value).value_or("");
+  return forms_.Read(simulation_->state(), request.collection(), request.key(), std::move(*stored));
 }
 
 Result<std::string> StateRequests::GetMultiple(const protos::GetStateMultiple& request) {
   protos::GetStateMultipleResult result;
   protos::GetState one;
   one.set_collection(request.collection());
+  std::size_t bytes = 0;
   for (const std::string& key : request.keys()) {
     one.set_key(key);
     auto value = Get(one);
     if (!value) return value;
+    bytes += value->size();
+    if (bytes > config_.max_answer_bytes) return AnswerTooLarge(config_.max_answer_bytes);
     result.add_values(std::move(*value));
   }
   return result.SerializeAsString();
@@ -152,7 +169,11 @@ Result<std::string> StateRequests::GetMetadata(const protos::GetStateMetadata& r
   if (auto allowed = CheckMetadata(); !allowed) return std::unexpected(allowed.error());
   Result<std::optional<state::StoredValue>> value;
   if (request.collection().empty()) {
+    if (auto fits = CheckFits(request.key()); !fits) return std::unexpected(fits.error());
     value = simulation_->Get(caller_.chaincode, request.key());
+    if (value && has_couchdb()) {  // a Fabric peer reads the value, too, and keeps it in its cache
+      if (auto read = forms_.Read(simulation_->state(), {}, request.key(), *value); !read) return read;
+    }
   } else {
     if (auto begun = BeginRead(request.collection()); !begun) return std::unexpected(begun.error());
     if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
@@ -177,15 +198,16 @@ Result<QueryAnswer> StateRequests::GetRange(const protos::GetStateByRange& reque
     if (auto begun = BeginRead(request.collection()); !begun) return std::unexpected(begun.error());
     if (auto begun = simulation_->BeginPrivateQuery(); !begun) return std::unexpected(begun.error());
     if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
-    return queries_.Open(PrivateRangeOf(simulation_->state(), database_, caller_.chaincode, request.collection(),
+    return queries_.Open(PrivateRangeOf(simulation_->state(), config_.database, caller_.chaincode, request.collection(),
                                         request.start_key(), request.end_key(), queries_.total_limit()));
   }
   if (page->page_size() == 0 && page->bookmark().empty()) {
-    return queries_.Open(RangeOf(*simulation_, database_, caller_.chaincode, request.start_key(), request.end_key()));
+    return queries_.Open(
+        RangeOf(*simulation_, config_.database, caller_.chaincode, request.start_key(), request.end_key()));
   }
   if (auto begun = simulation_->BeginPage(); !begun) return std::unexpected(begun.error());
   const std::string& start = page->bookmark().empty() ? request.start_key() : page->bookmark();
-  return queries_.OpenPage(RangeOf(*simulation_, database_, caller_.chaincode, start, request.end_key()),
+  return queries_.OpenPage(RangeOf(*simulation_, config_.database, caller_.chaincode, start, request.end_key()),
                            page->page_size());
 }
 
@@ -208,17 +230,20 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
   } else if (is_paged) {
     if (auto begun = simulation_->BeginPage(); !begun) return std::unexpected(begun.error());
   }
-  if (database_ != state::StateDatabase::kCouchDb) {
+  if (!has_couchdb()) {
     return Fail(ErrorCode::kDenied, "ExecuteQuery{} not supported for leveldb", is_paged ? "WithMetadata" : "");
   }
   std::size_t max = queries_.total_limit();
   if (is_paged && page->page_size() > 0) max = std::min(max, static_cast<std::size_t>(page->page_size()));
+  has_searched_ = true;
   auto rows = RichQueryOf(*simulation_,
                           {.chaincode = caller_.chaincode,
                            .collection = request.collection(),
                            .text = request.query(),
                            .bookmark = is_paged ? page->bookmark() : std::string(),
-                           .indexes = IndexesOf(request.collection())},
+                           .indexes = IndexesOf(request.collection()),
+                           .rows_at_a_time = config_.internal_query_limit,
+                           .missing_index = &missing_index_},
                           max);
   if (!rows) return std::unexpected(rows.error());
   return is_paged ? queries_.OpenPage(std::move(*rows), page->page_size()) : queries_.Open(std::move(*rows));
@@ -230,15 +255,16 @@ Result<QueryAnswer> StateRequests::GetHistory(const protos::GetHistoryForKey& re
 
 // ---- Writing
 
-Result<void> StateRequests::CheckWrite(const std::string& key, const std::string& value) const {
-  if (database_ != state::StateDatabase::kCouchDb) return {};
+Result<void> StateRequests::CheckFits(const std::string& key, const std::string& value) const {
+  if (!has_couchdb()) return {};
   return state::CheckCouchDb(key, value);
 }
 
 Result<void> StateRequests::Put(const protos::PutState& request) {
-  if (auto fits = CheckWrite(request.key(), request.value()); !fits) return fits;
+  if (auto fits = CheckFits(request.key(), request.value()); !fits) return fits;
   if (request.collection().empty()) return simulation_->Put(caller_.chaincode, request.key(), request.value());
   if (auto begun = BeginWrite(request.collection()); !begun) return begun;
+  if (request.value().empty()) forms_.NoteDeletion(request.collection(), request.key());
   return simulation_->PutPrivate(caller_.chaincode, request.collection(), request.key(), request.value());
 }
 
@@ -255,17 +281,19 @@ Result<void> StateRequests::Purge(const protos::DelState& request) {
                 "purge private data is not enabled, channel application capability of V2_5 or later is required");
   }
   if (request.collection().empty()) return Fail(ErrorCode::kInvalid, "only applicable for private data");
-  if (auto fits = CheckWrite(request.key(), {}); !fits) return fits;
+  if (auto fits = CheckFits(request.key()); !fits) return fits;
   if (auto begun = BeginWrite(request.collection()); !begun) return begun;
+  forms_.NoteDeletion(request.collection(), request.key());
   return simulation_->PurgePrivate(caller_.chaincode, request.collection(), request.key());
 }
 
 Result<void> StateRequests::PutMetadata(const protos::PutStateMetadata& request) {
   if (auto allowed = CheckMetadata(); !allowed) return allowed;
   if (!request.has_metadata()) return Fail(ErrorCode::kInvalid, "panic during execution");  // Fabric's text
-  if (auto fits = CheckWrite(request.key(), {}); !fits) return fits;
+  if (auto fits = CheckFits(request.key()); !fits) return fits;
   const std::string& name = request.metadata().metakey();
   const std::string& value = request.metadata().value();
+  forms_.NotePolicy(simulation_->state(), request.collection(), request.key());
   if (request.collection().empty()) return simulation_->PutMetadata(caller_.chaincode, request.key(), name, value);
   if (auto begun = BeginWrite(request.collection()); !begun) return begun;
   return simulation_->PutPrivateMetadata(caller_.chaincode, request.collection(), request.key(), name, value);

@@ -5,12 +5,15 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "endorsement/collections.h"
+#include "endorsement/endorser.h"
 #include "endorsement/package_indexes.h"
 #include "endorsement/simulation.h"
 #include "endorsement/state_queries.h"
+#include "endorsement/value_cache.h"
 #include "msp/channel_config.h"
 #include "msp/policy.h"
 #include "peer/chaincode_shim.pb.h"
@@ -29,26 +32,33 @@ struct Caller {
 // Answers the requests of one invocation. One thread at a time; calls may block on the disk.
 class StateRequests {
  public:
-  StateRequests(std::shared_ptr<Simulation> simulation, Caller caller, std::size_t total_query_limit,
-                state::StateDatabase database)
+  StateRequests(std::shared_ptr<Simulation> simulation, Caller caller, const EndorserConfig& config)
       : simulation_(std::move(simulation)),
         caller_(std::move(caller)),
         collections_(*simulation_, *caller_.config, caller_.chaincode),
-        database_(database),
-        queries_(total_query_limit) {}
+        config_(config),
+        queries_(config.total_query_limit, config.max_answer_bytes) {}
 
   // The payload of the response, or what the chaincode gets as an error. Nothing: queries may take several jobs, and
   // Continue does the next one.
   base::Result<QueryAnswer> Answer(const protos::ChaincodeMessage& request);
   base::Result<QueryAnswer> Continue() { return queries_.Continue(); }
 
-  // These serve code that runs in the peer instead of in a chaincode.
-  base::Result<std::string> Get(const protos::GetState& request);
-  base::Result<void> Put(const protos::PutState& request);
+  // The executor uses these between the jobs.
+  const std::string& chaincode() const { return caller_.chaincode; }
+  // Whether answering may mean work on a rich query.
+  bool IsSearch(const protos::ChaincodeMessage& request) const;
+  // What the peer's cache says about the keys of the next request, and afterwards what has changed.
+  CachedForms& forms() { return forms_; }
+  // The fields by which the last rich query sorts, if the package has no index for that.
+  const std::vector<std::string>& missing_index() const { return missing_index_; }
 
  private:
   using Response = base::Result<std::string>;
 
+  Response Get(const protos::GetState& request);
+  Response GetPrivate(const protos::GetState& request);
+  base::Result<void> Put(const protos::PutState& request);
   Response GetMultiple(const protos::GetStateMultiple& request);
   Response GetHash(const protos::GetState& request);
   Response GetMetadata(const protos::GetStateMetadata& request);
@@ -66,14 +76,18 @@ class StateRequests {
   base::Result<void> BeginWrite(const std::string& collection);
   base::Result<void> CheckMetadata() const;
   std::span<const query::Index> IndexesOf(const std::string& collection) const;
-  // Whether CouchDB could have it.
-  base::Result<void> CheckWrite(const std::string& key, const std::string& value) const;
+  bool has_couchdb() const { return config_.database == state::StateDatabase::kCouchDb; }
+  // Checks whether the peers' database could have the key and the value.
+  base::Result<void> CheckFits(const std::string& key, const std::string& value = {}) const;
 
   std::shared_ptr<Simulation> simulation_;
   const Caller caller_;
   Collections collections_;
-  const state::StateDatabase database_;
+  const EndorserConfig config_;
   StateQueries queries_;
+  CachedForms forms_;
+  bool has_searched_ = false;
+  std::vector<std::string> missing_index_;
 };
 
 }  // namespace grapevine::endorsement

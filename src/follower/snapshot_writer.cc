@@ -12,6 +12,7 @@
 #include "ledger/block.h"
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
+#include "query/value.h"
 #include "state/state_keys.h"
 #include "wire/field_writer.h"
 
@@ -137,7 +138,13 @@ class SnapshotWriter {
     Result<void> written;
     auto savepoint = store.ScanAll([&](ByteView name_space, ByteView key, const state::StoredValue& value) {
       const bool is_hashed = name_space.find(kHashedMark) != ByteView::npos;
-      return GoesOn(written, (is_hashed ? hashed_state : public_state).Add(name_space, key, value));
+      if (is_hashed || database != state::StateDatabase::kCouchDb) {
+        return GoesOn(written, (is_hashed ? hashed_state : public_state).Add(name_space, key, value));
+      }
+      // A Fabric peer takes the values from CouchDB, which keeps what JSON says and not its bytes.
+      const state::StoredValue rebuilt{
+          .version = value.version, .value = query::Rewrite(value.value), .metadata = value.metadata};
+      return GoesOn(written, public_state.Add(name_space, key, rebuilt));
     });
     if (written) written = public_state.Finish(hashes);
     if (written) written = hashed_state.Finish(hashes);

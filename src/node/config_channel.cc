@@ -42,6 +42,8 @@ ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configurati
   config.endorsing.time_window = config::ProposalTimeWindow(configuration);
   config.endorsing.refuses_expired = configuration.has_expiration_check;
   config.endorsing.total_query_limit = keys.total_query_limit;
+  config.endorsing.internal_query_limit = keys.internal_query_limit;
+  config.endorsing.cache_bytes = std::min<std::uint64_t>(keys.cache_megabytes, 1U << 30) << 20;
   if (configuration.validation.state_database == "CouchDB") config.endorsing.database = state::StateDatabase::kCouchDb;
   const auto peers_of = [](std::uint64_t count) {
     return static_cast<std::int32_t>(std::min<std::uint64_t>(count, std::numeric_limits<std::int32_t>::max()));

@@ -469,7 +469,11 @@ TEST(ConfigReaderTest, KeysOfAbsentPartsAreListedOnce) {
     EXPECT_EQ(FindNotApplicablePart(part.name), &part) << part.name;
     EXPECT_EQ(FindNotApplicablePart(std::string(part.name) + ".x"), &part) << part.name;
     EXPECT_EQ(FindNotApplicablePart(std::string(part.name) + "x"), nullptr) << part.name;
-    for (const ConfigKey& key : ConfigKeys()) EXPECT_NE(FindNotApplicablePart(key.name), &part) << key.name;
+    for (const ConfigKey& key : ConfigKeys()) {
+      // A key below such a part is read only if the reason says so.
+      const bool is_named = part.reason.contains(key.name.substr(key.name.rfind('.') + 1));
+      EXPECT_TRUE(FindNotApplicablePart(key.name) != &part || is_named) << key.name;
+    }
   }
 }
 

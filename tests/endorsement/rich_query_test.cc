@@ -1,6 +1,7 @@
 // Queries by what values say.
 #include "endorsement/rich_query.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -16,6 +17,8 @@
 namespace grapevine::endorsement::testing {
 namespace {
 
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 using Rows = std::vector<std::string>;
 
 constexpr std::size_t kTotalLimit = 5000;
@@ -65,7 +68,7 @@ class RichQueryTest : public ::testing::Test {
 
   std::shared_ptr<GivenState> state_ = std::make_shared<GivenState>();
   Simulation simulation_{state_, "tx"};
-  StateQueries queries_{kTotalLimit};
+  StateQueries queries_{kTotalLimit, std::size_t{100} << 20};
   std::string id_;
   std::string bookmark_;
   int parts_ = 0;  // of the last answer
@@ -140,6 +143,37 @@ TEST_F(RichQueryTest, RowsComeInTheOrderOfTheIndexThatCouchDbWouldUse) {
   EXPECT_EQ(ask(R"({"selector":{"owner":{"$in":["a","b"]}},"fields":[]})"), (Rows{"1 {}", "2 {}", "3 {}"}));
 }
 
+TEST_F(RichQueryTest, FollowsCouchDbWithUnusualIndexes) {
+  Put("B", R"({"x":2,"y":1})");
+  Put("C", R"({"x":3,"y":1})");
+  Put("a", R"({"x":2})");
+  Put("c", R"({"x":1,"y":1})");
+  const auto ask = [&](const std::vector<std::string>& definitions, const std::string& members, std::int32_t page = 0) {
+    std::vector<query::Index> indexes;
+    for (const std::string& definition : definitions) indexes.push_back(query::ParseIndex(definition).value());
+    std::string keys;
+    const std::string text = R"({"fields":[],)" + members + "}";
+    for (const std::string& row :
+         Ask({.chaincode = {}, .collection = {}, .text = text, .bookmark = {}, .indexes = indexes}, page)) {
+      keys += row[0];
+    }
+    return keys;
+  };
+  // Keys are texts in an index, and bytes in a selector: "a" is outside of the one, "C" of neither.
+  EXPECT_EQ(ask({R"({"index":{"fields":["_id","x"]}})"}, R"("selector":{"_id":{"$gt":"B"},"x":{"$gt":0}})"), "cC");
+  EXPECT_EQ(ask({R"({"index":{"fields":["_id"]}})"}, R"("selector":{})"), "aBcC");
+  const std::string by_x = R"({"index":{"fields":["x"]}})";
+  const std::string by_nothing = R"({"index":{"fields":[]}})";
+  EXPECT_EQ(ask({by_x}, R"("selector":{"x":{"$ne":0}})"), "cBaC");
+  EXPECT_EQ(ask({by_x, by_nothing}, R"("selector":{"x":{"$ne":0}})"), "BCac");
+  EXPECT_EQ(ask({by_x, by_nothing}, R"("selector":{"x":{"$gt":0}})"), "cBaC");
+  const std::string partial = R"({"index":{"fields":["x"],"partial_filter_selector":{"y":1}},"ddoc":"part"})";
+  EXPECT_EQ(ask({partial}, R"("selector":{"x":{"$gt":0}})"), "BCac");
+  EXPECT_EQ(ask({partial}, R"("selector":{"x":{"$gt":0}},"use_index":"part")"), "cBC");
+  EXPECT_EQ(ask({by_x}, R"("selector":{"x":{"$gt":2,"$lt":2}})", 5), "");
+  EXPECT_EQ(bookmark_, "") << "CouchDB does not begin to read an empty range";
+}
+
 TEST_F(RichQueryTest, AsksPrivateDataWithoutARecord) {
   state_->private_values = {{"a", R"({"x":1})"}, {"b", R"({"x":2})"}};
   EXPECT_EQ(Ask({.chaincode = {}, .collection = "secret", .text = R"({"selector":{"x":2}})", .bookmark = {}}),
@@ -192,6 +226,13 @@ TEST_F(RichQueryTest, ManyRowsComeInSeveralAnswersUpToTheLimit) {
   EXPECT_EQ(skipped[999], "101001 {}");
   EXPECT_EQ(skipped[1000], "101004 {}");
   EXPECT_EQ(Ask(R"({"selector":{},"skip":2,"sort":["_id"]})"), skipped);
+  EXPECT_EQ(Ask({.chaincode = {},
+                 .collection = {},
+                 .text = R"({"selector":{},"skip":2})",
+                 .bookmark = {},
+                 .rows_at_a_time = 2},
+                3),
+            (Rows{"100002 {}", "100003 {}", "100006 {}"}));
 }
 
 TEST_F(RichQueryTest, ALongSearchGivesWayToOthers) {
@@ -200,6 +241,40 @@ TEST_F(RichQueryTest, ALongSearchGivesWayToOthers) {
   EXPECT_GE(parts_, 4);
   EXPECT_EQ(Ask(R"({"selector":{"_id":"150","x":"y"}})"), Rows{});
   EXPECT_EQ(parts_, 1);
+}
+
+TEST_F(RichQueryTest, HardWorkOnShortValuesGivesWayToo) {
+  for (int i = 0; i < 10; ++i) Put(std::to_string(100 + i), R"({"x":")" + std::string(30, 'a') + "b\"}");
+  EXPECT_EQ(Ask(R"({"selector":{"x":{"$regex":"^(a+)+$"}}})"), Rows{});
+  EXPECT_GE(parts_, 10);
+}
+
+TEST_F(RichQueryTest, RefusesMoreWorkOnOneDocumentThanAJobMayTake) {
+  const auto repeated = [](const std::string& element, int count) {
+    std::string list = "[" + element;
+    for (int i = 1; i < count; ++i) list += "," + element;
+    return list + "]";
+  };
+  const std::string text = '"' + std::string(100'000, 'a') + '"';
+  Put("k", R"({"text":)" + text + R"(,"list":)" + repeated("\"a\"", 50'000) + "}");
+  for (const std::string& members :
+       {R"("selector":{"text":{"$in":)" + repeated("\"b\"", 10'000) + "}}",
+        R"("selector":{"list":{"$elemMatch":{"$in":[)" + text + "]}}}",
+        R"("selector":{"list":{"$all":[)" + text + "]}}", R"("selector":{},"sort":)" + repeated("\"text\"", 5000),
+        R"("selector":{},"fields":)" + repeated("\"text\"", 5000)}) {
+    EXPECT_THAT(Ask("{" + members + "}"), ElementsAre(HasSubstr("steps on one document"))) << members.substr(0, 40);
+  }
+}
+
+TEST_F(RichQueryTest, BoundsTheBytesThatASortRemembers) {
+  for (char key = 'a'; key <= 'z'; ++key) Put({key}, R"({"x":")" + std::string(1000, key) + "\"}");
+  const RichQuery query{.chaincode = {},
+                        .collection = {},
+                        .text = R"({"selector":{},"sort":[{"x":"desc"}],"fields":[]})",
+                        .bookmark = {},
+                        .max_sorted_bytes = 5000};
+  EXPECT_THAT(Ask(query), ElementsAre(HasSubstr("sorting the rows takes more than 5000 bytes")));
+  EXPECT_EQ(Ask(query, 2), (Rows{"z {}", "y {}"}));
 }
 
 TEST_F(RichQueryTest, RefusesWhatCannotBeRemembered) {

@@ -1,0 +1,33 @@
+#include "endorsement/searches.h"
+
+#include <utility>
+
+namespace grapevine::endorsement {
+
+base::Handle Searches::Run(std::shared_ptr<base::JobSequence> jobs, Job job, Done done) {
+  const std::uint64_t id = next_id_++;
+  waiting_.emplace(id, Part{.jobs = std::move(jobs), .job = std::move(job), .done = std::move(done)});
+  BeginNext();
+  return base::Handle(lifetime_.Guard([this, id] { GiveUp(id); }));
+}
+
+void Searches::BeginNext() {
+  if (waiting_.empty() || running_.size() == kMaxJobs) return;
+  auto& [id, part] = *running_.insert(waiting_.extract(waiting_.begin())).position;
+  part.running = part.jobs->Run(
+      [job = std::move(part.job), stop = part.stop.get_token()]() mutable {
+        return stop.stop_requested() ? base::Result<QueryAnswer>() : job();
+      },
+      [this, ended_id = id](base::Result<QueryAnswer> answer) {
+        auto ended = running_.extract(ended_id);
+        BeginNext();
+        if (!ended.mapped().stop.stop_requested()) ended.mapped().done(std::move(answer));
+      });
+}
+
+void Searches::GiveUp(std::uint64_t id) {
+  waiting_.erase(id);
+  if (const auto found = running_.find(id); found != running_.end()) found->second.stop.request_stop();
+}
+
+}  // namespace grapevine::endorsement
