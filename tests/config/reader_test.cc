@@ -153,6 +153,8 @@ const std::set<std::string> kOthers = {
     "peer.deliveryclient.policy",
     "ledger.snapshots.rootDir",
     "ledger.state.stateDatabase",
+    "ledger.state.couchDBConfig.cacheSize",
+    "ledger.state.couchDBConfig.internalQueryLimit",
     "chaincode.mode",
     "chaincode.externalBuilders",
     "peer.chaincodeListenAddress",

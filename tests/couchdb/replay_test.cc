@@ -1,0 +1,65 @@
+// What reaches a chaincode and the log when queries go wrong, and that the replay of recordings sees differences.
+#include "couchdb/answers/replay.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+
+#include "couchdb/answers/chaincodes.h"
+#include "support/paths.h"
+
+namespace grapevine::couchdb_answers {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+TEST(CouchDbReplay, FindsWhatIsNotAsRecorded) {
+  auto sessions = ReadRecording(testing::TestData() / "couchdb");
+  Session& sample = *std::ranges::find(sessions, true, &Session::is_sample);
+  sample.requests.at(3).answer->payload[2] = 'A';
+  sample.requests.at(6).answer->rwset.pop_back();
+  sample.requests.at(11).answer = {
+      .status = 500, .message = "GET_QUERY_RESULT failed: Error:bad_arg", .payload = {}, .rwset = {}};
+  sample.requests.at(25).answer->message += ".";
+  Verdicts verdicts;
+  Replay(sample, verdicts);
+  EXPECT_THAT(verdicts.differences,
+              ElementsAre(HasSubstr("the payload differs at byte 2"), HasSubstr("line 2 of the read-write set"),
+                          HasSubstr("Fabric has the status 500"), HasSubstr("the message differs")));
+  EXPECT_EQ(verdicts.equal, sample.requests.size() - 4);
+}
+
+TEST(CouchDbQueries, TheLogSaysOnceThatAnIndexIsMissing) {
+  Peer peer({.name = "cc",
+             .files = {{"META-INF/statedb/couchdb/indexes/a.json", R"({"index":{"fields":["a"]}})"},
+                       {"META-INF/statedb/couchdb/indexes/b.json", R"({"index":{"fields":["b"]}})"}}});
+  const auto sort_by = [&](const std::string& field) {
+    return peer.Endorse(RunPassThrough, {"query", R"({"selector":{},"sort":[")" + field + "\"]}"}).status;
+  };
+  EXPECT_EQ(sort_by("a"), 200);
+  EXPECT_EQ(sort_by("b"), 200);
+  EXPECT_THAT(peer.log(), ElementsAre());
+  EXPECT_EQ(sort_by("c"), 200);
+  EXPECT_EQ(sort_by("c"), 200);
+  EXPECT_THAT(peer.log(), ElementsAre(HasSubstr("chaincode cc sorts by c, and no index")));
+}
+
+TEST(CouchDbQueries, AnswersEndWhenTheyPassWhatChaincodesTake) {
+  Peer peer({.name = "cc"}, {.implicit_collections = {}, .max_answer_bytes = 2500});
+  const std::string value(1000, 'x');
+  peer.Commit({peer.Endorse(RunPassThrough, {"put", "a", value, "b", value, "c", value})});
+  const Chaincode get = [](Stub& stub, const Arguments& keys) { return stub.GetMultiple(keys).at(0); };
+  EXPECT_EQ(peer.Endorse(get, {"a", "b"}).payload, value);
+  EXPECT_EQ(peer.Endorse(RunPassThrough, {"rangep", "", "", "2", ""}).status, 200);
+  for (const Endorsed& endorsed :
+       {peer.Endorse(get, {"a", "b", "a"}), peer.Endorse(RunPassThrough, {"rangep", "", "", "3", ""}),
+        peer.Endorse(RunPassThrough, {"query", R"({"selector":{}})"})}) {
+    EXPECT_THAT(endorsed.message, HasSubstr("the answer has more than the 2500 bytes that chaincodes take"));
+  }
+}
+
+}  // namespace
+}  // namespace grapevine::couchdb_answers
