@@ -25,6 +25,9 @@ namespace {
 // Clients are given so long to close by themselves when the peer stops.
 constexpr base::Duration kDrain = std::chrono::seconds(2);
 
+// A peer that is up to date has seen the other organisations this long after its start.
+constexpr base::Duration kWarmUp = std::chrono::seconds(20);
+
 // The rate limit for log lines about clients that TLS refuses.
 constexpr std::uint32_t kRefusalLines = 10;
 constexpr base::Duration kRefusalPeriod = std::chrono::seconds(10);
@@ -277,7 +280,8 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
       node::MoreServices{.transport = transport_.get(),
                          .gateway = {.mutual_tls = mutual_tls,
                                      .max_calls = LimitOf(configuration_.limits.gateway),
-                                     .endorsement_timeout = configuration_.gateway_endorsement_timeout},
+                                     .endorsement_timeout = configuration_.gateway_endorsement_timeout,
+                                     .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp},
                          .discovery = {.enabled = configuration_.discovery.enabled,
                                        .members_see_peers = configuration_.discovery.org_members_allowed,
                                        .mutual_tls = mutual_tls},

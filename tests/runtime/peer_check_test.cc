@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "msp/certificate_maker.h"
+#include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/data_folder.h"
 #include "support/listener.h"
@@ -326,9 +328,17 @@ TEST_F(PeerCheckTest, ErrorsComeFirstThenWarnings) {
 }
 
 TEST_F(PeerCheckTest, AKeyThatCannotBeReadIsNotCalledMissing) {
-  std::filesystem::remove(folder_ / "msp/keystore/priv_sk");
-  std::filesystem::create_symlink("nowhere", folder_ / "msp/keystore/priv_sk");
-  EXPECT_THAT(Check(Good()), ::testing::ElementsAre(HasSubstr("let the user of this process read the file")));
+  namespace fs = std::filesystem;
+  constexpr uid_t kNobody = 65534;
+  fs::permissions(folder_.path(), fs::perms::others_read | fs::perms::others_exec, fs::perm_options::add);
+  fs::permissions(folder_ / "msp/keystore/priv_sk", fs::perms::none);
+  ActingUser user;  // root reads everything
+  if (geteuid() == 0) {
+    ASSERT_TRUE(user.Become({.user = kNobody, .group = kNobody, .name = "nobody"}));
+  }
+  const std::vector<std::string> lines = Check(Good());
+  EXPECT_THAT(lines, ::testing::Contains(HasSubstr("let the user of this process read the file")));
+  EXPECT_THAT(lines, ::testing::Each(::testing::Not(HasSubstr("there is no file"))));
 }
 
 }  // namespace

@@ -362,5 +362,16 @@ TEST(GatewayEndorse, PassedOnWhereTheChaincodeDoesNotRun) {
   EXPECT_THAT(fabric.asked, ElementsAre("Endorse", "Endorse"));
 }
 
+TEST(GatewayEndorse, APeerThatSeesNoOtherOrganisationSaysSo) {
+  EndorseWorld world({.warm_up = 1min});
+  const auto early = world.Ask("Endorse", world.EndorseRequest());
+  EXPECT_EQ(early->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(early->end()->message, HasSubstr("has just started"));
+  world.world.scheduler().RunFor(1min);
+  const auto late = world.Ask("Endorse", world.EndorseRequest());
+  EXPECT_EQ(late->code(), StatusCode::kFailedPrecondition);
+  EXPECT_THAT(late->end()->message, HasSubstr("whether it is hidden from them"));
+}
+
 }  // namespace
 }  // namespace grapevine::services

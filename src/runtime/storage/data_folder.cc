@@ -175,8 +175,6 @@ std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::stri
 
 Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
   if (auto removed = FinishRemoval(channel); !removed) return removed;
-  // The state of an earlier ledger of this chain would pass for this one's, and its history names blocks that are gone.
-  if (auto removed = HasLedger(channel) ? Result<void>() : RemoveState(channel); !removed) return removed;
   if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
   return folder.Finish(LedgerFolder(channel));
 }

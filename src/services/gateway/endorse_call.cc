@@ -120,12 +120,26 @@ void EndorseCall::FindOthers(bool is_guess) {
         channel_.identities.Remember(search->candidates, config_);
         if (!*search->plan && is_guess) return Fail(refusal_->code, refusal_->message);
         if (!*search->plan) {
-          Guess(StatusCode::kFailedPrecondition, search->plan->error().message);
+          GuessWithoutPlan(search->plan->error().message);
           return FindOthers(/*is_guess=*/true);
         }
         plan_ = std::move(**search->plan);
         Continue();
       });
+}
+
+// The policy may only seem impossible, because gossip has not shown this peer the other organisations.
+void EndorseCall::GuessWithoutPlan(const std::string& reason) {
+  const std::string& own = context_.identity.msp->id();
+  const bool is_alone = config_->application_organizations().size() > 1 &&
+                        std::ranges::all_of(endorsers_, [&](const Member& peer) { return peer.organization == own; });
+  if (!is_alone) return Guess(StatusCode::kFailedPrecondition, reason);
+  if (context_.environment.executor.Now() - context_.started < context_.config.warm_up) {
+    return Guess(StatusCode::kUnavailable,
+                 reason + "; this peer has just started and sees no other organisation yet: try again");
+  }
+  Guess(StatusCode::kFailedPrecondition,
+        reason + "; this peer sees no other organisation: `grapevine node status` says whether it is hidden from them");
 }
 
 void EndorseCall::Continue() {

@@ -39,6 +39,7 @@ class EndorseCall final : public GatewayTask {
   void Guess(base::StatusCode code, std::string message);
   void FindOthers(bool is_guess = false);
   // Asks who is still missing, or ends the call.
+  void GuessWithoutPlan(const std::string& reason);
   void Continue();
   void Ask(std::size_t endorser);
   void TakeAnswer(std::size_t endorser, EndorserAnswer answer);

@@ -55,6 +55,7 @@ struct GatewayContext {
   PeerConnections peers;
   std::unique_ptr<OrdererLinks> orderers;  // null: not reached from here
   std::map<std::string, std::unique_ptr<GatewayChannel>> channels{};
+  base::SteadyTime started = environment.executor.Now();
   SharedLimit running{config.max_calls};  // but for those that wait and event streams
   SharedLimit waiting{config.max_waiting};
   SharedLimit event_streams{config.max_event_streams};
