@@ -21,8 +21,6 @@ using Message = protos::ChaincodeMessage;
 
 namespace {
 
-constexpr std::size_t kHashBytes = 32;
-
 template <typename T>
 Result<T> Parse(const std::string& payload) {
   auto request = wire::Decode<T>(payload);

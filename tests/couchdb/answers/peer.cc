@@ -31,6 +31,27 @@ constexpr char kOrganization[] = "Org1MSP";
 constexpr int kOk = 200;
 constexpr int kFailure = 500;
 
+std::string PackageOf(const Deployment& deployment) {
+  using chaincode::testing::MakeArchive;
+  std::vector<chaincode::testing::Entry> code = {{.name = "connection.json", .content = "{}"}};
+  for (const auto& [path, content] : deployment.files) code.push_back({.name = path, .content = content});
+  return MakeArchive({{.name = "metadata.json", .content = R"({"type":"ccaas","label":"recorded"})"},
+                      {.name = "code.tar.gz", .content = MakeArchive(code)}});
+}
+
+std::string CollectionsOf(const Deployment& deployment) {
+  protos::CollectionConfigPackage package;
+  for (const Collection& collection : deployment.collections) {
+    protos::StaticCollectionConfig& config = *package.add_config()->mutable_static_collection_config();
+    config = endorsement::ImplicitCollection(kOrganization, {}, {});  // for its policy
+    config.set_name(collection.name);
+    config.set_block_to_live(collection.block_to_live);
+  }
+  return package.SerializeAsString();
+}
+
+}  // namespace
+
 // The stream between the peer and the chaincode, which runs outside of events and takes the peer's messages from
 // `heard`.
 class ChaincodeLink final : public chaincode::Launcher {
@@ -115,27 +136,6 @@ struct KeptLog final : base::LogSink {
 
   std::vector<std::string> lines;
 };
-
-std::string PackageOf(const Deployment& deployment) {
-  using chaincode::testing::MakeArchive;
-  std::vector<chaincode::testing::Entry> code = {{.name = "connection.json", .content = "{}"}};
-  for (const auto& [path, content] : deployment.files) code.push_back({.name = path, .content = content});
-  return MakeArchive({{.name = "metadata.json", .content = R"({"type":"ccaas","label":"recorded"})"},
-                      {.name = "code.tar.gz", .content = MakeArchive(code)}});
-}
-
-std::string CollectionsOf(const Deployment& deployment) {
-  protos::CollectionConfigPackage package;
-  for (const Collection& collection : deployment.collections) {
-    protos::StaticCollectionConfig& config = *package.add_config()->mutable_static_collection_config();
-    config = endorsement::ImplicitCollection(kOrganization, {}, {});  // for its policy
-    config.set_name(collection.name);
-    config.set_block_to_live(collection.block_to_live);
-  }
-  return package.SerializeAsString();
-}
-
-}  // namespace
 
 class Peer::Impl {
  public:
