@@ -14,20 +14,16 @@ base::Handle Searches::Run(std::shared_ptr<base::JobSequence> jobs, Job job, Don
 void Searches::BeginNext() {
   if (waiting_.empty() || running_.size() == kMaxJobs) return;
   auto& [id, part] = *running_.insert(waiting_.extract(waiting_.begin())).position;
-  part.running = part.jobs->Run(
-      [job = std::move(part.job), stop = part.stop.get_token()]() mutable {
-        return stop.stop_requested() ? base::Result<QueryAnswer>() : job();
-      },
-      [this, ended_id = id](base::Result<QueryAnswer> answer) {
-        auto ended = running_.extract(ended_id);
-        BeginNext();
-        if (!ended.mapped().stop.stop_requested()) ended.mapped().done(std::move(answer));
-      });
+  part.running = part.jobs->Run(std::move(part.job), [this, ended_id = id](base::Result<QueryAnswer> answer) {
+    auto ended = running_.extract(ended_id);
+    BeginNext();
+    if (ended.mapped().done) ended.mapped().done(std::move(answer));
+  });
 }
 
 void Searches::GiveUp(std::uint64_t id) {
   waiting_.erase(id);
-  if (const auto found = running_.find(id); found != running_.end()) found->second.stop.request_stop();
+  if (const auto found = running_.find(id); found != running_.end()) found->second.done = nullptr;
 }
 
 }  // namespace grapevine::endorsement

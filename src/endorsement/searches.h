@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <stop_token>
 
 #include "base/handle.h"
 #include "base/job_sequence.h"
@@ -26,15 +25,14 @@ class Searches {
   using Done = std::move_only_function<void(base::Result<QueryAnswer>)>;
 
   // Runs a part of a search in `jobs` when its turn has come, and then `done`. Destroying the handle suppresses `done`,
-  // and the job if it has not begun. A job that has begun keeps its place to its end.
+  // and the job if its turn has not come. A job whose turn has come runs, and keeps its place to its end.
   base::Handle Run(std::shared_ptr<base::JobSequence> jobs, Job job, Done done);
 
  private:
   struct Part {
     std::shared_ptr<base::JobSequence> jobs;
     Job job;
-    Done done;
-    std::stop_source stop = {};
+    Done done;  // null once the part is given up
     base::Handle running = {};
   };
 

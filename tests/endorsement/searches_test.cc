@@ -59,8 +59,8 @@ TEST_F(SearchesTest, ThatAreGivenUpKeepTheirPlacesOnlyWhileTheirJobsRun) {
   Search();
   EXPECT_EQ(workers_.submitted(), Searches::kMaxJobs);
   RunAll();
-  EXPECT_EQ(worked_, std::vector{3 * Searches::kMaxJobs});
-  EXPECT_EQ(ended_, worked_);
+  EXPECT_EQ(worked_.size(), Searches::kMaxJobs + 1);
+  EXPECT_EQ(ended_, std::vector{3 * Searches::kMaxJobs});
   for (std::size_t i = 0; i < Searches::kMaxJobs; ++i) Search();
   EXPECT_EQ(workers_.submitted(), 2 * Searches::kMaxJobs + 1) << "all places are free again";
 }
