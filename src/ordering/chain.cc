@@ -2,25 +2,12 @@
 
 #include <utility>
 
-#include "ledger/block.h"
+#include "ledger/ordered_block.h"
 #include "ordering/reconfiguration.h"
 
 namespace grapevine::ordering {
 
 using base::Result;
-
-namespace {
-
-// The ledger stores a validation code for each transaction, but an orderer delivers none.
-Result<base::Bytes> WithoutCodes(const Result<base::Bytes>& stored) {
-  if (!stored) return stored;
-  auto block = msp::ParseBlock(*stored);
-  if (!block) return std::unexpected(block.error());
-  if (block->metadata.size() > ledger::kTransactionsFilterSlot) block->metadata[ledger::kTransactionsFilterSlot] = {};
-  return base::Bytes(ledger::SerializeBlock(*block));
-}
-
-}  // namespace
 
 Chain::Chain(const base::Environment& environment, ledger::OpenedLedger opened, ChannelRulesPtr rules,
              SigningIdentity orderer, ChainConfig config)
@@ -28,7 +15,11 @@ Chain::Chain(const base::Environment& environment, ledger::OpenedLedger opened, 
       orderer_(std::move(orderer)),
       config_(config),
       ledger_(environment, std::move(opened)),
-      rules_(std::move(rules)) {}
+      rules_(std::move(rules)),
+      is_leader_(environment.metrics.GetGauge("consensus_etcdraft_is_leader", "1 while the channel is ordered here.",
+                                              {{"channel", rules_->config->channel_id()}})) {
+  is_leader_.Set(1);  // Scripts wait for this before they send anything to Fabric's orderer.
+}
 
 void Chain::Order(Message message, Answered answered) {
   Entry entry{.message = std::move(message), .answered = std::move(answered)};
@@ -45,6 +36,7 @@ void Chain::Order(Message message, Answered answered) {
 
 void Chain::Close(base::Task closed) {
   const Answer removed{.status = Status::kServiceUnavailable, .info = "the channel is being removed"};
+  is_leader_.Set(0);
   step_.Reset();
   retry_.Reset();
   CutPending();
@@ -138,7 +130,9 @@ void Chain::Sign() {
   step_ = environment_.workers.Run(
       base::WorkKind::kSign,
       [position = std::move(position), envelopes = std::move(envelopes), orderer = orderer_,
-       nonce = MakeNonce(environment_.random)] { return MakeBlock(position, envelopes, orderer, nonce); },
+       nonce = MakeNonce(environment_.random)] {
+        return MakeBlock(position, std::vector<base::ByteView>(envelopes.begin(), envelopes.end()), orderer, nonce);
+      },
       [this](Result<base::Bytes> block) {
         if (!block) return WriteFailed(block.error());
         batches_.front().block = std::move(*block);
@@ -215,7 +209,11 @@ base::Handle Chain::Read(std::uint64_t number, std::move_only_function<void(Resu
                                        [block = newest_block_, done = std::move(done)]() mutable { done(block); });
   }
   return environment_.workers.Run(
-      base::WorkKind::kDisk, [reader = ledger_.reader(), number] { return WithoutCodes(reader.Read(number)); },
+      base::WorkKind::kDisk,
+      [reader = ledger_.reader(), number] {
+        const auto stored = reader.Read(number);
+        return stored ? ledger::AsOrdered(*stored) : stored;
+      },
       std::move(done));
 }
 

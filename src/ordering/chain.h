@@ -89,6 +89,7 @@ class Chain final : public delivery::BlockChain {
   const ChainConfig config_;
   ledger::Ledger ledger_;
   ChannelRulesPtr rules_;
+  base::Gauge& is_leader_;
   std::shared_ptr<KnownSenders> senders_ = std::make_shared<KnownSenders>();  // only the running check uses it
 
   std::deque<Entry> waiting_;  // the first ones may be in the running check

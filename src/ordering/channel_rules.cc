@@ -82,6 +82,27 @@ Result<void> CheckSupported(const ::common::ConfigGroup& group, const char* kind
   return {};
 }
 
+// Fabric's peers stop at a configuration that uses what its capabilities do not allow.
+Result<void> CheckCapabilitiesSuffice(const ::common::ConfigGroup& root) {
+  const auto has_any = [](const ::common::ConfigGroup& group, std::initializer_list<const char*> names) {
+    const auto required = ValueOf<::common::Capabilities>(group, kCapabilitiesValue);
+    return std::ranges::any_of(names, [&](const char* name) { return required.capabilities().contains(name); });
+  };
+  const ::common::ConfigGroup& application = ChildOf(root, kApplicationGroup);
+  if (!ChildOf(root, kOrdererGroup).values().contains(kCapabilitiesValue) &&
+      (root.values().contains(kCapabilitiesValue) || application.values().contains(kCapabilitiesValue))) {
+    return Fail(ErrorCode::kInvalid, "cannot enable channel or application capabilities without orderer support first");
+  }
+  if (application.values().contains("ACLs") && !has_any(application, {"V1_2", "V1_3", "V1_4_2", "V2_0", "V2_5"})) {
+    return Fail(ErrorCode::kInvalid, "ACLs may not be specified without the required capability");
+  }
+  if (!has_any(root, {"V1_4_2", "V1_4_3", "V2_0", "V3_0"}) &&
+      ValueOf<::common::OrdererAddresses>(root, "OrdererAddresses").addresses().empty()) {
+    return Fail(ErrorCode::kInvalid, "Must set some OrdererAddresses");
+  }
+  return {};
+}
+
 // Peers may know capabilities of the application that this program does not, so their names are left out.
 Result<msp::ChannelConfigPtr> ReadMembers(const std::string& channel, const ::common::Config& tree,
                                           const ChannelRules* previous) {
@@ -128,6 +149,9 @@ Result<ChannelRulesPtr> MakeRules(const std::string& channel, ::common::Config t
   auto supported = CheckSupported(group, "orderer", "Orderer", kOrdererCapabilities);
   if (supported) supported = CheckSupported(root, "channel", "Channel", kChannelCapabilities);
   if (!supported) return std::unexpected(supported.error());
+  if (const auto suffice = CheckCapabilitiesSuffice(root); !suffice) {
+    return base::Wrap(suffice.error(), "initializing channelconfig failed");
+  }
   auto config = ReadMembers(channel, rules->tree, previous);
   if (!config) return base::Wrap(config.error(), "initializing channelconfig failed");
 

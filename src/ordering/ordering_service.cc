@@ -131,17 +131,25 @@ void OrderingService::Delete(const std::string& channel, Done done) {
 void OrderingService::Order(const base::Bytes& envelope, Chain::Answered answered) {
   auto message = ParseMessage(envelope);
   Chain* chain = message ? Find(message->channel) : nullptr;
-  auto report = lifetime_.Guard([this, channel = chain != nullptr ? message->channel : std::string(),
+  // Clients choose names and types freely, so only known ones become labels.
+  const char* type = !message ? "unknown" : message->is_config_update() ? "CONFIG_UPDATE" : "ENDORSER_TRANSACTION";
+  auto report = lifetime_.Guard([this, channel = chain != nullptr ? message->channel : "unknown", type,
                                  answered = std::move(answered)](Answer answer) mutable {
-    if (!answer.ok() && refusal_lines_.Allow()) {
-      environment_.log.Warn("{}refused a broadcast with {}: {}", channel.empty() ? "" : "channel " + channel + ": ",
-                            ToString(answer.status), answer.info);
-    }
+    Report(channel, type, answer);
     answered(std::move(answer));
   });
   if (chain != nullptr) return chain->Order(std::move(*message), std::move(report));
   Answer refusal = message ? Answer{.status = Status::kBadRequest, .info = "channel does not exist"} : message.error();
   environment_.executor.Post([report = std::move(report), refusal = std::move(refusal)]() mutable { report(refusal); });
+}
+
+void OrderingService::Report(const std::string& channel, const char* type, const Answer& answer) {
+  environment_.metrics
+      .GetCounter("broadcast_processed_count", "Broadcasts that were answered.",
+                  {{"channel", channel}, {"status", ToString(answer.status)}, {"type", type}})
+      .Add();
+  if (answer.ok() || !refusal_lines_.Allow()) return;
+  environment_.log.Warn("channel {}: refused a broadcast with {}: {}", channel, ToString(answer.status), answer.info);
 }
 
 std::vector<std::string> OrderingService::Channels() const {

@@ -67,6 +67,7 @@ class OrderingService {
   void Create(const msp::Block& block, ChannelRulesPtr rules, Done done);
   void Serve(ledger::OpenedLedger opened, ChannelRulesPtr rules);
   void Delete(const std::string& channel, Done done);
+  void Report(const std::string& channel, const char* type, const Answer& answer);
 
   base::Environment environment_;
   const LedgerFolder folder_;

@@ -27,7 +27,7 @@ std::string MakeNonce(base::Random& random) {
   return nonce;
 }
 
-base::Result<base::Bytes> MakeBlock(const BlockPosition& position, std::span<const base::Bytes> envelopes,
+base::Result<base::Bytes> MakeBlock(const BlockPosition& position, std::span<const base::ByteView> envelopes,
                                     const SigningIdentity& orderer, base::ByteView nonce) {
   msp::BlockView block;
   block.has_header = true;

@@ -32,7 +32,7 @@ struct BlockPosition {
 };
 
 // Returns the serialised common.Block that holds `envelopes`. It fails only if signing does.
-base::Result<base::Bytes> MakeBlock(const BlockPosition& position, std::span<const base::Bytes> envelopes,
+base::Result<base::Bytes> MakeBlock(const BlockPosition& position, std::span<const base::ByteView> envelopes,
                                     const SigningIdentity& orderer, base::ByteView nonce);
 
 // Returns the serialised common.Envelope of type CONFIG around a serialised common.ConfigEnvelope.

@@ -1,16 +1,10 @@
-// A block as an orderer gives it.
-//
-// A pure function.
+// Released programs know ledger::AsOrdered by this name.
 #pragma once
 
-#include "base/bytes.h"
-#include "base/result.h"
+#include "ledger/ordered_block.h"
 
 namespace grapevine::services {
 
-// The serialised common.Block without codes and commit hash, which peers find out for themselves, and with as many
-// slots of metadata as Fabric 3 demands. Header, data and the orderers' signatures stay as they are. kInvalid if it is
-// no block.
-base::Result<base::Bytes> AsOrdered(const base::Bytes& block);
+using ledger::AsOrdered;  // NOLINT(misc-unused-using-decls)
 
 }  // namespace grapevine::services

@@ -1,0 +1,16 @@
+// A block as an orderer gives it.
+//
+// A pure function.
+#pragma once
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace grapevine::ledger {
+
+// The serialised common.Block without codes and commit hash, which peers find out for themselves, and with as many
+// slots of metadata as Fabric 3 demands. Header, data and the orderers' signatures stay as they are. kInvalid if it is
+// no block.
+base::Result<base::Bytes> AsOrdered(const base::Bytes& block);
+
+}  // namespace grapevine::ledger
