@@ -23,11 +23,17 @@ OrderedChain::OrderedChain(Authority& authority, std::string channel, std::strin
   blocks_.push_back(Make(orderer_, 0, {std::move(genesis)}));
 }
 
-base::Bytes OrderedChain::Make(base::ByteView signer, std::uint64_t number,
+base::Bytes OrderedChain::Make(const base::Bytes& signer, std::uint64_t number,
                                const std::vector<std::string>& transactions) const {
-  std::string previous;
-  if (number > 0) previous = ledger::ParseBlock(blocks_[number - 1])->header.Hash().ToString();
-  return MakeBlock(authority_, signer, channel_, number, previous, transactions);
+  ordering::BlockPosition position{.number = number, .previous_hash = {}, .last_config = number};
+  ledger::BlockView content;
+  content.transactions.assign(transactions.begin(), transactions.end());
+  if (number > 0) {
+    const ledger::BlockView previous = ledger::ParseBlock(blocks_[number - 1]).value();
+    position.previous_hash = previous.header.Hash().ToString();
+    if (!ledger::IsConfigBlock(content)) position.last_config = msp::LastConfigIndex(previous).value();
+  }
+  return ordering::MakeBlock(position, content.transactions, BlockSigner(authority_, signer, channel_), {}).value();
 }
 
 void OrderedChain::Order(std::size_t bytes) {

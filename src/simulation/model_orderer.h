@@ -40,7 +40,7 @@ class OrderedChain {
  private:
   friend class ModelOrderer;
 
-  base::Bytes Make(base::ByteView signer, std::uint64_t number, const std::vector<std::string>& transactions) const;
+  base::Bytes Make(const base::Bytes& signer, std::uint64_t number, const std::vector<std::string>& transactions) const;
 
   Authority& authority_;
   std::string channel_;

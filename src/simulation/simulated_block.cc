@@ -11,8 +11,12 @@ using base::ErrorCode;
 
 namespace {
 // The channel is covered too, so that a block of one channel is not valid in another.
-std::string SignedBytes(const std::string& channel, const ledger::BlockView& block) {
-  return channel + "/" + block.header.Hash().ToString();
+std::string InChannel(const std::string& channel, base::ByteView message) {
+  return fmt::format("{}/{}", channel, message);
+}
+
+std::string SignedBytes(const std::string& channel, const common::Metadata& metadata, const ledger::BlockView& block) {
+  return InChannel(channel, metadata.value() + metadata.signatures(0).signature_header() + block.header.Encode());
 }
 
 base::Result<void> CheckSignature(const Authority& authority, const std::string& channel,
@@ -27,9 +31,16 @@ base::Result<void> CheckSignature(const Authority& authority, const std::string&
   if (authority.OrganizationOf(creator.creator()) != kOrdererMspId) {
     return base::Fail(ErrorCode::kDenied, "block {} is not signed by a member of {}", number, kOrdererMspId);
   }
-  return authority.CheckSignature(creator.creator(), metadata.signatures(0).signature(), SignedBytes(channel, block));
+  return authority.CheckSignature(creator.creator(), metadata.signatures(0).signature(),
+                                  SignedBytes(channel, metadata, block));
 }
 }  // namespace
+
+ordering::SigningIdentity BlockSigner(const Authority& authority, const base::Bytes& orderer, std::string channel) {
+  return {.serialized = orderer, .sign = [&authority, orderer, channel = std::move(channel)](base::ByteView message) {
+            return authority.Sign(orderer, InChannel(channel, message));
+          }};
+}
 
 base::Bytes MakeBlock(const Authority& authority, base::ByteView orderer, const std::string& channel,
                       std::uint64_t number, base::ByteView previous_hash,
@@ -45,7 +56,7 @@ base::Bytes MakeBlock(const Authority& authority, base::ByteView orderer, const 
   common::Metadata metadata;
   common::MetadataSignature& signature = *metadata.add_signatures();
   signature.set_signature_header(creator.SerializeAsString());
-  signature.set_signature(authority.Sign(orderer, SignedBytes(channel, block)).ToString());
+  signature.set_signature(authority.Sign(orderer, SignedBytes(channel, metadata, block)).ToString());
   const std::string signatures = metadata.SerializeAsString();
   block.metadata.push_back(signatures);
   return base::Bytes(ledger::SerializeBlock(block));

@@ -7,12 +7,16 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "ordering/signing.h"
 #include "simulation/authority.h"
 
 namespace grapevine::simulation {
 
 // MSP id of those whose signature makes a block valid in the simulated world.
 inline constexpr char kOrdererMspId[] = "OrdererMSP";
+
+// Returns the identity with which ordering::MakeBlock signs blocks of `channel`. `authority` must outlive it.
+ordering::SigningIdentity BlockSigner(const Authority& authority, const base::Bytes& orderer, std::string channel);
 
 // A serialised common.Block with `previous_hash` as given and `transactions` as data, signed by `orderer`.
 base::Bytes MakeBlock(const Authority& authority, base::ByteView orderer, const std::string& channel,
