@@ -22,6 +22,8 @@ seed_corpus() {
     identity) cp $data/identities/*.bin "$2"; find $data/crypto -name '*.pem' -exec cp --backup=numbered {} "$2" \; ;;
     config_block) cp $data/*.block $data/blocks/config-*.block "$2" ;;
     filtered_block) for block in tests/data/validation/malformed/blocks/*.block; do cp "$block" "$2"; done ;;
+    broadcast) cp tests/data/ordering/broadcast/*.pb "$2" ;;
+    config_update) build/fuzz/fuzz/config_update_seeds "$2" ;;
     node) cp $data/captures/*.bin "$2" ;;
     transaction) for chain in malformed policies legacy; do cp --backup=numbered tests/data/validation/$chain/blocks/*.block "$2"; done ;;
     package) find tests/data/endorsement -name '?.tar.gz' -exec cp --backup=numbered {} "$2" \; ;;
