@@ -11,6 +11,7 @@
 #include "app/ledger_command.h"
 #include "app/manual_command.h"
 #include "app/node_command.h"
+#include "app/orderer/orderer_command.h"
 #include "app/peers_command.h"
 #include "app/private_data_command.h"
 #include "app/relay_command.h"
@@ -42,6 +43,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddSnapshotCommand(app, context);
   AddRelayCommand(app, context);
   AddLedgerCommand(app, context);
+  AddOrdererCommand(app, context);
   AddTestnetCommand(app, context);
   AddDemoCommand(app, context);
   AddReplayOrdererCommand(app, context);

@@ -9,7 +9,7 @@
 #
 #   GRAPEVINE   the program                                         (build/release/src/grapevine, build/src/grapevine)
 #   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing replacement checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
-#               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3
+#               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders
 #   --soak      instead: load for that many minutes, every process restarted in turn
 #   --keep      keep logs and ledgers of a run that passed, too
 #   BLOCKS      environment: blocks of 1 kB that a latecomer finds (300; time limits grow with it)
@@ -45,6 +45,7 @@ for program in "$ROOM/../../build/release/src/grapevine" "$ROOM/../../build/src/
   [ -n "$GRAPEVINE" ] || [ ! -x "$program" ] || GRAPEVINE=$(realpath "$program")
 done
 [ -x "$GRAPEVINE" ] || { echo "no program '$GRAPEVINE': build it, or name it as the first argument" >&2; exit 2; }
+[ "$CASES" != dev_orderer ] || export DEV_ORDERER=$GRAPEVINE
 
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=6 FABRIC_NET_PEERS="peer0.org1 peer1.org1 peer0.org2"
