@@ -14,6 +14,8 @@ struct HttpRequest {
   std::map<std::string, std::string> arguments = {};  // from the query
   std::map<std::string, std::string> headers = {};    // names are in lower case
   std::string body = {};
+  std::string client = {};               // the client's address and port
+  std::string server = {};               // the address and port that the client has reached
   bool has_trusted_certificate = false;  // whether the client showed a TLS certificate that the server trusts
 };
 

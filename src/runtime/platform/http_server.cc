@@ -5,12 +5,15 @@
 #include <microhttpd.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cstdint>
+#include <cstring>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include "base/client_host.h"
 #include "rpc/socket.h"
 
 namespace grapevine::runtime {
@@ -42,6 +45,7 @@ class HttpServer::Impl {
  private:
   // A connection with its one request.
   struct Exchange {
+    std::string client;
     base::Handle deadline;
     std::string body;
     bool is_too_large = false;
@@ -74,7 +78,7 @@ class HttpServer::Impl {
     }
     items.push_back({.option = MHD_OPTION_END, .value = 0, .ptr_value = nullptr});
     daemon_ =
-        MHD_start_daemon(flags, 0, nullptr, nullptr, &OnRequest, this, MHD_OPTION_ARRAY, items.data(), MHD_OPTION_END);
+        MHD_start_daemon(flags, 0, &OnAccept, this, &OnRequest, this, MHD_OPTION_ARRAY, items.data(), MHD_OPTION_END);
     if (daemon_ == nullptr) return base::Fail(base::ErrorCode::kIo, "libmicrohttpd does not start");
     [[maybe_unused]] const int owned_by_daemon = listener.Release();
     watch_ =
@@ -99,6 +103,14 @@ class HttpServer::Impl {
     again_ = loop_.After(delay, [this] { Run(); });
   }
 
+  static int DescriptorOf(MHD_Connection* connection) {
+    return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+  }
+  // `get` is getpeername or getsockname.
+  static std::string AddressOf(MHD_Connection* connection, int (*get)(int, sockaddr*, socklen_t*)) {
+    rpc::SocketAddress address{.size = sizeof(sockaddr_storage)};
+    return get(DescriptorOf(connection), address.raw(), &address.size) == 0 ? address.ToString() : "unknown";
+  }
   static gnutls_session_t SessionOf(MHD_Connection* connection) {
     const auto* info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
     return info == nullptr ? nullptr : static_cast<gnutls_session_t>(info->tls_session);
@@ -110,6 +122,18 @@ class HttpServer::Impl {
         .type = GNUTLS_DT_KEY_PURPOSE_OID, .data = reinterpret_cast<unsigned char*>(purpose.data()), .size = 0};
     unsigned problems = 0;
     return session != nullptr && gnutls_certificate_verify_peers(session, &demand, 1, &problems) == 0 && problems == 0;
+  }
+
+  static MHD_Result OnAccept(void* self, const sockaddr* raw, socklen_t size) {
+    auto& impl = *static_cast<Impl*>(self);
+    rpc::SocketAddress address{.size = std::min<socklen_t>(size, sizeof(sockaddr_storage))};
+    std::memcpy(&address.storage, raw, address.size);
+    const std::string host = base::ClientHost(address.ToString());
+    const auto open = std::ranges::count_if(
+        impl.exchanges_, [&](const auto& entry) { return base::ClientHost(entry.second.client) == host; });
+    if (std::cmp_less(open, impl.options_.max_connections_per_host)) return MHD_YES;
+    if (impl.options_.refused) impl.options_.refused("connections_of_one_host");
+    return MHD_NO;
   }
 
   static void OnConnection(void* self, MHD_Connection* connection, void** context,
@@ -130,10 +154,12 @@ class HttpServer::Impl {
         gnutls_session_set_verify_cert(session, nullptr, 0);
       }
     }
-    exchanges_[connection].deadline = loop_.After(options_.connection_time, [this, connection] {
+    Exchange& started = exchanges_[connection];
+    started.client = AddressOf(connection, getpeername);
+    started.deadline = loop_.After(options_.connection_time, [this, connection] {
       if (options_.refused) options_.refused("timeout");
       // The library finds the connection ended and closes it.
-      shutdown(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, SHUT_RDWR);
+      shutdown(DescriptorOf(connection), SHUT_RDWR);
       if (Resume(connection, exchanges_.at(connection))) RunAfter(base::Duration::zero());
     });
   }
@@ -168,6 +194,8 @@ class HttpServer::Impl {
     }
     MHD_get_connection_values(connection, MHD_HEADER_KIND, &Collect, &request.headers);
     MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, &Collect, &request.arguments);
+    request.client = exchange.client;
+    request.server = AddressOf(connection, getsockname);
     request.has_trusted_certificate = options_.identity && HasTrustedCertificate(connection);
     exchange.handling = handler_(request, [this, connection, &exchange](base::HttpResponse response) {
       exchange.response = std::move(response);

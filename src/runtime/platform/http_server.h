@@ -22,10 +22,12 @@ struct HttpServerOptions {
   std::vector<std::string> client_authorities = {};            // PEM
   bool require_client_certificate = false;                     // clients without a trusted one fail the handshake
   unsigned max_connections = 64;                               // further ones wait until one has gone
+  unsigned max_connections_per_host = 32;                      // further ones are closed
   base::Duration connection_time = std::chrono::seconds(10);   // each connection carries one request
   std::size_t max_body_bytes = 4096;                           // a larger request is answered with 413
   std::size_t connection_bytes = 32UL << 10;                   // memory for the head of a request, and for sending
-  // This optional function is told why a request did not reach the handler: "timeout" or "body_too_large".
+  // This optional function is told why a request did not reach the handler: "timeout", "body_too_large" or
+  // "connections_of_one_host".
   std::function<void(const std::string& reason)> refused = {};
 };
 
