@@ -86,6 +86,10 @@ TEST_F(Ordering, TransactionsThatArriveMeanwhileShareBlocksUpToTheBatchSize) {
   answers.erase(answers.begin() + 12);
   EXPECT_THAT(answers, Each(Answer{}));
   EXPECT_THAT(BlockSizes(), ElementsAre(1, 10, 3));
+  EXPECT_EQ(
+      host.metrics().CounterValue("broadcast_processed_count",
+                                  {{"channel", kChannel}, {"status", "SUCCESS"}, {"type", "ENDORSER_TRANSACTION"}}),
+      14U);
 }
 
 TEST_F(Ordering, MessagesBehindAnUpdateAreOrderedUnderItAlsoAfterARestart) {
@@ -201,6 +205,44 @@ TEST_F(Ordering, APowerFailureAtAnyMomentLeavesAChannelWholeOrGone) {
     EXPECT_GE(BlockSizes().size(), ordered ? 1U : 0U);
     ASSERT_EQ(Remove().status, 204U);
   }
+}
+
+TEST_F(Ordering, TheDataFolderHasTheDocumentedLayout) {
+  Begin();
+  EXPECT_EQ(Broadcast(channel.Transaction()), Answer{});
+  Stop();
+  EXPECT_TRUE(disk.OpenForRead("orderer/chains/mychannel/blockfile_000000"));
+  disk.RemoveIndex("index");
+  ASSERT_TRUE(Start());
+  EXPECT_THAT(BlockSizes(), ElementsAre(1));
+
+  ASSERT_TRUE(disk.MakeFolder("orderer/pendingops/remove"));
+  ASSERT_TRUE(disk.OpenForAppend("orderer/pendingops/remove/mychannel.remove"));
+  ASSERT_TRUE(Start());
+  EXPECT_THAT(service->Channels(), IsEmpty());
+  EXPECT_THAT(disk.List("orderer/pendingops/remove").value(), IsEmpty());
+}
+
+TEST_F(Ordering, AConfigurationThatUsesMoreThanItsCapabilitiesAllowIsIllegal) {
+  const auto refusal = [&](const auto& change) {
+    ::common::Config tree = RulesOfBlock(channel.blocks.genesis()).value()->tree;
+    change(*tree.mutable_channel_group());
+    const auto rules = MakeRules(kChannel, std::move(tree));
+    return rules ? "" : rules.error().message;
+  };
+  EXPECT_THAT(refusal([](auto& root) { root.mutable_groups()->at("Orderer").mutable_values()->erase("Capabilities"); }),
+              HasSubstr("without orderer support"));
+  EXPECT_THAT(refusal([](auto& root) {
+                auto& values = *root.mutable_groups()->at("Application").mutable_values();
+                values.erase("Capabilities");
+                values["ACLs"].set_mod_policy("Admins");
+              }),
+              HasSubstr("ACLs may not be specified"));
+  EXPECT_THAT(refusal([](auto& root) {
+                root.mutable_values()->erase("Capabilities");
+                root.mutable_values()->erase("OrdererAddresses");
+              }),
+              HasSubstr("Must set some OrdererAddresses"));
 }
 
 TEST_F(Ordering, ARemovedChannelEndsItsStreamsAndBeginsAgainFromNothing) {
