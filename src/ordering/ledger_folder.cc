@@ -31,12 +31,7 @@ Result<std::vector<ledger::OpenedLedger>> LedgerFolder::OpenAll() const {
     if (!CheckChannelName(channel)) continue;
     auto opened = ledger::OpenLedger(*files_, *index_, StoreOf(channel));
     if (!opened) return base::Wrap(opened.error(), "channel {}", channel);
-    if (opened->store->height() > opened->store->first_block()) {
-      ledgers.push_back(std::move(*opened));
-      continue;
-    }
-    opened->store.reset();
-    if (const auto erased = Erase(channel); !erased) return std::unexpected(erased.error());
+    if (opened->store->height() > opened->store->first_block()) ledgers.push_back(std::move(*opened));
   }
   return ledgers;
 }

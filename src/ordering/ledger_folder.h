@@ -19,7 +19,7 @@ class LedgerFolder {
   LedgerFolder(base::FileSystem& files, base::KeyValueIndex& index, std::string folder)
       : files_(&files), index_(&index), folder_(std::move(folder)) {}
 
-  // Finishes interrupted removals, clears interrupted joins away, and opens the ledgers of all channels.
+  // Finishes interrupted removals and opens the ledgers of all channels. An interrupted join has made no channel.
   base::Result<std::vector<ledger::OpenedLedger>> OpenAll() const;
   // Makes a ledger that begins with the configuration block `first`. Precondition: the channel has no open ledger.
   base::Result<ledger::OpenedLedger> Create(const std::string& channel, const msp::Block& first) const;
