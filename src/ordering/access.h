@@ -1,4 +1,4 @@
-// Who may write to a channel and who may read its blocks (docs/protocol/ordering.md#broadcast).
+// Checks that a client may write to a channel or read its blocks (docs/protocol/ordering.md#broadcast).
 //
 // The functions verify signatures, so they run on workers.
 #pragma once

@@ -23,8 +23,8 @@
 namespace grapevine::ordering {
 
 struct ChainConfig {
-  // Without a block time, a message is answered when its block is written, and that is done at once. With one, it is
-  // answered when it has been checked, and waits so long for others.
+  // A message is answered when it has been checked, and waits so long for others. If this is not set, its block is
+  // written at once, and it is answered then.
   std::optional<base::Duration> block_time = std::nullopt;
   // Messages that wait to be checked. Further ones are refused with SERVICE_UNAVAILABLE; one is always taken.
   std::size_t max_waiting_messages = 50'000;

@@ -73,7 +73,7 @@ Result<void> ReadOrdererTls(const OrdererSettings& settings, runtime::OrdererOpt
   return {};
 }
 
-// Somebody who has asked for a protection must learn that it is not there.
+// An operator who has asked for a protection must learn that it is not there.
 void WarnOfUnreadSettings(const runtime::ProcessEnvironment& variables, const base::Logger& log) {
   for (const auto& [name, consequence] :
        {std::pair("ORDERER_GENERAL_TLS_CLIENTAUTHREQUIRED", "clients need no TLS certificate, only their signatures"),

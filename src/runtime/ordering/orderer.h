@@ -28,7 +28,7 @@ struct OrdererOptions {
   base::Endpoint listen_address = {};        // port 0: any. Clients need no TLS certificate here
   base::Endpoint admin_listen_address = {};  // empty: there is no admin port
   std::string data_folder = {};              // its channels are served again after a restart
-  // Without a block time a transaction is in a block at once. With one it waits so long for others, as in Fabric.
+  // A transaction waits so long for others, as in Fabric. If this is not set, it is in a block at once.
   std::optional<base::Duration> block_time = std::nullopt;
   bool durable = true;  // false: blocks are not synced, so a power failure may damage the folder
 };
