@@ -245,7 +245,12 @@ class NodeProcess {
       }
       RenewOperations(files->operations_tls);
     }
-    const Result<void> taken = files ? peer_->Reload(std::move(*files)) : std::unexpected(files.error());
+    if (!files) return Reloaded(std::unexpected(files.error()));
+    peer_->Renew(std::move(*files), [this](const Result<void>& taken) { Reloaded(taken); });
+  }
+
+  void Reloaded(const Result<void>& taken) {
+    if (stopping_) return;
     if (!taken)
       log_.Error("renewed certificates and keys are not taken up, the old ones stay: {}", taken.error().message);
     admin_->SetRenewal(taken);

@@ -3,6 +3,7 @@
 #include <archive.h>
 #include <archive_entry.h>
 
+#include <algorithm>
 #include <memory>
 
 namespace grapevine::chaincode {
@@ -14,6 +15,7 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kGzipHeaderBytes = 10;
+constexpr std::size_t kUnpackedPartBytes = std::size_t{64} << 10;
 constexpr base::ByteView kGzipMagic = "\x1f\x8b\x08";
 
 struct Closer {
@@ -45,6 +47,12 @@ Result<void> CheckGzip(base::ByteView bytes) {
   return {};
 }
 
+Result<std::string> ReadEntry(const ArchiveEntry& entry, const ReadContent& read, std::size_t max_bytes) {
+  auto content = read(max_bytes + 1);
+  if (!content || content->size() <= max_bytes) return content;
+  return Fail(ErrorCode::kInvalid, "'{}' unpacks to more than {} bytes", entry.name, max_bytes);
+}
+
 Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
                          const std::function<Result<void>(const ArchiveEntry&, const ReadContent&)>& visit) {
   if (auto checked = CheckGzip(bytes); !checked) return checked;
@@ -53,39 +61,34 @@ Result<void> ReadArchive(base::ByteView bytes, std::size_t max_bytes,
   archive_read_support_format_tar(archive.get());
   if (archive_read_open_memory(archive.get(), bytes.data(), bytes.size()) != ARCHIVE_OK) return Damaged(archive.get());
   std::size_t unpacked = 0;
-  // Reads the current entry to its end.
-  const auto take = [&](std::string* content) -> Result<void> {
-    const void* block = nullptr;
-    std::size_t size = 0;
-    la_int64_t offset = 0;
-    for (;;) {
-      const int status = archive_read_data_block(archive.get(), &block, &size, &offset);
-      if (status == ARCHIVE_EOF) return {};
-      if (status != ARCHIVE_OK && status != ARCHIVE_WARN) return Damaged(archive.get());
+  std::string part(kUnpackedPartBytes, '\0');
+  // Holes come as zeros. Without `content` the bytes are skipped.
+  const auto take = [&](std::size_t wanted, std::string* content) -> Result<void> {
+    while (wanted > 0) {
+      const la_ssize_t count = archive_read_data(archive.get(), part.data(), std::min(wanted, part.size()));
+      if (count < 0) return Damaged(archive.get());
+      if (count == 0) break;
+      const auto size = static_cast<std::size_t>(count);
       unpacked += size;
-      if (unpacked > max_bytes || static_cast<std::size_t>(offset) > max_bytes) {
+      if (unpacked > max_bytes)
         return Fail(ErrorCode::kInvalid, "the archive unpacks to more than {} bytes", max_bytes);
-      }
-      if (content == nullptr) continue;
-      content->resize(static_cast<std::size_t>(offset));  // holes are zeros
-      content->append(static_cast<const char*>(block), size);
+      if (content != nullptr) content->append(part, 0, size);
+      wanted -= size;
     }
+    return {};
   };
   ::archive_entry* entry = nullptr;
   for (;;) {
     const int status = archive_read_next_header(archive.get(), &entry);
     if (status == ARCHIVE_EOF) return {};
     if (status != ARCHIVE_OK && status != ARCHIVE_WARN) return Damaged(archive.get());
-    bool is_read = false;
-    const auto visited = visit(Describe(entry), [&]() -> Result<std::string> {
-      is_read = true;
+    const auto visited = visit(Describe(entry), [&](std::size_t wanted) -> Result<std::string> {
       std::string content;
-      if (auto taken = take(&content); !taken) return std::unexpected(taken.error());
+      if (auto taken = take(wanted, &content); !taken) return std::unexpected(taken.error());
       return content;
     });
     if (!visited) return visited;
-    if (is_read) continue;
-    if (auto taken = take(nullptr); !taken) return taken;
+    if (auto skipped = take(std::string::npos, nullptr); !skipped) return skipped;
   }
 }
 

@@ -16,8 +16,13 @@ struct ArchiveEntry {
   unsigned mode = 0;
 };
 
-// Reads the content of the entry that is being visited.
-using ReadContent = std::function<base::Result<std::string>()>;
+// Reads the next `max_bytes` of the entry that is being visited, fewer only at its end.
+using ReadContent = std::function<base::Result<std::string>(std::size_t max_bytes)>;
+
+// The bound for files that describe a chaincode: metadata, connection and indexes.
+inline constexpr std::size_t kMaxDescriptionBytes = std::size_t{4} << 20;
+// Reads all of an entry into memory; kInvalid if it has more than `max_bytes`.
+base::Result<std::string> ReadEntry(const ArchiveEntry& entry, const ReadContent& read, std::size_t max_bytes);
 
 // Whether it begins as a gzip stream. Errors have the words of Go's library.
 base::Result<void> CheckGzip(base::ByteView bytes);

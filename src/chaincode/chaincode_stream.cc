@@ -76,8 +76,8 @@ void ChaincodeStream::OnSent(std::size_t /*count*/) { ReadNext(); }
 void ChaincodeStream::OnHalfClose() { Over("it has closed the stream"); }
 
 void ChaincodeStream::OnEnd(const base::Status& status) {
-  Over(status.ok() ? "it has ended the stream"
-                   : fmt::format("the stream has ended with {}: {}", ToString(status.code), status.message));
+  if (status.ok()) return Over(status.message.empty() ? "it has ended the stream" : status.message);
+  Over(fmt::format("the stream has ended with {}: {}", ToString(status.code), status.message));
 }
 
 void ChaincodeStream::Send(const Message& message) { stream_->Send(base::Bytes(message.SerializeAsString())); }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -27,6 +28,7 @@ base::Handle Chaincodes::Invoke(const std::string& package_id, Invocation invoca
     Start(package_id, call);
   } else {
     if (!packages_.contains(package_id)) Launch(package_id);
+    packages_[package_id].is_redial = false;
     packages_[package_id].waiting.push_back(call);
   }
   return base::Handle([call = std::move(call), given_up = lifetime_.Guard([this, package_id] {
@@ -40,12 +42,21 @@ base::Handle Chaincodes::Invoke(const std::string& package_id, Invocation invoca
 void Chaincodes::Keep(std::set<std::string> package_ids) {
   const auto earlier = std::exchange(kept_, std::move(package_ids));
   for (const std::string& id : *kept_) {
-    if (!packages_.contains(id) && !(earlier && earlier->contains(id))) Launch(id);
+    if (!packages_.contains(id) && !(earlier && earlier->contains(id))) queued_.insert(id);
   }
-  std::vector<std::string> running;
-  for (const auto& [id, package] : packages_) running.push_back(id);
-  for (const std::string& id : running) EndIfUnused(id);
+  std::erase_if(queued_, [this](const std::string& id) { return !kept_->contains(id); });
+  std::erase_if(redials_, [this](const auto& redial) { return !kept_->contains(redial.first); });
   std::erase_if(failures_, [this](const auto& failure) { return !kept_->contains(failure.first); });
+  EndUnused();
+  LaunchNext();
+}
+
+base::Handle Chaincodes::Retain() {
+  ++retainers_;
+  return base::Handle(lifetime_.Guard([this] {
+    --retainers_;
+    EndUnused();
+  }));
 }
 
 bool Chaincodes::IsRunning(const std::string& package_id) const {
@@ -58,8 +69,14 @@ std::string Chaincodes::FailureOf(const std::string& package_id) const {
   return found == failures_.end() ? "" : found->second;
 }
 
+void Chaincodes::EndUnused() {
+  std::vector<std::string> running;
+  for (const auto& [id, package] : packages_) running.push_back(id);
+  for (const std::string& id : running) EndIfUnused(id);
+}
+
 void Chaincodes::EndIfUnused(const std::string& id) {
-  if (!kept_ || kept_->contains(id) || !IsRunning(id) || packages_[id].stream->running() > 0) return;
+  if (retainers_ > 0 || !kept_ || kept_->contains(id) || !IsRunning(id) || packages_[id].stream->running() > 0) return;
   environment_.log.Info("chaincode {} is not used any more: its stream ends", id);
   packages_.erase(id);
 }
@@ -72,11 +89,39 @@ void Chaincodes::EndIfUnusedSoon(const std::string& id) {
 
 // ---- Launching
 
+// A launch that an invocation waits for has the machine to itself, too.
+void Chaincodes::LaunchNext() {
+  turn_.Reset();
+  if (queued_.empty()) return;
+  base::Duration wait{};
+  for (const auto& [id, package] : packages_) {
+    if (package.was_ready || package.is_redial) continue;
+    wait = std::max(wait, package.since + config_.launch_turn - environment_.executor.Now());
+  }
+  if (wait == base::Duration::zero()) {
+    Launch(std::string(*queued_.begin()));
+    wait = config_.launch_turn;
+  }
+  if (!queued_.empty()) turn_ = environment_.executor.After(wait, [this] { LaunchNext(); });
+}
+
+void Chaincodes::RedialLater(const std::string& id) {
+  if (!kept_ || !kept_->contains(id) || !launcher_.IsService(id)) return;
+  Redial& redial = redials_[id];
+  redial.pause = std::min(std::max(2 * redial.pause, config_.first_redial), config_.longest_redial);
+  redial.timer = environment_.executor.After(redial.pause, [this, id = id] {
+    if (packages_.contains(id)) return;
+    Launch(id);
+    packages_[id].is_redial = true;
+  });
+}
+
 void Chaincodes::Launch(const std::string& id) {
+  queued_.erase(id);
   Package& package = packages_[id];
   package.since = environment_.executor.Now();
   package.timer = environment_.executor.After(config_.startup_timeout, [this, id = id] {
-    metrics_.LaunchTimedOut(id);
+    if (!packages_[id].is_redial) metrics_.LaunchTimedOut(id);
     Failed(id, fmt::format("timeout expired while starting chaincode {} for transaction", id));
   });
   package.launch = launcher_.Launch(
@@ -85,7 +130,7 @@ void Chaincodes::Launch(const std::string& id) {
 
 void Chaincodes::Launched(const std::string& id, Result<std::unique_ptr<base::Stream>> stream) {
   if (!stream) {
-    metrics_.LaunchFailed(id);
+    if (!packages_[id].is_redial) metrics_.LaunchFailed(id);
     return Failed(id, stream.error().message);
   }
   packages_[id].stream = std::make_unique<ChaincodeStream>(
@@ -109,15 +154,19 @@ void Chaincodes::Ready(const std::string& id) {
   for (const std::weak_ptr<Call>& waiting : std::exchange(package.waiting, {})) {
     if (const auto call = waiting.lock()) Start(id, call);
   }
+  LaunchNext();
   EndIfUnused(id);
 }
 
 // The next invocation tries it again.
 void Chaincodes::Failed(const std::string& id, const std::string& reason) {
   const auto package = packages_.extract(id);
-  failures_[id] = reason;
-  metrics_.Launched(id, environment_.executor.Now() - package.mapped().since, false);
-  environment_.log.Warn("chaincode {} could not be launched: {}", id, reason);
+  if (!package.mapped().is_redial) metrics_.Launched(id, environment_.executor.Now() - package.mapped().since, false);
+  if (std::exchange(failures_[id], reason) != reason) {
+    environment_.log.Warn("chaincode {} could not be launched: {}", id, reason);
+  }
+  RedialLater(id);
+  LaunchNext();
   for (const std::weak_ptr<Call>& waiting : package.mapped().waiting) {
     if (const auto call = waiting.lock()) {
       call->ended(Fail(ErrorCode::kUnavailable, "could not launch chaincode {}: {}", id, reason));
@@ -129,6 +178,9 @@ void Chaincodes::Over(const std::string& id, const std::string& reason) {
   if (!packages_[id].was_ready) return Failed(id, "chaincode registration failed: " + reason);
   environment_.log.Warn("chaincode {} has gone: {}", id, reason);
   failures_[id] = reason;
+  // The pauses go on growing for a service that fails again and again.
+  if (environment_.executor.Now() - packages_[id].since > config_.longest_redial) redials_.erase(id);
+  RedialLater(id);
   packages_.erase(id);
 }
 

@@ -19,6 +19,12 @@ struct ChaincodeConfig {
   StreamConfig stream;
   base::Duration execute_timeout = std::chrono::seconds(30);   // per invocation, without the launch
   base::Duration startup_timeout = std::chrono::seconds(300);  // until a launched chaincode has registered
+  // Chaincodes that no invocation waits for are launched one after another. A slow launch delays the next one this
+  // long.
+  base::Duration launch_turn = std::chrono::seconds(5);
+  // A service that is away is dialled again after pauses that double from the first to the longest.
+  base::Duration first_redial = std::chrono::seconds(1);
+  base::Duration longest_redial = std::chrono::seconds(30);
 };
 
 // One executor.
@@ -34,9 +40,11 @@ class Chaincodes {
   // an error names the package, or says what became of its stream. Destroying the handle forgets the invocation.
   base::Handle Invoke(const std::string& package_id, Invocation invocation, AnswerRequest answer, Ended ended);
 
-  // Only these packages are invoked from now on. Those that do not run are launched beforehand; the streams of others
-  // end once nobody uses them.
+  // Only these packages are invoked from now on. The ones that do not run are launched one after another, and at once
+  // if they are invoked. The streams of other packages end once nobody uses them.
   void Keep(std::set<std::string> package_ids);
+  // No stream is ended for being unused while the handle lives: the caller is about to name the packages anew.
+  base::Handle Retain();
   bool IsRunning(const std::string& package_id) const;
   // Returns why the last launch failed, or what became of the stream since; empty if the chaincode runs or was never
   // launched.
@@ -56,10 +64,19 @@ class Chaincodes {
     base::Handle timer;  // until it is ready
     base::SteadyTime since;
     bool was_ready = false;
+    bool is_redial = false;  // no invocation has asked for this launch, and an earlier one has failed or ended
     std::deque<std::weak_ptr<Call>> waiting;
   };
 
+  struct Redial {
+    base::Duration pause{};
+    base::Handle timer;
+  };
+
   void Launch(const std::string& id);
+  void LaunchNext();
+  void RedialLater(const std::string& id);
+  void EndUnused();
   void Launched(const std::string& id, base::Result<std::unique_ptr<base::Stream>> stream);
   void Ready(const std::string& id);
   void Failed(const std::string& id, const std::string& reason);
@@ -75,6 +92,10 @@ class Chaincodes {
   std::map<std::string, Package> packages_;      // by id
   std::map<std::string, std::string> failures_;  // by id
   std::optional<std::set<std::string>> kept_;    // nothing: all
+  std::set<std::string> queued_;                 // kept packages that wait for their launch
+  base::Handle turn_;                            // until the next of them is launched
+  std::map<std::string, Redial> redials_;        // by id
+  std::size_t retainers_ = 0;
   base::Lifetime lifetime_;
 };
 

@@ -2,12 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/duration.h"
 #include "base/text.h"
+#include "chaincode/json_members.h"
 
 namespace grapevine::chaincode {
 
@@ -15,12 +14,14 @@ using base::ByteView;
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
-using nlohmann::json;
+using nlohmann::ordered_json;
 
 namespace {
 
 constexpr ByteView kOpen = "{{";
 constexpr ByteView kClose = "}}";
+// A number without unit counts nanoseconds. Below this it was meant as seconds or milliseconds.
+constexpr base::Duration kShortestBareTime = std::chrono::milliseconds(1);
 
 ByteView Trim(ByteView text) {
   while (text.starts_with(' ')) text.remove_prefix(1);
@@ -28,15 +29,21 @@ ByteView Trim(ByteView text) {
   return text;
 }
 
-Result<json> ParseObject(ByteView text, ByteView what) {
-  json parsed = json::parse(base::DecodeText(std::string(text)), nullptr, false);
+Result<ordered_json> ParseObject(ByteView text, ByteView what) {
+  ordered_json parsed = ordered_json::parse(base::DecodeText(std::string(text)), nullptr, false);
   if (parsed.is_object()) return parsed;
   return Fail(ErrorCode::kInvalid, "{} is no JSON object", what);
 }
 
+Result<ordered_json> ParseValues(ByteView text) {
+  auto values = ParseObject(text.empty() ? "{}" : text, "CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG");
+  if (!values) values.error().message += R"( such as {"peername": "peer0org1"}; a shell may have removed its quotes)";
+  return values;
+}
+
 // What stands for `.a.b`.
-Result<std::string> Look(const json& values, ByteView name) {
-  const json* value = &values;
+Result<std::string> Look(const ordered_json& values, ByteView name) {
+  const ordered_json* value = &values;
   ByteView rest = name;
   while (rest.starts_with('.')) {
     rest.remove_prefix(1);
@@ -44,7 +51,9 @@ Result<std::string> Look(const json& values, ByteView name) {
     rest.remove_prefix(part.size());
     const auto found = value->is_object() ? value->find(std::string(part)) : value->end();
     if (!value->is_object() || found == value->end()) {
-      return Fail(ErrorCode::kInvalid, "connection.json asks for '{}', which the peer's environment does not have",
+      return Fail(ErrorCode::kInvalid,
+                  "connection.json asks for '{}', which CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG in the peer's "
+                  "environment does not have",
                   name);
     }
     value = &*found;
@@ -56,14 +65,15 @@ Result<std::string> Look(const json& values, ByteView name) {
   return value->is_string() ? value->get<std::string>() : value->dump();
 }
 
-Result<std::string> Fill(ByteView text, const json& values) {
+Result<std::string> Fill(ByteView text, const Result<ordered_json>& values) {
   std::string filled;
   for (std::size_t open = text.find(kOpen); open != ByteView::npos; open = text.find(kOpen)) {
     filled += text.substr(0, open);
     text.remove_prefix(open + kOpen.size());
     const std::size_t close = text.find(kClose);
     if (close == ByteView::npos) return Fail(ErrorCode::kInvalid, "connection.json has a template that does not end");
-    const auto value = Look(values, Trim(text.substr(0, close)));
+    if (!values) return std::unexpected(values.error());
+    const auto value = Look(*values, Trim(text.substr(0, close)));
     if (!value) return value;
     filled += *value;
     text.remove_prefix(close + kClose.size());
@@ -74,11 +84,11 @@ Result<std::string> Fill(ByteView text, const json& values) {
 // Members of connection.json, with the first thing that is wrong.
 class Members {
  public:
-  Members(const json& object, const json& values) : object_(object), values_(values) {}
+  Members(const ordered_json& object, const Result<ordered_json>& values) : object_(object), values_(values) {}
 
   std::string Text(const char* name) {
-    const auto found = object_.find(name);
-    if (found == object_.end() || found->is_null()) return "";
+    const ordered_json* const found = FindMember(object_, name);
+    if (found == nullptr) return "";
     if (!found->is_string()) return Refuse(name, "no text");
     auto filled = Fill(found->get_ref<const std::string&>(), values_);
     if (!filled) result_ = std::unexpected(filled.error());
@@ -89,40 +99,44 @@ class Members {
     return text.empty() && result_ ? Refuse(name, "missing") : text;
   }
   bool Flag(const char* name) {
-    const auto found = object_.find(name);
-    if (found == object_.end() || found->is_null()) return false;
+    const ordered_json* const found = FindMember(object_, name);
+    if (found == nullptr) return false;
     if (!found->is_boolean()) Refuse(name, "neither true nor false (without quotes)");
     return found->is_boolean() && found->get<bool>();
   }
   base::Duration Time(const char* name, base::Duration fallback) {
-    const auto found = object_.find(name);
-    if (found == object_.end() || found->is_null()) return fallback;
-    const auto time = found->is_number_integer() ? Result<base::Duration>(found->get<std::int64_t>())
-                                                 : base::ParseDuration(Text(name));
-    if (!time || *time < base::Duration::zero()) Refuse(name, "no duration such as \"10s\"");
+    const ordered_json* const found = FindMember(object_, name);
+    if (found == nullptr) return fallback;
+    const std::string text = found->is_number() ? found->dump() : Text(name);
+    if (text.empty()) return fallback;
+    const auto time = base::ParseDuration(text);
+    if (!time || *time < base::Duration::zero()) {
+      Refuse(name, "no duration such as \"10s\"");
+    } else if (base::LacksUnit(text) && text != "0" && *time < kShortestBareTime) {
+      Refuse(name, fmt::format("{0} without a unit, which means nanoseconds: write \"{0}s\" or \"{0}ms\"", text));
+    }
     return time && *time > base::Duration::zero() ? *time : fallback;
   }
   const Result<void>& result() const { return result_; }
 
  private:
-  std::string Refuse(const char* name, const char* what) {
+  std::string Refuse(const char* name, ByteView what) {
     if (result_) result_ = Fail(ErrorCode::kInvalid, "{} of connection.json is {}", name, what);
     return "";
   }
 
-  const json& object_;
-  const json& values_;
+  const ordered_json& object_;
+  const Result<ordered_json>& values_;  // an error counts only for a text with places
   Result<void> result_;
 };
 
 }  // namespace
 
 Result<Connection> ParseConnection(ByteView text, ByteView values_text) {
-  const auto values = ParseObject(values_text.empty() ? "{}" : values_text, "CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG");
-  if (!values) return std::unexpected(values.error());
+  const auto values = ParseValues(values_text);
   const auto object = ParseObject(text, "connection.json");
   if (!object) return std::unexpected(object.error());
-  Members members(*object, *values);
+  Members members(*object, values);
   Connection connection;
   connection.address = members.NeededText("address");
   connection.dial_timeout = members.Time("dial_timeout", connection.dial_timeout);
@@ -139,12 +153,29 @@ Result<Connection> ParseConnection(ByteView text, ByteView values_text) {
   return connection;
 }
 
+std::string FormatConnection(const Connection& connection) {
+  ordered_json object = {{"address", connection.address},
+                         {"dial_timeout", base::FormatDuration(connection.dial_timeout)},
+                         {"tls_required", connection.tls.has_value()}};
+  if (connection.tls) {
+    object["root_cert"] = connection.tls->root_certificate;
+    object["domain"] = connection.tls->server_name;
+    object["client_auth_required"] = !connection.tls->client_certificate.empty();
+    object["client_cert"] = connection.tls->client_certificate;
+    object["client_key"] = connection.tls->client_key;
+  }
+  return object.dump();
+}
+
+Result<void> CheckServiceValues(ByteView values) {
+  const auto parsed = ParseValues(values);
+  return parsed ? Result<void>() : std::unexpected(parsed.error());
+}
+
+bool IsService(const Package& package) { return EqualsInAnyCase(package.metadata.type, "ccaas"); }
+
 Result<Connection> ConnectionOf(const Package& package, ByteView values) {
-  constexpr ByteView kService = "ccaas";
-  const bool is_service = std::ranges::equal(package.metadata.type, kService, [](char a, char b) {
-    return (a >= 'A' && a <= 'Z' ? static_cast<char>(a - 'A' + 'a') : a) == b;
-  });
-  if (!is_service) return Fail(ErrorCode::kInvalid, "docker build failed: docker build is disabled");
+  if (!IsService(package)) return Fail(ErrorCode::kInvalid, "docker build failed: docker build is disabled");
   const auto connection = ReadCodeFile(package.code, "connection.json");
   if (!connection) return std::unexpected(connection.error());
   return ParseConnection(*connection, values);

@@ -29,6 +29,11 @@ struct Connection {
 // The text may have places such as {{.peername}} or {{.org.name}} for `values`, a JSON object of the peer's environment
 // (CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG); without it there are none. kInvalid names what is wrong.
 base::Result<Connection> ParseConnection(base::ByteView connection, base::ByteView values);
+// Returns a connection.json that says the same.
+std::string FormatConnection(const Connection& connection);
+// Tells whether places can be filled in from `values`; kInvalid says why not.
+base::Result<void> CheckServiceValues(base::ByteView values);
+bool IsService(const Package& package);
 
 // Reads the connection from a package. Only services run here; other packages get the error that peers without Docker
 // give.

@@ -33,6 +33,7 @@ class DevelopmentLauncher final : public Launcher {
   // Takes the chaincode that has registered with this id, or else launches an installed package as usual. Everything
   // else fails at once, and the error says how to start it.
   base::Handle Launch(const std::string& package_id, Launched launched) override;
+  bool IsService(const std::string& package_id) const override { return parts_.installed.IsService(package_id); }
   void OnArrival(const Arrived& arrived) override { arrived_ = arrived; }
 
  private:

@@ -41,16 +41,34 @@ void HeldStream::OnSent(std::size_t count) {
 }
 
 void HeldStream::OnHalfClose() {
-  if (handler_ != nullptr) return handler_->OnHalfClose();
+  if (handler_ != nullptr && patience_ == base::Duration::zero()) return handler_->OnHalfClose();
   OnEnd({.code = base::StatusCode::kCancelled, .message = "it has closed the stream", .details = {}});
 }
 
 void HeldStream::OnEnd(const base::Status& status) {
   heir_ = nullptr;
-  if (handler_ != nullptr) return handler_->OnEnd(status);
+  if (handler_ != nullptr && patience_ == base::Duration::zero()) return handler_->OnEnd(status);
+  if (handler_ != nullptr) {
+    if (!end_) EndLater(status);
+    return;
+  }
   if (auto heard = std::exchange(heard_, nullptr)) {
     heard(base::Fail(base::ErrorCode::kUnavailable, "{}", status.message));
   }
+}
+
+void HeldStream::EndLater(base::Status status) {
+  end_ = std::move(status);
+  timer_ = executor_.After(explanation_.empty() ? patience_ : base::Duration::zero(), [this] {
+    const base::Status explained{.code = base::StatusCode::kOk, .message = explanation_, .details = {}};
+    handler_->OnEnd(base::Status(explanation_.empty() ? *end_ : explained));  // which may destroy this object
+  });
+}
+
+void HeldStream::ExplainEnd(std::string explanation) {
+  explanation_ = std::move(explanation);
+  if (end_) return EndLater(*end_);
+  timer_ = executor_.After(patience_, [this] { explanation_.clear(); });
 }
 
 }  // namespace grapevine::chaincode

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/executor.h"
@@ -31,6 +32,12 @@ class HeldStream final : public base::Stream, private base::StreamHandler {
   // Reports the first message before there is a handler. The handler still gets it.
   void HearFirst(Heard heard);
 
+  // A process closes its connection just before its exit status is known. From now on the handler hears of the end of
+  // the stream when ExplainEnd is called, or else after `patience`.
+  void AwaitExplanation(base::Duration patience) { patience_ = patience; }
+  // If the stream has just ended or does so soon, its status is OK with this message.
+  void ExplainEnd(std::string explanation);
+
   void SetHandler(base::StreamHandler& handler) override { handler_ = &handler; }
   void Send(base::Bytes message) override { stream_->Send(std::move(message)); }
   std::size_t unsent() const override { return stream_->unsent(); }
@@ -46,6 +53,7 @@ class HeldStream final : public base::Stream, private base::StreamHandler {
   void OnSent(std::size_t count) override;
   void OnHalfClose() override;
   void OnEnd(const base::Status& status) override;
+  void EndLater(base::Status status);
 
   base::Executor& executor_;
   std::vector<base::Handle> needed_;
@@ -54,6 +62,10 @@ class HeldStream final : public base::Stream, private base::StreamHandler {
   Heard heard_;
   Heir heir_;
   std::optional<base::Bytes> first_;  // not given to the handler yet
+  base::Duration patience_{};         // zero: the end is passed on at once
+  std::optional<base::Status> end_;   // not given to the handler yet
+  std::string explanation_;
+  base::Handle timer_;  // passes the end on, or forgets an explanation after which the stream went on
   base::Lifetime lifetime_;
 };
 

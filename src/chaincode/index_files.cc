@@ -42,7 +42,7 @@ Result<IndexFiles> ReadIndexFiles(ByteView package) {
                                 [&](const ArchiveEntry& entry, const ReadContent& content) -> Result<void> {
                                   auto place = PlaceOfIndex(entry.name);
                                   if (!place || entry.kind != ArchiveEntry::Kind::kFile) return {};
-                                  auto file = content();
+                                  auto file = ReadEntry(entry, content, kMaxDescriptionBytes);
                                   if (!file) return std::unexpected(file.error());
                                   files[std::move(*place)] = std::move(*file);
                                   return {};

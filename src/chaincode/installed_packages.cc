@@ -36,12 +36,26 @@ std::optional<std::pair<std::string, std::string>> ParseFileName(base::ByteView 
   return std::pair(std::move(id), std::move(label));
 }
 
-Result<void> Save(base::FileSystem& files, const std::string& folder, const std::string& id, base::ByteView package) {
+Result<std::string> ReadPackage(base::FileSystem& files, const std::string& folder, const std::string& id) {
+  const std::string path = FileOf(folder, id);
+  const auto file = files.OpenForRead(path);
+  if (!file) return std::unexpected(file.error());
+  const auto size = (*file)->Size();
+  if (!size) return std::unexpected(size.error());
+  auto bytes = (*file)->ReadAt(0, static_cast<std::size_t>(*size));
+  if (!bytes || PackageId(id.substr(0, id.rfind(':')), *bytes) == id) return bytes;
+  return Fail(ErrorCode::kCorrupt, "'{}' is damaged, its {} bytes lack the hash in its name: install the package again",
+              path, bytes->size());
+}
+
+Result<void> Save(base::FileSystem& files, const ProtectFile& protect, const std::string& folder, const std::string& id,
+                  base::ByteView package) {
   const std::string path = FileOf(folder, id);
   if (auto made = files.MakeFolder(folder); !made) return made;
   {
     const auto file = files.OpenForAppend(path + kUnfinished);
     if (!file) return std::unexpected(file.error());
+    if (auto hidden = protect ? protect(path + kUnfinished) : Result<void>(); !hidden) return hidden;
     // An earlier attempt may have left something.
     if (auto emptied = (*file)->Truncate(0); !emptied) return emptied;
     if (auto written = (*file)->Append(package); !written) return written;
@@ -55,7 +69,7 @@ Result<std::shared_ptr<const Package>> ParseNew(base::FileSystem& files, const s
                                                 base::ByteView bytes) {
   auto package = ParsePackage(bytes);
   if (!package) return base::Wrap(package.error(), "could not parse as a chaincode install package");
-  if (files.OpenForRead(FileOf(folder, package->id))) {
+  if (ReadPackage(files, folder, package->id)) {  // a damaged file is replaced
     return Fail(ErrorCode::kInvalid, "chaincode already successfully installed (package ID '{}')", package->id);
   }
   return std::make_shared<const Package>(std::move(*package));
@@ -104,12 +118,13 @@ std::optional<std::string> PackageList::Find(const std::optional<std::string>& h
 }
 
 InstalledPackages::InstalledPackages(const base::Environment& environment, base::FileSystem& files, std::string folder,
-                                     PackageList labels, Build build)
+                                     PackageList labels, Build build, ProtectFile protect)
     : environment_(environment),
       files_(files),
       folder_(std::move(folder)),
       list_(std::make_shared<const PackageList>(std::move(labels))),
-      build_(std::move(build)) {}
+      build_(std::move(build)),
+      protect_(std::move(protect)) {}
 
 Result<PackageList> InstalledPackages::List(base::FileSystem& files, const std::string& folder) {
   const auto names = files.List(folder);
@@ -148,8 +163,8 @@ void InstalledPackages::Parsed(Result<std::shared_ptr<const Package>> package) {
 void InstalledPackages::Keep(const std::shared_ptr<const Package>& package) {
   step_ = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [&files = files_, folder = folder_, id = package->id, bytes = installing_.front().bytes] {
-        return Save(files, folder, id, bytes);
+      [&files = files_, protect = protect_, folder = folder_, id = package->id, bytes = installing_.front().bytes] {
+        return Save(files, protect, folder, id, bytes);
       },
       [this, id = package->id, label = package->metadata.label](const Result<void>& saved) {
         if (!saved) return End(base::Wrap(saved.error(), "could not save the package"));
@@ -176,13 +191,7 @@ base::Handle InstalledPackages::Read(const std::string& package_id, Done<std::st
   }
   return environment_.workers.Run(
       base::WorkKind::kDisk,
-      [&files = files_, path = FileOf(folder_, package_id)]() -> Result<std::string> {
-        const auto file = files.OpenForRead(path);
-        if (!file) return std::unexpected(file.error());
-        const auto size = (*file)->Size();
-        if (!size) return std::unexpected(size.error());
-        return (*file)->ReadAt(0, static_cast<std::size_t>(*size));
-      },
+      [&files = files_, folder = folder_, package_id] { return ReadPackage(files, folder, package_id); },
       std::move(done));
 }
 

@@ -50,6 +50,9 @@ using Build = std::function<base::Handle(const std::shared_ptr<const Package>& p
 // Services run somewhere else: all they need is a connection.json (chaincode/connection.h). Everything else is refused.
 Build BuildServices(base::Workers& workers, std::string values);
 
+// Hides a file from other users before a package, which may hold a key, is written to it. Runs on a worker.
+using ProtectFile = std::function<base::Result<void>(const std::string& path)>;
+
 // One executor.
 class InstalledPackages {
  public:
@@ -58,7 +61,7 @@ class InstalledPackages {
 
   // What is in `folder` is installed; `labels` is what List found there. `files` must outlive it and its jobs.
   InstalledPackages(const base::Environment& environment, base::FileSystem& files, std::string folder,
-                    PackageList labels, Build build);
+                    PackageList labels, Build build, ProtectFile protect = {});
   // Blocks on the disk. A folder that does not exist has no packages.
   static base::Result<PackageList> List(base::FileSystem& files, const std::string& folder);
 
@@ -69,7 +72,7 @@ class InstalledPackages {
   // Builds it and keeps it durably, one after the other. `done` gets the package's id; errors are for the
   // administrator.
   base::Handle Install(base::Bytes package, Done<std::string> done);
-  // The bytes that were installed. kNotFound if there is no such package.
+  // The bytes that were installed. kNotFound if there is no such package, kCorrupt if its file is damaged.
   base::Handle Read(const std::string& package_id, Done<std::string> done);
 
  private:
@@ -88,6 +91,7 @@ class InstalledPackages {
   const std::string folder_;
   std::shared_ptr<const PackageList> list_;
   const Build build_;
+  const ProtectFile protect_;
   std::function<void()> installed_;
   std::deque<Installation> installing_;  // the first is at work
   base::Handle step_;

@@ -22,6 +22,9 @@ class Launcher {
   // its own, with a stream on which the chaincode registers itself, or with the reason why there is none. Destroying
   // the handle gives up.
   virtual base::Handle Launch(const std::string& package_id, Launched launched) = 0;
+  // Tells whether a launch has found that the package is a service: it may come back by itself, and dialling it again
+  // costs little.
+  virtual bool IsService(const std::string& /*package_id*/) const { return false; }
   // Runs whenever a chaincode has come that nobody has launched: Launch has its stream at once. One observer; null:
   // nobody.
   using Arrived = std::function<void(const std::string& package_id)>;

@@ -1,12 +1,12 @@
 #include "chaincode/package.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "base/text.h"
 #include "chaincode/archive.h"
+#include "chaincode/json_members.h"
 #include "crypto/hash.h"
 
 namespace grapevine::chaincode {
@@ -14,12 +14,14 @@ namespace grapevine::chaincode {
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
-using nlohmann::json;
+using nlohmann::ordered_json;
 
 namespace {
 
 constexpr char kMetadataFile[] = "metadata.json";
 constexpr char kCodeFile[] = "code.tar.gz";
+// code.tar.gz is compressed already. It may be larger than its package by this much.
+constexpr std::size_t kMaxCodeGrowth = std::size_t{256} << 20;
 
 bool IsLetterOrDigit(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
 
@@ -35,16 +37,16 @@ Result<void> CheckLabel(const std::string& label) {
       label);
 }
 
-std::string TextOf(const json& object, const char* key) {
-  const auto found = object.find(key);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+std::string TextOf(const ordered_json& object, const char* key) {
+  const ordered_json* const found = FindMember(object, key);
+  return found != nullptr && found->is_string() ? found->get<std::string>() : "";
 }
 
 Result<PackageMetadata> ParseMetadata(const std::string& text) {
-  json metadata;
+  ordered_json metadata;
   try {
-    metadata = json::parse(base::DecodeText(text));
-  } catch (const json::parse_error& error) {
+    metadata = ordered_json::parse(base::DecodeText(text));
+  } catch (const ordered_json::parse_error& error) {
     const bool ends_early = base::ByteView(error.what()).contains("unexpected end of input");
     return Fail(ErrorCode::kInvalid, "could not unmarshal {} as json: {}", kMetadataFile,
                 ends_early ? "unexpected end of JSON input" : error.what());
@@ -90,7 +92,8 @@ Result<Package> ParsePackage(base::ByteView bytes) {
           return Fail(ErrorCode::kInvalid, "tar entry {} is not a regular file", entry.name);
         }
         if (entry.name != kMetadataFile && entry.name != kCodeFile) return {};
-        auto file = content();
+        auto file =
+            ReadEntry(entry, content, entry.name == kCodeFile ? bytes.size() + kMaxCodeGrowth : kMaxDescriptionBytes);
         if (!file) return std::unexpected(file.error());
         if (entry.name == kCodeFile) {
           code = std::move(*file);
@@ -122,7 +125,7 @@ Result<std::string> ReadCodeFile(base::ByteView code, base::ByteView name) {
         base::ByteView path = entry.name;
         while (path.starts_with("./")) path.remove_prefix(2);
         if (path != name || entry.kind != ArchiveEntry::Kind::kFile) return {};
-        auto file = content();
+        auto file = ReadEntry(entry, content, kMaxDescriptionBytes);
         if (!file) return std::unexpected(file.error());
         found = std::move(*file);
         return {};
@@ -132,17 +135,26 @@ Result<std::string> ReadCodeFile(base::ByteView code, base::ByteView name) {
   return std::move(*found);
 }
 
-Result<void> UnpackCode(base::ByteView code, const std::function<Result<void>(CodeEntry entry)>& take) {
-  return ReadArchive(
-      code, kMaxUnpackedBytes, [&](const ArchiveEntry& entry, const ReadContent& content) -> Result<void> {
-        if (auto checked = CheckCodeEntry(entry); !checked) return checked;
-        if (entry.kind == ArchiveEntry::Kind::kFolder) {
-          return take({.path = entry.name, .is_folder = true, .mode = entry.mode, .content = {}});
-        }
-        auto file = content();
-        if (!file) return std::unexpected(file.error());
-        return take({.path = entry.name, .is_folder = false, .mode = entry.mode, .content = std::move(*file)});
-      });
+Result<void> UnpackCode(base::ByteView code, const std::function<Result<void>(CodeEntry entry)>& take,
+                        std::size_t part_bytes) {
+  return ReadArchive(code, kMaxUnpackedBytes,
+                     [&](const ArchiveEntry& entry, const ReadContent& content) -> Result<void> {
+                       if (auto checked = CheckCodeEntry(entry); !checked) return checked;
+                       if (entry.kind == ArchiveEntry::Kind::kFolder) {
+                         return take({.path = entry.name, .is_folder = true, .mode = entry.mode, .content = {}});
+                       }
+                       for (bool continues = false;; continues = true) {
+                         auto part = content(part_bytes);
+                         if (!part) return std::unexpected(part.error());
+                         const bool is_last = part->size() < part_bytes;
+                         auto taken = take({.path = entry.name,
+                                            .is_folder = false,
+                                            .mode = entry.mode,
+                                            .content = std::move(*part),
+                                            .continues = continues});
+                         if (!taken || is_last) return taken;
+                       }
+                     });
 }
 
 }  // namespace grapevine::chaincode

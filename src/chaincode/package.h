@@ -43,9 +43,12 @@ struct CodeEntry {
   bool is_folder = false;
   unsigned mode = 0;
   std::string content;
+  bool continues = false;  // the content is the next part of the previous entry's file
 };
 
-// Gives all that is in code.tar.gz to `take`, in order, until that fails. Errors as above.
-base::Result<void> UnpackCode(base::ByteView code, const std::function<base::Result<void>(CodeEntry entry)>& take);
+// Gives all that is in code.tar.gz to `take`, in order, until that fails. Errors as above. A file of
+// `part_bytes` or more comes in several entries.
+base::Result<void> UnpackCode(base::ByteView code, const std::function<base::Result<void>(CodeEntry entry)>& take,
+                              std::size_t part_bytes = kMaxUnpackedBytes);
 
 }  // namespace grapevine::chaincode

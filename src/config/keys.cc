@@ -298,7 +298,7 @@ constexpr ConfigKey kKeys[] = {
     WithDefault(
         {"peer.chaincodeListenAddress", kRaw, "chaincode", &At<&C::chaincode, &H::listen_address>,
          "where chaincodes connect that these programs or developers start; the peer listens there only for them"},
-        "port 7052 beside peer.listenAddress", nullptr),
+        "port 7052 beside peer.listenAddress, in development mode on 127.0.0.1", nullptr),
     WithDefault({"peer.chaincodeAddress", kRaw, "chaincode", &At<&C::chaincode, &H::address>,
                  "where these chaincodes are told to connect"},
                 "peer.chaincodeListenAddress, with the host of peer.address for 0.0.0.0", nullptr),

@@ -169,6 +169,8 @@ Result<void> LifecycleCall::CheckIsNew(const std::string& name, const Definition
   if (!approval) return std::unexpected(approval.error());
   if (!*approval || !is_equal || (*approval)->package_id != package_id) return {};
   if (definition.sequence == current) {
+    // Fabric 2 endorses it as a transaction without writes. Only the capability V3_0 rules such peers out.
+    if (!config_.channel_capabilities().contains("V3_0")) return {};
     return Fail(ErrorCode::kInvalid, "attempted to redefine the current committed sequence ({}) for namespace {}",
                 current, name);
   }

@@ -160,18 +160,21 @@ Result<msp::IdentityPtr> FindCreator(const ProposalTerms& terms, ByteView identi
   return terms.config == nullptr ? FindMember(*terms.own, identity) : terms.config->msp_manager().Deserialize(identity);
 }
 
-Result<msp::IdentityPtr> CheckCreator(const ProposalTerms& terms, const std::string& channel,
-                                      const msp::SignedData& request) {
+std::expected<msp::IdentityPtr, Refusal> CheckCreator(const ProposalTerms& terms, const std::string& channel,
+                                                      const msp::SignedData& request) {
+  const auto deny = [&](const std::string& organization, std::string cause) {
+    return std::unexpected(Refusal{
+        .is_status = true,
+        .message =
+            fmt::format("error validating proposal: access denied: channel [{}] creator org {}", channel, organization),
+        .cause = std::move(cause)});
+  };
   auto creator = FindCreator(terms, request.identity);
-  if (!creator) {
-    return base::Fail(base::ErrorCode::kDenied, "access denied: channel [{}] creator org unknown, creator is malformed",
-                      channel);
-  }
-  if (!(*creator)->validation() || !(*creator)->Verify(request.data, request.signature)) {
-    return base::Fail(base::ErrorCode::kDenied, "access denied: channel [{}] creator org [{}]", channel,
-                      (*creator)->msp_id());
-  }
-  return creator;
+  if (!creator) return deny("unknown, creator is malformed", creator.error().message);
+  Result<void> good = (*creator)->validation();
+  if (good) good = (*creator)->Verify(request.data, request.signature);
+  if (!good) return deny("[" + (*creator)->msp_id() + "]", good.error().message);
+  return std::move(*creator);
 }
 
 Proposal Assemble(const base::Bytes& signed_proposal, Parts& parts) {
@@ -228,6 +231,9 @@ Result<Proposal> ParseProposal(const base::Bytes& signed_proposal) {
   return Assemble(signed_proposal, parts);
 }
 
+// SignedProposal, Proposal, Header, ChannelHeader.
+ByteView TransactionIdOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 1, 5}); }
+
 std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const ProposalTerms& terms) {
   Parts parts;
   if (auto good = DecodeHeaders(signed_proposal, &terms, parts); !good) return std::unexpected(good.error());
@@ -240,7 +246,7 @@ std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposa
   if (auto good = CheckHeaders(parts); !good) return refuse(good.error());
   Proposal proposal = Assemble(signed_proposal, parts);
   auto creator = CheckCreator(terms, channel, proposal.request);
-  if (!creator) return refuse(creator.error());
+  if (!creator) return std::unexpected(std::move(creator.error()));
   proposal.creator = std::move(*creator);
   if (terms.config != nullptr) {
     proposal.access = CheckAccess(*terms.config, "peer/Propose", "Writers", std::span(&proposal.creator, 1));

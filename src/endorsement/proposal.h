@@ -37,6 +37,7 @@ struct Proposal {
 struct Refusal {
   bool is_status = true;  // gRPC's UNKNOWN; else a response with status 500
   std::string message;
+  std::string cause{};  // for the log only: why the creator is not accepted
 };
 
 struct ProposalTerms {
@@ -57,6 +58,8 @@ struct ProposalTarget {
 
 // Finds the target of a serialised protos.SignedProposal, which may be malformed. Cheap.
 ProposalTarget TargetOf(base::ByteView signed_proposal);
+// Returns the transaction id that the proposal claims, as a part of it; empty if there is none.
+base::ByteView TransactionIdOf(base::ByteView signed_proposal);
 
 // Takes a proposal apart and checks its form, but neither its time nor its creator, which stays null. kInvalid with the
 // reason.

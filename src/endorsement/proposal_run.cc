@@ -7,6 +7,7 @@
 #include "endorsement/distributed_sets.h"
 #include "endorsement/interest.h"
 #include "endorsement/lifecycle.h"
+#include "endorsement/proposal_log.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
 
@@ -35,6 +36,13 @@ bool IsQuery(const Proposal& proposal) {
 
 }  // namespace
 
+ProposalRun::~ProposalRun() {
+  if (answer_ == nullptr || invocation_ == nullptr) return;
+  const auto waited = std::chrono::floor<std::chrono::milliseconds>(context_.environment.executor.Now() - since_);
+  LogFailure(context_.environment.log, signed_proposal_,
+             fmt::format("the call was given up after {} ms, before the answer was ready", waited.count()));
+}
+
 // ---- Checks
 
 void ProposalRun::Start() {
@@ -53,7 +61,7 @@ void ProposalRun::Start() {
                       .refuses_expired = context_.config.refuses_expired};
   if (config_ != nullptr) terms.known = context_.creators.Find(config_, target.creator);
   known_ = terms.known.identity;
-  auto check = [bytes = std::move(signed_proposal_), terms = std::move(terms)]() -> CheckedProposal {
+  auto check = [bytes = signed_proposal_, terms = std::move(terms)]() -> CheckedProposal {
     auto proposal = CheckProposal(bytes, terms);
     if (!proposal) return std::unexpected(std::move(proposal.error()));
     return std::make_shared<const Proposal>(std::move(*proposal));
@@ -67,7 +75,7 @@ void ProposalRun::Start() {
 bool ProposalRun::Accept(CheckedProposal proposal) {
   if (!proposal && proposal.error().is_status) {
     context_.metrics.Invalid();
-    Refuse(StatusCode::kUnknown, std::move(proposal.error().message));
+    Refuse(StatusCode::kUnknown, std::move(proposal.error().message), proposal.error().cause);
     return false;
   }
   if (!proposal) {
@@ -262,8 +270,14 @@ void ProposalRun::Respond(protos::Response response) {
   outcome_.response = std::move(response);
   *response_.mutable_response() = outcome_.response;
   const int status = outcome_.response.status();
-  if (status >= kFirstFailure) context_.metrics.NotEndorsed(channel_, proposal_->chaincode);
-  if (status >= kFirstFailure && status < kFirstInternalFailure) return Answer();
+  if (status >= kFirstFailure) {
+    LogChaincodeError(context_.environment.log, signed_proposal_, status, outcome_.response.message());
+  }
+  if (status >= kFirstFailure && status < kFirstInternalFailure) {
+    // Fabric's peers do not count the status 500, which chaincode libraries give to every error.
+    if (config_ != nullptr) context_.metrics.NotEndorsed(channel_, proposal_->chaincode);
+    return Answer();
+  }
   if (status < kFirstFailure && config_ == nullptr) return Answer();
   Finish();
 }
@@ -347,6 +361,7 @@ void ProposalRun::FailSimulation(const std::string& reason) {
 }
 
 void ProposalRun::Fail(std::string message) {
+  LogFailure(context_.environment.log, signed_proposal_, message);
   response_.Clear();
   *response_.mutable_response() = ErrorResponse(std::move(message));
   Answer();
@@ -354,7 +369,10 @@ void ProposalRun::Fail(std::string message) {
 
 void ProposalRun::Answer() { End({.status = {}, .response = base::Bytes(response_.SerializeAsString())}); }
 
-void ProposalRun::Refuse(StatusCode code, std::string message) {
+void ProposalRun::Refuse(StatusCode code, std::string message, const std::string& cause) {
+  if (code != StatusCode::kUnimplemented) {  // gateways and clients turn to another peer as a matter of course
+    LogRefusal(context_.environment.log, signed_proposal_, cause.empty() ? message : message + ": " + cause);
+  }
   End({.status = {.code = code, .message = std::move(message), .details = {}}, .response = {}});
 }
 
@@ -372,7 +390,7 @@ void ProposalRun::End(base::UnaryResult result) {
     context_.metrics.Answered(channel_, proposal_->chaincode, is_successful,
                               context_.environment.executor.Now() - since_);
   }
-  auto answer = std::move(answer_);
+  auto answer = std::exchange(answer_, nullptr);
   answer(std::move(result));
 }
 

@@ -27,6 +27,7 @@ class ProposalRun {
         since_(context.environment.executor.Now()),
         signed_proposal_(std::move(signed_proposal)),
         answer_(std::move(answer)) {}
+  ~ProposalRun();
 
   // Call it once.
   void Start();
@@ -82,7 +83,8 @@ class ProposalRun {
   void Finished(Endorsement endorsement);
   void Endorse(const base::Result<base::Bytes>& signature);
 
-  void Refuse(base::StatusCode code, std::string message);
+  // Only the log gets `cause`.
+  void Refuse(base::StatusCode code, std::string message, const std::string& cause = {});
   void FailSimulation(const std::string& reason);
   void Fail(std::string message);
   void Answer();

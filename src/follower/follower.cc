@@ -103,6 +103,7 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     metrics_.SetHeight(chain_.height);
     const base::SteadyTime now = environment_.executor.Now();
     metrics_.Judged(judged, {.judging_and_writing = now - since, .writing = now - writes_since_}, outcome.transactions);
+    LogCommitted(outcome.blocks, writes_since_ - since, now - writes_since_);
     for (const auto& [kind, count] : outcome.transactions) codes_.transactions[kind.code] += count;
   }
   if (outcome.error) {
@@ -114,6 +115,26 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     JudgeNext();
   }
   if (judged > 0) observers_.Tell();
+}
+
+// Scripts and dashboards look for these words of Fabric's peers. Each block gets its share of the group's time.
+void Follower::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration judging,
+                            base::Duration writing) const {
+  static constexpr const char* kLine =
+      "[{}] Committed block [{}] with {} transaction(s) in {}ms (state_validation={}ms state_commit={}ms) "
+      "commitHash=[{}]";
+  const auto share = [&](base::Duration time) {
+    return std::chrono::floor<std::chrono::milliseconds>(time / std::ssize(blocks)).count();
+  };
+  const base::Logger log = environment_.log.Named("kvledger");
+  for (const auto& [number, transactions, commit_hash] : blocks) {
+    const std::string hash = base::ToHex(commit_hash);
+    if (ledger_.height() - number <= config_.near_blocks) {
+      log.Audit(kLine, channel_, number, transactions, share(judging + writing), share(judging), share(writing), hash);
+    } else {  // A state that is built anew must not flood the log.
+      log.Info(kLine, channel_, number, transactions, share(judging + writing), share(judging), share(writing), hash);
+    }
+  }
 }
 
 void Follower::Failed(const base::Error& error) {

@@ -119,6 +119,8 @@ class Follower {
   void Opened(base::Result<std::shared_ptr<StateBuilder>> builder);
   void JudgeNext();
   void Judged(StateBuilder::Outcome outcome, base::SteadyTime since);
+  void LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration judging,
+                    base::Duration writing) const;
   void Close();
   void Failed(const base::Error& error);
   void Retry(const base::Error& error);

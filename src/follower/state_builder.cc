@@ -186,6 +186,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
     if (judge_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;
     outcome.chain.config = judge_.position().config;
     outcome.chain.height = judge_.position().height;
+    outcome.blocks.push_back({block.number, judged->codes.size(), judged->commit_hash});
     changes.push_back(std::move(*judged));
   }
   judged_all();

@@ -49,12 +49,18 @@ class StateBuilder {
                                                           const std::stop_token& stop = {},
                                                           const msp::ChannelConfigPtr& relative = nullptr);
 
+  struct CommittedBlock {
+    std::uint64_t number = 0;
+    std::size_t transactions = 0;
+    std::string commit_hash;  // empty if the chain has none
+  };
   struct Outcome {
     JudgedChain chain;
     std::map<TransactionKind, std::uint64_t> transactions;
     // The reason why the next block is not judged. kInvalid: nobody can judge it; kCorrupt as for Open; after others
     // the builder is of no use any more, and a new one goes on.
     std::optional<base::Error> error;
+    std::vector<CommittedBlock> blocks{};  // that have become durable
   };
   // The next blocks of the chain. They are durable together; `judged` runs before they are written.
   Outcome Judge(const std::vector<NextBlock>& blocks, base::Task judged = [] {});

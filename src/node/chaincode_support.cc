@@ -14,6 +14,20 @@ namespace {
 
 constexpr base::Duration kPauseAfterError = std::chrono::seconds(10);
 
+void LogChanges(const base::Logger& log, const std::string& channel, const ChaincodeSupport::Invocable& before,
+                const ChaincodeSupport::Invocable& now) {
+  for (const auto& [name, chaincode] : now) {
+    if (const auto known = before.find(name); known != before.end() && known->second == chaincode) continue;
+    log.Info("channel {}: chaincode '{}' (sequence {}) is executed here, package {}", channel, name, chaincode.sequence,
+             chaincode.package_id);
+  }
+  for (const auto& [name, chaincode] : before) {
+    if (now.contains(name)) continue;
+    log.Info("channel {}: chaincode '{}' is no longer executed here: approve its definition with an installed package",
+             channel, name);
+  }
+}
+
 }  // namespace
 
 ChaincodeSupport::ChaincodeSupport(const base::Environment& environment, const services::EndorserIdentity& identity,
@@ -22,7 +36,10 @@ ChaincodeSupport::ChaincodeSupport(const base::Environment& environment, const s
       organization_(identity.msp->id()),
       packages_(parts.packages),
       pause_(config.pause),
-      chaincodes_(environment, parts.launcher, config.chaincodes),
+      own_chaincodes_(parts.chaincodes != nullptr
+                          ? nullptr
+                          : std::make_unique<chaincode::Chaincodes>(environment, parts.launcher, config.chaincodes)),
+      chaincodes_(parts.chaincodes != nullptr ? *parts.chaincodes : *own_chaincodes_),
       private_sets_(environment.executor),
       endorser_(environment,
                 {.msp = identity.msp,
@@ -93,17 +110,19 @@ void ChaincodeSupport::Found(const std::string& channel, Result<Invocable> invoc
     if (served.changed) Look(channel);
   });
   if (!invocable) {
-    environment_.log.Warn("channel {}: its chaincodes are not known: {}", channel, invocable.error().message);
+    if (std::exchange(served.trouble, invocable.error().message) != invocable.error().message) {
+      environment_.log.Warn("channel {}: its chaincodes are not known: {}", channel, served.trouble);
+    }
     served.changed = true;
     return;
   }
+  served.trouble.clear();
   if (served.invocable == *invocable) return;
+  LogChanges(environment_.log, channel, served.invocable.value_or(Invocable()), *invocable);
   served.invocable = std::move(*invocable);
   std::vector<wire::Chaincode> chaincodes;
   for (const auto& [name, chaincode] : *served.invocable) {
     chaincodes.push_back({.name = name, .version = std::to_string(chaincode.sequence), .metadata = {}});
-    environment_.log.Info("channel {}: chaincode '{}' (sequence {}) is executed here, package {}", channel, name,
-                          chaincode.sequence, chaincode.package_id);
   }
   chaincodes.push_back(services::LifecycleOfNode());  // the last one, as Fabric's peers have it
   KeepPackages();

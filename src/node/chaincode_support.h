@@ -28,6 +28,8 @@ namespace grapevine::node {
 struct ChaincodeParts {
   chaincode::Launcher& launcher;
   chaincode::InstalledPackages& packages;  // tells nobody else of what is installed
+  // The running chaincodes, if they are to outlive the node. Null: the node has its own, started by `launcher`.
+  chaincode::Chaincodes* chaincodes = nullptr;
 };
 
 struct ChaincodeSupportConfig {
@@ -73,8 +75,9 @@ class ChaincodeSupport {
     std::unique_ptr<FollowedChannel> channel;
     std::function<void(std::vector<wire::Chaincode>)> advertise;
     std::optional<Invocable> invocable{};
-    bool looking = false;  // or pausing
-    bool changed = false;  // since it began to look
+    std::string trouble{};  // why the last look has failed
+    bool looking = false;   // or pausing
+    bool changed = false;   // since it began to look
     base::Handle growth{};
     base::Handle pending{};
   };
@@ -87,7 +90,8 @@ class ChaincodeSupport {
   const std::string organization_;
   chaincode::InstalledPackages& packages_;
   const base::Duration pause_;
-  chaincode::Chaincodes chaincodes_;
+  std::unique_ptr<chaincode::Chaincodes> own_chaincodes_;  // null: they are borrowed
+  chaincode::Chaincodes& chaincodes_;
   PrivateSetDistributor private_sets_;
   endorsement::Endorser endorser_;
   std::map<std::string, Served> channels_;

@@ -1,6 +1,7 @@
 #include "rpc/tls_connection.h"
 
 #include <arpa/inet.h>
+#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
@@ -210,7 +211,14 @@ std::unexpected<Error> TlsConnection::Failure(const char* what, int result) cons
   SSL* const ssl = native_->ssl.get();
   const int kind = SSL_get_error(ssl, result);
   if (kind == SSL_ERROR_ZERO_RETURN) return Fail(ErrorCode::kUnavailable, "{}: the other side has closed", what);
+  const int cause = ERR_GET_REASON(ERR_peek_error());
   std::string reason = TakeOpenSslError();
+  if (cause == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE || cause == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN ||
+      cause == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED || cause == SSL_R_TLSV1_ALERT_UNKNOWN_CA) {
+    reason += native_->client ? " (the server wants a valid client certificate from a CA that it trusts)"
+                              : " (the client does not accept this server's certificate: it must be valid, name the "
+                                "host that the client dials, and come from a CA that the client trusts)";
+  }
   if (const auto verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK) {
     reason += fmt::format(" ({}{})", X509_verify_cert_error_string(verdict),
                           DependsOnClock(verdict) ? ", or this machine's clock is wrong" : "");

@@ -7,6 +7,7 @@
 #include <limits>
 #include <random>
 #include <ranges>
+#include <set>
 #include <utility>
 
 #include "msp/pem.h"
@@ -221,6 +222,10 @@ Result<void> Peer::Listen() {
   auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
   if (!server) return base::Wrap(server.error(), "peer.listenAddress '{}'", configuration_.listen_address);
   server_ = std::move(*server);
+  std::set<std::string> gated(services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end());
+  gated.insert("/protos.Endorser/ProcessProposal");
+  endorse_gate_ = std::make_unique<CallGate>(host_.loop, *server_, std::set<std::string>{"/gateway.Gateway/Endorse"});
+  gate_ = std::make_unique<CallGate>(host_.loop, *endorse_gate_, std::move(gated));
   server_->ExpectMethods([this] { return !OpeningChannels().empty() || (services_ && services_->is_starting()); });
   listening_ = server_->address();
   external_endpoint_ = WithPort(configuration_.gossip.external_endpoint, listening_);
@@ -246,7 +251,10 @@ Result<void> Peer::Start() {
   orderers.keepalive = {configuration_.keepalive.deliver_interval, configuration_.keepalive.deliver_timeout};
   orderers.proxies = ProxiesOf(configuration_);
   orderers_ = std::make_unique<OrdererDialer>(host_.loop, host_.workers, std::move(orderers), &metrics_);
+  chaincodes_.reset();
   if (auto started = chaincode_host_->Start(); !started) return started;
+  chaincodes_ = std::make_unique<chaincode::Chaincodes>(MakeEnvironment(), chaincode_host_->launcher(),
+                                                        node::ToChaincodeSupportConfig(configuration_).chaincodes);
   return StartNode();
 }
 
@@ -267,7 +275,7 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
   const base::Duration window = configuration_.authentication_time_window;
   const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
   return std::make_unique<node::ApplicationServices>(
-      MakeEnvironment(), *server_,
+      MakeEnvironment(), *gate_,
       services::EndorserIdentity{.msp = local_->msp,
                                  .identity = local_->serialized_identity,
                                  .crypto = *crypto_,
@@ -287,7 +295,8 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                                        .mutual_tls = mutual_tls},
                          .orderers = orderers_.get(),
                          .chaincodes = node::ChaincodeParts{.launcher = chaincode_host_->launcher(),
-                                                            .packages = chaincode_host_->packages()},
+                                                            .packages = chaincode_host_->packages(),
+                                                            .chaincodes = chaincodes_.get()},
                          .chaincode_support = node::ToChaincodeSupportConfig(configuration_),
                          .control = &client_joins_,
                          .snapshots = &snapshots_,
@@ -355,15 +364,20 @@ void Peer::StopNode() {
 
 void Peer::Kill() {
   StopNode();
+  EndRenewal();
+  chaincodes_.reset();
   chaincode_host_->Stop();
   orderers_.reset();
   transport_.reset();
+  gate_.reset();
+  endorse_gate_.reset();
   server_.reset();
 }
 
 void Peer::Stop(base::Task done) {
   if (services_) services_->Stop();  // tells listeners while the server shuts down
   if (relay_) relay_->Stop();
+  EndRenewal();
   membership_changes_.Reset();
   channels_->SetNode(nullptr, nullptr, nullptr);
   node_.reset();
@@ -376,34 +390,6 @@ void Peer::Stop(base::Task done) {
 
 base::Endpoint Peer::external_endpoint() const {
   return running() ? node_->gossip().Self().external_endpoint : base::Endpoint();
-}
-
-void Peer::PrepareReload(Done done) {
-  // Somewhat ahead of the clock, to be still in the future when it is needed.
-  constexpr base::Duration kAhead = std::chrono::seconds(10);
-  const std::int64_t soon = (host_.loop.WallNow() + kAhead).time_since_epoch().count();
-  const std::uint64_t reserved = std::max(durable_incarnation_ + 1, static_cast<std::uint64_t>(soon));
-  Run([data = data_.get(), reserved] { return data->WriteIncarnation(reserved); },
-      [this, reserved, done = std::move(done)](Result<void> written) mutable {
-        reserved_incarnation_ = written ? reserved : 0;  // an earlier one is in the past
-        done(std::move(written));
-      });
-}
-
-Result<void> Peer::Reload(PeerFiles files) {
-  auto identity = FindNewIdentity(files);
-  if (!identity) return std::unexpected(identity.error());
-  const bool is_other_node = identity->has_value() || files.overrides != files_.overrides;
-  if (is_other_node && running() && reserved_incarnation_ == 0) {
-    // A full disk would keep the node from starting again: it must show before the node is stopped.
-    if (auto written = data_->WriteIncarnation(durable_incarnation_); !written) return written;
-  }
-  if (auto taken = TakeFiles(std::move(files), std::move(*identity)); !taken) return taken;
-  log_.Info("certificates and keys are read again{}", is_other_node ? ": the identity is taken up by a new start" : "");
-  channels_->CheckOwnCertificates();
-  if (!is_other_node || !running()) return {};
-  StopNode();
-  return StartNode();
 }
 
 // What happens to a channel is in PeerChannels.

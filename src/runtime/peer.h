@@ -23,6 +23,7 @@
 #include "node/orderer_services.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
+#include "runtime/call_gate.h"
 #include "runtime/certificate_watch.h"
 #include "runtime/client_joins.h"
 #include "runtime/launching/chaincode_host.h"
@@ -131,6 +132,10 @@ class Peer {
   // restart of the peer that takes no time. A key or a certificate that is there alone, without the other one, changes
   // nothing yet. On an error everything stays as it was.
   base::Result<void> Reload(PeerFiles files);
+  // Reloads without disturbing applications: before the node is built anew, proposals and gateway calls in work get
+  // time to end, new ones wait for the new node, and chaincodes keep running. `done` runs once, as an event of its own,
+  // unless Stop, Kill or a later Renew comes before the files are taken up.
+  void Renew(PeerFiles files, Done done);
   // Does beforehand what Reload would wait for on the disk. `done` runs once, as an event of its own; after an error
   // Reload can be called all the same.
   void PrepareReload(Done done);
@@ -156,6 +161,15 @@ class Peer {
   base::Metrics& metrics() { return metrics_; }
 
  private:
+  // Lasts from closing the gates to opening both.
+  struct Renewal {
+    std::map<std::string, std::size_t> known;  // FindKnown before the node was replaced
+    base::Handle chaincodes;                   // keeps them running
+    bool is_draining = false;                  // the files are not taken up yet
+    bool is_serving = false;                   // only the gateway's Endorse still waits
+    base::Handle look{};
+  };
+
   Peer(PeerHost host, PeerOptions options);
   // Runs a job on the disk, then done(its result), even if the caller stops waiting.
   template <typename Job, typename Then>
@@ -166,6 +180,11 @@ class Peer {
   base::Result<void> Open();
   base::Result<std::optional<msp::LocalMsp>> FindNewIdentity(const PeerFiles& files);
   base::Result<void> TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> identity);
+  base::Result<void> TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity);
+  // Counts the other peers of each channel whose chaincodes the node knows.
+  std::map<std::string, std::size_t> FindKnown() const;
+  void AwaitSuccessor(base::SteadyTime since);
+  void EndRenewal();
   void OpenPrivateData();
   void CheckPrivateData(const base::Result<std::string>& opened);
   base::Result<void> Listen();
@@ -200,7 +219,12 @@ class Peer {
   std::unique_ptr<ChaincodeHost> chaincode_host_;
   ClientJoins client_joins_{host_.loop, *this, log_};
 
+  std::unique_ptr<chaincode::Chaincodes> chaincodes_;  // outlive a node that is built anew
   std::unique_ptr<rpc::GrpcServer> server_;
+  // Both stand between the server and the services for applications. The gateway's Endorse waits at the outer one.
+  std::unique_ptr<CallGate> endorse_gate_;
+  std::unique_ptr<CallGate> gate_;
+  std::optional<Renewal> renewal_;
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<OrdererDialer> orderers_;
   std::unique_ptr<msp::MspMessageCrypto> crypto_;

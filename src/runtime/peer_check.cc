@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/utc_time.h"
+#include "chaincode/connection.h"
 #include "config/check.h"
 #include "config/value.h"
 #include "crypto/keys.h"
@@ -60,6 +61,7 @@ class Checker {
     CheckListening("peer.chaincodeListenAddress", ChaincodeListenAddress(configuration_), false);
     CheckAdminSocket();
     CheckProxy();
+    CheckServiceValues();
     SortBySeverity(findings_);
     return std::move(findings_);
   }
@@ -241,6 +243,12 @@ class Checker {
                          "other peers and orderers are reached through this proxy, as Fabric's peers do it" +
                              (peers.empty() ? "" : ", " + peers + " too"),
                          "name in NO_PROXY who is to be reached without it"});
+  }
+
+  void CheckServiceValues() {
+    if (chaincode::CheckServiceValues(configuration_.chaincode.service_values)) return;
+    Warn("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG", "", "is no JSON object, so it fills no place of a connection.json",
+         R"(write it as '{"peername": "peer0org1"}', in single quotes for a shell)");
   }
 
   void Error(std::string_view key, const std::string& value, std::string rule, std::string remedy) {

@@ -37,7 +37,10 @@ class MachineLog final : public base::LogSink {
   // `told` hears of each line, too.
   MachineLog(const simulation::Scheduler& scheduler, std::function<void(const Line& line)> told)
       : scheduler_(scheduler), told_(std::move(told)) {}
-  bool Enabled(base::LogLevel level, std::string_view) const override { return level >= base::LogLevel::kInfo; }
+  // A line for each committed block would push out all others.
+  bool Enabled(base::LogLevel level, std::string_view logger) const override {
+    return level >= base::LogLevel::kInfo && !logger.ends_with("kvledger");
+  }
   void Write(base::LogLevel level, std::string_view logger, std::string_view line) override;
   const std::deque<Line>& lines() const { return lines_; }
 

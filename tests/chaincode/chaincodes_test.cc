@@ -10,6 +10,7 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::SizeIs;
 using namespace std::chrono_literals;
 
 class GivenLauncher final : public Launcher {
@@ -26,7 +27,10 @@ class GivenLauncher final : public Launcher {
     });
   }
 
+  bool IsService(const std::string& /*package_id*/) const override { return is_service; }
+
   GivenChaincode chaincode;
+  bool is_service = false;
   int launches = 0;
   std::string failure;
   bool registers = true;
@@ -157,6 +161,105 @@ TEST_F(ChaincodesTest, AnotherPackageIsNotTaken) {
   launcher_.chaincode.Register("other:1");
   world_.Run();
   EXPECT_THAT(outcomes_, ElementsAre(HasSubstr("it is 'other:1', and 'basic:1' is wanted there")));
+}
+
+TEST_F(ChaincodesTest, AServiceThatComesBackIsReachedWithoutAnInvocation) {
+  launcher_.is_service = true;
+  chaincodes_.Keep({"basic:1"});
+  for (int outage = 1; outage <= 2; ++outage) {
+    world_.scheduler.RunFor(1min);
+    ASSERT_TRUE(chaincodes_.IsRunning("basic:1"));
+    launcher_.failure = "connection refused";
+    launcher_.launches = 0;
+    launcher_.chaincode.HangUp();
+    world_.scheduler.RunFor(1500ms);
+    EXPECT_EQ(launcher_.launches, 1) << "each outage begins with a short pause";
+    world_.scheduler.RunFor(1h);
+    EXPECT_LT(launcher_.launches, 130);
+    EXPECT_EQ(chaincodes_.FailureOf("basic:1"), "connection refused");
+    EXPECT_THAT(world_.log.With("could not be launched"), SizeIs(outage));
+    launcher_.failure.clear();
+  }
+  world_.scheduler.RunFor(1min);
+  EXPECT_EQ(chaincodes_.FailureOf("basic:1"), "");
+  EXPECT_EQ(world_.metrics.Snapshot().count("chaincode_launch_failures{chaincode=\"basic:1\"}"), 0U);
+}
+
+TEST_F(ChaincodesTest, AServiceThatIsNotKeptAnyMoreIsLeftAlone) {
+  launcher_.is_service = true;
+  launcher_.failure = "connection refused";
+  chaincodes_.Keep({"basic:1"});
+  world_.scheduler.RunFor(1500ms);
+  chaincodes_.Keep({});
+  world_.scheduler.RunFor(1h);
+  EXPECT_EQ(launcher_.launches, 1);
+}
+
+TEST_F(ChaincodesTest, TheSameFailureIsLoggedOnceAndAnotherOneAgain) {
+  for (const char* failure : {"connection refused", "connection refused", "no such host"}) {
+    launcher_.failure = failure;
+    Invoke("t");
+    world_.scheduler.RunFor(2s);
+  }
+  EXPECT_THAT(outcomes_, SizeIs(3));
+  EXPECT_THAT(world_.log.lines, ElementsAre(HasSubstr("connection refused"), HasSubstr("no such host")));
+}
+
+TEST_F(ChaincodesTest, RetainedOnesRunOnWhileThePackagesAreNamedAnew) {
+  chaincodes_.Keep({"basic:1"});
+  world_.scheduler.RunFor(2s);
+  base::Handle retained = chaincodes_.Retain();
+  chaincodes_.Keep({});
+  chaincodes_.Keep({"basic:1"});
+  retained = chaincodes_.Retain();
+  chaincodes_.Keep({});
+  world_.scheduler.RunFor(1min);
+  EXPECT_TRUE(chaincodes_.IsRunning("basic:1"));
+  EXPECT_EQ(launcher_.launches, 1);
+  retained.Reset();
+  EXPECT_FALSE(launcher_.chaincode.is_open());
+}
+
+// Each chaincode takes a second to start; one whose name begins with "hangs" never does.
+class LaunchOrderTest : public ::testing::Test, public Launcher {
+ protected:
+  base::Handle Launch(const std::string& id, Launched launched) override {
+    begun_.push_back(fmt::format("{} at {}", id, (world_.executor.Now() - start_) / 100ms));
+    if (id.starts_with("hangs")) return {};
+    return world_.executor.After(1s, [this, id, launched = std::move(launched)]() mutable {
+      if (id.starts_with("fails")) return launched(base::Fail(base::ErrorCode::kUnavailable, "no"));
+      GivenChaincode& chaincode = given_.try_emplace(id, world_.executor).first->second;
+      launched(chaincode.MakeStream());
+      chaincode.Register(id);
+    });
+  }
+
+  ChaincodeWorld world_;
+  const base::SteadyTime start_ = world_.executor.Now();
+  std::vector<std::string> begun_;  // with the time in tenths of a second
+  std::map<std::string, GivenChaincode> given_;
+  Chaincodes chaincodes_{world_.environment(), *this};
+};
+
+TEST_F(LaunchOrderTest, TheInvokedOneComesAtOnceAndTheOthersOneAfterAnother) {
+  chaincodes_.Keep({"a", "b", "c", "d"});
+  world_.scheduler.RunFor(500ms);
+  const base::Handle invoked = chaincodes_.Invoke("d", {}, {}, [](const base::Result<Message>&) {});
+  world_.scheduler.RunFor(10s);
+  EXPECT_THAT(begun_, ElementsAre("a at 0", "d at 5", "b at 15", "c at 25"));
+}
+
+TEST_F(LaunchOrderTest, OnesThatHangOrFailDoNotStopTheOthers) {
+  chaincodes_.Keep({"fails1", "fails2", "hangs1", "hangs2", "z"});
+  world_.scheduler.RunFor(1min);
+  EXPECT_THAT(begun_, ElementsAre("fails1 at 0", "fails2 at 10", "hangs1 at 20", "hangs2 at 70", "z at 120"));
+}
+
+TEST_F(LaunchOrderTest, OneThatIsDroppedWhileItWaitsIsNotLaunched) {
+  chaincodes_.Keep({"a", "b", "c"});
+  chaincodes_.Keep({"a", "c"});
+  world_.scheduler.RunFor(1min);
+  EXPECT_THAT(begun_, ElementsAre("a at 0", "c at 10"));
 }
 
 }  // namespace

@@ -34,7 +34,44 @@ TEST(Connection, TakesPlacesFromThePeersEnvironment) {
   EXPECT_THAT(ErrorOf(R"({"address": "{{.none}}:1"})", values), HasSubstr("'.none'"));
   EXPECT_THAT(ErrorOf(R"({"address": "{{if .a}}:1"})", values), HasSubstr("'if .a'"));
   EXPECT_THAT(ErrorOf(R"({"address": "{{.peername:1"})", values), HasSubstr("does not end"));
-  EXPECT_THAT(ErrorOf(R"({"address": "a:1"})", "peer"), HasSubstr("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG"));
+}
+
+TEST(Connection, BrokenValuesMatterOnlyWhereThereArePlaces) {
+  const std::string unquoted = "{peername:x}";
+  EXPECT_EQ(ErrorOf(R"({"address": "a:1"})", unquoted), "none");
+  EXPECT_THAT(ErrorOf(R"({"address": "{{.peername}}:1"})", unquoted),
+              HasSubstr("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG is no JSON object"));
+  EXPECT_FALSE(CheckServiceValues(unquoted));
+  EXPECT_TRUE(CheckServiceValues(""));
+}
+
+TEST(Connection, NamesAreReadInAnyCaseAndTheLastOneCounts) {
+  const Connection connection =
+      ParseConnection(R"({"address": "a:1", "Address": "b:2", "Dial_Timeout": "10s", "TLS_required": true,
+                          "ROOT_CERT": "CA"})",
+                      "")
+          .value();
+  EXPECT_EQ(connection.address, "b:2");
+  EXPECT_EQ(connection.dial_timeout, 10s);
+  EXPECT_EQ(connection.tls.value().root_certificate, "CA");
+}
+
+TEST(Connection, ATimeWhoseUnitWasForgottenIsRefused) {
+  for (const std::string time : {"10", "\"10\"", "10000", "2.5"}) {
+    EXPECT_THAT(ErrorOf(R"({"address": "a:1", "dial_timeout": )" + time + "}"), HasSubstr("without a unit")) << time;
+  }
+  for (const std::string time : {"0", "\"0\"", "\"\""}) {
+    EXPECT_EQ(ParseConnection(R"({"address": "a:1", "dial_timeout": )" + time + "}", "").value().dial_timeout, 3s);
+  }
+}
+
+TEST(Connection, WhatIsWrittenIsReadAsTheSame) {
+  const Connection written{.address = "a:1", .dial_timeout = 90s, .tls = Connection::Tls{"CA\n", "CERT", "KEY", "cc"}};
+  const Connection read = ParseConnection(FormatConnection(written), "").value();
+  EXPECT_EQ(read.address, "a:1");
+  EXPECT_EQ(read.dial_timeout, 90s);
+  const Connection::Tls& tls = read.tls.value();
+  EXPECT_EQ(tls.root_certificate + tls.client_certificate + tls.client_key + tls.server_name, "CA\nCERTKEYcc");
 }
 
 TEST(Connection, WithTls) {

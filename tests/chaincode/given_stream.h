@@ -14,6 +14,7 @@
 #include "peer/transaction.pb.h"
 #include "simulation/scheduler.h"
 #include "simulation/workers.h"
+#include "support/kept_log.h"
 
 namespace grapevine::chaincode::testing {
 
@@ -126,9 +127,10 @@ inline Message MessageOf(Message::Type type, const std::string& transaction_id, 
 }
 
 struct ChaincodeWorld {
-  base::Environment environment() { return {executor, workers, random, metrics, {}}; }
+  base::Environment environment() { return {executor, workers, random, metrics, log.logger()}; }
   void Run() { scheduler.RunFor(std::chrono::milliseconds(1)); }
 
+  grapevine::testing::KeptLog log;
   simulation::Scheduler scheduler;
   simulation::SimulatedExecutor executor{scheduler, 1};
   simulation::SimulatedWorkers workers{executor, 1, {}};

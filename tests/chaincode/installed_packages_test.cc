@@ -107,5 +107,25 @@ TEST_F(InstalledPackagesTest, ACrashLeavesTheWholePackageOrNone) {
   }
 }
 
+TEST_F(InstalledPackagesTest, ADamagedFileIsNamedAndCanBeInstalledAgain) {
+  Start();
+  Install(package_);
+  const std::string path = std::string(kFolder) + "/" + disk_.List(kFolder).value()[0];
+  const auto read = [&] {
+    std::string result;
+    const base::Handle reading = packages_->Read(
+        id_, [&](const base::Result<std::string>& bytes) { result = bytes ? *bytes : bytes.error().message; });
+    world_.Run();
+    return result;
+  };
+  for (const std::size_t left : {std::size_t{0}, package_.size() - 1}) {
+    ASSERT_TRUE(disk_.OpenForAppend(path).value()->Truncate(left));
+    Start();
+    EXPECT_THAT(read(), HasSubstr("'" + path + "' is damaged"));
+    EXPECT_EQ(Install(package_), id_);
+    EXPECT_EQ(read(), package_);
+  }
+}
+
 }  // namespace
 }  // namespace grapevine::chaincode::testing

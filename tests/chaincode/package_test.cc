@@ -67,5 +67,33 @@ TEST(Package, CodeStaysInsideOfIt) {
   EXPECT_THAT(error({.name = "link", .type = AE_IFLNK, .link = "connection.json"}), HasSubstr("neither a file"));
 }
 
+TEST(Package, NamesOfMetadataAreReadInAnyCase) {
+  const auto package = ParsePackage(
+      MakeArchive({{.name = "metadata.json", .content = R"({"Path": "", "Type": "ccaas", "Label": "a_1"})"},
+                   {.name = "code.tar.gz", .content = MakeArchive({{.name = "file"}})}}));
+  ASSERT_TRUE(package) << package.error().message;
+  EXPECT_EQ(package->metadata.type, "ccaas");
+  EXPECT_EQ(package->metadata.label, "a_1");
+}
+
+TEST(Package, ADescriptionThatUnpacksToMegabytesIsRefused) {
+  const std::string huge(5 << 20, ' ');
+  EXPECT_THAT(ParsePackage(MakeArchive({{.name = "metadata.json", .content = huge}})).error().message,
+              HasSubstr("'metadata.json' unpacks to more than"));
+  EXPECT_THAT(
+      ReadCodeFile(MakeArchive({{.name = "connection.json", .content = huge}}), "connection.json").error().message,
+      HasSubstr("'connection.json' unpacks to more than"));
+}
+
+TEST(Package, LargeFilesAreUnpackedInParts) {
+  std::vector<std::string> parts;
+  const auto take = [&](const CodeEntry& entry) -> base::Result<void> {
+    parts.push_back(entry.path + (entry.continues ? "+" : "=") + entry.content);
+    return {};
+  };
+  ASSERT_TRUE(UnpackCode(MakeArchive({{.name = "a", .content = "0123456789"}, {.name = "b"}}), take, 4));
+  EXPECT_THAT(parts, ::testing::ElementsAre("a=0123", "a+4567", "a+89", "b="));
+}
+
 }  // namespace
 }  // namespace grapevine::chaincode::testing

@@ -16,18 +16,20 @@
 #include "simulation/scheduler.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"
+#include "support/kept_log.h"
 
 namespace grapevine::endorsement::testing {
 
 // One process.
 struct SimulatedWorld {
+  grapevine::testing::KeptLog log;
   simulation::Scheduler scheduler;
   simulation::SimulatedExecutor executor{scheduler, 1};
   simulation::SimulatedWorkers workers{executor, 2, {}};
   base::Random random{1};
   base::Metrics metrics;
 
-  base::Environment environment() { return {executor, workers, random, metrics, {}}; }
+  base::Environment environment() { return {executor, workers, random, metrics, log.logger()}; }
   void SetClock(base::WallTime time) { executor.SetWallOffset(clock_offset_ += time - executor.WallNow()); }
 
  private:

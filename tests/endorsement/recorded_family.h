@@ -40,6 +40,8 @@ struct RecordedCase {
   std::uint64_t after_block() const { return about.at("after_block"); }
   // 3.1.5 takes private data that a peer lacks for a key that does not exist.
   bool newer_is_wrong() const { return name == "outside-get-many"; }
+  // The channel admits peers of 2.5, whose endorsement the recording lacks.
+  bool is_answered_as_older() const { return name == "approve-committed-same"; }
   // It needs neither its own time nor the streams for itself.
   bool can_run_beside_others() const;
 };

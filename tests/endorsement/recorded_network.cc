@@ -126,7 +126,8 @@ std::string RecordedNetwork::Replay(const RecordedCase& recorded) {
   CommitTo(recorded.after_block());
   if (const auto time = TimeOf(recorded)) world_.SetClock(*time);
   std::string difference;
-  if (!recorded.newer_is_wrong()) difference = End(*Begin(recorded, recorded.newer, true));
+  if (!recorded.newer_is_wrong() && !recorded.is_answered_as_older())
+    difference = End(*Begin(recorded, recorded.newer, true));
   if (!difference.empty() || !recorded.older) return difference;
   difference = End(*Begin(recorded, *recorded.older, false));
   return difference.empty() ? difference : "as with 2.5.15: " + difference;

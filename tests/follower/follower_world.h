@@ -18,6 +18,7 @@
 #include "simulation/scheduler.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/workers.h"
+#include "support/kept_log.h"
 #include "support/paths.h"
 #include "validation/golden_folder.h"
 
@@ -116,9 +117,10 @@ class FollowerWorld {
     simulation::SimulatedWorkers workers{executor, 2, {}};
   };
 
-  base::Environment environment() { return {process->executor, process->workers, random, metrics, {}}; }
+  base::Environment environment() { return {process->executor, process->workers, random, metrics, log.logger()}; }
 
   const validation::testing::GoldenFolder* golden;
+  grapevine::testing::KeptLog log;
   simulation::Scheduler scheduler;
   std::unique_ptr<Process> process = std::make_unique<Process>(scheduler);
   base::Random random{1};

@@ -181,5 +181,17 @@ TEST(LogFormatTest, IsFabrics) {
   EXPECT_FALSE(ParseLogFormat("xml").has_value());
 }
 
+TEST_F(LogOutputTest, NoCharacterControlsTheReadersTerminalOrBreaksJson) {
+  LogOptions options = Options();
+  options.format = LogFormat::kJson;
+  LogOutput output(std::move(options));
+  // CSI, right-to-left override, a stray byte, an overlong slash, a surrogate, good letters, half a letter.
+  const std::string override_direction = {'\xe2', '\x80', '\xae'};
+  Logger(&output, "x").Info("\xc2\x9b {} \xff \xc0\xaf \xed\xa0\x80 \u00e4\U0001F347 \xe2\x80", override_direction);
+  EXPECT_THAT(lines_.at(0), ::testing::HasSubstr("\\u009b \\u202e \\ufffd \\ufffd\\ufffd \\ufffd\\ufffd\\ufffd "
+                                                 "\u00e4\U0001F347 \\ufffd\\ufffd\""));
+  EXPECT_TRUE(nlohmann::json::accept(lines_[0]));
+}
+
 }  // namespace
 }  // namespace grapevine::runtime

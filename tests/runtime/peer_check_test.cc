@@ -289,6 +289,12 @@ TEST_F(PeerCheckTest, AProxyIsTold) {
   EXPECT_EQ(CheckWith([](auto& c) { c.proxy = {.https_proxy = "http://proxy:3128", .no_proxy = "*"}; }), Lines());
 }
 
+TEST_F(PeerCheckTest, ValuesForServicesWhoseQuotesAShellRemovedAreTold) {
+  EXPECT_THAT(CheckWith([](auto& c) { c.chaincode.service_values = "{peername:x}"; }),
+              ::testing::ElementsAre(::testing::StartsWith("warning: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG")));
+  EXPECT_EQ(CheckWith([](auto& c) { c.chaincode.service_values = R"({"peername": "x"})"; }), Lines());
+}
+
 TEST_F(PeerCheckTest, TheDataFolderCanBeWritten) {
   EXPECT_EQ(CheckWith([](auto& c) { c.data_folder = ""; }),
             Lines{"error: peer.fileSystemPath is not set: there is no place for ledgers; set it to a folder"});

@@ -18,10 +18,11 @@ class PlayedProcesses final : public base::Processes {
  public:
   explicit PlayedProcesses(base::Executor& executor) : executor_(executor) {}
 
-  base::Handle Start(base::Program program, Said /*said*/, Ended ended) override {
+  base::Handle Start(base::Program program, Said said, Ended ended) override {
     const std::string name = std::filesystem::path(program.path).filename();
     started.push_back(program.path);
     programs[name] = program;
+    say[name] = std::move(said);
     auto process = std::make_shared<Process>(std::move(ended), base::Handle());
     ++running[name];
     if (const auto played = plays.find(name); played != plays.end()) {
@@ -41,6 +42,7 @@ class PlayedProcesses final : public base::Processes {
   std::vector<std::string> started;               // paths, in order
   std::map<std::string, base::Program> programs;  // the last of each name
   std::map<std::string, int> running;
+  std::map<std::string, Said> say;  // writes a line as the last program of each name
 
  private:
   struct Process {

@@ -21,5 +21,18 @@ TEST(RefusedClientTest, ThePeerLogsWhyTlsLetsSomebodyNotIn) {
                                                           "TLS handshake: .*did not return a certificate.*"));
 }
 
+TEST(RefusedClientTest, ThePeerLogsThatItWasItsOwnCertificateWhichTheClientRefused) {
+  test::PeerWorld world;
+  const auto peer = world.Start(world.Options(0, 0, "peer"));
+  const auto trust = rpc::TlsTrust::FromPem({world.network.organizations()[0].tls_ca.certificate}).value();
+  rpc::ClientOptions options;
+  options.tls = rpc::TlsClientConfig{
+      .identity = [] { return nullptr; }, .trust = [trust] { return trust; }, .server_name = "other.example.com"};
+  rpc::GrpcTransport transport(world.loop, world.workers, options);
+  const auto dial = transport.Dial(peer->endpoint(), test::kDeadline, [](const auto&) {});
+  ASSERT_TRUE(world.loop.RunUntil([&] { return !world.log.lines.empty(); }, test::kDeadline));
+  EXPECT_THAT(world.log.lines[0], ::testing::HasSubstr("the client does not accept this server's certificate"));
+}
+
 }  // namespace
 }  // namespace grapevine::runtime

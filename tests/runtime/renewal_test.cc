@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "runtime/certificate_watch.h"
 #include "runtime/operations/operations_peer.h"
 #include "runtime/peer_world.h"
@@ -150,6 +152,83 @@ TEST_F(RenewalTest, AnExpiredTlsCertificateIsTroubleUntilItIsRenewed) {
   EXPECT_THAT(failed[0].reason, HasSubstr("TLS certificate (peer.tls.cert.file) expired on"));
   ASSERT_TRUE(peer->Reload(Files()));
   EXPECT_THAT(CheckHealth(*peer), IsEmpty());
+}
+
+// Calls a peer without pause. Its proposals are malformed: a node that has looked at one answers UNKNOWN.
+class BusyClient {
+ public:
+  BusyClient(test::PeerWorld& world, const Peer& peer) {
+    const testnet::Organization& organization = world.network.organizations()[0];
+    const testnet::Member& user = organization.users[1];
+    const auto identity = rpc::TlsIdentity::FromPem(user.tls_certificate, user.tls_key.PrivatePem()).value();
+    const auto trust = rpc::TlsTrust::FromPem({organization.tls_ca.certificate}).value();
+    rpc::ClientOptions options;
+    options.tls = {.identity = [identity] { return identity; }, .trust = [trust] { return trust; }};
+    transport_ = std::make_unique<rpc::GrpcTransport>(world.loop, world.workers, options);
+    dial_ = transport_->Dial(peer.endpoint(), test::kDeadline, [this](auto dialled) {
+      connection_ = std::move(dialled.value());
+      for (std::size_t i = 0; i < calls_.size(); ++i) Call(i);
+    });
+  }
+
+  std::map<base::StatusCode, int> answers;
+
+ private:
+  void Call(std::size_t i) {
+    constexpr std::array kMethods = {"/protos.Endorser/ProcessProposal", "/gateway.Gateway/Evaluate",
+                                     "/gateway.Gateway/Endorse"};
+    calls_[i] = connection_->Unary(kMethods[i % kMethods.size()], base::Bytes("?"), {},
+                                   [this, i](const base::UnaryResult& result) {
+                                     ++answers[result.status.code];
+                                     Call(i);
+                                   });
+  }
+
+  std::unique_ptr<rpc::GrpcTransport> transport_;
+  std::unique_ptr<base::Connection> connection_;
+  base::Handle dial_;
+  std::array<base::Handle, 8> calls_;
+};
+
+TEST_F(RenewalTest, NoCallFailsAndTheChaincodesStay) {
+  const auto peer = world_.Start(world_.Options(0, 0, "peer"));
+  ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return peer->chaincodes()->Find("mychannel") != nullptr; }, test::kDeadline));
+  const chaincode::Chaincodes* const chaincodes = &peer->chaincodes()->chaincodes();
+  BusyClient client(world_, *peer);
+  const auto is_served = [&] {
+    const int before = client.answers[base::StatusCode::kUnknown];
+    return world_.loop.RunUntil([&] { return client.answers[base::StatusCode::kUnknown] > before + 20; },
+                                test::kDeadline);
+  };
+  ASSERT_TRUE(is_served());
+  for (const char* name : {"second", "third"}) {
+    const auto before = peer->pki_id();
+    std::optional<base::Result<void>> taken;
+    peer->Renew(world_.Files(organization_, world_.network.Issue(organization_, testnet::Role::kPeer, name)),
+                [&](base::Result<void> result) { taken = std::move(result); });
+    ASSERT_TRUE(world_.loop.RunUntil([&] { return taken.has_value(); }, test::kDeadline));
+    EXPECT_TRUE(*taken);
+    EXPECT_NE(peer->pki_id(), before);
+    ASSERT_TRUE(is_served());
+  }
+  EXPECT_THAT(client.answers, ElementsAre(::testing::Key(base::StatusCode::kUnknown),
+                                          ::testing::Key(base::StatusCode::kInvalidArgument)));
+  EXPECT_EQ(&peer->chaincodes()->chaincodes(), chaincodes);
+}
+
+TEST_F(RenewalTest, NewerFilesOrAStopOvertakeARenewalThatWaits) {
+  const auto peer = world_.Start(world_.Options(0, 0, "peer"));
+  const auto before = peer->pki_id();
+  const PeerFiles next = world_.Files(organization_, world_.network.Issue(organization_, testnet::Role::kPeer, "next"));
+  bool is_done = false;
+  peer->Renew(next, [](const base::Result<void>&) { ADD_FAILURE(); });
+  peer->Renew(Files(), [&](const base::Result<void>& taken) { is_done = taken.has_value(); });
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return is_done; }, test::kDeadline));
+  peer->Renew(next, [](const base::Result<void>&) { ADD_FAILURE(); });
+  peer->Stop([&] { is_done = false; });
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return !is_done; }, test::kDeadline));
+  EXPECT_EQ(peer->pki_id(), before);
 }
 
 }  // namespace

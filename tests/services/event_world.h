@@ -11,6 +11,7 @@
 #include "services/judged_chain.h"
 #include "services/listener.h"
 #include "simulation/world.h"
+#include "support/kept_log.h"
 #include "testnet/block_maker.h"
 
 namespace grapevine::services {
@@ -28,6 +29,7 @@ inline orderer::SeekPosition Forever() { return Specified(~std::uint64_t{0}); }
 
 struct EventWorld {
   explicit EventWorld(delivery::DeliverServiceConfig config = {}) {
+    peer.SetLog(&log);
     chain.Add(Judged(blocks.genesis()));
     for (int i = 0; i < 3; ++i) AddBlock();
     service = std::make_unique<BlockEvents>(peer.environment(), peer.server(), config);
@@ -70,6 +72,7 @@ struct EventWorld {
   std::vector<std::string> Answer(const char* method, const Ask& ask) { return Answer(method, Request(ask)); }
   void Settle() { world.scheduler().RunFor(5s); }
 
+  grapevine::testing::KeptLog log;
   const testnet::Network network{{}};
   testnet::BlockMaker blocks{network, testnet::LoopbackChannel(network, 17050)};
   const testnet::Member& user = network.organizations()[0].users[1];

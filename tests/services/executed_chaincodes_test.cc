@@ -104,6 +104,7 @@ TEST(ExecutedChaincodes, OfAFloodEachProposalIsAnsweredOrRefusedWithTheLimit) {
   ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return answered + refused == 1000; }, std::chrono::minutes(1)));
   EXPECT_GE(answered, 90);
   EXPECT_GT(refused, 0);
+  EXPECT_THAT(world.log.With("too many proposals at a time"), ::testing::SizeIs(refused));
   EXPECT_EQ(world.Ask({.chaincode = "basic", .arguments = {"put"}}).response().status(), 500);  // places are free again
 }
 

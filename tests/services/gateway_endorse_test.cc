@@ -102,6 +102,9 @@ TEST(GatewayEndorse, AllEndorseTheSame) {
   const auto call = world.Ask("Endorse", world.EndorseRequest());
   EXPECT_EQ(call->code(), StatusCode::kAborted);
   EXPECT_THAT(call->end()->details, HasSubstr("ProposalResponsePayloads do not match"));
+  EXPECT_THAT(world.log.With("WARN"),
+              ElementsAre(::testing::AllOf(HasSubstr("do not match between peer:7051 and peer0.org2"),
+                                           HasSubstr("for chaincode 'basic'"), HasSubstr("order or encoding"))));
   world.AddEndorser(1, 1);
   EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer1.org2"));
 }
@@ -371,6 +374,33 @@ TEST(GatewayEndorse, APeerThatSeesNoOtherOrganisationSaysSo) {
   const auto late = world.Ask("Endorse", world.EndorseRequest());
   EXPECT_EQ(late->code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(late->end()->message, HasSubstr("whether it is hidden from them"));
+}
+
+TEST(GatewayEndorse, TheLogNamesEndorsersThatFailAndWhyThereAreNone) {
+  EndorseWorld world;
+  EXPECT_THAT(world.Endorse(), IsEmpty());
+  EXPECT_THAT(world.log.With("found no endorsers"),
+              ElementsAre(HasSubstr("names 'Org2MSP.peer', which none of these is")));
+  OtherEndorser& other = world.AddEndorser(1, 0);
+  other.answers.status = 500;
+  other.answers.message = "the asset is gone";
+  EXPECT_THAT(world.Endorse(), IsEmpty());
+  EXPECT_THAT(world.log.With("of Org2MSP has not endorsed"), ElementsAre(HasSubstr("the asset is gone")));
+}
+
+TEST(GatewayEndorse, APolicyThatNobodyCanSatisfyIsExplained) {
+  const auto refusal = [](const std::string& policy) {
+    EndorseWorld world;
+    world.AddEndorser(1, 0);
+    DefineChaincode(world.chain, "basic", 1, policy);
+    return world.Ask("Endorse", world.EndorseRequest())->end()->message;
+  };
+  EXPECT_THAT(refusal(SignedByMembersOf({"Org1", "Org2"}, 2)),
+              HasSubstr("names 'Org1', 'Org2', but the MSP ids of the channel are OrdererMSP, Org1MSP, Org2MSP"));
+  EXPECT_THAT(refusal(ReferenceTo("/Channel/Application/Nope")), HasSubstr("no policy /Channel/Application/Nope"));
+  EXPECT_THAT(refusal(ReferenceTo("/Channel/Application/Admins")), HasSubstr("names 'Org1MSP.admin', 'Org2MSP.admin'"));
+  EXPECT_THAT(refusal(SignedByMembersOf({"Org2MSP", "Org2MSP"}, 2)),
+              HasSubstr("more endorsements than these can give"));
 }
 
 }  // namespace

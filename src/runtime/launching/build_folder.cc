@@ -27,6 +27,7 @@ namespace {
 constexpr char kRunFolders[] = "run";
 constexpr char kInfoFile[] = "build-info.json";
 constexpr char kConnectionFile[] = "release/chaincode/server/connection.json";
+constexpr std::size_t kSourcePartBytes = std::size_t{1} << 20;  // in memory at a time
 constexpr fs::perms kOwnFolder = fs::perms::owner_all;
 constexpr fs::perms kOwnFile = fs::perms::owner_read | fs::perms::owner_write;
 
@@ -35,17 +36,21 @@ std::string FileNameOf(std::string package_id) {
   return package_id;
 }
 
+Result<void> AppendToFile(const fs::path& path, const std::string& content) {
+  std::ofstream file(path, std::ios::binary | std::ios::app);
+  file << content;
+  file.close();
+  if (file) return {};
+  return Fail(ErrorCode::kIo, "cannot write '{}'", path.string());
+}
+
 Result<void> WriteFile(const fs::path& path, const std::string& content, fs::perms mode) {
   std::error_code error;
   {
     const std::ofstream empty(path, std::ios::binary | std::ios::trunc);
   }
   fs::permissions(path, mode, error);  // before it has anything to hide
-  std::ofstream file(path, std::ios::binary | std::ios::trunc);
-  file << content;
-  file.close();
-  if (file) return {};
-  return Fail(ErrorCode::kIo, "cannot write '{}'", path.string());
+  return AppendToFile(path, content);
 }
 
 Result<std::string> ReadWholeFile(const fs::path& path) {
@@ -93,12 +98,14 @@ Result<void> FillScratch(const BuildScratch& scratch, const chaincode::Package& 
   for (const std::string& folder : {scratch.source(), scratch.metadata(), scratch.build(), scratch.release()}) {
     if (auto made = MakeFolder(folder); !made) return made;
   }
-  auto unpacked = chaincode::UnpackCode(package.code, [&](const chaincode::CodeEntry& entry) -> Result<void> {
+  const auto write = [&](const chaincode::CodeEntry& entry) -> Result<void> {
     const fs::path path = fs::path(scratch.source()) / entry.path;
     if (entry.is_folder) return MakeFolder(path);
+    if (entry.continues) return AppendToFile(path, entry.content);
     if (auto made = MakeFolder(path.parent_path()); !made) return made;
     return WriteFile(path, entry.content, static_cast<fs::perms>(entry.mode) | kOwnFile);
-  });
+  };
+  auto unpacked = chaincode::UnpackCode(package.code, write, kSourcePartBytes);
   if (!unpacked) return unpacked;
   return WriteFile(fs::path(scratch.metadata()) / "metadata.json", package.metadata.text, kOwnFile);
 }
@@ -121,6 +128,24 @@ Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, 
   fs::rename(scratch.folder, target, error);
   if (!error) return {};
   return Fail(ErrorCode::kIo, "cannot rename '{}' to '{}': {}", scratch.folder, target.string(), error.message());
+}
+
+Result<void> KeepConnection(const std::string& folder, const std::string& package_id, const std::string& connection) {
+  const BuildScratch scratch{folder + "/unfinished/service"};
+  const fs::path file = fs::path(scratch.folder) / kConnectionFile;
+  for (const fs::path& part : {fs::path(scratch.build()), file.parent_path()}) {
+    if (auto made = MakeFolder(part); !made) return made;
+  }
+  if (auto written = WriteFile(file, connection, kOwnFile); !written) return written;
+  return KeepBuild(scratch, kServiceBuilder, folder, package_id);
+}
+
+Result<void> ProtectFile(const std::string& path) {
+  std::error_code error;
+  fs::permissions(path, kOwnFile, error);
+  // A file system without modes refuses the call, and has nothing to protect the file with.
+  if (!error || error == std::errc::operation_not_permitted || error == std::errc::not_supported) return {};
+  return Fail(ErrorCode::kIo, "cannot change the mode of '{}': {}", path, error.message());
 }
 
 Result<FinishedBuild> FindBuild(const std::string& folder, const std::string& package_id) {

@@ -16,6 +16,9 @@
 
 namespace grapevine::runtime {
 
+// Fabric's sample configuration names this builder. Its work is part of the peer (chaincode/connection.h).
+inline constexpr char kServiceBuilder[] = "ccaas_builder";
+
 // The folders of one attempt to build a package.
 struct BuildScratch {
   std::string folder;
@@ -38,6 +41,11 @@ base::Result<void> FillScratch(const BuildScratch& scratch, const chaincode::Pac
 // not outlive the move.
 base::Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, const std::string& folder,
                              const std::string& package_id);
+// Keeps the filled-in connection.json of a service as the build of kServiceBuilder. One call at a time.
+base::Result<void> KeepConnection(const std::string& folder, const std::string& package_id,
+                                  const std::string& connection);
+// Lets only the own user read and write the file.
+base::Result<void> ProtectFile(const std::string& path);
 // kNotFound if the package was not built.
 base::Result<FinishedBuild> FindBuild(const std::string& folder, const std::string& package_id);
 // Writes chaincode.json, which tells `run` what to start and where that registers; the folder's path. Only the own user

@@ -25,6 +25,10 @@ constexpr base::Duration kLookAfterChaincodes = std::chrono::minutes(1);
 std::string HostPart(const base::Endpoint& endpoint) { return endpoint.substr(0, endpoint.rfind(':')); }
 std::string PortPart(const base::Endpoint& endpoint) { return endpoint.substr(endpoint.rfind(':')); }
 
+bool IsThisMachineOnly(const base::Endpoint& listening) {
+  return listening.starts_with("127.") || HostPart(listening) == "[::1]" || HostPart(listening) == "localhost";
+}
+
 // Where a chaincode finds a peer that listens at `listening` for it.
 Result<base::Endpoint> AddressFor(const Configuration& configuration, const base::Endpoint& listening) {
   base::Endpoint address = configuration.chaincode.address;
@@ -63,8 +67,10 @@ base::Endpoint ChaincodeListenAddress(const Configuration& configuration) {
         return HasProgram(builder, "detect") && HasProgram(builder, "run");
       });
   if (!is_needed) return {};
-  return chaincode.listen_address.empty() ? HostPart(configuration.listen_address) + kDefaultPort
-                                          : chaincode.listen_address;
+  if (!chaincode.listen_address.empty()) return chaincode.listen_address;
+  // The port of development mode admits anybody: other machines reach it only if the configuration asks for that.
+  const bool is_local = chaincode.mode == config::kDevelopmentMode && chaincode.address.empty();
+  return (is_local ? "127.0.0.1" : HostPart(configuration.listen_address)) + kDefaultPort;
 }
 
 Result<std::unique_ptr<ChaincodeHost>> ChaincodeHost::Open(const base::Environment& environment,
@@ -84,10 +90,10 @@ ChaincodeHost::ChaincodeHost(const base::Environment& environment, const Chainco
       processes_(parts.loop),
       builders_(environment, processes_, configuration.chaincode.builders,
                 configuration.data_folder + "/externalbuilder"),
-      packages_(
-          environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
-          BuildWith(builders_, chaincode::BuildServices(environment.workers, configuration.chaincode.service_values))) {
-}
+      packages_(environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
+                BuildWith(builders_, BuildAndKeepServices(environment.workers, configuration.chaincode.service_values,
+                                                          builders_.folder())),
+                ProtectFile) {}
 
 Result<void> ChaincodeHost::Start() {
   std::unique_ptr<ProcessLauncher> processes;
@@ -109,8 +115,8 @@ Result<void> ChaincodeHost::Start() {
                                            .values = configuration_.chaincode.service_values});
   if (is_development()) {
     environment_.log.Warn(
-        "development mode: whoever reaches {} can register as any chaincode that is not installed, without TLS",
-        address);
+        "development mode: any program that reaches {} can register as any chaincode, installed or not, without TLS",
+        ChaincodeListenAddress(configuration_));
     development_ = std::make_unique<chaincode::DevelopmentLauncher>(
         environment_,
         chaincode::DevelopmentLauncher::Parts{
@@ -151,6 +157,12 @@ Result<ProcessSetup> ChaincodeHost::Listen(const base::Endpoint& wanted) {
   setup.address = named->ends_with(":0") ? HostPart(*named) + PortPart(server_->address()) : *named;
   registrations_ = std::make_unique<chaincode::Registrations>(environment_, *server_);
   environment_.log.Info("chaincodes that builders start connect to {}", setup.address);
+  if (!configuration_.tls.enabled && !is_development() && !IsThisMachineOnly(wanted)) {
+    environment_.log.Warn(
+        "without peer.tls any program that reaches {} can register in the place of a chaincode that is being started: "
+        "enable TLS, or set peer.chaincodeListenAddress to 127.0.0.1{}",
+        wanted, PortPart(wanted));
+  }
   return setup;
 }
 

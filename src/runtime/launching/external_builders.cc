@@ -16,8 +16,6 @@ using base::Result;
 namespace {
 
 constexpr char kUnfinished[] = "/unfinished";
-// Fabric's sample configuration names it; what it does is part of the peer (chaincode/connection.h).
-constexpr char kServiceBuilder[] = "ccaas_builder";
 
 }  // namespace
 

@@ -35,6 +35,7 @@ class ExternalBuilders {
                      std::move_only_function<void(base::Result<bool>)> built);
   // Finds what an earlier Build has made of a package. kNotFound if there is nothing.
   base::Handle Find(const std::string& package_id, std::move_only_function<void(base::Result<BuiltPackage>)> found);
+  const std::string& folder() const { return folder_; }
 
  private:
   base::Environment environment_;

@@ -20,6 +20,8 @@ namespace {
 
 constexpr base::Duration kLongestBuild = std::chrono::hours(1);
 constexpr std::size_t kLastLines = 10;
+constexpr std::uint32_t kProgramLines = 50'000;
+constexpr base::Duration kProgramPeriod = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -34,6 +36,17 @@ base::Program ProgramOf(const ExternalBuilder& builder, const std::string& progr
 
 bool HasProgram(const ExternalBuilder& builder, const std::string& program) {
   return access(ProgramOf(builder, program, {}).path.c_str(), X_OK) == 0;
+}
+
+base::Processes::Said LogProgram(const base::Executor& executor, base::Logger log) {
+  // Copies of the function share the limit.
+  return [log = std::move(log),
+          limit = std::make_shared<base::LogLimit>(executor, kProgramLines, kProgramPeriod)](std::string_view line) {
+    std::uint64_t left_out = 0;
+    if (!limit->Allow(&left_out)) return;
+    if (left_out > 0) log.Warn("{} lines of this program were left out", left_out);
+    log.Audit("{}", line);
+  };
 }
 
 PackageBuild::PackageBuild(const base::Environment& environment, base::Processes& processes,
@@ -69,8 +82,8 @@ void PackageBuild::Run(const ExternalBuilder& builder, const char* program, std:
   last_lines_.clear();
   running_ = processes_.Start(
       ProgramOf(builder, program, std::move(arguments)),
-      [this, log = environment_.log.Named(builder.name)](std::string_view line) {
-        log.Info("{}", line);
+      [this, log = LogProgram(environment_.executor, environment_.log.Named(builder.name))](std::string_view line) {
+        log(line);
         last_lines_.emplace_back(line);
         if (last_lines_.size() > kLastLines) last_lines_.pop_front();
       },
@@ -118,7 +131,7 @@ void PackageBuild::Keep(const ExternalBuilder& builder) {
       });
 }
 
-// Logs the builder's last lines, since the log may have dropped many of its earlier ones.
+// The last lines are repeated for a log that shows warnings only.
 void PackageBuild::Fail(const ExternalBuilder& builder, std::string message) {
   environment_.log.Warn("builder '{}' could not build {}, its last lines: {}", builder.name, package_->id,
                         fmt::join(last_lines_, " | "));

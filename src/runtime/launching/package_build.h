@@ -22,6 +22,8 @@ namespace grapevine::runtime {
 base::Program ProgramOf(const config::ExternalBuilder& builder, const std::string& program,
                         std::vector<std::string> arguments);
 bool HasProgram(const config::ExternalBuilder& builder, const std::string& program);
+// Writes the lines of one program to `log`. The organisation's own programs may say far more than remote parties.
+base::Processes::Said LogProgram(const base::Executor& executor, base::Logger log);
 
 struct BuildPlace {
   BuildScratch scratch;  // does not exist yet

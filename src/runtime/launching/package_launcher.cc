@@ -19,15 +19,47 @@ struct ParsedPackage {
   Result<Connection> connection;  // set if it is a service
 };
 
-Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values) {
+// Fabric's words alone make people look for Docker.
+Result<Connection> FindConnection(const Package& package, const std::string& values) {
+  auto connection = chaincode::ConnectionOf(package, values);
+  if (connection || chaincode::IsService(package)) return connection;
+  return base::Fail(ErrorCode::kInvalid,
+                    "{}: no builder of chaincode.externalBuilders takes this package of type '{}', and only the type "
+                    "'ccaas' needs none",
+                    connection.error().message, package.metadata.type);
+}
+
+// If `values` do not fill the places any more, the connection that was kept at the installation counts.
+Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values, const std::string& folder) {
   auto package = chaincode::ParsePackage(bytes);
   if (!package) return std::unexpected(package.error());
-  auto connection = chaincode::ConnectionOf(*package, values);
+  auto connection = FindConnection(*package, values);
+  if (!connection) {
+    const auto kept = FindBuild(folder, package->id);
+    if (kept && kept->builder == kServiceBuilder && kept->connection) {
+      connection = chaincode::ParseConnection(*kept->connection, {});
+    }
+  }
   return ParsedPackage{.package = std::make_shared<const Package>(std::move(*package)),
                        .connection = std::move(connection)};
 }
 
 }  // namespace
+
+chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder) {
+  return [&workers, values = std::move(values), folder = std::move(folder)](
+             const std::shared_ptr<const Package>& package, chaincode::Built built) {
+    return workers.Run(
+        base::WorkKind::kDisk,
+        [package, values, folder]() -> Result<void> {
+          const auto connection = FindConnection(*package, values);
+          if (!connection) return std::unexpected(connection.error());
+          if (chaincode::ConnectionOf(*package, {})) return {};  // it has no places
+          return KeepConnection(folder, package->id, chaincode::FormatConnection(*connection));
+        },
+        std::move(built));
+  };
+}
 
 chaincode::Build BuildWith(ExternalBuilders& builders, chaincode::Build others) {
   return
@@ -56,6 +88,7 @@ struct PackageLauncher::Attempt {
 };
 
 base::Handle PackageLauncher::Launch(const std::string& package_id, Launched launched) {
+  services_.erase(package_id);  // until it is found to be one again
   auto attempt = std::make_unique<Attempt>(package_id, std::move(launched));
   attempt->pending = parts_.builders.Find(package_id, [this, &attempt = *attempt](Result<BuiltPackage> built) {
     built ? Start(attempt, std::move(*built)) : Read(attempt, std::move(built.error()));
@@ -75,23 +108,27 @@ void PackageLauncher::Start(Attempt& attempt, BuiltPackage built) {
 
 void PackageLauncher::Dial(Attempt& attempt, const Result<Connection>& connection) {
   if (!connection) return attempt.End(std::unexpected(connection.error()));
+  services_.insert(attempt.id);
   attempt.pending = parts_.services.Dial(
       *connection, [&attempt](Result<std::unique_ptr<base::Stream>> stream) { attempt.End(std::move(stream)); });
 }
 
 void PackageLauncher::Read(Attempt& attempt, base::Error reason) {
-  attempt.pending = parts_.packages.Read(attempt.id, [this, &attempt,
-                                                      reason = std::move(reason)](Result<std::string> bytes) {
-    if (!bytes) return attempt.End(std::unexpected(bytes.error()));
-    attempt.pending = environment_.workers.Run(
-        base::WorkKind::kVerify, [bytes = std::move(*bytes), values = parts_.values] { return Parse(bytes, values); },
-        [this, &attempt, reason](Result<ParsedPackage> parsed) {
-          if (!parsed) return attempt.End(std::unexpected(parsed.error()));
-          if (parsed->connection) return Dial(attempt, parsed->connection);
-          const bool is_known = reason.code != ErrorCode::kNotFound;  // its builder is no longer there
-          Build(attempt, std::move(parsed->package), is_known ? reason : parsed->connection.error());
-        });
-  });
+  attempt.pending =
+      parts_.packages.Read(attempt.id, [this, &attempt, reason = std::move(reason)](Result<std::string> bytes) {
+        if (!bytes) return attempt.End(std::unexpected(bytes.error()));
+        attempt.pending = environment_.workers.Run(
+            base::WorkKind::kDisk,
+            [bytes = std::move(*bytes), values = parts_.values, folder = parts_.builders.folder()] {
+              return Parse(bytes, values, folder);
+            },
+            [this, &attempt, reason](Result<ParsedPackage> parsed) {
+              if (!parsed) return attempt.End(std::unexpected(parsed.error()));
+              if (parsed->connection) return Dial(attempt, parsed->connection);
+              const bool is_known = reason.code != ErrorCode::kNotFound;  // its builder is no longer there
+              Build(attempt, std::move(parsed->package), is_known ? reason : parsed->connection.error());
+            });
+      });
 }
 
 void PackageLauncher::Build(Attempt& attempt, std::shared_ptr<const Package> package, base::Error reason) {

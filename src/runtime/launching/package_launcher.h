@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "base/environment.h"
@@ -18,6 +19,9 @@
 
 namespace grapevine::runtime {
 
+// Accepts services as chaincode::BuildServices does, and keeps in `folder`, that of the builders, what `values` have
+// filled in.
+chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder);
 // Asks the builders first; `others` gets what none of them takes. `builders` must outlive it.
 chaincode::Build BuildWith(ExternalBuilders& builders, chaincode::Build others);
 
@@ -37,6 +41,7 @@ class PackageLauncher final : public chaincode::Launcher {
       : environment_(environment), parts_(std::move(parts)) {}
 
   base::Handle Launch(const std::string& package_id, Launched launched) override;
+  bool IsService(const std::string& package_id) const override { return services_.contains(package_id); }
 
  private:
   struct Attempt;
@@ -55,6 +60,7 @@ class PackageLauncher final : public chaincode::Launcher {
   base::Environment environment_;
   Parts parts_;
   std::map<std::string, Building> buildings_;  // by package id
+  std::set<std::string> services_;             // the packages whose last launch has dialled
 };
 
 }  // namespace grapevine::runtime

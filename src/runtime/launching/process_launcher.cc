@@ -1,5 +1,6 @@
 #include "runtime/launching/process_launcher.h"
 
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
@@ -12,6 +13,13 @@ namespace grapevine::runtime {
 
 using base::ErrorCode;
 using base::Result;
+
+namespace {
+
+// A process that has closed its stream gets this long to say its last words and to exit.
+constexpr base::Duration kExitPatience = std::chrono::milliseconds(500);
+
+}  // namespace
 
 // The caller that waits for the chaincode owns this, and may destroy it in End.
 struct ProcessLauncher::Attempt {
@@ -72,22 +80,29 @@ base::Handle ProcessLauncher::Launch(BuiltPackage package, chaincode::Launcher::
 
 void ProcessLauncher::Start(const std::shared_ptr<Attempt>& attempt, const std::string& run_folder) {
   const BuiltPackage& package = attempt->package;
+  // The stream owns the process from the registration on, so that it outlives every event of the process.
+  const auto registered = std::make_shared<chaincode::HeldStream*>(nullptr);
   attempt->registration = registrations_.Expect(
-      package.id, attempt->certificate, [this, attempt = attempt.get()](std::unique_ptr<chaincode::HeldStream> stream) {
+      package.id, attempt->certificate,
+      [this, registered, attempt = attempt.get()](std::unique_ptr<chaincode::HeldStream> stream) {
+        *registered = stream.get();
         stream->Hold(std::move(attempt->process));
+        stream->AwaitExplanation(kExitPatience);
         stream->LeaveTo(
             lifetime_.Guard([this](std::unique_ptr<base::Stream> left) { farewells_.Await(std::move(left)); }));
         attempt->End(std::move(stream));
       });
+  const std::string label = package.id.substr(0, package.id.rfind(':'));
   attempt->process = processes_.Start(
       ProgramOf(package.builder, "run", {package.build.folder + "/bld", run_folder}),
-      [log = environment_.log.Named(package.builder.name)](std::string_view line) { log.Info("{}", line); },
-      [weak = std::weak_ptr(attempt), builder = package.builder.name](const Result<void>& ended) {
+      LogProgram(environment_.executor, environment_.log.Named(package.builder.name).Named(label)),
+      [registered, weak = std::weak_ptr(attempt), builder = package.builder.name](const Result<void>& ended) {
+        const std::string how = ended ? "exit status 0" : ended.error().message;
+        if (*registered != nullptr) return (*registered)->ExplainEnd("its process has ended: " + how);
         const auto waiting = weak.lock();
-        if (waiting == nullptr || waiting->launched == nullptr) return;  // its stream counts
+        if (waiting == nullptr || waiting->launched == nullptr) return;
         waiting->End(base::Fail(ErrorCode::kUnavailable,
-                                "what builder '{}' runs has ended before the chaincode registered: {}", builder,
-                                ended ? "exit status 0" : ended.error().message));
+                                "what builder '{}' runs has ended before the chaincode registered: {}", builder, how));
       });
 }
 

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/characters.h"
 #include "base/utc_time.h"
 
 namespace grapevine::runtime {
@@ -45,15 +46,18 @@ const char* LowerName(LogLevel level) {
 
 // Neither line feeds nor terminal sequences of a text reach the reader of the log. JSON's escapes, for both formats.
 void AppendEscaped(std::string& output, std::string_view text, bool json) {
-  for (const char c : text) {
-    const auto code = static_cast<unsigned char>(c);
-    if (c == '\n') {
+  while (!text.empty()) {
+    const std::string_view before = text;
+    const auto character = base::TakeCharacter(text);
+    if (!character) {
+      output += "\\ufffd";
+    } else if (character == U'\n') {
       output += "\\n";
-    } else if (code < 0x20 || code == 0x7f) {
-      output += fmt::format("\\u{:04x}", code);
+    } else if (base::IsControl(*character)) {
+      output += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(*character));
     } else {
-      if (json && (c == '"' || c == '\\')) output += '\\';
-      output += c;
+      if (json && (character == U'"' || character == U'\\')) output += '\\';
+      output += before.substr(0, before.size() - text.size());
     }
   }
 }

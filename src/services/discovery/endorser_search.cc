@@ -6,6 +6,7 @@
 #include <array>
 
 #include "discovery/protocol.pb.h"
+#include "services/discovery/unmet_policy.h"
 
 namespace grapevine::services {
 
@@ -65,8 +66,10 @@ base::Result<Combinations> FindCombinations(const EndorsementTerms& terms, const
   EndorserGroups groups(config.msp_manager(), std::move(identities));
   found.layouts = FindLayouts(terms.endorsers, groups, limits, random);
   if (found.layouts.empty()) {
-    return base::Fail(base::ErrorCode::kNotFound, "{} of {} peers have {} and may read its private data",
-                      found.endorsers.size(), candidates.size(), ListChaincodes(terms.chaincodes));
+    return base::Fail(base::ErrorCode::kNotFound, "{} of {} peers have {}{}; {}", found.endorsers.size(),
+                      candidates.size(), ListChaincodes(terms.chaincodes),
+                      terms.readers.empty() ? "" : " and may read its private data",
+                      ExplainUnmetPolicies(terms.endorsers, config.msp_manager(), groups));
   }
   for (const Layout& layout : found.layouts) {
     for (const EndorserGroups::Group group : layout) {

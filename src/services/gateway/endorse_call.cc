@@ -7,8 +7,10 @@
 #include <numeric>
 #include <utility>
 
+#include "endorsement/proposal_log.h"
 #include "gateway/gateway.pb.h"
 #include "services/gateway/endorsement_needs.h"
+#include "services/gateway/payload_difference.h"
 #include "services/gateway/peer_choice.h"
 #include "services/gateway/prepared_transaction.h"
 #include "services/gateway/relayed_call.h"
@@ -17,6 +19,7 @@ namespace grapevine::services {
 
 using base::Result;
 using base::StatusCode;
+using endorsement::LoggedProposal;
 
 void EndorseCall::Start() {
   const std::string& own = context_.identity.msp->id();
@@ -168,10 +171,15 @@ void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
   const Member& peer = endorsers_[endorser];
   if (answer.status.code == StatusCode::kUnimplemented && can_pass_on_ && endorsements_.empty()) return PassOn();
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
-  if (base::Status failure = Check(answer); failure.ok()) {
+  if (base::Status failure = Check(peer, answer); failure.ok()) {
     endorsements_[AddressOf(peer)] = std::move(*answer.response.mutable_endorsement());
     plan_->Endorsed(endorser);
   } else {
+    // The own endorser has logged its failure, and Check a mismatch.
+    if (!peer.is_self && !answer.response.has_endorsement()) {
+      Log().Warn("{} of {} has not endorsed {}: {}", peer.endpoint, peer.organization,
+                 LoggedProposal{request_.signed_proposal}, endorsement::ShortenForLog(failure.message));
+    }
     failures_.push_back(FailureOf(peer, std::move(failure)));
     failed_.insert(AddressOf(peer));
     plan_->Failed(endorser);
@@ -179,7 +187,7 @@ void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
   Continue();
 }
 
-base::Status EndorseCall::Check(EndorserAnswer& answer) {
+base::Status EndorseCall::Check(const Member& peer, EndorserAnswer& answer) {
   const auto fail = [](std::string reason) {
     return base::Status{.code = StatusCode::kAborted, .message = std::move(reason), .details = {}};
   };
@@ -189,7 +197,10 @@ base::Status EndorseCall::Check(EndorserAnswer& answer) {
   if (payload_.empty()) {
     payload_ = std::move(*response.mutable_payload());
     interest_ = std::move(*response.mutable_interest());
+    first_endorser_ = peer.endpoint;
   } else if (payload_ != response.payload()) {
+    Log().Warn("ProposalResponsePayloads do not match between {} and {} for {}: {}", first_endorser_, peer.endpoint,
+               LoggedProposal{request_.signed_proposal}, LoggedDifference{payload_, response.payload()});
     return fail("ProposalResponsePayloads do not match");
   }
   return {};
@@ -206,6 +217,10 @@ void EndorseCall::Finish() {
 }
 
 void EndorseCall::Fail(StatusCode code, std::string message) {
+  if (code != StatusCode::kAborted) {  // else the failures of the endorsers are in the log
+    Log().Warn("found no endorsers for {}: {}", LoggedProposal{request_.signed_proposal},
+               endorsement::ShortenForLog(message));
+  }
   call_.Finish({.status = WithDetails(code, std::move(message), failures_), .response = {}});
 }
 

@@ -44,11 +44,12 @@ class EndorseCall final : public GatewayTask {
   void Ask(std::size_t endorser);
   void TakeAnswer(std::size_t endorser, EndorserAnswer answer);
   // Returns why the answer is no endorsement of the transaction; OK if it is one.
-  base::Status Check(EndorserAnswer& answer);
+  base::Status Check(const Member& peer, EndorserAnswer& answer);
   void Finish();
   void Fail(base::StatusCode code, std::string message);
 
   std::vector<Standing> Standings() const;
+  base::Logger Log() const { return context_.environment.log.Named("gateway"); }
   bool is_first() const { return request_.organizations.empty() && config_ == nullptr; }
 
   GatewayContext& context_;
@@ -62,6 +63,7 @@ class EndorseCall final : public GatewayTask {
   std::map<std::size_t, std::unique_ptr<EndorserQuestion>> asked_;
   protos::ChaincodeInterest interest_;  // the first answer's interest
   std::string payload_;                 // the first answer's payload: all must endorse the same
+  base::Endpoint first_endorser_;
   std::map<PeerAddress, protos::Endorsement> endorsements_;
   std::set<PeerAddress> failed_;
   std::vector<PeerFailure> failures_;

@@ -75,7 +75,9 @@ class Gateway::Impl {
           std::string caller = delivery::ClientOf(stream->peer(), context_.config.mutual_tls);
           const auto start = [this, &limit, begin](GatewayCall& call) {
             if (stopped_) return call.Fail(StatusCode::kUnavailable, "the peer stops");
-            if (call.Enter(limit)) begin(call);
+            if (call.Enter(limit)) return begin(call);
+            context_.environment.log.Named("gateway").Warn(
+                "refused a call: too many at a time (peer.limits.concurrency.gatewayService, or too many that wait)");
           };
           calls_.emplace(id, std::make_unique<GatewayCall>(
                                  context_.environment.executor, std::move(stream), std::move(caller),

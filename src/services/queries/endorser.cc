@@ -6,6 +6,7 @@
 
 #include "delivery/client_name.h"
 #include "endorsement/proposal.h"
+#include "endorsement/proposal_log.h"
 
 namespace grapevine::services {
 
@@ -29,6 +30,7 @@ std::unique_ptr<endorsement::Endorser> MakeQueryEndorser(const base::Environment
 ProposalService::ProposalService(const base::Environment& environment, base::Server& server, EndorserIdentity identity,
                                  EndorserConfig config, endorsement::Endorser* chaincodes, ChannelControl* control)
     : executor_(environment.executor),
+      log_(environment.log),
       config_(config),
       control_(control),
       metrics_(environment.metrics),
@@ -42,6 +44,8 @@ ProposalService::ProposalService(const base::Environment& environment, base::Ser
 void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
   auto place = places_.Take(delivery::ClientOf(call->peer(), config_.mutual_tls), call->peer().root_authority);
   if (!place) {
+    endorsement::LogRefusal(log_, call->request(),
+                            "too many proposals at a time (peer.limits.concurrency.endorserService)");
     return call->Respond(
         RefusalWith(base::StatusCode::kResourceExhausted,
                     fmt::format("too many requests for /protos.Endorser, exceeding concurrency limit ({}), "
@@ -69,6 +73,7 @@ base::Handle ProposalService::Answer(base::Bytes signed_proposal,
   } else {
     return endorser_.Process(std::move(signed_proposal), std::move(done));
   }
+  endorsement::LogRefusal(log_, signed_proposal, refusal.status.message);
   return executor_.After(
       {}, [done = std::move(done), refusal = std::move(refusal)]() mutable { done(std::move(refusal)); });
 }

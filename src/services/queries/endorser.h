@@ -71,6 +71,7 @@ class ProposalService final : public LocalQueries {
   void Serve(std::unique_ptr<base::UnaryCall> call);
 
   base::Executor& executor_;
+  const base::Logger log_;
   const EndorserConfig config_;
   ChannelControl* const control_;
   const endorsement::EndorserMetrics metrics_;

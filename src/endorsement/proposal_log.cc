@@ -1,0 +1,55 @@
+#include "endorsement/proposal_log.h"
+
+#include "endorsement/proposal.h"
+#include "msp/certificate.h"
+#include "msp/serialized_identity.h"
+
+namespace grapevine::endorsement {
+
+namespace {
+
+constexpr char kEndorserLogger[] = "endorser";
+constexpr std::size_t kMaxLoggedName = 250;
+
+std::string DescribeCreator(base::ByteView creator) {
+  constexpr char kUnreadable[] = "an unreadable identity";
+  if (creator.size() > msp::kMaxIdentitySize) return kUnreadable;
+  const auto identity = msp::ParseSerializedIdentity(creator);
+  if (!identity) return kUnreadable;
+  const std::string organization = ShortenForLog(identity->msp_id, kMaxLoggedName);
+  const auto certificate = msp::Certificate::FromPem(identity->id_bytes);
+  if (!certificate) return fmt::format("{} of '{}'", kUnreadable, organization);
+  return fmt::format("'{}' of '{}' (serial {})", ShortenForLog((*certificate)->subject_text(), kMaxLoggedName),
+                     organization, ShortenForLog((*certificate)->serial(), kMaxLoggedName));
+}
+
+}  // namespace
+
+std::string ShortenForLog(std::string_view text, std::size_t max_bytes) {
+  if (text.size() <= max_bytes) return std::string(text);
+  return fmt::format("{}... ({} bytes)", text.substr(0, max_bytes), text.size());
+}
+
+std::string DescribeProposal(base::ByteView signed_proposal) {
+  const ProposalTarget target = TargetOf(signed_proposal);
+  return fmt::format("proposal [{}] for chaincode '{}' in channel '{}' by {}",
+                     ShortenForLog(TransactionIdOf(signed_proposal), kMaxLoggedName),
+                     ShortenForLog(target.chaincode, kMaxLoggedName), ShortenForLog(target.channel, kMaxLoggedName),
+                     DescribeCreator(target.creator));
+}
+
+void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason) {
+  log.Named(kEndorserLogger).Warn("refused {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
+}
+
+void LogFailure(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason) {
+  log.Named(kEndorserLogger).Warn("failed to endorse {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
+}
+
+void LogChaincodeError(const base::Logger& log, base::ByteView signed_proposal, int status, std::string_view message) {
+  log.Named(kEndorserLogger)
+      .Info("the chaincode answered {} with status {}: {}", LoggedProposal{signed_proposal}, status,
+            ShortenForLog(message));
+}
+
+}  // namespace grapevine::endorsement

@@ -1,0 +1,42 @@
+// What the log says about proposals that are not endorsed.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/log.h"
+
+namespace grapevine::endorsement {
+
+// Names the transaction, channel, chaincode and creator that a serialised protos.SignedProposal claims. The bytes may
+// be anything, and the length of the text is bounded.
+std::string DescribeProposal(base::ByteView signed_proposal);
+
+// An argument for a log line. The proposal is taken apart only if the line is written.
+struct LoggedProposal {
+  base::ByteView signed_proposal;
+};
+
+// Each function writes one line with the logger `endorser` below `log`. The log rations each kind of line by itself.
+// The peer has not run the proposal.
+void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason);
+// The peer has accepted the proposal and could not finish it.
+void LogFailure(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason);
+// The chaincode has answered with an error status, which is part of its normal work.
+void LogChaincodeError(const base::Logger& log, base::ByteView signed_proposal, int status, std::string_view message);
+
+// Cuts a text that a remote party wrote to a length that suits a log line.
+std::string ShortenForLog(std::string_view text, std::size_t max_bytes = 1000);
+
+}  // namespace grapevine::endorsement
+
+template <>
+struct fmt::formatter<grapevine::endorsement::LoggedProposal> : fmt::formatter<std::string> {
+  auto format(const grapevine::endorsement::LoggedProposal& proposal, fmt::format_context& context) const {
+    return fmt::formatter<std::string>::format(grapevine::endorsement::DescribeProposal(proposal.signed_proposal),
+                                               context);
+  }
+};

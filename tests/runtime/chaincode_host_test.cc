@@ -1,0 +1,137 @@
+// Packages and the port for chaincodes as a peer sets them up, with real files and sockets.
+#include "runtime/launching/chaincode_host.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "chaincode/archives.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/worker_pool.h"
+#include "support/kept_log.h"
+
+namespace grapevine::runtime {
+namespace {
+
+using ::testing::HasSubstr;
+
+class ChaincodeHostTest : public ::testing::Test {
+ protected:
+  ChaincodeHostTest() {
+    std::filesystem::remove_all(folder_);
+    configuration_.data_folder = folder_;
+    configuration_.address = "127.0.0.1:7051";
+    configuration_.listen_address = "0.0.0.0:7051";
+  }
+  ~ChaincodeHostTest() override { std::filesystem::remove_all(folder_); }
+
+  void Start() {
+    host_.reset();
+    host_ = ChaincodeHost::Open({loop_, workers_, random_, metrics_, log_.logger()}, {loop_, workers_, files_},
+                                configuration_)
+                .value();
+    ASSERT_TRUE(host_->Start());
+  }
+  // Returns the package's id, or what is wrong.
+  std::string Install(const std::string& package) {
+    std::string result;
+    const base::Handle installing = host_->packages().Install(
+        base::Bytes(package), [&](const base::Result<std::string>& id) { result = id ? *id : id.error().message; });
+    EXPECT_TRUE(loop_.RunUntil([&] { return !result.empty(); }, std::chrono::minutes(1)));
+    return result;
+  }
+  std::string Launch(const std::string& id) {
+    std::string result;
+    const base::Handle launching =
+        host_->launcher().Launch(id, [&](const auto& stream) { result = stream ? "dialled" : stream.error().message; });
+    EXPECT_TRUE(loop_.RunUntil([&] { return !result.empty(); }, std::chrono::minutes(1)));
+    return result;
+  }
+  void AddBuilder(const std::string& build) {
+    std::filesystem::create_directories(folder_ / "builder/bin");
+    for (const char* program : {"detect", "build", "run"}) {
+      std::ofstream(folder_ / "builder/bin" / program) << "#!/bin/sh\n"
+                                                       << (program == std::string("build") ? build : "");
+      std::filesystem::permissions(folder_ / "builder/bin" / program, std::filesystem::perms::owner_all);
+    }
+    configuration_.chaincode.builders = {{.name = "any", .path = folder_ / "builder", .variables = {}}};
+    configuration_.chaincode.listen_address = "127.0.0.1:0";
+  }
+  static std::string PackageOfType(const std::string& type, const std::string& source = {}) {
+    using chaincode::testing::MakeArchive;
+    return MakeArchive({{.name = "metadata.json", .content = R"({"label": "a", "type": ")" + type + "\"}"},
+                        {.name = "code.tar.gz", .content = MakeArchive({{.name = "source", .content = source}})}});
+  }
+
+  const std::filesystem::path folder_ = std::filesystem::path(::testing::TempDir()) / "chaincode_host_test";
+  grapevine::testing::KeptLog log_;
+  PosixFileSystem files_;
+  EventLoop loop_;
+  WorkerPool workers_{loop_, 1};
+  base::Random random_{1};
+  base::Metrics metrics_;
+  config::Configuration configuration_;
+  std::unique_ptr<ChaincodeHost> host_;
+};
+
+TEST_F(ChaincodeHostTest, OnlyThePeersUserCanReadAPackage) {
+  Start();
+  Install(chaincode::testing::MakePackage("a", R"({"address": "a:1"})"));
+  using std::filesystem::perms;
+  EXPECT_EQ(std::filesystem::directory_iterator(folder_ / "lifecycle/chaincodes")->status().permissions(),
+            perms::owner_read | perms::owner_write);
+}
+
+TEST_F(ChaincodeHostTest, WhatWasFilledInAtTheInstallationServesWhenTheVariableIsGoneOrBroken) {
+  const auto service = rpc::GrpcServer::Listen(loop_, {}, nullptr).value();
+  configuration_.chaincode.service_values = R"({"at": ")" + service->address() + "\"}";
+  Start();
+  const std::string id = Install(chaincode::testing::MakePackage("a", R"({"address": "{{.at}}"})"));
+  for (const char* values : {"", "{at:x}"}) {
+    configuration_.chaincode.service_values = values;
+    Start();
+    EXPECT_EQ(Launch(id), "dialled") << values;
+    EXPECT_TRUE(host_->launcher().IsService(id));
+  }
+  configuration_.chaincode.service_values = R"({"at": "no port"})";
+  Start();
+  EXPECT_THAT(Launch(id), HasSubstr("no port"));
+}
+
+TEST_F(ChaincodeHostTest, APackageThatNoBuilderTakesIsRefusedWithItsType) {
+  Start();
+  EXPECT_THAT(Install(PackageOfType("external")),
+              HasSubstr("docker build is disabled: no builder of chaincode.externalBuilders takes this package of type "
+                        "'external'"));
+}
+
+TEST_F(ChaincodeHostTest, ABuilderGetsALargeFileWhole) {
+  AddBuilder("wc -c < \"$1/source\" >&2\n");
+  Start();
+  Install(PackageOfType("golang", std::string(2'500'000, 'x')));
+  EXPECT_THAT(log_.lines, ::testing::Contains("INFO peer.externalbuilder.any: 2500000"));
+}
+
+TEST_F(ChaincodeHostTest, APortThatOtherMachinesReachWithoutTlsIsWarnedOf) {
+  AddBuilder("");
+  Start();
+  EXPECT_THAT(log_.With("WARN"), ::testing::IsEmpty());
+  configuration_.chaincode.listen_address = "0.0.0.0:0";
+  Start();
+  EXPECT_THAT(log_.With("WARN"), ::testing::ElementsAre(HasSubstr("without peer.tls")));
+}
+
+TEST_F(ChaincodeHostTest, DevelopmentModeListensOnThisMachineUnlessTheConfigurationSaysOtherwise) {
+  configuration_.chaincode.mode = config::kDevelopmentMode;
+  EXPECT_EQ(ChaincodeListenAddress(configuration_), "127.0.0.1:7052");
+  configuration_.chaincode.address = "peer:7052";
+  EXPECT_EQ(ChaincodeListenAddress(configuration_), "0.0.0.0:7052");
+  configuration_.chaincode.listen_address = "10.0.0.1:9000";
+  EXPECT_EQ(ChaincodeListenAddress(configuration_), "10.0.0.1:9000");
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
