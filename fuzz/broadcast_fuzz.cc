@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (message->is_config_update()) {
     (void)ordering::Reconfigure(*channel.rules, *message, channel.now, channel.orderer, "nonce");
   } else if (ordering::CheckTransaction(*channel.rules, *message, channel.now, known)) {
-    if (!msp::CheckTransactionIsWellFormed(message->envelope)) std::abort();
+    if (!grapevine::msp::CheckTransactionIsWellFormed(message->envelope)) std::abort();
   }
   return 0;
 }

@@ -60,7 +60,7 @@ OrderingService::OrderingService(const base::Environment& environment, base::Ser
       deliver_(environment, server, config_.deliver),
       broadcast_(server, std::bind_front(&OrderingService::Order, this)) {}
 
-void OrderingService::Join(msp::Block block, Done done) {
+void OrderingService::Join(const msp::Block& block, Done done) {
   environment_.workers
       .Run(
           base::WorkKind::kBlock, [block, config = config_] { return CheckJoin(block, config); },

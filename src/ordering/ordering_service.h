@@ -43,7 +43,7 @@ class OrderingService {
                                                              LedgerFolder folder, OrderingConfig config);
 
   // Begins a channel with a genesis block, or with a later configuration block, before which it has no blocks.
-  void Join(msp::Block block, Done done);
+  void Join(const msp::Block& block, Done done);
   // Ends the streams of the channel and deletes its ledger.
   void Remove(const std::string& channel, Done done);
   // Orders a serialised common.Envelope as Broadcast does.

@@ -173,7 +173,7 @@ base::Handle Participation::ServeBlock(const std::string& channel, std::string_v
 void Participation::Join(const HttpRequest& request, Respond respond) {
   auto upload = UploadOf(request, "config-block");
   if (!upload) return respond(std::move(upload.error()));
-  msp::Block block(std::move(*upload));
+  const msp::Block block(std::move(*upload));
   if (!block.view()) {
     return respond(
         ErrorResponse(400, fmt::format("cannot unmarshal file part config-block into a block: {}", kMalformed)));
@@ -183,7 +183,7 @@ void Participation::Join(const HttpRequest& request, Respond respond) {
                                                   "development and fetches no blocks from others; join with block 0",
                                                   block.view()->header.number)));
   }
-  service_.Join(std::move(block), lifetime_.Guard([this, respond = std::move(respond)](const auto& channel) mutable {
+  service_.Join(block, lifetime_.Guard([this, respond = std::move(respond)](const auto& channel) mutable {
     respond(channel ? Describe(*channel, true) : ErrorResponse(channel.error()));
   }));
 }
