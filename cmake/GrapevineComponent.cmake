@@ -43,6 +43,8 @@ function(grapevine_component name)
     set_target_properties(grapevine_${name} PROPERTIES LINKER_LANGUAGE CXX)
   endif()
   add_library(Grapevine::${name} ALIAS grapevine_${name})
+  set_target_properties(grapevine_${name} PROPERTIES
+    GRAPEVINE_HEADERS "${CMAKE_CURRENT_SOURCE_DIR}/${name};${short_names}/${name}")  # the folders to install
   target_compile_features(grapevine_${name} ${kind} cxx_std_23)
   target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${include_root}>)
   if(NOT PROJECT_IS_TOP_LEVEL)
@@ -81,7 +83,8 @@ function(grapevine_install)
     target_include_directories(grapevine_${name} INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/grapevine>)
     install(TARGETS grapevine_${name} EXPORT GrapevineTargets
             ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
-    install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${name} ${PROJECT_BINARY_DIR}/include/${name}-short/${name}
+    get_target_property(headers grapevine_${name} GRAPEVINE_HEADERS)
+    install(DIRECTORY ${headers}
             DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development FILES_MATCHING PATTERN "*.h")
     list(PREPEND libraries -lgrapevine_${name})
   endforeach()

@@ -32,7 +32,7 @@ build lint -- grapevine_proto  # the compiler's commands as clang understands th
 rooms=()
 for room in build/lint/include/*-room; do rooms+=("-I$room"); done
 for file in "${files[@]}"; do
-  [[ $file == src/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
+  [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
   [ "${1:-}" != --changed ] || has_new_code "$file" || continue
   printf '%s\n' "$file"
 done | xargs -r -P "$(nproc)" -n 1 clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header "${rooms[@]}" \

@@ -32,6 +32,7 @@ grapevine_component(simulation DEPENDS node ordering)
 grapevine_component(testnet DEPENDS wire crypto PRIVATE_LIBRARIES OpenSSL::Crypto)
 grapevine_component(scenario DEPENDS simulation view testnet PRIVATE_LIBRARIES yaml-cpp)
 include(${PROJECT_SOURCE_DIR}/cmake/GrapevineScenarios.cmake)
+add_subdirectory(${PROJECT_SOURCE_DIR}/testing ${PROJECT_BINARY_DIR}/testing)
 
 if(PROJECT_IS_TOP_LEVEL)
   grapevine_component(app DEPENDS runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
@@ -71,5 +72,5 @@ if(PROJECT_IS_TOP_LEVEL)
   install(TARGETS grapevine COMPONENT program)
   grapevine_install(base view wire crypto msp comm gossip membership channel ledger state query validation chaincode
                     follower endorsement services statetransfer privatedata election delivery ordering config node
-                    simulation rpc runtime)
+                    simulation testing rpc runtime)
 endif()

@@ -31,10 +31,6 @@ Adversary::Adversary(World& world, const Authority& authority, const std::string
 
 Adversary::~Adversary() = default;
 
-void Adversary::Send(GossipPeer& to, const wire::Envelope& message) {
-  comm_->Send(message, {{to.endpoint(), to.pki_id()}});
-}
-
 wire::Envelope Adversary::Signed(const wire::Message& message) const {
   const base::Bytes payload = wire::EncodeMessage(message);
   return wire::Envelope::Make(payload, authority_.Sign(identity_, payload));

@@ -1,7 +1,8 @@
 // A hostile member of the simulated world: it has an identity and follows no rule of gossip.
 //
-//   Adversary mallory(network.world(), network.authority(), "mallory", network.authority().Issue("Org2MSP",
-//   "mallory")); mallory.Send(network.peer(0), mallory.Signed(wire::NewMessage(...))); network.RunFor(1s);
+//   Adversary mallory(network.world(), authority, "mallory", authority.Issue("Org2MSP", "mallory"));
+//   mallory.Send(network.peer(0), mallory.Signed(wire::NewMessage(...)));
+//   network.RunFor(1s);
 //   mallory.host().StopReading();
 #pragma once
 
@@ -12,7 +13,7 @@
 #include <vector>
 
 #include "comm/comm.h"
-#include "simulation/gossip_peer.h"
+#include "msp/identity_mapper.h"
 #include "simulation/simulated_crypto.h"
 #include "simulation/world.h"
 
@@ -38,9 +39,17 @@ class Adversary {
   const base::Bytes& identity() const { return identity_; }
   const wire::PkiId& pki_id() const { return pki_id_; }
 
-  void Send(GossipPeer& to, const wire::Envelope& message);
   void Send(const comm::RemotePeer& to, const wire::Envelope& message) { comm_->Send(message, {to}); }
-  void Send(GossipPeer& to, const wire::Message& message) { Send(to, wire::UnsignedEnvelope(message)); }
+  // `to` is a simulated peer, such as a GossipPeer or a NodePeer.
+  template <typename Peer>
+    requires requires(Peer& peer) { peer.pki_id(); }
+  void Send(Peer& to, const wire::Envelope& message) {
+    Send(comm::RemotePeer{to.endpoint(), to.pki_id()}, message);
+  }
+  template <typename Peer>
+  void Send(Peer& to, const wire::Message& message) {
+    Send(to, wire::UnsignedEnvelope(message));
+  }
   // Signed with the own key, whatever the message claims.
   wire::Envelope Signed(const wire::Message& message) const;
   // An alive message of its own, at most as true as its arguments.

@@ -41,7 +41,7 @@ const std::vector<SourceFile>& AllSources() {
   static const std::vector<SourceFile> sources = [] {
     const std::filesystem::path root = testing::SourceFolder();
     std::vector<SourceFile> found;
-    for (const char* folder : {"src", "tests", "bench", "apps", "fuzz", "scripts", "packaging"}) {
+    for (const char* folder : {"src", "testing", "tests", "bench", "apps", "fuzz", "scripts", "packaging"}) {
       if (!std::filesystem::exists(root / folder)) continue;
       for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {
         if (!entry.is_regular_file() || !IsSource(entry.path())) continue;
@@ -70,8 +70,11 @@ const Pages& AllPages() {
 std::string Report(Findings (*check)(std::string_view, std::string_view), std::string_view below) {
   std::string report;
   for (const SourceFile& file : AllSources()) {
-    if (!file.path.starts_with(below)) continue;
-    for (const std::string& finding : check(file.path, file.text)) report += finding + "\n";
+    // The rules for src/simulation hold for testing/simulation, too.
+    const bool is_testing = file.path.starts_with("testing/");
+    const std::string path = is_testing ? "src" + file.path.substr(file.path.find('/')) : file.path;
+    if (!path.starts_with(below)) continue;
+    for (const std::string& finding : check(path, file.text)) report += finding + "\n";
   }
   return report;
 }
