@@ -104,7 +104,7 @@ GRAPEVINE_IFMA std::vector<Affine> ToAffine(std::span<const Jacobian> points) {
     converted[i].x = product;  // holds the product of all z before i until the second loop
     product = Multiply(product, points[i].z);
   }
-  Element inverse = InvertLanes(product);  // of the product of all z up to i
+  Element inverse = InvertLanes(product);  // inverts the product of all z up to i
   for (std::size_t i = points.size(); i-- > 0;) {
     const Element by_z = Multiply(inverse, converted[i].x);
     const Element by_zz = Square(by_z);

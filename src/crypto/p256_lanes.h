@@ -17,7 +17,7 @@ inline constexpr std::size_t kLanes = 8;
 // Tells whether processor and operating system support the instructions.
 bool HasLanes();
 
-// With the table of a point, a multiple of it takes 32 additions and no doubling. It has 256 KiB.
+// A point's table, with which a multiple of it takes 32 additions and no doubling. It has 256 KiB.
 struct Table {
   static constexpr std::size_t kWindows = 32;
   static constexpr std::size_t kEntries = 128;

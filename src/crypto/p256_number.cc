@@ -69,7 +69,7 @@ void InvertAll(std::span<Number> numbers, const Number& modulus) {
     before.push_back(product);
     product = Product(product, number, modulus);
   }
-  Number inverse = InverseOf(product, modulus);  // of the product of the numbers up to i
+  Number inverse = InverseOf(product, modulus);  // inverts the product of the numbers up to i
   for (std::size_t i = numbers.size(); i-- > 0;) {
     const Number number = numbers[i];
     numbers[i] = Product(inverse, before[i], modulus);

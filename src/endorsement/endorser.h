@@ -50,8 +50,8 @@ struct EndorserParts {
 
 // What an endorser needs that runs no chaincodes of applications.
 struct QueryParts {
-  msp::MspPtr msp;             // of the peer's own organisation
-  base::Bytes identity;        // of the peer, serialised
+  msp::MspPtr msp;             // the peer's own organisation
+  base::Bytes identity;        // the peer's serialised identity
   msp::MessageCrypto& crypto;  // signs; borrowed
 };
 

@@ -91,7 +91,7 @@ Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& te
                   base::FormatRfc3339(shown), base::FormatRfc3339(terms.now), Period(terms.time_window)));
 }
 
-// Without `terms` no time is looked at.
+// Decodes the headers. The timestamp is checked only if there are `terms`.
 Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms* terms, Parts& parts) {
   if (auto good = Decode(bytes, parts.signed_proposal, "SignedProposal"); !good) return good;
   const std::string& proposal = parts.signed_proposal.proposal_bytes();

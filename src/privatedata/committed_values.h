@@ -40,7 +40,7 @@ class CommittedValues {
 // remembers the collections that it has looked up.
 class HeldState final : public follower::JudgedBlocks {
  public:
-  // Without `sets` no values are held.
+  // No values are held unless `sets` is given.
   explicit HeldState(follower::JudgedBlocks blocks, std::optional<CommittedReader> sets = std::nullopt)
       : JudgedBlocks(std::move(blocks)), sets_(std::move(sets)) {}
 

@@ -23,7 +23,7 @@ constexpr std::size_t kHashSize = 32;
 // A key of a collection as every peer knows it.
 struct HashedKey {
   std::string key_hash;
-  std::uint64_t block = 0;  // of the transaction that wrote it last
+  std::uint64_t block = 0;  // the block of the transaction that wrote it last
   std::uint64_t transaction = 0;
 };
 

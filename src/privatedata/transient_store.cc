@@ -137,7 +137,7 @@ void TransientStore::Discount(const AgeRecord& record) {
   }
 }
 
-// In a quiet channel the retention in blocks takes months: without this a share that is used up would stay so.
+// Frees room in a share that is used up. The retention in blocks would take months to do so in a quiet channel.
 Result<void> TransientStore::MakeRoom(const AgeRecord& wanted, const wire::PkiId& name, std::uint64_t parts,
                                       const char* kind) {
   const auto account = accounts_.find(name);

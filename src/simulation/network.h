@@ -27,7 +27,7 @@ struct LinkModel {
   base::Duration latency_min = std::chrono::microseconds(200);
   base::Duration latency_max = std::chrono::microseconds(800);  // uniform between the two
   std::uint64_t bytes_per_second = 0;                           // 0: unlimited
-  std::uint32_t loss_per_million = 0;                           // of packets; each loss costs one retransmission
+  std::uint32_t loss_per_million = 0;                           // lost packets; each costs one retransmission
   base::Duration retransmission = std::chrono::milliseconds(200);
 };
 

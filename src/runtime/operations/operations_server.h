@@ -38,7 +38,7 @@ struct OperationsOptions {
   base::Endpoint listen_address = "127.0.0.1:9443";  // port 0: any
   std::optional<OperationsTls> tls;                  // none: plaintext
   OperationsLimits limits;
-  // Without TLS, /logspec and the page are for clients on this machine only, unless this is set.
+  // Opens /logspec and the page to other hosts when there is no TLS. Otherwise they are for this machine only.
   bool trust_all_hosts = false;
 };
 

@@ -31,7 +31,7 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-// With less free space than this, opening for writing is not tried: each attempt reads the whole write-ahead log.
+// The least free space with which opening for writing is tried: each attempt reads the whole write-ahead log.
 constexpr std::uintmax_t kRoomToOpen = 1UL << 20;
 
 // RocksDB's own log file asserts that the disk has room. Failures reach the caller as errors.

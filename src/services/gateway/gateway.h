@@ -42,7 +42,8 @@ struct GatewayConfig {
   base::Duration state_wait = 2s;          // a peer's time to commit what a client here has been told
   // peer.gateway.endorsementTimeout: for one endorser to answer; then another one is asked. Not for this peer itself.
   base::Duration endorsement_timeout = 30s;
-  // For so long after the start, a policy that fails for want of other organisations is UNAVAILABLE: they will be seen.
+  // The time after the start in which a policy that lacks other organisations fails with UNAVAILABLE: they may yet be
+  // seen.
   base::Duration warm_up = 0s;
 };
 

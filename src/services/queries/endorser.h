@@ -25,7 +25,7 @@
 namespace grapevine::services {
 
 struct EndorserConfig {
-  base::Duration time_window = std::chrono::minutes(15);  // of a proposal's timestamp around now; zero: any
+  base::Duration time_window = std::chrono::minutes(15);  // how far a proposal's time may be from now; zero: any
   // More are answered with gRPC's RESOURCE_EXHAUSTED, and no client uses up what all share.
   std::size_t max_calls = 2500;
   bool mutual_tls = true;  // clients are told apart by their certificates, else by their hosts
@@ -33,7 +33,7 @@ struct EndorserConfig {
 
 // The peer that answers.
 struct EndorserIdentity {
-  msp::MspPtr msp;             // whose members may ask what concerns no channel
+  msp::MspPtr msp;             // its members may ask what concerns no channel
   base::Bytes identity;        // serialised
   msp::MessageCrypto& crypto;  // signs; borrowed
   msp::Signer sign = {};       // the same, for endorsements; needed only where chaincodes are executed

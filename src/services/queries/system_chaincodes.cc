@@ -187,7 +187,7 @@ base::Handle SystemChaincodes::ChangeChannels(const endorsement::Proposal& propo
     argument = proposal.input.args(1);
     if (const auto good = change.check(argument); !good) return Refuse(std::move(done), good.error().message);
   }
-  auto wait = std::make_unique<base::Lifetime>();  // of the client: the change goes on without it
+  auto wait = std::make_unique<base::Lifetime>();  // the client's wait: the change goes on without it
   base::Handle job = environment_.workers.Run(
       base::WorkKind::kVerify,
       [own = own_, identity = proposal.request.identity] { return endorsement::CheckAdmin(*own, identity); },
