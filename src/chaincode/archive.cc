@@ -47,8 +47,8 @@ Result<void> CheckGzip(base::ByteView bytes) {
   return {};
 }
 
-Result<std::string> ReadEntry(const ArchiveEntry& entry, const ReadContent& read, std::size_t max_bytes) {
-  auto content = read(max_bytes + 1);
+Result<std::string> ReadEntry(const ArchiveEntry& entry, const ReadContent& take, std::size_t max_bytes) {
+  auto content = take(max_bytes + 1);
   if (!content || content->size() <= max_bytes) return content;
   return Fail(ErrorCode::kInvalid, "'{}' unpacks to more than {} bytes", entry.name, max_bytes);
 }

@@ -55,7 +55,7 @@ struct OrdererBehaviour {
   static constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 
   std::uint64_t withholds_from = kNever;            // no block from this number on
-  std::uint64_t withholds_headers_from = kNever;    // likewise of headers
+  std::uint64_t withholds_headers_from = kNever;    // no headers from this block on
   std::map<std::uint64_t, base::Bytes> lies{};      // by number: what is sent in the place of a block, or of a header
   std::uint64_t drops_after = kNever;               // the stream ends behind this block
   std::optional<delivery::DeliverStatus> status{};  // the answer to every request
