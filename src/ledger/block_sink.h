@@ -39,7 +39,7 @@ class BlockSink {
 
   // Takes a block whose header may say anything: it is checked here. `done` runs once, as an event of
   // its own. Destroying the handle forgets the verdict, not the block.
-  // Of kGossip, for which others wait, any number is verified at once: success says that this very copy is valid under
+  // Other peers wait for a block of kGossip, so any number is verified at once: success says this copy is valid under
   // the configuration in force. It is kept if its number is below limit(), without regard to pending_bytes().
   virtual base::Handle Offer(std::uint64_t number, msp::Block block, BlockOrigin origin, Verdict done) = 0;
 };

@@ -5,7 +5,7 @@
 //   ... build a node from alice.environment(), alice.transport(), alice.server() ...
 //   EXPECT_TRUE(world.scheduler().RunUntil([&] { return connected; }, 10s));
 //
-// The same seed and the same calls give the same run; scheduler().trace_hash() is its fingerprint.
+// Equal seeds and equal calls give the same run; scheduler().trace_hash() is its fingerprint.
 #pragma once
 
 #include <cstdint>

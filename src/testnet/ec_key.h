@@ -1,7 +1,7 @@
 // P-256 keys of test networks: derived from a seed and signing deterministically, so that equal seeds give equal
 // networks, signatures included.
 //
-// For tests and benchmarks only: the seed reveals the keys, and the arithmetic is not constant in time.
+// Use them for tests and benchmarks only: the seed reveals the keys, and the arithmetic is not constant in time.
 #pragma once
 
 #include <cstdint>

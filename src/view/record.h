@@ -113,7 +113,7 @@ class Record {
   void Advance(base::Duration time);
 
   // Returns JSON for the page: everything, or what has changed since an earlier answer, whose "next" is the cursor.
-  // With a cursor of another record, or from before something was thinned out, everything.
+  // A cursor of another record, or from before something was thinned out, gets everything.
   std::string ToJson(std::string_view cursor = {}) const;
 
  private:

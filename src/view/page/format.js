@@ -35,7 +35,7 @@ function shortName(peer) {
   return isOrderer(record.peers[peer]) && record.peers.filter(isOrderer).length === 1 ? 'orderer' : port[1];
 }
 
-// Of two organisations, too.
+// Returns a name that also tells peers of different organisations apart.
 function fullName(peer) {
   const {organization} = record.peers[peer] ?? {};
   return organization ? `${shortName(peer)} (${organization})` : shortName(peer);

@@ -32,7 +32,7 @@ function linesOf(districts, count) {
   return lines.filter((line) => line.share > 0);
 }
 
-// As many lines as give the largest districts.
+// Chooses the number of lines that gives the largest districts.
 function bestLines(districts, width, height) {
   let best = {size: -1, lines: []};
   for (let count = 1; count <= districts.length; count++) {

@@ -60,7 +60,7 @@ function showSummary(moment) {
   });
 }
 
-// Of many channels only one is shown: the list says which ones need a look.
+// Only one channel is shown, so the list says which ones need a look.
 function nameChannels(moment) {
   const options = document.getElementById('channel').options;
   if (options.length < 2) return;
