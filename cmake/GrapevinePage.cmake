@@ -1,5 +1,5 @@
 # The page of the room `view`: its parts become constants of the program. Scripts are one script, in this order.
-set(page_scripts record.js ways.js format.js canvas.js map.js charts.js panels.js time.js main.js)
+set(page_scripts record.js ways.js format.js canvas.js map.js charts.js panels.js time.js transactions.js main.js)
 
 if(NOT CMAKE_SCRIPT_MODE_FILE)
   set(page_folder ${CMAKE_CURRENT_SOURCE_DIR}/view/page)

@@ -17,6 +17,8 @@ install_packages() {
     esac
   done <scripts/packages.txt
   for package in "${wanted[@]}"; do
+    # Many developers have Node.js from elsewhere than Debian.
+    if [ "$package" = npm ] && command -v npm >/dev/null; then continue; fi
     [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
   done
   [ ${#missing[@]} -eq 0 ] && return

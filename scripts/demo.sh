@@ -1,7 +1,20 @@
 #!/usr/bin/env bash
-# One command: installs what is missing, builds and runs the demo. Options go to `grapevine demo`.
+# One command: installs what is missing, builds, lets eight nodes spread a chain, and ends in a development network with
+# the chaincode of examples/assets. On a terminal that network stays until Ctrl-C. With options, which go to
+# `grapevine demo`, only the first part runs.
 . "$(dirname "$0")/common.sh"
-install_packages build libraries demo
+if [ $# -gt 0 ]; then install_packages build libraries demo; else install_packages build libraries demo example; fi
 build demo -- grapevine >&2
+grapevine=$root/build/demo/src/grapevine
 cd "$caller"  # paths in the options are relative to where the user stands
-exec "$root/build/demo/src/grapevine" demo "$@"
+[ $# -eq 0 ] || exec "$grapevine" demo "$@"
+"$grapevine" demo
+
+say "a development network: grapevine dev --chaincode examples/assets"
+network=("$grapevine" dev --port 0 --chaincode "$root/examples/assets")
+if [ -t 0 ] && [ -t 1 ]; then
+  say "in another terminal: $grapevine chaincode invoke assets Create bicycle Tom"
+  exec "${network[@]}"
+fi
+exec "${network[@]}" --run 'set -x
+  grapevine chaincode invoke assets Create bicycle Tom && grapevine chaincode query assets Read bicycle'

@@ -35,7 +35,13 @@ include(${PROJECT_SOURCE_DIR}/cmake/GrapevineScenarios.cmake)
 add_subdirectory(${PROJECT_SOURCE_DIR}/testing ${PROJECT_BINARY_DIR}/testing)
 
 if(PROJECT_IS_TOP_LEVEL)
-  grapevine_component(app DEPENDS runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
+  grapevine_component(app DEPENDS runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
+    PRIVATE_LIBRARIES PkgConfig::ARCHIVE)
+  # The builder of development networks is a text in the program.
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/builder.sh)
+  file(READ app/dev/builder.sh BUILDER_SCRIPT)
+  configure_file(app/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
+  target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
   # Commands share CLI11, which takes longest to compile, and reports share JSON: two units take half the time of four.
   # Each subfolder is a unit of its own.
   grapevine_sources(app app_sources)

@@ -4,10 +4,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "app/chaincode_command.h"
 #include "app/channel_command.h"
 #include "app/command_context.h"
 #include "app/demo/demo_command.h"
 #include "app/demo/replay_orderer_command.h"
+#include "app/dev_command.h"
 #include "app/ledger_command.h"
 #include "app/manual_command.h"
 #include "app/node_command.h"
@@ -34,6 +36,8 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   app.require_subcommand(1);
   app.set_version_flag("--version", "grapevine " + program.version);
   CommandContext context{.version = program.version, .commit = program.commit, .out = out, .err = err};
+  AddDevCommand(app, context);
+  AddChaincodeCommand(app, context);
   AddNodeCommand(app, context);
   AddChannelCommand(app, context);
   AddPeersCommand(app, context);

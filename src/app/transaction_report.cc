@@ -28,15 +28,6 @@ bool Decode(ByteView serialized, Message& message) {
   return message.ParseFromArray(serialized.data(), static_cast<int>(serialized.size()));
 }
 
-// What the chaincode was asked to do; empty if that cannot be told.
-std::string FunctionOf(const validation::Transaction& transaction) {
-  protos::ChaincodeProposalPayload payload;
-  protos::ChaincodeInvocationSpec invocation;
-  if (!Decode(transaction.proposal, payload) || !Decode(payload.input(), invocation)) return {};
-  const auto& arguments = invocation.chaincode_spec().input().args();
-  return arguments.empty() ? std::string() : arguments[0];
-}
-
 void AddInvocation(const validation::Transaction& transaction, json& description) {
   description["endorsers"] = json::array();
   for (const validation::Endorsement& endorsement : transaction.endorsements) {
@@ -49,6 +40,19 @@ void AddInvocation(const validation::Transaction& transaction, json& description
 }
 
 }  // namespace
+
+std::vector<std::string> ArgumentsOf(const validation::Transaction& transaction) {
+  protos::ChaincodeProposalPayload payload;
+  protos::ChaincodeInvocationSpec invocation;
+  if (!Decode(transaction.proposal, payload) || !Decode(payload.input(), invocation)) return {};
+  const auto& arguments = invocation.chaincode_spec().input().args();
+  return {arguments.begin(), arguments.end()};
+}
+
+std::string FunctionOf(const validation::Transaction& transaction) {
+  const std::vector<std::string> arguments = ArgumentsOf(transaction);
+  return arguments.empty() ? std::string() : arguments.front();
+}
 
 json DescribeIdentity(ByteView serialized) {
   const auto identity = msp::ParseSerializedIdentity(serialized);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -20,5 +21,8 @@ base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedBlocks& b
 nlohmann::json DescribeIdentity(base::ByteView serialized);
 // Returns the transaction's timestamp, which its client may set to anything. Empty if it is not a valid time.
 std::string TimeOf(const validation::Transaction& transaction);
+// Returns what the chaincode was called with, the function first; nothing if that cannot be told.
+std::vector<std::string> ArgumentsOf(const validation::Transaction& transaction);
+std::string FunctionOf(const validation::Transaction& transaction);
 
 }  // namespace grapevine::app

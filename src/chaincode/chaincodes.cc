@@ -59,6 +59,18 @@ base::Handle Chaincodes::Retain() {
   }));
 }
 
+void Chaincodes::Relaunch(const std::string& package_id) {
+  auto waiting = std::move(packages_[package_id].waiting);
+  packages_.erase(package_id);
+  failures_.erase(package_id);
+  Launch(package_id);
+  packages_[package_id].waiting = std::move(waiting);
+}
+
+bool Chaincodes::IsBusy(const std::string& package_id) const {
+  return IsRunning(package_id) && packages_.at(package_id).stream->running() > 0;
+}
+
 bool Chaincodes::IsRunning(const std::string& package_id) const {
   const auto found = packages_.find(package_id);
   return found != packages_.end() && found->second.stream != nullptr && found->second.stream->is_ready();

@@ -45,6 +45,11 @@ class Chaincodes {
   void Keep(std::set<std::string> package_ids);
   // No stream is ended for being unused while the handle lives: the caller is about to name the packages anew.
   base::Handle Retain();
+  // Ends the package's stream, and its process if it has one, and launches it again at once. Invocations that wait for
+  // a launch go on waiting. Precondition: it is not busy.
+  void Relaunch(const std::string& package_id);
+  // Returns whether the package executes an invocation.
+  bool IsBusy(const std::string& package_id) const;
   bool IsRunning(const std::string& package_id) const;
   // Returns why the last launch failed, or what became of the stream since; empty if the chaincode runs or was never
   // launched.

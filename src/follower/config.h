@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <string>
 
 #include "base/executor.h"
 #include "state/block_step.h"
@@ -30,6 +32,8 @@ struct FollowerConfig {
   base::Duration last_retry = std::chrono::seconds(30);
   // A follower that is at most this many blocks behind the ledger counts as up to date.
   std::uint64_t near_blocks = 20;
+  // Optional: returns the height of an ordering service in the same process. Endorsements then wait for all its blocks.
+  std::function<std::uint64_t(const std::string& channel)> ordered_height = {};
 };
 
 }  // namespace grapevine::follower

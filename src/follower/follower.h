@@ -99,6 +99,10 @@ class Follower {
   }
   // Returns the blocks that are judged now, for jobs that read on their own.
   JudgedBlocks blocks() const { return {ledger_.reader(), state_, chain_.height, ledger_.first_block()}; }
+  // Returns the height of the ledger, or that of the ordering service if it is known and greater.
+  std::uint64_t known_height() const {
+    return std::max(ledger_.height(), config_.ordered_height ? config_.ordered_height(channel_) : 0);
+  }
   const ledger::Ledger& ledger() const { return ledger_; }
   const base::Environment& environment() const { return environment_; }
 

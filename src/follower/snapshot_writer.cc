@@ -6,15 +6,14 @@
 #include <utility>
 #include <vector>
 
-#include "base/base64.h"
 #include "follower/collection_history.h"
 #include "follower/snapshot_files.h"
+#include "follower/snapshot_state_writer.h"
 #include "ledger/block.h"
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
 #include "query/value.h"
 #include "state/state_keys.h"
-#include "wire/field_writer.h"
 
 namespace grapevine::follower {
 
@@ -26,56 +25,6 @@ using base::Result;
 namespace {
 
 constexpr ByteView kHashedMark = "$$h";  // in namespaces of hashed keys, and in no chaincode's name
-
-// Values by namespace, and how many each one has.
-class StatePairWriter {
- public:
-  // `as_text`: keys come in the order of their base64 text, for which those of a namespace are held in memory.
-  StatePairWriter(base::FileSystem& files, const std::string& folder, const std::string& name, bool as_text)
-      : pair_(files, folder, name), as_text_(as_text) {}
-
-  Result<void> Add(ByteView name_space, ByteView key, const state::StoredValue& value) {
-    if (rows_.empty() || rows_.back().first != name_space) {
-      if (auto written = WriteHeld(); !written) return written;
-      rows_.emplace_back(name_space, 0);
-    }
-    ++rows_.back().second;
-    std::string version;
-    ledger::AppendOrderPreserving(version, value.version.block);
-    ledger::AppendOrderPreserving(version, value.version.transaction);
-    std::string record =
-        wire::FieldWriter().Bytes(1, key).Bytes(2, value.value).Bytes(3, value.metadata).Bytes(4, version).Take();
-    if (!as_text_) return pair_.Add(record);
-    held_.emplace(base::EncodeBase64(key), std::move(record));
-    return {};
-  }
-
-  Result<void> Finish(std::map<std::string, std::string>& hashes) {
-    if (auto written = WriteHeld(); !written) return written;
-    std::string metadata;
-    ledger::AppendVarint(metadata, rows_.size());
-    for (const auto& [name_space, count] : rows_) {
-      ledger::AppendVarint(metadata, name_space.size());
-      metadata += name_space;
-      ledger::AppendVarint(metadata, count);
-    }
-    return pair_.Finish(metadata, hashes);
-  }
-
- private:
-  Result<void> WriteHeld() {
-    for (const auto& [text, record] : held_) {
-      if (auto added = pair_.Add(record); !added) return added;
-    }
-    held_.clear();
-    return {};
-  }
-
-  SnapshotPairWriter pair_;
-  bool as_text_;
-  std::map<std::string, std::string> held_;
-  std::vector<std::pair<std::string, std::uint64_t>> rows_;
-};
 
 Result<void> FinishCounted(SnapshotPairWriter& pair, std::uint64_t count, std::map<std::string, std::string>& hashes) {
   std::string metadata;

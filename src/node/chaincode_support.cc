@@ -120,13 +120,19 @@ void ChaincodeSupport::Found(const std::string& channel, Result<Invocable> invoc
   if (served.invocable == *invocable) return;
   LogChanges(environment_.log, channel, served.invocable.value_or(Invocable()), *invocable);
   served.invocable = std::move(*invocable);
+  KeepPackages();
+  Advertise(channel);
+}
+
+void ChaincodeSupport::Advertise(const std::string& channel) const {
+  const Invocable* const invocable = Find(channel);
+  if (invocable == nullptr || !channels_.at(channel).advertise) return;
   std::vector<wire::Chaincode> chaincodes;
-  for (const auto& [name, chaincode] : *served.invocable) {
+  for (const auto& [name, chaincode] : *invocable) {
     chaincodes.push_back({.name = name, .version = std::to_string(chaincode.sequence), .metadata = {}});
   }
   chaincodes.push_back(services::LifecycleOfNode());  // the last one, as Fabric's peers have it
-  KeepPackages();
-  if (served.advertise) served.advertise(std::move(chaincodes));
+  channels_.at(channel).advertise(std::move(chaincodes));
 }
 
 void ChaincodeSupport::KeepPackages() {

@@ -66,6 +66,8 @@ class ChaincodeSupport {
   using Invocable = std::map<std::string, endorsement::InvocableChaincode>;  // by name
   // What can be executed in a channel; null if that is not known yet.
   const Invocable* Find(const std::string& channel) const;
+  // Tells the other peers at once what can be executed in a channel, if that is known.
+  void Advertise(const std::string& channel) const;
   // The running ones, and why others do not run.
   const chaincode::Chaincodes& chaincodes() const { return chaincodes_; }
 

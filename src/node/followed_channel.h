@@ -38,9 +38,9 @@ class FollowedChannel : public follower::JudgedChannel {
  private:
   bool is_rebuilt() const { return follower_.height() < JudgedChannel::height(); }
   std::optional<std::uint64_t> CurrentHeight() const {
-    const std::uint64_t stored = follower_.ledger().height();
-    const bool is_near = follower_.height() >= stored || follower_.status().state == follower::FollowerState::kCurrent;
-    return is_near && !is_rebuilt() ? std::optional(stored) : std::nullopt;
+    const std::uint64_t known = follower_.known_height();
+    const bool is_near = follower_.height() >= known || follower_.status().state == follower::FollowerState::kCurrent;
+    return is_near && !is_rebuilt() ? std::optional(known) : std::nullopt;
   }
 
   follower::Follower& follower_;

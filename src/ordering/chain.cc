@@ -73,7 +73,7 @@ void Chain::CheckTransactions() {
           Entry entry = TakeWaiting();
           result ? Accept(std::move(entry)) : Reply(entry, result.error());
         }
-        if (!config_.block_time) CutPending();
+        if (!config_.block_time || (config_.is_hurried && config_.is_hurried())) CutPending();
         is_busy_ = false;
         Continue();
       });

@@ -26,6 +26,8 @@ struct ChainConfig {
   // A message is answered when it has been checked, and waits so long for others. If this is not set, its block is
   // written at once, and it is answered then.
   std::optional<base::Duration> block_time = std::nullopt;
+  // Optional: while it returns true, the block time does not count.
+  std::function<bool()> is_hurried = {};
   // Messages that wait to be checked. Further ones are refused with SERVICE_UNAVAILABLE; one is always taken.
   std::size_t max_waiting_messages = 50'000;
   std::size_t max_waiting_bytes = 256UL << 20;

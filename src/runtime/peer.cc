@@ -120,6 +120,15 @@ Result<void> Peer::Open() {
   auto identity = FindNewIdentity(files_);
   if (!identity) return std::unexpected(identity.error());
   if (auto taken = TakeFiles(std::move(files_), std::move(*identity)); !taken) return taken;
+  if (auto opened = OpenDataFolder(); !opened) return opened;
+  auto chaincodes = ChaincodeHost::Open(MakeEnvironment(), {host_.loop, host_.workers, host_.files}, configuration_);
+  if (!chaincodes) return std::unexpected(chaincodes.error());
+  chaincode_host_ = std::move(*chaincodes);
+  if (auto opened = OpenChannels(); !opened) return opened;
+  return Listen();
+}
+
+Result<void> Peer::OpenDataFolder() {
   auto data = DataFolder::Open(host_.files, configuration_.data_folder);
   if (!data) return std::unexpected(data.error());
   data_ = std::move(*data);
@@ -133,9 +142,10 @@ Result<void> Peer::Open() {
   const auto incarnation = data_->ReadIncarnation();
   if (!incarnation) return std::unexpected(incarnation.error());
   durable_incarnation_ = *incarnation;
-  auto chaincodes = ChaincodeHost::Open(MakeEnvironment(), {host_.loop, host_.workers, host_.files}, configuration_);
-  if (!chaincodes) return std::unexpected(chaincodes.error());
-  chaincode_host_ = std::move(*chaincodes);
+  return {};
+}
+
+Result<void> Peer::OpenChannels() {
   channels_ = std::make_unique<PeerChannels>(
       PeerChannelsParts{.environment = MakeEnvironment(),
                         .data = *data_,
@@ -149,7 +159,7 @@ Result<void> Peer::Open() {
                         .taking_part = [this](const std::string& channel) { client_joins_.Follow(channel); }});
   if (auto opened = channels_->Open(opens_in_background_); !opened) return opened;
   client_joins_.WatchResets(*data_, workers_);
-  return Listen();
+  return {};
 }
 
 // Nothing if the one in force stays. Half of a renewal, a key without its certificate or the other way round, is none.
@@ -226,7 +236,8 @@ Result<void> Peer::Listen() {
   gated.insert("/protos.Endorser/ProcessProposal");
   endorse_gate_ = std::make_unique<CallGate>(host_.loop, *server_, std::set<std::string>{"/gateway.Gateway/Endorse"});
   gate_ = std::make_unique<CallGate>(host_.loop, *endorse_gate_, std::move(gated));
-  server_->ExpectMethods([this] { return !OpeningChannels().empty() || (services_ && services_->is_starting()); });
+  server_->ExpectMethods(
+      [this] { return !running() || !OpeningChannels().empty() || (services_ && services_->is_starting()); });
   listening_ = server_->address();
   external_endpoint_ = WithPort(configuration_.gossip.external_endpoint, listening_);
   endpoint_ =

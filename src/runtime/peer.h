@@ -142,6 +142,20 @@ class Peer {
   // When a certificate that is there already begins to be valid, which Reload then takes up. Nothing if there is none.
   const std::optional<base::WallTime>& next_identity_from() const { return next_identity_from_; }
 
+  // These let a caller copy or replace the data of a running peer, whose clients stay connected and whose chaincodes
+  // keep running. The caller takes them in this order.
+  // New proposals and gateway calls wait. `idle` runs once, as an event, when those in work have ended or had their
+  // time.
+  void HoldCalls(base::Task idle);
+  // Stops the node within. The caller then lets the loop turn until the workers have reported all jobs.
+  void Suspend();
+  // Blocks on the disk. The loop must not turn until Resume has succeeded, or the peer is destroyed.
+  void CloseDataFolder();
+  base::Result<void> Resume();
+  void ReleaseCalls();
+  // Returns the chaincodes' streams; null unless the peer is started.
+  chaincode::Chaincodes* running_chaincodes() { return chaincodes_.get(); }
+
   bool running() const { return node_ != nullptr; }
   // Null unless running; another one after Reload.
   node::Node* node() { return node_.get(); }
@@ -178,6 +192,8 @@ class Peer {
   }
   base::Environment MakeEnvironment();
   base::Result<void> Open();
+  base::Result<void> OpenDataFolder();
+  base::Result<void> OpenChannels();
   base::Result<std::optional<msp::LocalMsp>> FindNewIdentity(const PeerFiles& files);
   base::Result<void> TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> identity);
   base::Result<void> TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity);
@@ -225,6 +241,7 @@ class Peer {
   std::unique_ptr<CallGate> endorse_gate_;
   std::unique_ptr<CallGate> gate_;
   std::optional<Renewal> renewal_;
+  base::Handle held_chaincodes_;  // keeps them running while calls are held
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<OrdererDialer> orderers_;
   std::unique_ptr<msp::MspMessageCrypto> crypto_;

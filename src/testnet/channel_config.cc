@@ -19,7 +19,6 @@ namespace grapevine::testnet {
 namespace {
 
 constexpr std::uint16_t kPortsPerNode = 10;
-constexpr std::uint32_t kAbsoluteMaxBytes = 10 << 20;
 constexpr std::uint32_t kPreferredMaxBytes = 2 << 20;
 constexpr std::uint32_t kSnapshotIntervalBytes = 16 << 20;
 const char* const kAdmins = "Admins";
@@ -67,9 +66,9 @@ void SetValue(common::ConfigGroup& group, const std::string& key, std::string va
   entry.set_value(std::move(value));
 }
 
-void SetCapability(common::ConfigGroup& group) {
+void SetCapability(common::ConfigGroup& group, const std::string& name = "V2_0") {
   common::Capabilities capabilities;
-  (*capabilities.mutable_capabilities())["V2_0"];
+  (*capabilities.mutable_capabilities())[name];
   SetValue(group, "Capabilities", Encode(capabilities));
 }
 
@@ -139,7 +138,7 @@ common::ConfigGroup OrdererGroup(const Network& network, const ChannelOptions& o
   SetCommonPolicies(group);
   SetImplicitPolicy(group, "BlockValidation", common::ImplicitMetaPolicy::ANY, "Writers");
   SetValue(group, "ConsensusType", ConsensusType(network, options));
-  SetValue(group, "BatchSize", BatchSizeValue(options.max_message_count));
+  SetValue(group, "BatchSize", BatchSizeValue(options.max_message_count, options.absolute_max_bytes));
   orderer::BatchTimeout timeout;
   timeout.set_timeout(options.batch_timeout);
   SetValue(group, "BatchTimeout", Encode(timeout));
@@ -154,7 +153,7 @@ common::ConfigGroup ApplicationGroup(const Network& network, const ChannelOption
   SetCommonPolicies(group);
   SetImplicitPolicy(group, "Endorsement", common::ImplicitMetaPolicy::MAJORITY, "Endorsement");
   SetImplicitPolicy(group, "LifecycleEndorsement", common::ImplicitMetaPolicy::MAJORITY, "Endorsement");
-  SetCapability(group);
+  SetCapability(group, options.application_capability);
   for (const Organization& organization : network.organizations()) {
     (*group.mutable_groups())[organization.msp_id] = PeerOrganizationGroup(organization, options);
   }
@@ -198,10 +197,10 @@ common::ConfigGroup ChannelGroup(const Network& network, const ChannelOptions& o
   return group;
 }
 
-std::string BatchSizeValue(std::uint32_t max_message_count) {
+std::string BatchSizeValue(std::uint32_t max_message_count, std::uint32_t absolute_max_bytes) {
   orderer::BatchSize size;
   size.set_max_message_count(max_message_count);
-  size.set_absolute_max_bytes(kAbsoluteMaxBytes);
+  size.set_absolute_max_bytes(absolute_max_bytes);
   size.set_preferred_max_bytes(kPreferredMaxBytes);
   return Encode(size);
 }

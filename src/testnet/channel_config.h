@@ -21,6 +21,8 @@ struct Endpoint {
   std::uint16_t port = 0;
 };
 
+inline constexpr std::uint32_t kAbsoluteMaxBytes = 10 << 20;
+
 struct ChannelOptions {
   std::string name = "mychannel";
   // One per orderer of the network: where it serves, as consenter and for delivery.
@@ -29,6 +31,8 @@ struct ChannelOptions {
   std::map<std::string, std::vector<Endpoint>> anchor_peers;
   std::uint32_t max_message_count = 10;
   std::string batch_timeout = "500ms";
+  std::uint32_t absolute_max_bytes = kAbsoluteMaxBytes;
+  std::string application_capability = "V2_0";
 };
 
 // The endpoints that a network on one machine has from `base_port` on, ten ports each: orderers, then peers by
@@ -41,7 +45,7 @@ Endpoint PeerEndpoint(const Network& network, std::uint16_t base_port, std::size
 common::ConfigGroup ChannelGroup(const Network& network, const ChannelOptions& options);
 
 // Values for config updates, serialised as a ConfigValue carries them.
-std::string BatchSizeValue(std::uint32_t max_message_count);
+std::string BatchSizeValue(std::uint32_t max_message_count, std::uint32_t absolute_max_bytes = kAbsoluteMaxBytes);
 std::string AnchorPeersValue(const std::vector<Endpoint>& anchor_peers);
 // The organisation's MSP, with PEM revocation lists.
 std::string MspValue(const Organization& organization, const std::vector<std::string>& revocation_lists = {});

@@ -39,8 +39,8 @@ base::Bytes Member::SerializedIdentity() const {
 Network::Network(NetworkConfig config)
     : config_(std::move(config)), orderers_(MakeOrganization(config_.domain, "OrdererMSP", true)) {
   for (std::size_t i = 1; i <= config_.organizations; ++i) {
-    organizations_.push_back(
-        MakeOrganization(fmt::format("org{}.{}", i, config_.domain), fmt::format("Org{}MSP", i), false));
+    const std::string msp_id = i <= config_.msp_ids.size() ? config_.msp_ids[i - 1] : fmt::format("Org{}MSP", i);
+    organizations_.push_back(MakeOrganization(fmt::format("org{}.{}", i, config_.domain), msp_id, false));
   }
 }
 

@@ -33,6 +33,7 @@ struct NetworkConfig {
   std::size_t peers = 2;               // per organisation
   std::size_t users = 1;               // per organisation, besides the admin
   std::size_t orderers = 1;            // all in OrdererMSP
+  std::vector<std::string> msp_ids{};  // replace Org1MSP, Org2MSP, ... as far as they go
 };
 
 // A certificate authority: for identities or for TLS.

@@ -42,6 +42,12 @@ std::optional<std::string> SpecIn(const Json& body) {
   return spec;
 }
 
+// A foreign page can make its own name lead to 127.0.0.1, but the browser still sends that name.
+bool NamesLoopback(std::string_view host) {
+  const std::string_view name = host.substr(0, host.rfind(':'));
+  return name == "127.0.0.1" || name == "localhost";
+}
+
 bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD"; }
 
 }  // namespace
@@ -59,7 +65,8 @@ void OperationsHandler::CountRefused(const std::string& reason) {
 }
 
 OperationsResponse OperationsHandler::Handle(const OperationsRequest& request) {
-  const bool is_page = sources_.network && (request.path == "/" || request.path == "/network.json");
+  const bool is_page = sources_.network &&
+                       (request.path == "/" || request.path == "/network.json" || request.path == "/transactions.json");
   const bool protects =
       request.path == "/metrics" || request.path == "/logspec" || request.path == "/troubles" || is_page;
   if (protects && !request.trusted) {
@@ -128,6 +135,9 @@ OperationsResponse OperationsHandler::Network(const OperationsRequest& request) 
     response.content_type = "text/html; charset=utf-8";
     response.headers.emplace_back("Content-Security-Policy", view::PagePolicy() + "; frame-ancestors 'none'");
     response.body = view::Page();
+  } else if (request.path == "/transactions.json") {
+    response.body =
+        sources_.transactions && NamesLoopback(request.host) ? sources_.transactions(request.since) : "null";
   } else {
     response.body = sources_.network(request.since);
   }

@@ -34,6 +34,9 @@ struct OperationsSources {
   std::function<std::vector<FailedCheck>()> find_troubles = {};
   // Runs before the metrics are shown, to set those that nothing keeps up to date.
   std::function<void()> update_metrics = {};
+  // Returns the transactions that the page shows, as JSON. Only development networks have it: a channel's data is for
+  // its readers.
+  std::function<std::string(std::string_view since)> transactions = {};
 };
 
 struct OperationsRequest {
@@ -47,6 +50,7 @@ struct OperationsRequest {
   // The client has shown no certificate and is on another machine: it gets neither log levels nor the page.
   bool is_remote = false;
   std::string_view client = {};  // its address
+  std::string_view host = {};    // the header of that name
 };
 
 struct OperationsResponse {

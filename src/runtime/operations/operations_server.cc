@@ -72,6 +72,7 @@ class OperationsServer::Impl {
 
  private:
   base::HttpResponse Answer(const base::HttpRequest& request) {
+    const auto host = request.headers.find("host");
     const auto since = request.arguments.find("since");
     OperationsResponse answer = handler_.Handle(
         {.method = request.method,
@@ -80,7 +81,8 @@ class OperationsServer::Impl {
          .trusted = !options_.tls || request.has_trusted_certificate,
          .since = since == request.arguments.end() ? std::string_view() : since->second,
          .is_remote = !options_.tls && !options_.trust_all_hosts && !IsOwnMachine(request.client, request.server),
-         .client = request.client});
+         .client = request.client,
+         .host = host == request.headers.end() ? std::string_view() : host->second});
     base::HttpResponse response{.status = answer.status, .body = std::move(answer.body)};
     if (answer.status != 204) response.headers.emplace_back("Content-Type", answer.content_type);
     if (!answer.allow.empty()) response.headers.emplace_back("Allow", answer.allow);

@@ -139,7 +139,7 @@ class Orderer::Parts {
                          : ordering::LedgerFolder(unsynced_files_, *unsynced_index_, options_.data_folder),
         {.identity = {.serialized = local.serialized_identity, .sign = msp::SignerOf(local)},
          .tls_certificate = options_.tls_certificate,
-         .chain = {.block_time = options_.block_time}});
+         .chain = {.block_time = options_.block_time, .is_hurried = options_.is_hurried}});
     if (!service) return base::Wrap(service.error(), "the orderer's data folder '{}'", options_.data_folder);
     service_ = std::move(*service);
     participation_.emplace(host_.loop, *service_);

@@ -31,6 +31,8 @@ struct OrdererOptions {
   // A transaction waits so long for others, as in Fabric. If this is not set, it is in a block at once.
   std::optional<base::Duration> block_time = std::nullopt;
   bool durable = true;  // false: blocks are not synced, so a power failure may damage the folder
+  // Optional: while it returns true, the block time does not count.
+  std::function<bool()> is_hurried = {};
 };
 
 // The orderer belongs to the loop's executor. Destroying it closes its ports and ledgers, so that it can be opened

@@ -17,6 +17,8 @@ class TrackedWorkers final : public base::Workers {
   TrackedWorkers& operator=(const TrackedWorkers&) = delete;
 
   base::Handle Submit(base::WorkKind kind, base::Task job, base::Task done) override;
+  // Blocks as the destructor does.
+  void Wait();
 
  private:
   class Count;

@@ -204,5 +204,6 @@ if (embedded.startsWith('{')) {
 } else {
   showStatus('Asking the node\u2026');
   watch();
+  watchTransactions();
 }
 requestAnimationFrame(drawFrame);

@@ -1,0 +1,19 @@
+// Policies and files of collections, as developers write them: what is read can be written and read again.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+
+#include "app/client/collections_file.h"
+#include "app/client/policy_text.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using grapevine::app::ParsePolicyText;
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  static_cast<void>(grapevine::app::ParseCollections(text));
+  const auto policy = ParsePolicyText(text);
+  if (!policy) return 0;
+  const auto again = ParsePolicyText(grapevine::app::PolicyText(*policy));
+  if (!again || again->SerializeAsString() != policy->SerializeAsString()) std::abort();
+  return 0;
+}

@@ -1,0 +1,220 @@
+#include "app/chaincode_command.h"
+
+#include <fmt/ostream.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+
+#include "app/admin_protocol.h"
+#include "app/client/chaincode_status.h"
+#include "app/client/client_choice.h"
+#include "app/printable.h"
+#include "peer/endorser.pb.h"
+#include "runtime/platform/read_file.h"
+#include "runtime/platform/worker_pool.h"
+#include "validation/validation_code.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using nlohmann::json;
+
+namespace {
+
+struct ChaincodeOptions {
+  ClientArguments client;
+  ChaincodeRequest request;
+  std::string function;
+  std::vector<std::string> transient;  // KEY=VALUE or KEY=@FILE
+  bool json = false;
+};
+
+// A connection, with the channel that the command is about.
+struct ChaincodeCaller {
+  PeerClient& peer;
+  const ChosenClient& chosen;
+  const ChaincodeOptions& options;
+  ChaincodeRequest request;
+  CommandContext& context;
+};
+
+Result<std::string> FindOnlyChannel(PeerClient& peer) {
+  const auto payload = peer.Propose({.channel = {}, .chaincode = "cscc", .arguments = {"GetChannels"}});
+  if (!payload) return payload;
+  protos::ChannelQueryResponse joined;
+  joined.ParseFromString(*payload);
+  std::vector<std::string> names;
+  for (const protos::ChannelInfo& channel : joined.channels()) names.push_back(channel.channel_id());
+  if (names.size() == 1) return names.front();
+  if (names.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel: `grapevine channel join -b BLOCK`");
+  return Fail(ErrorCode::kInvalid, "which channel? Name one with -c: {}", fmt::join(names, ", "));
+}
+
+Result<ChaincodeRequest> CompleteRequest(const ChaincodeOptions& options) {
+  ChaincodeRequest request = options.request;
+  request.arguments.insert(request.arguments.begin(), options.function);
+  for (const std::string& pair : options.transient) {
+    const std::size_t equals = pair.find('=');
+    if (equals == std::string::npos) return Fail(ErrorCode::kInvalid, "--transient takes KEY=VALUE or KEY=@FILE");
+    Result<std::string> value = pair.substr(equals + 1);
+    if (value->starts_with('@')) value = runtime::ReadFile(value->substr(1), "--transient");
+    if (!value) return std::unexpected(value.error());
+    request.transient[pair.substr(0, equals)] = std::move(*value);
+  }
+  return request;
+}
+
+void PrintResult(const ChaincodeCaller& caller, const std::string& result, json described) {
+  AddBytes(result, "result", described);
+  if (caller.options.json) {
+    fmt::print(caller.context.out, "{}\n", PrintableJson(described));
+  } else if (!result.empty()) {
+    fmt::print(caller.context.out, "{}\n", IsText(result) ? result : "(base64) " + described.value("resultBase64", ""));
+  }
+}
+
+Result<void> QueryChaincode(const ChaincodeCaller& caller) {
+  const auto result = caller.peer.Evaluate(caller.request);
+  if (!result) return std::unexpected(result.error());
+  PrintResult(caller, *result, json::object());
+  return {};
+}
+
+Result<void> InvokeChaincode(const ChaincodeCaller& caller) {
+  const auto committed = caller.peer.Submit(caller.request);
+  if (!committed) return std::unexpected(committed.error());
+  const auto code = static_cast<std::uint8_t>(committed->code);
+  if (code == 0 || caller.options.json) {
+    PrintResult(caller, committed->result,
+                {{"id", committed->id},
+                 {"block", committed->block},
+                 {"valid", code == 0},
+                 {"codeName", validation::CodeName(code)}});
+  }
+  if (code != 0) {
+    return Fail(ErrorCode::kInvalid, "transaction {} is invalid in block {}, {}: {}", committed->id, committed->block,
+                validation::CodeName(code), validation::DescribeOutcome(code));
+  }
+  if (!caller.options.json)
+    fmt::print(caller.context.err, "transaction {} is valid in block {}\n", committed->id, committed->block);
+  return {};
+}
+
+Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
+  json executed;
+  if (std::error_code error; std::filesystem::exists(caller.chosen.admin_socket, error)) {
+    const NodeTarget target{.socket = caller.chosen.admin_socket, .config = {}};
+    const auto info = CallNode(target, kAdminGetInfo, CompactJson({{"channel", caller.request.channel}}));
+    if (info) executed = info->value("chaincodes", json());
+  }
+  const auto status = DescribeChaincodeStatus(caller.peer, caller.request.channel, caller.request.chaincode, executed);
+  if (!status) return std::unexpected(status.error());
+  caller.options.json ? fmt::print(caller.context.out, "{}\n", PrintableJson(*status))
+                      : PrintChaincodeStatus(*status, caller.context.out);
+  return {};
+}
+
+using ChaincodeAction = Result<void> (*)(const ChaincodeCaller& caller);
+
+Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction action, CommandContext& context) {
+  auto request = CompleteRequest(options);
+  if (!request) return std::unexpected(request.error());
+  const auto chosen = ChooseClient(options.client, runtime::ReadProcessEnvironment(),
+                                   action == &ShowChaincodeStatus ? "Admin" : "User1");
+  if (!chosen) return std::unexpected(chosen.error());
+  runtime::EventLoop loop;
+  runtime::WorkerPool workers(loop, 1);
+  Waiter waiter(loop);
+  const auto peer = PeerClient::Connect(waiter, workers, chosen->profile);
+  if (!peer) return std::unexpected(peer.error());
+  if (request->channel.empty()) {
+    const auto channel = chosen->channel.empty() ? FindOnlyChannel(**peer) : chosen->channel;
+    if (!channel) return std::unexpected(channel.error());
+    request->channel = *channel;
+  }
+  return action(
+      {.peer = **peer, .chosen = *chosen, .options = options, .request = std::move(*request), .context = context});
+}
+
+CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* text, ChaincodeAction action,
+                             CommandContext& context) {
+  CLI::App* const command = chaincode.add_subcommand(name, text);
+  const auto options = std::make_shared<ChaincodeOptions>();
+  CLI::Option* const named = command->add_option("CHAINCODE", options->request.chaincode, "Name of the chaincode");
+  command->add_option("-c,--channelID", options->request.channel, "Name of the channel (default: the peer's only one)")
+      ->type_name("CHANNEL");
+  if (action != &ShowChaincodeStatus) {
+    named->required();
+    command->add_option("FUNCTION", options->function, "What it is to do")->required();
+    // CLI11 would take an argument in brackets, such as a JSON array, for a list of its own.
+    command->allow_extras();
+    command->add_option("--transient", options->transient, "Data that stays out of the ledger")
+        ->type_name("KEY=VALUE|KEY=@FILE")
+        ->allow_extra_args(false);
+    command
+        ->add_option("--endorser", options->request.organizations,
+                     "Organisation that executes it (default: as the policy needs)")
+        ->type_name("MSPID")
+        ->allow_extra_args(false);
+  }
+  if (action == &InvokeChaincode)
+    command->add_flag("--init", options->request.is_init, "Call Init, if the definition requires that");
+  ClientArguments& client = options->client;
+  command->add_flag("--json", options->json, "Print JSON");
+  command->add_option("--org", client.organization, "Organisation of a development network (default: Org1)")
+      ->type_name("ORG");
+  command->add_option("--user", client.user, "Its user: User1 or Admin")->type_name("NAME");
+  command->add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
+  command->add_option("--config", client.config, "core.yaml of a node on this machine")->type_name("FILE");
+  command->add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
+      ->type_name("HOST:PORT");
+  command->add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")
+      ->type_name("FILE");
+  command->add_option("--msp", client.given.msp_folder, "The user's MSP folder (default: $CORE_PEER_MSPCONFIGPATH)")
+      ->type_name("FOLDER");
+  command->add_option("--msp-id", client.given.msp_id, "The user's organisation (default: $CORE_PEER_LOCALMSPID)")
+      ->type_name("MSPID");
+  command->callback([&context, options, action, command] {
+    bool are_all_arguments = false;
+    for (const std::string& argument : command->remaining()) {
+      if (!are_all_arguments && argument.starts_with("--")) {
+        are_all_arguments = argument == "--";
+        if (are_all_arguments) continue;
+        return context.Fail(
+            {ErrorCode::kInvalid, "there is no option " + argument + "; put -- before arguments that look like one"});
+      }
+      options->request.arguments.push_back(argument);
+    }
+    if (auto done = CallChaincode(*options, action, context); !done) context.Fail(done.error());
+  });
+  return command;
+}
+
+}  // namespace
+
+void AddChaincodeCommand(CLI::App& app, CommandContext& context) {
+  CLI::App* const chaincode =
+      app.add_subcommand("chaincode", "Call chaincodes, and see what is missing until they run");
+  chaincode->require_subcommand(1);
+  AddChaincodeAction(*chaincode, "invoke", "Submit a transaction, and wait for its commit", &InvokeChaincode, context)
+      ->footer(
+          "What follows FUNCTION are its arguments.\n"
+          "Examples:\n"
+          "  grapevine chaincode invoke basic CreateAsset asset7 blue 5 Tom 35\n"
+          "  grapevine chaincode invoke private CreateAsset --transient asset_properties=@asset.json --org Org2");
+  AddChaincodeAction(*chaincode, "query", "Ask a chaincode, without changing the ledger", &QueryChaincode, context)
+      ->footer(
+          "What follows FUNCTION are its arguments.\n"
+          "Examples:\n"
+          "  grapevine chaincode query basic ReadAsset asset7\n"
+          "  grapevine chaincode query basic GetAllAssets --config /etc/grapevine/core.yaml --msp ./user/msp");
+  AddChaincodeAction(*chaincode, "status", "Show what is installed, approved, committed and running",
+                     &ShowChaincodeStatus, context)
+      ->footer("Example:\n  grapevine chaincode status basic");
+}
+
+}  // namespace grapevine::app

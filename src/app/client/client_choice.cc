@@ -1,0 +1,122 @@
+#include "app/client/client_choice.h"
+
+#include <array>
+#include <filesystem>
+#include <utility>
+
+#include "app/dev/running_networks.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+struct ProfileSetting {
+  std::string ClientProfile::* member;
+  const char* variable;
+  const char* option;  // null: the setting may be missing
+};
+
+constexpr std::array<ProfileSetting, 7> kProfileSettings = {{
+    {&ClientProfile::address, "CORE_PEER_ADDRESS", "--address"},
+    {&ClientProfile::msp_id, "CORE_PEER_LOCALMSPID", "--msp-id"},
+    {&ClientProfile::msp_folder, "CORE_PEER_MSPCONFIGPATH", "--msp"},
+    {&ClientProfile::tls_root_file, "CORE_PEER_TLS_ROOTCERT_FILE", nullptr},
+    {&ClientProfile::tls_certificate_file, "CORE_PEER_TLS_CLIENTCERT_FILE", nullptr},
+    {&ClientProfile::tls_key_file, "CORE_PEER_TLS_CLIENTKEY_FILE", nullptr},
+    {&ClientProfile::server_name, "CORE_PEER_TLS_SERVERHOSTOVERRIDE", nullptr},
+}};
+
+void FillIn(ClientProfile& profile, const ClientProfile& other) {
+  for (const ProfileSetting& setting : kProfileSettings) {
+    if ((profile.*setting.member).empty()) profile.*setting.member = other.*setting.member;
+  }
+}
+
+// Relative paths count from FABRIC_CFG_PATH on, as in Fabric, unless they lead somewhere from the working folder.
+ClientProfile ProfileOfVariables(const runtime::ProcessEnvironment& environment) {
+  ClientProfile profile;
+  for (const ProfileSetting& setting : kProfileSettings) {
+    profile.*setting.member = runtime::ReadVariable(environment, setting.variable);
+  }
+  const std::filesystem::path origin = runtime::ReadVariable(environment, "FABRIC_CFG_PATH");
+  for (std::string* path :
+       {&profile.msp_folder, &profile.tls_root_file, &profile.tls_certificate_file, &profile.tls_key_file}) {
+    std::error_code error;
+    if (!path->empty() && !std::filesystem::exists(*path, error)) *path = origin / *path;
+  }
+  if (runtime::ReadVariable(environment, "CORE_PEER_TLS_ENABLED") == "false") profile.tls_root_file.clear();
+  return profile;
+}
+
+Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArguments& arguments,
+                             const std::string& default_user, ChosenClient& chosen) {
+  Result<std::size_t> organization = 0;
+  for (std::size_t i = 0; i < network.plan.organizations.size(); ++i) {
+    if (chosen.profile.address == DevAddress(network.plan.organizations[i].peer_port)) organization = i;
+  }
+  if (!arguments.organization.empty()) organization = FindDevOrganization(network.plan, arguments.organization);
+  if (!organization) return std::unexpected(organization.error());
+  const ClientProfile own =
+      DevProfile(network.layout, network.plan, *organization, arguments.user.empty() ? default_user : arguments.user);
+  if (!chosen.profile.address.empty() && chosen.profile.address != own.address) return {};
+  FillIn(chosen.profile, own);
+  chosen.channel = network.plan.channel;
+  chosen.admin_socket = network.layout.Node(DevLayout::PeerName(*organization)) + "/data/grapevine/admin.sock";
+  return {};
+}
+
+// The node's own identity is no user's: channels do not let peers invoke chaincodes.
+void ChooseAtNode(const config::Configuration& node, ChosenClient& chosen) {
+  if (!chosen.profile.address.empty() && chosen.profile.address != node.address) return;
+  ClientProfile own{.address = node.address, .msp_id = node.organization, .msp_folder = {}, .tls_root_file = {}};
+  if (node.tls.enabled) own.tls_root_file = node.tls.root_cert_file;
+  if (node.tls.enabled && node.tls.client_auth_required && chosen.profile.tls_certificate_file.empty()) {
+    own.tls_certificate_file = node.tls.client_cert_file.empty() ? node.tls.cert_file : node.tls.client_cert_file;
+    own.tls_key_file = node.tls.client_key_file.empty() ? node.tls.key_file : node.tls.client_key_file;
+  }
+  FillIn(chosen.profile, own);
+  chosen.admin_socket = node.admin_socket;
+}
+
+}  // namespace
+
+Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtime::ProcessEnvironment& environment,
+                                  const std::string& default_user) {
+  const bool names_network = !arguments.folder.empty() || !arguments.organization.empty() || !arguments.user.empty();
+  ChosenClient chosen{.profile = arguments.given, .channel = {}, .admin_socket = {}};
+  const ClientProfile variables = ProfileOfVariables(environment);
+  if (!names_network && arguments.config.empty()) FillIn(chosen.profile, variables);
+  if (arguments.config.empty()) {
+    const auto network = FindRunningNetwork(arguments.folder);
+    const bool is_unclear = !network && network.error().code == ErrorCode::kInvalid && chosen.profile.address.empty();
+    if (!network && (names_network || is_unclear)) return std::unexpected(network.error());
+    if (network) {
+      if (auto found = ChooseInNetwork(*network, arguments, default_user, chosen); !found)
+        return std::unexpected(found.error());
+    }
+  }
+  if (chosen.admin_socket.empty()) {
+    const auto node = runtime::LoadConfiguration(
+        arguments.config, arguments.config.empty() ? environment : runtime::ProcessEnvironment());
+    if (!node && !arguments.config.empty()) return std::unexpected(node.error());
+    if (node) ChooseAtNode(node->reading.configuration, chosen);
+    if (chosen.profile.msp_folder.empty()) chosen.profile.msp_folder = variables.msp_folder;
+  }
+  if (chosen.profile.address.empty()) {
+    return Fail(ErrorCode::kNotFound,
+                "which peer? Start a network with `grapevine dev`, or name a node's core.yaml with --config, or a peer "
+                "with --address or CORE_PEER_ADDRESS");
+  }
+  for (const ProfileSetting& setting : kProfileSettings) {
+    if (setting.option == nullptr || !(chosen.profile.*setting.member).empty()) continue;
+    return Fail(ErrorCode::kNotFound, "which user calls {}? Set {} or {}", chosen.profile.address, setting.option,
+                setting.variable);
+  }
+  return chosen;
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,14 @@
+// Private data collections as Fabric's command line takes them with --collections-config. Pure functions.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+
+namespace grapevine::app {
+
+// Turns the JSON of such a file, however an editor has saved it, into a serialised protos.CollectionConfigPackage.
+// Names of members count in any case, as in Go. kInvalid names the collection and the member that is wrong.
+base::Result<std::string> ParseCollections(std::string text);
+
+}  // namespace grapevine::app

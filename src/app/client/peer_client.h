@@ -1,0 +1,87 @@
+// A user's connection to a peer, a node or Fabric's: signs proposals, and submits transactions through its gateway.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "app/client/waiter.h"
+#include "base/transport.h"
+#include "base/workers.h"
+#include "msp/msp_folder.h"
+#include "rpc/client.h"
+
+namespace protos {
+class SignedProposal;
+}
+
+namespace grapevine::app {
+
+// Where the peer is, and which user calls it. The comments name the variables of Fabric's command line.
+struct ClientProfile {
+  std::string address;                 // CORE_PEER_ADDRESS
+  std::string msp_id;                  // CORE_PEER_LOCALMSPID
+  std::string msp_folder;              // CORE_PEER_MSPCONFIGPATH
+  std::string tls_root_file;           // CORE_PEER_TLS_ROOTCERT_FILE; empty: the peer has no TLS
+  std::string tls_certificate_file{};  // CORE_PEER_TLS_CLIENTCERT_FILE; empty: the client shows none
+  std::string tls_key_file{};          // CORE_PEER_TLS_CLIENTKEY_FILE
+  std::string server_name{};           // CORE_PEER_TLS_SERVERHOSTOVERRIDE
+};
+
+struct ChaincodeRequest {
+  std::string channel;  // empty: the request is about the peer itself
+  std::string chaincode;
+  std::vector<std::string> arguments;  // the function first
+  std::map<std::string, std::string> transient{};
+  std::vector<std::string> organizations{};  // MSP ids of the endorsers; empty: the gateway chooses
+  bool is_init = false;
+};
+
+struct CommittedTransaction {
+  std::string id;
+  std::uint64_t block = 0;
+  int code = 0;        // validation code; 0: valid
+  std::string result;  // what the chaincode has returned
+};
+
+// All calls block while they run the waiter's loop. Errors have the words of the peer, and of each endorser that
+// failed.
+class PeerClient {
+ public:
+  // A call may take this long: installing builds, and a developer may hold a chaincode in a debugger.
+  static constexpr base::Duration kCallTimeout = std::chrono::minutes(10);
+
+  // Reads the user's files and connects. `waiter` and `workers` must outlive the client.
+  static base::Result<std::unique_ptr<PeerClient>> Connect(Waiter& waiter, base::Workers& workers,
+                                                           const ClientProfile& profile);
+
+  // Asks this very peer, and returns the payload of the chaincode's answer. kNotFound: its status was 404.
+  base::Result<std::string> Propose(const ChaincodeRequest& request);
+  // Lets the gateway choose the peer that answers.
+  base::Result<std::string> Evaluate(const ChaincodeRequest& request);
+  // Has the request endorsed and ordered, and waits until the peer has judged it. An invalid transaction is no error.
+  base::Result<CommittedTransaction> Submit(const ChaincodeRequest& request);
+
+  const ClientProfile& profile() const { return profile_; }
+
+ private:
+  PeerClient(Waiter& waiter, ClientProfile profile, msp::LocalMsp user);
+  base::Result<std::string> Sign(const std::string& message) const;
+  // Fills `signed_proposal` in, and returns the id of its transaction.
+  base::Result<std::string> MakeProposal(const ChaincodeRequest& request,
+                                         protos::SignedProposal& signed_proposal) const;
+  template <typename Response, typename Request>
+  base::Result<Response> Call(const char* method, const Request& request);
+
+  Waiter& waiter_;
+  const ClientProfile profile_;
+  const msp::LocalMsp user_;
+  std::string tls_certificate_hash_;
+  std::unique_ptr<rpc::GrpcTransport> transport_;
+  std::unique_ptr<base::Connection> connection_;
+};
+
+}  // namespace grapevine::app

@@ -1,0 +1,144 @@
+#include "app/client/policy_text.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <utility>
+#include <vector>
+
+#include "msp/msp_principal.pb.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Result;
+
+namespace {
+
+std::string InCase(std::string_view text, int (*change)(int)) {
+  std::string changed;
+  for (const char letter : text) changed += static_cast<char>(change(static_cast<unsigned char>(letter)));
+  return changed;
+}
+
+class PolicyParser {
+ public:
+  explicit PolicyParser(std::string_view text) : text_(text) {}
+
+  Result<common::SignaturePolicyEnvelope> Parse() {
+    if (auto read = ReadGate(*policy_.mutable_rule(), 0); !read) return std::unexpected(read.error());
+    SkipSpace();
+    if (next_ < text_.size()) return Expected("the end");
+    return std::move(policy_);
+  }
+
+ private:
+  Result<void> ReadGate(common::SignaturePolicy& rule, std::size_t depth) {
+    if (depth == kMaxPolicyDepth) return Expected(fmt::format("a principal (gates nest {} deep)", kMaxPolicyDepth));
+    SkipSpace();
+    const std::size_t begin = next_;
+    const std::string gate = InCase(ReadWord(), std::toupper);
+    if (gate != "AND" && gate != "OR" && gate != "OUTOF") {
+      next_ = begin;
+      return Expected("AND, OR or OutOf");
+    }
+    if (!Take('(')) return Expected("(");
+    int needed = 1;
+    if (gate == "OUTOF") {
+      SkipSpace();
+      const std::string_view number = ReadWord();
+      const auto [end, error] = std::from_chars(number.begin(), number.end(), needed);
+      if (error != std::errc() || end != number.end() || !Take(',')) return Expected("a number and a comma");
+    }
+    common::SignaturePolicy::NOutOf& rules = *rule.mutable_n_out_of();
+    do {
+      const bool is_principal = Take('\'') || Take('"');
+      auto read = is_principal ? ReadPrincipal(*rules.add_rules()) : ReadGate(*rules.add_rules(), depth + 1);
+      if (!read) return read;
+    } while (Take(','));
+    if (needed > rules.rules_size()) return Expected(fmt::format("a comma (OutOf needs {} choices)", needed));
+    if (!Take(')')) return Expected("a comma or )");
+    rules.set_n(gate == "AND" ? rules.rules_size() : needed);
+    return {};
+  }
+
+  // The opening quote has been taken.
+  Result<void> ReadPrincipal(common::SignaturePolicy& rule) {
+    const std::size_t end = text_.find(text_[next_ - 1], next_);
+    const std::string_view name = text_.substr(next_, end == std::string_view::npos ? 0 : end - next_);
+    const std::size_t dot = name.rfind('.');
+    const auto is_plain = [](unsigned char letter) {
+      return std::isalnum(letter) || letter == '.' || letter == '-' || letter == '_';
+    };
+    common::MSPRole::MSPRoleType type{};
+    if (dot == 0 || dot == std::string_view::npos || !std::ranges::all_of(name, is_plain) ||
+        !common::MSPRole::MSPRoleType_Parse(InCase(name.substr(dot + 1), std::toupper), &type)) {
+      return Expected("MSPID.ROLE and a quote (roles: member, admin, client, peer, orderer)");
+    }
+    next_ = end + 1;
+    common::MSPRole role;
+    role.set_msp_identifier(std::string(name.substr(0, dot)));
+    role.set_role(type);
+    rule.set_signed_by(policy_.identities_size());
+    policy_.add_identities()->set_principal(role.SerializeAsString());
+    return {};
+  }
+
+  std::string_view ReadWord() {
+    const std::size_t begin = next_;
+    while (next_ < text_.size() && std::isalnum(static_cast<unsigned char>(text_[next_]))) ++next_;
+    return text_.substr(begin, next_ - begin);
+  }
+
+  bool Take(char sign) {
+    SkipSpace();
+    if (next_ == text_.size() || text_[next_] != sign) return false;
+    ++next_;
+    return true;
+  }
+
+  void SkipSpace() {
+    while (next_ < text_.size() && std::isspace(static_cast<unsigned char>(text_[next_]))) ++next_;
+  }
+
+  std::unexpected<base::Error> Expected(std::string_view what) const {
+    return base::Fail(ErrorCode::kInvalid,
+                      "the policy \"{}\" needs {} at character {}; write it like \"OR('Org1MSP.peer','Org2MSP.peer')\"",
+                      text_, what, next_ + 1);
+  }
+
+  const std::string_view text_;
+  std::size_t next_ = 0;
+  common::SignaturePolicyEnvelope policy_;
+};
+
+std::string RuleText(const common::SignaturePolicy& rule, const common::SignaturePolicyEnvelope& policy) {
+  if (!rule.has_n_out_of()) {
+    common::MSPRole role;
+    const int index = rule.signed_by();
+    if (index < 0 || index >= policy.identities_size() ||
+        policy.identities(index).principal_classification() != common::MSPPrincipal::ROLE ||
+        !role.ParseFromString(policy.identities(index).principal())) {
+      return "'?'";
+    }
+    return fmt::format("'{}.{}'", role.msp_identifier(),
+                       InCase(common::MSPRole::MSPRoleType_Name(role.role()), std::tolower));
+  }
+  std::vector<std::string> parts;
+  for (const common::SignaturePolicy& part : rule.n_out_of().rules()) parts.push_back(RuleText(part, policy));
+  const int needed = rule.n_out_of().n();
+  if (needed == 1) return fmt::format("OR({})", fmt::join(parts, ","));
+  if (needed == rule.n_out_of().rules_size()) return fmt::format("AND({})", fmt::join(parts, ","));
+  return fmt::format("OutOf({},{})", needed, fmt::join(parts, ","));
+}
+
+}  // namespace
+
+Result<common::SignaturePolicyEnvelope> ParsePolicyText(std::string_view text) { return PolicyParser(text).Parse(); }
+
+std::string PolicyText(const common::SignaturePolicyEnvelope& policy) { return RuleText(policy.rule(), policy); }
+
+}  // namespace grapevine::app

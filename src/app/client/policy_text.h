@@ -1,0 +1,23 @@
+// Signature policies as people write them: AND('Org1MSP.peer', OR('Org2MSP.member', 'Org3MSP.admin')). Pure functions.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "common/policies.pb.h"
+
+namespace grapevine::app {
+
+// Gates may be nested this deep.
+inline constexpr std::size_t kMaxPolicyDepth = 32;
+
+// Reads AND(...), OR(...) and OutOf(N, ...) in any case, over principals 'MSPID.ROLE' in single or double quotes.
+// kInvalid says at which character the text stops making sense, and what is expected there.
+base::Result<common::SignaturePolicyEnvelope> ParsePolicyText(std::string_view text);
+
+// Writes a policy in the same language. A principal that is no role appears as '?'.
+std::string PolicyText(const common::SignaturePolicyEnvelope& policy);
+
+}  // namespace grapevine::app

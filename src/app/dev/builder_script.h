@@ -1,0 +1,8 @@
+// The text of builder.sh, which the build puts into the program.
+#pragma once
+
+namespace grapevine::app {
+
+extern const char* const kBuilderScript;
+
+}  // namespace grapevine::app

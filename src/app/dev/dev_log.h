@@ -1,0 +1,36 @@
+// The log of one node of a development network.
+#pragma once
+
+#include <fstream>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "runtime/operations/log_output.h"
+
+namespace grapevine::app {
+
+// Writes all lines to a file, and passes on what a developer wants to see in the terminal. One executor.
+class DevLog final : public base::LogSink {
+ public:
+  struct Listener {
+    std::function<void(std::string_view chaincode, std::string_view line)> chaincode_said;
+    std::function<void(std::string_view line)> warned;
+  };
+
+  // The file begins anew. Lines that cannot be written are lost.
+  DevLog(const std::string& path, runtime::LogSpec spec, Listener listener);
+
+  bool Enabled(base::LogLevel level, std::string_view logger) const override;
+  bool Admit(base::LogLevel level, std::string_view logger, std::string_view format) override;
+  void Write(base::LogLevel level, std::string_view logger, std::string_view line) override;
+
+  runtime::LogOutput& output() { return output_; }
+
+ private:
+  std::ofstream file_;
+  runtime::LogOutput output_;
+  const Listener listener_;
+};
+
+}  // namespace grapevine::app

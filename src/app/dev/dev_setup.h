@@ -1,0 +1,41 @@
+// What happens before the nodes of a development network start: its plan is settled, and it gets ports and a folder.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "app/dev/dev_layout.h"
+#include "app/dev/running_networks.h"
+#include "base/files.h"
+
+namespace grapevine::app {
+
+// What the developer leaves open is as the folder's chain has it, or else as in Fabric's test network.
+struct DevWishes {
+  std::string folder;  // empty: the working folder if it is called test-network, else a temporary one
+  std::optional<std::string> channel;
+  std::optional<std::size_t> organizations;
+  std::optional<std::uint16_t> first_port;  // 0: any that are free
+  bool wants_couchdb = false;
+  std::string snapshot;   // the folder of one; empty: none
+  bool is_fresh = false;  // the folder's chain is removed
+};
+
+// Holds ports and folder against other networks.
+struct DevSetup {
+  DevPlan plan;
+  DevLayout layout;
+  bool is_kept = false;       // the folder stays when the network ends
+  bool is_continued = false;  // the nodes have the channel already
+  std::unique_ptr<PortReservation> ports;
+  std::unique_ptr<NetworkEntry> entry;
+  std::unique_ptr<base::FolderLock> lock;
+};
+
+// Blocks on the disk. Errors name the remedy, and leave the chain in the folder as it is.
+base::Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes);
+
+}  // namespace grapevine::app

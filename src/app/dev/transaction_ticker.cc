@@ -1,0 +1,61 @@
+#include "app/dev/transaction_ticker.h"
+
+#include <fmt/ostream.h>
+
+#include <string>
+
+#include "app/printable.h"
+#include "app/transaction_report.h"
+#include "ledger/block.h"
+#include "validation/transaction.h"
+#include "validation/validation_code.h"
+
+namespace grapevine::app {
+
+namespace {
+
+constexpr std::size_t kShownIdCharacters = 8;
+
+std::string LinesOf(const follower::JudgedBlocks& blocks, std::uint64_t number, TransactionTicker::Shown shown) {
+  const auto block = blocks.Read(number);
+  if (!block) return {};
+  const auto view = ledger::ParseBlock(*block);
+  if (!view) return {};
+  const base::ByteView codes = view->metadata.at(ledger::kTransactionsFilterSlot);
+  std::string lines;
+  for (std::size_t i = 0; i < std::min(view->transactions.size(), codes.size()); ++i) {
+    const auto code = static_cast<std::uint8_t>(codes[i]);
+    if (code == 0 && shown == TransactionTicker::Shown::kInvalid) continue;
+    const validation::Transaction transaction = validation::ParseTransaction(view->transactions[i]);
+    const std::string call = transaction.chaincode
+                                 ? fmt::format("{} {}", transaction.chaincode->name, FunctionOf(transaction))
+                                 : "configuration";
+    lines += fmt::format(
+        "block {}  {}  {}  {}\n", number, Printable(transaction.id.substr(0, kShownIdCharacters)), Printable(call),
+        code == 0 ? "valid" : fmt::format("{}: {}", validation::CodeName(code), validation::DescribeOutcome(code)));
+  }
+  return lines;
+}
+
+}  // namespace
+
+TransactionTicker::TransactionTicker(follower::Follower& follower, std::ostream& terminal, Shown shown)
+    : follower_(follower),
+      terminal_(terminal),
+      shown_(shown),
+      next_(follower.height()),
+      growth_(follower.OnGrowth([this] { Read(); })) {}
+
+void TransactionTicker::Read() {
+  if (is_reading_ || next_ >= follower_.height()) return;
+  is_reading_ = true;
+  read_ = follower_.Read([number = next_++, shown = shown_](
+                             const follower::JudgedBlocks& blocks) { return LinesOf(blocks, number, shown); },
+                         [this](const std::string& lines) {
+                           terminal_ << lines << std::flush;
+                           is_reading_ = false;
+                           Read();
+                         });
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,160 @@
+#include "app/dev_command.h"
+
+#include <fmt/ostream.h>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "app/dev/dev_protocol.h"
+#include "app/dev/dev_run.h"
+#include "app/printable.h"
+#include "base/duration.h"
+
+namespace grapevine::app {
+
+using base::Result;
+
+namespace {
+
+struct DevArguments {
+  DevOptions options;
+  std::string block_time;
+  std::string organization = "Org1";  // of env
+  bool json = false;
+  std::string state;  // of save and restore
+};
+
+std::string ShellWord(const std::string& text) {
+  std::string word = "'";
+  for (const char letter : text) word += letter == '\'' ? std::string("'\\''") : std::string(1, letter);
+  return word + "'";
+}
+
+Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out) {
+  const auto network = FindRunningNetwork(arguments.options.wishes.folder);
+  if (!network) return std::unexpected(network.error());
+  const auto organization = FindDevOrganization(network->plan, arguments.organization);
+  if (!organization) return std::unexpected(organization.error());
+  nlohmann::json object;
+  for (const auto& [name, value] : VariablesOf(network->layout, network->plan, *organization)) {
+    object[name] = value;
+    if (!arguments.json) fmt::print(out, "export {}={}\n", name, ShellWord(value));
+  }
+  if (arguments.json) fmt::print(out, "{}\n", PrintableJson(object));
+  return {};
+}
+
+Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, std::ostream& out) {
+  const auto network = FindRunningNetwork(arguments.options.wishes.folder);
+  if (!network) return std::unexpected(network.error());
+  const auto client = AdminClient::Connect(network->socket);
+  if (!client) return std::unexpected(client.error());
+  const auto answer = (*client)->Call(method, base::Bytes(arguments.state), AdminClient::kLongTimeout);
+  if (!answer) return std::unexpected(answer.error());
+  out << answer->view();
+  return {};
+}
+
+Result<int> StartDevNetwork(DevArguments& arguments, const CommandContext& context) {
+  DevOptions& options = arguments.options;
+  if (!arguments.block_time.empty()) {
+    const auto time = base::ParseDuration(arguments.block_time);
+    if (!time || base::LacksUnit(arguments.block_time) || *time <= base::Duration::zero()) {
+      return base::Fail(base::ErrorCode::kInvalid, "--block-time '{}' is no duration such as 500ms or 2s",
+                        arguments.block_time);
+    }
+    options.block_time = *time;
+  }
+  options.version = context.version;
+  options.commit = context.commit;
+  // The standard output is the command's, if there is one.
+  return RunDev(options, options.command ? context.err : context.out);
+}
+
+void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
+  DevOptions& options = arguments.options;
+  const auto each = [&dev](const char* name, std::vector<std::string>& values, const char* form, const char* text) {
+    dev.add_option(name, values, text)->type_name(form)->allow_extra_args(false);
+  };
+  each("--chaincode", options.chaincodes.chaincodes, "NAME=PATH",
+       "A folder (Go, JavaScript, TypeScript, Java) or a program; without PATH you start it yourself");
+  each("--policy", options.chaincodes.policies, "[NAME=]POLICY", "Its endorsement policy (default: a majority)");
+  each("--collections", options.chaincodes.collections, "[NAME=]FILE",
+       "Its private data collections (default: collections_config.json in its folder)");
+  each("--debug", options.chaincodes.debugged, "NAME", "Let a debugger attach to it; transactions have no time limit");
+  dev.add_option("--debug-port", options.debug_port, "First port for debuggers; 0: any that are free")
+      ->capture_default_str()
+      ->type_name("PORT");
+  dev.add_option("--run", options.command, "Run this in a shell, and end with its status")->type_name("COMMAND");
+  dev.add_option(
+         "--folder", options.wishes.folder,
+         "Keep the network here (default: the working folder if it is called test-network, else a temporary one)")
+      ->type_name("FOLDER");
+  dev.add_flag("--fresh", options.wishes.is_fresh, "Begin a new chain in the folder; keys and saved states stay");
+  dev.add_option("--port", options.wishes.first_port,
+                 "Take ports from this one on; 0: any that are free (default: 7050, 7051, 9051, ...)")
+      ->type_name("FIRST");
+  dev.add_option("-c,--channel", options.wishes.channel, "Name of the channel (default: mychannel)")
+      ->type_name("CHANNEL");
+  CLI::Option* const organizations =
+      dev.add_option("--orgs", options.wishes.organizations, "Organisations, with one peer each (default: 2)")
+          ->check(CLI::Range(std::size_t{1}, kMaxDevOrganizations));
+  CLI::Option* const couchdb =
+      dev.add_flag("--couchdb", options.wishes.wants_couchdb, "Answer rich queries, as peers with CouchDB do");
+  dev.add_option("--state", options.wishes.snapshot, "Begin with the state and organisations of a real channel")
+      ->type_name("SNAPSHOT")
+      ->excludes(organizations, couchdb);
+  dev.add_option("--block-time", arguments.block_time, "Let blocks wait for more transactions, as Fabric's do (2s)")
+      ->type_name("DURATION");
+}
+
+CLI::App* AddDevSubcommand(CLI::App& dev, DevArguments& arguments, const char* name, const char* text) {
+  CLI::App* const command = dev.add_subcommand(name, text);
+  command
+      ->add_option("--folder", arguments.options.wishes.folder,
+                   "Folder of the network (default: $GRAPEVINE_DEV, or the only one that runs)")
+      ->type_name("FOLDER");
+  return command;
+}
+
+}  // namespace
+
+void AddDevCommand(CLI::App& app, CommandContext& context) {
+  CLI::App* const dev = app.add_subcommand("dev", "Run a whole network for developing chaincodes and applications");
+  const auto arguments = std::make_shared<DevArguments>();
+  AddNetworkOptions(*dev, *arguments);
+  dev->require_subcommand(0, 1);
+  dev->footer(
+      "Examples:\n"
+      "  grapevine dev\n"
+      "  grapevine dev --chaincode basic=./chaincode\n"
+      "  grapevine dev --chaincode basic=./chaincode --port 0 --run 'npm test'\n"
+      "  grapevine dev --chaincode basic=./chaincode --state snapshots/completed/mychannel/1000");
+  dev->callback([&context, arguments, dev] {
+    if (!dev->get_subcommands().empty()) return;
+    const auto status = StartDevNetwork(*arguments, context);
+    status ? void(context.status = *status) : context.Fail(status.error());
+  });
+
+  CLI::App* const env =
+      AddDevSubcommand(*dev, *arguments, "env", "Print variables for applications and for Fabric's `peer`");
+  env->add_option("ORGANISATION", arguments->organization, "Org1, Org2, ... or an MSP id")->capture_default_str();
+  env->add_flag("--json", arguments->json, "Print JSON");
+  env->footer("Example:\n  eval \"$(grapevine dev env Org2)\"");
+  env->callback([&context, arguments] {
+    if (auto done = PrintDevVariables(*arguments, context.out); !done) context.Fail(done.error());
+  });
+  for (const bool is_save : {true, false}) {
+    CLI::App* const command =
+        is_save
+            ? AddDevSubcommand(*dev, *arguments, "save", "Keep the ledgers of the running network under a name")
+            : AddDevSubcommand(*dev, *arguments, "restore", "Bring back what was saved; applications stay connected");
+    command->add_option("NAME", arguments->state, "Name of the state")->required();
+    command->footer(fmt::format("Example:\n  grapevine dev {} before-each-test", command->get_name()));
+    command->callback([&context, arguments, method = is_save ? kDevSave : kDevRestore] {
+      if (auto done = CallDevNetwork(*arguments, method, context.out); !done) context.Fail(done.error());
+    });
+  }
+}
+
+}  // namespace grapevine::app

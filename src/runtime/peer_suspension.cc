@@ -1,0 +1,46 @@
+// How a peer lets go of its data folder for a moment, while its clients and chaincodes stay.
+#include <chrono>
+#include <utility>
+
+#include "runtime/peer.h"
+#include "runtime/peer_channels.h"
+
+namespace grapevine::runtime {
+
+namespace {
+
+// A call in work may wait for another peer that holds its calls, too.
+constexpr base::Duration kHoldPatience = std::chrono::seconds(1);
+
+}  // namespace
+
+void Peer::HoldCalls(base::Task idle) {
+  EndRenewal();
+  held_chaincodes_ = chaincodes_->Retain();
+  gate_->Close(kHoldPatience, std::move(idle));
+}
+
+void Peer::ReleaseCalls() {
+  held_chaincodes_.Reset();
+  gate_->Open();
+}
+
+void Peer::Suspend() {
+  if (services_) services_->Stop();  // tells listeners to connect again
+  StopNode();
+}
+
+void Peer::CloseDataFolder() {
+  std::exchange(stop_, {}).request_stop();
+  channels_.reset();
+  workers_.Wait();
+  data_.reset();
+}
+
+base::Result<void> Peer::Resume() {
+  base::Result<void> opened = OpenDataFolder();
+  if (opened) opened = OpenChannels();
+  return opened ? StartNode() : opened;
+}
+
+}  // namespace grapevine::runtime

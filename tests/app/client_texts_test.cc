@@ -1,0 +1,79 @@
+// What developers write for the lifecycle: policies and files of collections.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "app/client/collections_file.h"
+#include "app/client/policy_text.h"
+#include "peer/collection.pb.h"
+
+namespace grapevine::app {
+namespace {
+
+using ::testing::HasSubstr;
+
+std::string ReadAndWritten(const std::string& text) {
+  const auto policy = ParsePolicyText(text);
+  return policy ? PolicyText(*policy) : policy.error().message;
+}
+
+std::string CollectionsComplaint(const std::string& text) {
+  const auto collections = ParseCollections(text);
+  return collections ? "accepted" : collections.error().message;
+}
+
+TEST(PolicyText, IsReadInAnyCaseWithEitherQuote) {
+  EXPECT_EQ(ReadAndWritten(" and ( 'A.peer',\n\"b.example-1.Member\" ) "), "AND('A.peer','b.example-1.member')");
+  EXPECT_EQ(ReadAndWritten("OutOf(2, 'A.admin', Or('B.client', 'C.orderer'), 'D.peer')"),
+            "OutOf(2,'A.admin',OR('B.client','C.orderer'),'D.peer')");
+}
+
+TEST(PolicyText, SaysWhereItStopsMakingSense) {
+  EXPECT_THAT(ReadAndWritten(""), HasSubstr("AND, OR or OutOf at character 1"));
+  EXPECT_THAT(ReadAndWritten("OR(A.peer)"), HasSubstr("AND, OR or OutOf at character 4"));
+  EXPECT_THAT(ReadAndWritten("OR('A.king')"), HasSubstr("MSPID.ROLE"));
+  EXPECT_THAT(ReadAndWritten("OR('A.peer"), HasSubstr("and a quote"));
+  EXPECT_THAT(ReadAndWritten("OR('A.peer'"), HasSubstr("a comma or ) at character 12"));
+  EXPECT_THAT(ReadAndWritten("OR('A.peer'))"), HasSubstr("the end at character 13"));
+  EXPECT_THAT(ReadAndWritten("OutOf(2, 'A.peer')"), HasSubstr("OutOf needs 2 choices"));
+  EXPECT_THAT(ReadAndWritten("OutOf(99999999999, 'A.peer')"), HasSubstr("a number"));
+}
+
+TEST(PolicyText, NestsUpToItsBound) {
+  std::string text = "'A.peer'";
+  for (std::size_t depth = 0; depth < kMaxPolicyDepth; ++depth) text = "OR(" + text + ")";
+  EXPECT_EQ(ReadAndWritten(text), text);
+  EXPECT_THAT(ReadAndWritten("OR(" + text + ")"), HasSubstr("gates nest 32 deep"));
+}
+
+TEST(CollectionsFile, HasFabricsDefaultsAndNamesInAnyCase) {
+  const auto text = ParseCollections(
+      "\xef\xbb\xbf[{\"Name\": \"few\", \"policy\": \"OR('A.member')\"},\r\n"
+      R"js({"name": "all", "policy": "OR('A.member')", "requiredPeerCount": 2, "maxpeercount": 3, "blockToLive": 5000000000,
+           "memberOnlyRead": true, "memberOnlyWrite": true, "endorsementPolicy": {"signaturePolicy": "OR('B.peer')"}}])js");
+  ASSERT_TRUE(text) << text.error().message;
+  protos::CollectionConfigPackage package;
+  ASSERT_TRUE(package.ParseFromString(*text));
+  ASSERT_EQ(package.config_size(), 2);
+  const auto& few = package.config(0).static_collection_config();
+  EXPECT_EQ(std::tuple(few.name(), few.required_peer_count(), few.maximum_peer_count(), few.has_endorsement_policy()),
+            std::tuple("few", 0, 1, false));
+  const auto& all = package.config(1).static_collection_config();
+  EXPECT_EQ(std::tuple(all.required_peer_count(), all.maximum_peer_count(), all.block_to_live()),
+            std::tuple(2, 3, 5'000'000'000U));
+  EXPECT_TRUE(all.member_only_read() && all.member_only_write());
+  EXPECT_EQ(PolicyText(all.endorsement_policy().signature_policy()), "OR('B.peer')");
+}
+
+TEST(CollectionsFile, NamesWhatIsWrong) {
+  EXPECT_THAT(CollectionsComplaint("[\n{,}]"), HasSubstr("line 2"));
+  EXPECT_THAT(CollectionsComplaint("{}"), HasSubstr("a list"));
+  EXPECT_THAT(CollectionsComplaint("[1]"), HasSubstr("needs a name and a policy"));
+  EXPECT_THAT(CollectionsComplaint(R"([{"name": "a", "maxPeerCount": "1"}])"),
+              HasSubstr("collection 1 ('a'): maxPeerCount must be a whole number"));
+  EXPECT_THAT(CollectionsComplaint(R"([{"name": "a", "maxPeerCount": 3000000000}])"), HasSubstr("maxPeerCount"));
+}
+
+}  // namespace
+}  // namespace grapevine::app

@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# dev_test.sh GRAPEVINE SOURCES [PATTERN]: runs the tests of this folder in a copy of examples/assets.
+set -euo pipefail
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir "$work/bin" "$work/tmp" "$work/assets"
+ln -s "$(realpath "$1")" "$work/bin/grapevine"
+tar -C "$2/examples/assets" --exclude node_modules -c . | tar -C "$work/assets" -x
+cp "$2"/tests/dev/*.js "$work/assets/test"
+cd "$work/assets"
+npm install --prefer-offline --no-audit --no-fund --loglevel=error
+PATH=$work/bin:$PATH TMPDIR=$work/tmp timeout 500 node --test-reporter=spec ${3:+--test-name-pattern="$3"} test/dev.test.js
