@@ -1,0 +1,80 @@
+// Parts of a development network that need no running nodes; tests/dev has the whole.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "app/dev/dev_files.h"
+#include "app/dev/saved_states.h"
+#include "app/dev/source_watch.h"
+#include "app/temporary_folder.h"
+#include "runtime/platform/read_file.h"
+
+namespace grapevine::app {
+namespace {
+
+class DevPartsTest : public ::testing::Test {
+ protected:
+  void Put(const std::string& path, const std::string& content) const {
+    ASSERT_TRUE(PutFile(layout_.root + "/" + path, content));
+  }
+  std::string Get(const std::string& path) const {
+    return runtime::ReadFile(layout_.root + "/" + path, "a file").value_or("missing");
+  }
+
+  const std::unique_ptr<TemporaryFolder> folder_ = TemporaryFolder::Make("test").value();
+  const DevLayout layout_{folder_->path()};
+  DevPlan plan_{.channel = "c", .organizations = {{.msp_id = "A"}, {.msp_id = "B"}, {.msp_id = "C"}}};
+};
+
+TEST_F(DevPartsTest, PortsAreThoseOfFabricsTestNetwork) {
+  ASSERT_TRUE(AssignPorts(std::nullopt, plan_));
+  EXPECT_EQ(std::pair(plan_.orderer_port, plan_.orderer_admin_port),
+            std::pair(std::uint16_t{7050}, std::uint16_t{7053}));
+  EXPECT_THAT(plan_.organizations,
+              ::testing::ElementsAre(DevOrganization{"A", 7051, 7052, 9444}, DevOrganization{"B", 9051, 9052, 9445},
+                                     DevOrganization{"C", 11051, 11052, 9446}));
+  EXPECT_EQ(ParsePlan(PlanText(plan_)), plan_);
+  EXPECT_TRUE(AssignPorts(65525, plan_));
+  EXPECT_FALSE(AssignPorts(65526, plan_));
+}
+
+TEST_F(DevPartsTest, ARestoreThatWasKilledIsFinishedByTheNextStart) {
+  const std::string orderer = "grapevine-dev/nodes/orderer.example.com/data";
+  const std::string peer = "grapevine-dev/nodes/peer0.org3.example.com/data";
+  const SavedStates states(layout_, plan_);
+  Put(orderer + "/blocks", "old");
+  Put(peer + "/ledgersData/blocks", "old");
+  ASSERT_TRUE(states.Save("old"));
+  Put(orderer + "/blocks", "new");
+  Put(peer + "/ledgersData/blocks", "new");
+  Put(peer + "/grapevine/private_data/sets", "new");
+  ASSERT_TRUE(states.PrepareRestore("old"));
+  std::filesystem::remove_all(layout_.root + "/" + orderer);
+  std::filesystem::rename(layout_.nodes() + "/restored/orderer.example.com/data", layout_.root + "/" + orderer);
+
+  ASSERT_TRUE(states.FinishRestore());
+  ASSERT_TRUE(states.FinishRestore());
+  EXPECT_EQ(Get(orderer + "/blocks"), "old");
+  EXPECT_EQ(Get(peer + "/ledgersData/blocks"), "old");
+  EXPECT_EQ(Get(peer + "/grapevine/private_data/sets"), "missing");
+  plan_.channel = "another";
+  EXPECT_THAT(SavedStates(layout_, plan_).PrepareRestore("old").error().message, ::testing::HasSubstr("other ports"));
+}
+
+TEST_F(DevPartsTest, WhatBuildsAndEditorsWriteIsNoChangeOfTheSource) {
+  Put("tsconfig.json", "{}");
+  const std::size_t before = SourceFingerprint(layout_.root);
+  for (const char* path : {"lib/index.js", "lib/index.d.ts", "dist/a.json", "node_modules/a/index.ts",
+                           "package-lock.json", "src/.index.ts.swp", "src/index.ts~", "test/a.ts"}) {
+    Put(path, "written");
+    EXPECT_EQ(SourceFingerprint(layout_.root), before) << path;
+  }
+  Put("src/build/index.ts", "written");
+  EXPECT_NE(SourceFingerprint(layout_.root), before);
+}
+
+}  // namespace
+}  // namespace grapevine::app
