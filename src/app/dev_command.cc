@@ -81,7 +81,7 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
   each("--policy", options.chaincodes.policies, "[NAME=]POLICY", "Its endorsement policy (default: a majority)");
   each("--collections", options.chaincodes.collections, "[NAME=]FILE",
        "Its private data collections (default: collections_config.json in its folder)");
-  each("--debug", options.chaincodes.debugged, "NAME", "Let a debugger attach to it; transactions have no time limit");
+  each("--debug", options.chaincodes.debugged, "NAME", "Let a debugger attach to it; a transaction may take a day");
   dev.add_option("--debug-port", options.debug_port, "First port for debuggers; 0: any that are free")
       ->capture_default_str()
       ->type_name("PORT");

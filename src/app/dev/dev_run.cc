@@ -241,7 +241,7 @@ class DevProcess {
       answer.status = {.code = base::StatusCode::kAborted, .message = WithRemedy(done.error()).message, .details = {}};
     }
     request.call->Respond(std::move(answer));
-    return network_->is_broken() ? done : Result<void>();
+    return network_->is_broken() || is_half_restored_ ? done : Result<void>();
   }
 
   // A failure is told, and the next change is tried again.
@@ -264,14 +264,18 @@ class DevProcess {
 
   Result<void> Restore(const std::string& name) {
     if (auto prepared = states().PrepareRestore(name); !prepared) return prepared;
-    return ChangeData([&] { return states().FinishRestore(); });
+    return ChangeData([&] {
+      Result<void> finished = states().FinishRestore();
+      is_half_restored_ = !finished;  // the network ends, and its next start finishes the restore
+      return finished;
+    });
   }
 
   // A restored state may be older than the definitions of the chaincodes.
   Result<void> ChangeData(const std::function<Result<void>()>& change) {
     ticker_.reset();
     const Result<void> changed = network_->WhileClosed(change);
-    if (network_->is_broken() || waiter_.is_interrupted()) return changed;
+    if (network_->is_broken() || is_half_restored_ || waiter_.is_interrupted()) return changed;
     Result<void> ready = network_->AwaitReady({});
     for (std::size_t i = 0; i < setup_.plan.organizations.size(); ++i) network_->peer(i).ReleaseCalls();
     if (ready) ready = DefineChaincodes();
@@ -302,6 +306,7 @@ class DevProcess {
   runtime::PosixProcesses processes_{loop_};
   std::list<DevChaincode> chaincodes_;
   bool is_debugging_ = false;
+  bool is_half_restored_ = false;
   std::optional<DevNetwork> network_;
   std::optional<TransactionTicker> ticker_;
   std::unique_ptr<rpc::GrpcServer> control_;
