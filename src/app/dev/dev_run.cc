@@ -37,14 +37,7 @@ namespace {
 // Its members are in the order in which they are made, and end in the opposite one.
 class DevProcess {
  public:
-  DevProcess(const DevOptions& options, std::ostream& terminal) : options_(options), terminal_(terminal) {
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-      signals_.emplace_back(loop_, signal, [this, signal] {
-        signal_ = signal;
-        waiter_.Interrupt();
-      });
-    }
-  }
+  DevProcess(const DevOptions& options, std::ostream& terminal) : options_(options), terminal_(terminal) {}
 
   Result<int> Run() {
     Result<void> done = Prepare();
@@ -62,6 +55,17 @@ class DevProcess {
     bool is_save = false;
     std::unique_ptr<base::UnaryCall> call;
   };
+
+  std::list<runtime::SignalWatch> WatchSignals() {
+    std::list<runtime::SignalWatch> watches;
+    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+      watches.emplace_back(loop_, signal, [this, signal] {
+        signal_ = signal;
+        waiter_.Interrupt();
+      });
+    }
+    return watches;
+  }
 
   Result<void> Prepare() {
     auto choices = ChooseChaincodes(options_.chaincodes);
@@ -298,7 +302,7 @@ class DevProcess {
   runtime::EventLoop loop_;
   Waiter waiter_{loop_};
   int signal_ = 0;
-  std::list<runtime::SignalWatch> signals_;  // made before the first thread
+  std::list<runtime::SignalWatch> signals_ = WatchSignals();  // made before the first thread
   DevSetup setup_;
   runtime::WorkerPool workers_{loop_, std::max(2U, std::thread::hardware_concurrency())};
   const DevWorld world_{waiter_, workers_, files_, terminal_, setup_.layout, setup_.plan};
