@@ -152,6 +152,11 @@ CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* 
     command->add_option("FUNCTION", options->function, "What it is to do")->required();
     // CLI11 would take an argument in brackets, such as a JSON array, for a list of its own.
     command->allow_extras();
+    // CLI11 leaves a command at `--` unless a positional still lacks its value. This one refuses all values.
+    command->validate_positionals();
+    command->add_option("ARGUMENT")->description("Any number of arguments")->check([](const std::string&) {
+      return std::string("is taken from the extras");
+    });
     command->add_option("--transient", options->transient, "Data that stays out of the ledger")
         ->type_name("KEY=VALUE|KEY=@FILE")
         ->allow_extra_args(false);
