@@ -179,7 +179,13 @@ Result<void> DevChaincode::Relaunch(DevNetwork& network) {
   auto idle = world_.waiter.Until([&] { return std::ranges::none_of(peers, is_busy); }, kLaunchTimeout,
                                   "the transactions that the old code executes");
   if (!idle) return idle;
-  for (const std::size_t i : peers) network.peer(i).running_chaincodes()->Relaunch(package_id_);
+  for (const std::size_t i : peers) {
+    // Changed indexes make another package, which the peer launches by itself once it is installed and approved.
+    const auto* const invocable = network.peer(i).chaincodes()->Find(world_.plan.channel);
+    if (invocable == nullptr || !invocable->contains(name()) || invocable->at(name()).package_id != package_id_)
+      continue;
+    network.peer(i).running_chaincodes()->Relaunch(package_id_);
+  }
   return {};
 }
 
