@@ -100,6 +100,12 @@ Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes) {
                 "and --state out to go on with it, or add --fresh to begin a new one",
                 setup.layout.root, setup.layout.plan_file());
   }
+  if (setup.is_kept && !setup.is_continued && !wishes.snapshot.empty() &&
+      FullPath(wishes.snapshot).starts_with(FullPath(setup.layout.nodes()) + "/")) {
+    return Fail(ErrorCode::kInvalid,
+                "--state: a new chain removes '{}', and the snapshot with it: move the snapshot out of that folder",
+                setup.layout.nodes());
+  }
   auto ports = PortReservation::Make(setup.plan);
   if (!ports && setup.is_continued)
     return Fail(ports.error().code, "{}; other ports need --fresh", ports.error().message);
