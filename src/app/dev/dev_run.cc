@@ -214,9 +214,9 @@ class DevProcess {
   }
 
   void StartTicker() {
-    follower::Follower* const follower = network_->FindFollower(0);
     using Shown = TransactionTicker::Shown;
-    if (follower != nullptr) ticker_.emplace(*follower, terminal_, options_.command ? Shown::kInvalid : Shown::kAll);
+    ticker_.emplace([this] { return network_->FindFollower(0); }, terminal_,
+                    options_.command ? Shown::kInvalid : Shown::kAll);
   }
 
   // An error ends the network.

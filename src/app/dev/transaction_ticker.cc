@@ -3,6 +3,7 @@
 #include <fmt/ostream.h>
 
 #include <string>
+#include <utility>
 
 #include "app/printable.h"
 #include "app/transaction_report.h"
@@ -39,17 +40,19 @@ std::string LinesOf(const follower::JudgedBlocks& blocks, std::uint64_t number, 
 
 }  // namespace
 
-TransactionTicker::TransactionTicker(follower::Follower& follower, std::ostream& terminal, Shown shown)
-    : follower_(follower),
-      terminal_(terminal),
-      shown_(shown),
-      next_(follower.height()),
-      growth_(follower.OnGrowth([this] { Read(); })) {}
+TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, std::ostream& terminal, Shown shown)
+    : find_(std::move(find)), terminal_(terminal), shown_(shown) {
+  follower::Follower* const follower = find_();
+  if (follower == nullptr) return;
+  next_ = follower->height();
+  growth_ = follower->OnGrowth([this] { Read(); });
+}
 
 void TransactionTicker::Read() {
-  if (is_reading_ || next_ >= follower_.height()) return;
+  const follower::Follower* const follower = find_();  // the peer may have left the channel during a read
+  if (is_reading_ || follower == nullptr || next_ >= follower->height()) return;
   is_reading_ = true;
-  read_ = follower_.Read([number = next_++, shown = shown_](
+  read_ = follower->Read([number = next_++, shown = shown_](
                              const follower::JudgedBlocks& blocks) { return LinesOf(blocks, number, shown); },
                          [this](const std::string& lines) {
                            terminal_ << lines << std::flush;

@@ -2,29 +2,30 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <ostream>
 
 #include "follower/follower.h"
 
 namespace grapevine::app {
 
-// Writes a line for each transaction that `follower` judges from now on. One executor.
+// Writes a line for each transaction that a follower judges from now on. One executor.
 class TransactionTicker {
  public:
   enum class Shown : std::uint8_t { kAll, kInvalid };
 
-  // `follower` and `terminal` must outlive it.
-  TransactionTicker(follower::Follower& follower, std::ostream& terminal, Shown shown);
+  // `find` returns the follower, or null while there is none. `terminal` must outlive the ticker.
+  TransactionTicker(std::function<follower::Follower*()> find, std::ostream& terminal, Shown shown);
   TransactionTicker(const TransactionTicker&) = delete;
   TransactionTicker& operator=(const TransactionTicker&) = delete;
 
  private:
   void Read();
 
-  follower::Follower& follower_;
+  const std::function<follower::Follower*()> find_;
   std::ostream& terminal_;
   const Shown shown_;
-  std::uint64_t next_;  // block
+  std::uint64_t next_ = 0;  // block
   bool is_reading_ = false;
   base::Handle growth_;
   base::Handle read_;
