@@ -27,7 +27,7 @@ bool IsSource(const std::filesystem::path& file, bool is_typescript) {
   const std::string name = file.filename();
   const std::string extension = file.extension();
   if (name.starts_with('.') || name.ends_with("_test.go") ||
-      IsAmong(name, {"package-lock.json", "npm-shrinkwrap.json"})) {
+      IsAmong(name, {"package-lock.json", "npm-shrinkwrap.json", "dependency-reduced-pom.xml"})) {
     return false;
   }
   if (IsAmong(extension, {".js", ".cjs", ".mjs"})) return !is_typescript;
