@@ -27,6 +27,9 @@ constexpr int kFirstInternalFailure = 500;
 constexpr char kSystemVersion[] = "syscc";
 constexpr char kPlugin[] = "escc";
 
+// TargetOf stops at bytes that Go's decoder refuses, and protobuf's reads on: the two may find different names.
+constexpr char kAmbiguousHeader[] = "error unmarshalling ChannelHeader: proto: cannot parse invalid wire-format data";
+
 // Returns whether a system chaincode answers it without writing anything.
 bool IsQuery(const Proposal& proposal) {
   if (proposal.chaincode != validation::kLifecycleNamespace) return IsSystemChaincode(proposal.chaincode);
@@ -73,6 +76,9 @@ void ProposalRun::Start() {
 }
 
 bool ProposalRun::Accept(CheckedProposal proposal) {
+  if (proposal && (*proposal)->channel != channel_) {
+    proposal = std::unexpected(Refusal{.is_status = true, .message = kAmbiguousHeader});
+  }
   if (!proposal && proposal.error().is_status) {
     context_.metrics.Invalid();
     Refuse(StatusCode::kUnknown, std::move(proposal.error().message), proposal.error().cause);
@@ -171,6 +177,7 @@ void ProposalRun::LookedUp(LookUp found) {
   }
   const bool is_system = IsSystemChaincode(proposal_->chaincode);
   if (is_system && proposal_->chaincode != validation::kLifecycleNamespace) return Invoke();
+  if (found.simulation == nullptr) return Refuse(StatusCode::kUnknown, kAmbiguousHeader);
   if (!is_system && !proposal_->access) {
     context_.metrics.Denied(channel_, proposal_->chaincode);
     return Refuse(StatusCode::kUnknown, proposal_->access.error().message);

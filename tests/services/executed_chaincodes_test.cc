@@ -3,11 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdint>
 
 #include "chaincode/launcher.h"
 #include "services/given_control.h"
 #include "services/query_world.h"
 #include "simulation/simulated_disk.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::services {
 namespace {
@@ -76,6 +78,30 @@ TEST(ExecutedChaincodes, AChannelThatIsStillBeingOpenedIsNotUnknown) {
 TEST(ExecutedChaincodes, QueriesOfTheLedgerAreAnsweredHere) {
   ExecutingWorld world;
   EXPECT_EQ(world.Result("qscc", {"GetBlockByNumber", "mychannel", "2"}), world.chain.block(2).ToString());
+}
+
+// Go's decoder refuses a number of more than 64 bits, and protobuf's reads on to the second name.
+TEST(ExecutedChaincodes, AHeaderThatReadsInTwoWaysIsRefused) {
+  ExecutingWorld world;
+  world.Result("qscc", {"GetChainInfo", "mychannel"});  // the creator is known from now on
+  const auto send_with = [&](const auto& change) {
+    protos::Proposal proposal;
+    common::Header header;
+    EXPECT_TRUE(proposal.ParseFromString(world.ProposalOf({.arguments = {"GetChainInfo", "mychannel"}}, world.user)));
+    EXPECT_TRUE(header.ParseFromString(proposal.header()));
+    change(*header.mutable_channel_header());
+    proposal.set_header(header.SerializeAsString());
+    return world.Send(proposal.SerializeAsString(), world.user).status;
+  };
+  const std::string too_long = wire::FieldWriter().Integer(15, UINT64_MAX).Take().substr(0, 10) + '\x7f';
+  protos::ChaincodeHeaderExtension other;
+  other.mutable_chaincode_id()->set_name("basic");
+  for (const std::string& field :
+       {wire::FieldWriter().Element(7, other.SerializeAsString()).Take(), wire::FieldWriter().Element(4, "").Take()}) {
+    const base::Status status = send_with([&](std::string& channel_header) { channel_header += too_long + field; });
+    EXPECT_EQ(status.code, base::StatusCode::kUnknown);
+    EXPECT_THAT(status.message, ::testing::HasSubstr("error unmarshalling ChannelHeader"));
+  }
 }
 
 TEST(ExecutedChaincodes, OfAFloodEachProposalIsAnsweredOrRefusedWithTheLimit) {
