@@ -4,9 +4,11 @@ const assert = require('node:assert/strict');
 const { spawn, spawnSync } = require('node:child_process');
 const { once } = require('node:events');
 const fs = require('node:fs');
+const http = require('node:http');
 const net = require('node:net');
 const os = require('node:os');
 const path = require('node:path');
+const consumers = require('node:stream/consumers');
 const { test } = require('node:test');
 const { Network, copyOfChaincode, example, grapevine, newFolder, succeed } = require('./network');
 
@@ -48,14 +50,26 @@ test('what one organisation has committed, the other one reads at once', async (
   assert.doesNotMatch(network.output, /\[node /);
 });
 
-test('an invalid transaction is told with its reason', async (t) => {
+test('terminal and page tell why a transaction is invalid', async (t) => {
   const network = await Network.start(t, withExample);
   const { contract } = network.connect();
   await contract.submitTransaction('Create', 'a', 'Tom');
-  const stale = await contract.newProposal('Transfer', { arguments: ['a', 'Eve'] }).endorse();
+  const stale = await contract.newProposal('Transfer', { arguments: ['a', '<b>Eve</b>'] }).endorse();
   await contract.submitTransaction('Transfer', 'a', 'Ann');
   assert.equal((await (await stale.submit()).getStatus()).code, 11);
   await network.says(/assets Transfer {2}valid\n.*assets Transfer {2}MVCC_READ_CONFLICT: /);
+
+  const page = /http:\S+/.exec(network.output)[0];
+  const ask = async (headers) => JSON.parse(await consumers.text((await once(http.get(`${page}transactions.json`, { headers }), 'response'))[0]));
+  assert.equal(await ask({ Host: 'foreign.example.com' }), null);
+  while ((await ask()).behind);
+  const browser = spawnSync('chromium', ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
+    '--disable-component-update', '--disable-sync', `--user-data-dir=${newFolder()}`, ...(process.getuid() === 0 ? ['--no-sandbox'] : []),
+    '--virtual-time-budget=2000', '--dump-dom', page], { encoding: 'utf8' });
+  const details = /<dl id="transaction".*?<\/dl>/.exec(browser.stdout)[0].replace(/<[^>]*>/g, ' ').replace(/ +/g, ' ');
+  assert.match(details, /it has read 'a' \(block 4, transaction 0\), but block 5, transaction 0 changed that key/);
+  assert.match(details, /Endorsed by peer0.org1.example.com \(Org1MSP\) peer0.org2.example.com \(Org2MSP\)/);
+  assert.match(details, /Not written assets a {"id":"a","owner":"&lt;b&gt;Eve&lt;\/b&gt;"}/);
 });
 
 test('states come back with their private data, in any order, and a client stays connected', async (t) => {

@@ -76,7 +76,7 @@ class TransactionDescriber {
     for (const state::KeyRead& read : set.reads) {
       const auto change = code_ == state::kMvccReadConflict ? FindLaterChange(set.name, read) : std::nullopt;
       if (change) {
-        Add("reasons", fmt::format("It has read '{}' ({}), which {} changed before its turn.", KeyText(read.key),
+        Add("reasons", fmt::format("it has read '{}' ({}), but {} changed that key", KeyText(read.key),
                                    VersionText(read.version), VersionText(change)));
       }
       if (change || !is_routine)
