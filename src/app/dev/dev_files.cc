@@ -163,6 +163,10 @@ Result<void> WriteNetworkFiles(const DevLayout& layout, const DevPlan& plan, con
   for (std::size_t i = 0; i < plan.organizations.size(); ++i) {
     const std::string profile = fmt::format("{}/connection-org{}", layout.Organization(i), i + 1);
     files[profile + ".json"] = files[profile + ".yaml"] = ConnectionProfile(plan, identities.organizations()[i], i);
+    // Applications that were written for a test network with certificate authorities look for this name.
+    for (const testnet::Member& user : identities.organizations()[i].users) {
+      files[fmt::format("{}/users/{}/msp/signcerts/cert.pem", layout.Organization(i), user.name)] = user.certificate;
+    }
     files[layout.Node(DevLayout::PeerName(i)) + "/core.yaml"] = DevCoreYaml(layout, plan, i);
   }
   for (const auto& [path, content] : files) {

@@ -13,7 +13,7 @@ dev_down() { ! alive development || stop_one development > /dev/null; }
 dev_admin() ( # dev_admin ORGANISATION ARGUMENT...: Fabric's command line
   eval "$("$GRAPEVINE" dev env --folder "$DEV" "$1")"
   shift
-  FABRIC_LOGGING_SPEC=warn exec "$BIN/peer" "$@"
+  FABRIC_LOGGING_SPEC=error exec "$BIN/peer" "$@"
 )
 dev_call() { "$GRAPEVINE" chaincode "$@" --folder "$DEV"; }
 
@@ -49,7 +49,7 @@ start_fabric_peer_in_dev() (
 )
 at_fabric_peer() ( # at_fabric_peer COMMAND...: as Org1's administrator
   eval "$("$GRAPEVINE" dev env --folder "$DEV")"
-  CORE_PEER_ADDRESS=localhost:8051 FABRIC_LOGGING_SPEC=warn exec "$@"
+  CORE_PEER_ADDRESS=localhost:8051 FABRIC_LOGGING_SPEC=error exec "$@"
 )
 fabric_peer_has_the_chain() { [ "$(at_fabric_peer "$BIN/peer" channel getinfo -c mychannel)" = "$(dev_admin Org1 channel getinfo -c mychannel)" ]; }
 fabric_peer_follows() {
@@ -66,7 +66,7 @@ fabric_snapshot_begins_a_network() {
     until_true 30 compgen -G "$WORK/dev-peer/snapshots/completed/mychannel/*" > /dev/null || return
   cp -r "$ROOM/../../examples/assets" "$WORK/assets"
   "$GRAPEVINE" dev --port 0 --state "$WORK"/dev-peer/snapshots/completed/mychannel/* --chaincode "$WORK/assets" \
-    --run 'grapevine chaincode invoke assets Transfer bicycle Eve' 2> "$LOGS/dev-state.log" | grep Ann
+    --run "${GRAPEVINE@Q} chaincode invoke assets Transfer bicycle Eve" 2> "$LOGS/dev-state.log" | grep Ann
 }
 
 sample_runs() { # sample_runs APPLICATION WORDS DEV_OPTION...: it has no variables but HOME and PATH, and writes the words
