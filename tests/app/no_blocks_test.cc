@@ -82,7 +82,7 @@ TEST_F(NoBlocksTest, StatusAndHealthTellOfIt) {
 // Kubernetes would restart the node for ever.
 TEST_F(NoBlocksTest, OnlyAPeerThatHasStoppedFailsTheProbe) {
   Join({});
-  runtime::LogOutput log({});
+  runtime::LogOutput log(runtime::LogOptions{});
   const runtime::OperationsSources sources = runtime::ShowPeer(world_.loop, *peer_, log, {});
   EXPECT_THAT(sources.check_health(), IsEmpty());
   EXPECT_EQ(sources.find_troubles().size(), 1U);
