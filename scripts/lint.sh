@@ -12,8 +12,10 @@ files=("$@")
 analyser=""
 without_analyser=",-clang-analyzer-*"
 for_tests=$without_analyser",-performance-*"
-has_new_code() { # has_new_code FILE: whether more than comments differ from $base
-  [ -n "$(git diff -U0 "$base" -- "$1" | grep -E '^[-+]' | grep -vE '^(---|\+\+\+) |^[-+][[:space:]]*(//|$)')" ]
+declare -A former_name=()
+code_of() { sed -E '/^#include/d; s,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; }
+has_new_code() { # has_new_code FILE: whether more than its place, comments and includes differ from $base
+  [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
 }
 if [ "${1:-}" = --changed ]; then
   analyser=$without_analyser
@@ -21,6 +23,7 @@ if [ "${1:-}" = --changed ]; then
   base=${BASE:-$(git rev-list -1 --before=$earlier HEAD)}
   base=${base:-$(git rev-list --max-parents=0 HEAD | tail -n 1)}
   mapfile -t files < <(git diff --name-only --diff-filter=d "$base" -- '*.cc' '*.h')
+  while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M -l0 --diff-filter=R "$base")
   say "${#files[@]} sources have changed since $base"
 elif [ $# -eq 0 ]; then
   mapfile -t files < <(git ls-files '*.cc' '*.h')

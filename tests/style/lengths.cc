@@ -42,6 +42,7 @@ Findings CheckLengths(std::string_view path, std::string_view source) {
   if (lines > kMaxFileLines) {
     findings.push_back(fmt::format("{}: {} lines, more than {}: split it by concept", path, lines, kMaxFileLines));
   }
+  if (path.ends_with(".sh")) return findings;  // the lexer knows C++ only
   std::vector<Token> tokens = Lex(source);
   std::erase_if(tokens, [](const Token& token) { return token.in_directive; });
   std::vector<OpenBrace> open;

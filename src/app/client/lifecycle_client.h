@@ -43,7 +43,7 @@ class LifecycleClient {
   base::Result<std::map<std::string, bool>> Readiness(const ChaincodeTerms& terms);
 
   base::Result<void> Install(std::string package);
-  // Without a package id the organisation agrees, but runs nothing itself.
+  // An empty package id means that the organisation agrees, but runs nothing itself.
   base::Result<void> Approve(const ChaincodeTerms& terms, const std::string& package_id);
   base::Result<void> Commit(const ChaincodeTerms& terms, std::vector<std::string> endorsers);
 

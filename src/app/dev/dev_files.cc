@@ -25,7 +25,7 @@ namespace {
 constexpr std::filesystem::perms kSecret{0600};
 constexpr std::filesystem::perms kExecutable{0755};
 
-// Whoever has the keys can install chaincodes, and so run programs as this user: no two folders have the same.
+// The keys let their holder install chaincodes, and so run programs as this user: no two folders have the same.
 Result<std::uint64_t> KeepSeed(const DevLayout& layout) {
   const std::string path = layout.own() + "/seed";
   std::uint64_t seed = 0;
