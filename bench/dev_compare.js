@@ -46,9 +46,12 @@ function memory(pid, names) {
 async function measureSubmits(variables, times) {
   const { contract, close } = connect(variables);
   await contract.submitTransaction('Create', 'a', 'Tom');
+  const cpu = process.cpuUsage();
   const durations = await timed(times, (i) => contract.submitTransaction('Transfer', 'a', `owner${i}`));
+  const { user, system } = process.cpuUsage(cpu);
   row(`  submit until the commit is known, median of ${times}`, median(durations), 'ms');
   row('  the slowest of them', Math.max(...durations), 'ms');
+  row("  the client's own CPU for each", (user + system) / 1000 / times, 'ms');
   return { contract, close };
 }
 

@@ -14,13 +14,13 @@ if [ -n "${FABRIC_SAMPLES:-}" ]; then
   mkdir "$work/samples"
   cp -r "$FABRIC_SAMPLES/test-network-nano-bash" "$work/samples"
   cp -r "$FABRIC_CFG" "$work/samples/config"
-  # Fabric's sample configuration expects the builder for services where its image has it.
+  # Fabric's sample configuration expects Docker, and the builder for services where its image has it.
   mkdir -p "$work/builder/bin"
   printf '#!/bin/sh\n' > "$work/builder/bin/detect"
   printf '#!/bin/sh\ncp "$1/connection.json" "$3"\n' > "$work/builder/bin/build"
   printf '#!/bin/sh\nmkdir -p "$2/chaincode/server" && cp "$1/connection.json" "$2/chaincode/server"\n' > "$work/builder/bin/release"
   chmod +x "$work"/builder/bin/*
-  sed -i "s|/opt/hyperledger/ccaas_builder|$work/builder|" "$work/samples/config/core.yaml"
+  sed -i "s|/opt/hyperledger/ccaas_builder|$work/builder|; /^ *endpoint: unix:/d" "$work/samples/config/core.yaml"
   ln -s "$FABRIC_BIN" "$work/samples/bin"
   export NANO=$work/samples/test-network-nano-bash
 fi

@@ -34,7 +34,9 @@ Result<base::WallTime> CheckPolicy(const msp::ChannelConfig& config, const std::
                                    const msp::SignedData& request) {
   const auto identity = config.msp_manager().Deserialize(request.identity);
   if (!identity) return std::unexpected(identity.error());
-  const auto allowed = config.policies().Get(policy)->Evaluate(std::span(&request, 1));
+  // Reading a certificate costs several signatures: once is enough.
+  const auto signers = msp::AcceptedSigners([&](const base::Bytes&) { return identity; }, std::span(&request, 1));
+  const auto allowed = config.policies().Get(policy)->EvaluateSigners(signers);
   if (!allowed) return std::unexpected(allowed.error());
   return (*identity)->not_after();
 }
