@@ -6,6 +6,7 @@
 # clang-tidy reads the files of a target together, as unity builds compile them: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
 # finds nothing. Headers are compiled by themselves, too, as for whoever includes them first.
+# What has passed before with the same content is not checked again (remembered.sh).
 . "$(dirname "$0")/common.sh"
 install_packages
 files=("$@")
@@ -38,7 +39,7 @@ for file in "${files[@]}"; do
   [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
   [ "${1:-}" != --changed ] || has_new_code "$file" || continue
   printf '%s\n' "$file"
-done | xargs -r -P "$(nproc)" -n 1 clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header "${rooms[@]}" \
+done | xargs -r -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header "${rooms[@]}" \
   -isystem build/lint/proto -x c++
 
 mapfile -t together < <(find build/lint -name 'unity_*_cxx.cxx')
@@ -51,7 +52,7 @@ for file in "${files[@]}"; do
 done
 [ ${#units[@]} -gt 0 ] || exit 0
 tidy() { # tidy CHECKS... : those of the units on standard input
-  xargs -r -P "$(nproc)" -n 1 clang-tidy-19 -quiet -p build/lint --config-file=.clang-tidy "--checks=-bugprone-suspicious-include$1"
+  xargs -r -P "$(nproc)" -n 1 scripts/remembered.sh clang-tidy-19 -quiet -p build/lint --config-file=.clang-tidy "--checks=-bugprone-suspicious-include$1"
 }
 printf '%s\n' "${units[@]}" | sort -u | sed -E '\,(^|/)tests/,d' | tidy "$analyser" 2> >(grep -v 'warnings generated' >&2)
 printf '%s\n' "${units[@]}" | sort -u | sed -nE '\,(^|/)tests/,p' | tidy "$for_tests" 2> >(grep -v 'warnings generated' >&2)

@@ -43,8 +43,8 @@ rm -rf -- "$0")";
 // Other users must not be able to put anything there.
 Result<std::string> EntriesFolder() {
   const char* const temporary = std::getenv("TMPDIR");
-  const std::string path = fmt::format(
-      "{}/grapevine-dev-{}", FullPath(temporary != nullptr && *temporary != 0 ? temporary : "/tmp"), geteuid());
+  std::string path = fmt::format("{}/grapevine-dev-{}",
+                                 FullPath(temporary != nullptr && *temporary != 0 ? temporary : "/tmp"), geteuid());
   struct stat status{};
   if ((mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST) || lstat(path.c_str(), &status) != 0) {
     return Fail(ErrorCode::kIo, "cannot make the folder '{}': {}; TMPDIR names another place", path,
