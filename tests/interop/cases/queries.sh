@@ -15,6 +15,8 @@ case_queries() {
   report queries "lifecycle chaincode querycommitted" asked_alike $node lifecycle chaincode querycommitted -C $CHANNEL -O json
   report queries "lifecycle chaincode querycommitted --name: who has approved it, too" asked_alike $node lifecycle chaincode querycommitted -C $CHANNEL -n $CC -O json
   report queries "lifecycle chaincode checkcommitreadiness" asked_alike $node lifecycle chaincode checkcommitreadiness -C $CHANNEL -n $CC -v 9 --sequence 2 -O json
+  # A latecomer pulls the approval once it has met a peer that has it, which is after the blocks.
+  until_true 60 asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -n $CC -O json > /dev/null
   report queries "lifecycle chaincode queryapproved: from the organisation's own private data" asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -n $CC -O json
   case ${fabric_version:-} in v2.*) ;;
     *) report queries "lifecycle chaincode queryapproved without a name, since 3.1" asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -O json ;;
