@@ -22,6 +22,9 @@ if [ -n "${FABRIC_SAMPLES:-}" ]; then
   chmod +x "$work"/builder/bin/*
   sed -i "s|/opt/hyperledger/ccaas_builder|$work/builder|; /^ *endpoint: unix:/d" "$work/samples/config/core.yaml"
   ln -s "$FABRIC_BIN" "$work/samples/bin"
+  # That network's script asks `docker` for its address, and peers are not healthy unless they reach it.
+  printf '#!/bin/sh\n' > "$work/bin/docker" && chmod +x "$work/bin/docker"
+  unset DOCKER_HOST
   export NANO=$work/samples/test-network-nano-bash
 fi
 cd "$work/assets"
