@@ -20,7 +20,7 @@ Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, 
       ledger_(ledger),
       folder_(folder),
       channel_(std::move(channel)),
-      config_(config),
+      config_(std::move(config)),
       metrics_(environment_.metrics, channel_),
       relative_(std::move(relative)) {
   if (ledger_.first_block() == 0 || folder_.snapshot()) {
