@@ -97,7 +97,7 @@ class JsonReader {
       if (!Take('+')) Take('-');
       if (!TakeDigits()) return false;
     }
-    const ByteView text(start, rest_.data());
+    const ByteView text(start, static_cast<std::size_t>(rest_.begin() - start));
     double value = 0;
     const bool is_beyond = std::from_chars(start, rest_.data(), value).ec == std::errc::result_out_of_range;
     return (is_beyond ? !IsLarge(text) : std::isfinite(value)) && Emit(TokenKind::kNumber, text, value);
