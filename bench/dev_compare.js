@@ -98,7 +98,9 @@ async function measureNano(cwd) {
     peer lifecycle chaincode install assets.tgz; peer lifecycle chaincode calculatepackageid assets.tgz`).split('\n').at(-1);
   const service = await start('node_modules/.bin/fabric-chaincode-node', ['server', '--chaincode-address=127.0.0.1:9999', `--chaincode-id=${id}`], 'metadata');
   const terms = `${orderer} -C mychannel -n assets -v 1 --sequence 1`;
-  admin(`peer lifecycle chaincode approveformyorg ${terms} --package-id ${id}; peer lifecycle chaincode commit ${terms}`);
+  // The orderers refuse until they have elected a leader.
+  admin(`until peer lifecycle chaincode approveformyorg ${terms} --package-id ${id} 2> /dev/null; do [ $SECONDS -lt 30 ]; done
+    peer lifecycle chaincode commit ${terms}`);
   row('  ready with the chaincode running', network.milliseconds + performance.now() - since, 'ms');
   const organization = `${cwd}/crypto-config/peerOrganizations/org1.example.com`;
   const user = `${organization}/users/User1@org1.example.com/msp`;

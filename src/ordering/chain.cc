@@ -13,7 +13,7 @@ Chain::Chain(const base::Environment& environment, ledger::OpenedLedger opened, 
              SigningIdentity orderer, ChainConfig config)
     : environment_(environment),
       orderer_(std::move(orderer)),
-      config_(config),
+      config_(std::move(config)),
       ledger_(environment, std::move(opened)),
       rules_(std::move(rules)),
       is_leader_(environment.metrics.GetGauge("consensus_etcdraft_is_leader", "1 while the channel is ordered here.",
