@@ -112,7 +112,7 @@ TEST_F(P256Test, ValidSignaturesWithExtremeSAndDigest) {
   EXPECT_EQ(Compare(cases).valid, cases.size());
 }
 
-// With such keys and factors, points on the way are equal, opposite or infinity.
+// These keys and factors make points on the way equal, opposite or infinity.
 TEST_F(P256Test, KeysThatAreSmallMultiplesOfTheGenerator) {
   const Big& n = Big::Order();
   std::vector<Big> small = {1, 2, 3, 15, 16, 17, 255, 256, 257, Big::PowerOfTwo(248), Big::PowerOfTwo(255)};

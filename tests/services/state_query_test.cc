@@ -67,7 +67,7 @@ TEST(StateQueries, TheHistoryOfAKey) {
     write.set_key("a");
     write.set_value(value);
     write.set_is_delete(value.empty());
-    // From the inside out: rwset.TxReadWriteSet, then the messages of a transaction around it.
+    // The rwset.TxReadWriteSet is built first, then the messages of a transaction around it.
     std::string data = wire::FieldWriter().Bytes(1, "basic").Bytes(2, writes.SerializeAsString()).Take();
     for (const std::uint32_t field : {2U, 1U, 2U, 1U, 2U, 2U, 1U}) data = wire::FieldWriter().Bytes(field, data).Take();
     common::ChannelHeader header =

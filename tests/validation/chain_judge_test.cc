@@ -56,7 +56,7 @@ TEST_F(ChainJudgeTest, EachVerdictOfABatchReachesItsOwnTransaction) {
   std::vector<std::string> envelopes;
   std::vector<int> expected;
   for (int i = 0; i < 100; ++i) {
-    // The same peer endorses twice; the low two bits say which of its signatures are spoilt.
+    // One peer endorses twice; the low two bits say which of its signatures are spoilt.
     Draft draft = Good().EndorsedBy(channel_.peer(0)).Write(std::to_string(i));
     draft.change_action = [i](protos::ChaincodeActionPayload& payload) {
       for (const int k : {0, 1}) {
