@@ -174,10 +174,9 @@ class DevProcess {
     }
     DevVariables variables = VariablesOf(setup_.layout, setup_.plan, 0);
     if (!chaincodes_.empty()) variables.emplace_back("CHAINCODE_NAME", chaincodes_.front().name());
-    auto command = UserCommand::Start(loop_, *options_.command, variables);
+    auto command = UserCommand::Start(loop_, *options_.command, variables, *setup_.entry);
     if (!command) return std::unexpected(command.error());
     command_ = std::move(*command);
-    setup_.entry->EndAfterKill(command_->group());
     return {};
   }
 

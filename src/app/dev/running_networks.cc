@@ -15,6 +15,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <limits>
 #include <vector>
 
 #include "app/dev/dev_files.h"
@@ -143,8 +144,9 @@ std::string NetworkEntry::socket() const { return path_ + kControlSocket; }
 Result<void> NetworkEntry::Publish(const std::string& folder) const { return PutFile(path_ + kFolderFile, folder); }
 
 void NetworkEntry::EndAfterKill(pid_t group) const {
-  const std::string line = fmt::format("{}\n", group);
-  static_cast<void>(!write(to_cleaner_, line.data(), line.size()));
+  std::array<char, std::numeric_limits<pid_t>::digits10 + 3> line{};
+  const char* const end = fmt::format_to(line.data(), "{}\n", group);
+  static_cast<void>(!write(to_cleaner_, line.data(), static_cast<std::size_t>(end - line.data())));
 }
 
 Result<RunningNetwork> FindRunningNetwork(std::string folder) {

@@ -26,7 +26,7 @@ class NetworkEntry {
   std::string socket() const;
   // Lets commands find the network, whose files are in `folder`.
   base::Result<void> Publish(const std::string& folder) const;
-  // Has this group of processes ended, too, if this process is killed. 0: none.
+  // Has this group of processes ended, too, if this process is killed. A child may call it between fork and exec.
   void EndAfterKill(pid_t group) const;
 
  private:

@@ -40,8 +40,10 @@ std::vector<std::string> CommandEnvironment(const DevVariables& variables) {
 }
 
 // The new process makes calls of the operating system only, since other threads may have held any lock.
-[[noreturn]] void BecomeShell(char* const* arguments, char* const* environment, bool takes_terminal) {
+[[noreturn]] void BecomeShell(char* const* arguments, char* const* environment, bool takes_terminal,
+                              const NetworkEntry& entry) {
   setpgid(0, 0);
+  entry.EndAfterKill(getpid());
   if (takes_terminal) {
     tcsetpgrp(STDIN_FILENO, getpid());
     signal(SIGTSTP, SIG_IGN);  // no shell would get the terminal back
@@ -59,7 +61,7 @@ std::vector<std::string> CommandEnvironment(const DevVariables& variables) {
 }  // namespace
 
 Result<std::unique_ptr<UserCommand>> UserCommand::Start(base::IoLoop& loop, const std::string& line,
-                                                        const DevVariables& variables) {
+                                                        const DevVariables& variables, const NetworkEntry& entry) {
   std::array<std::string, 3> words = {"sh", "-c", line};
   const std::array<char*, 4> arguments = {words[0].data(), words[1].data(), words[2].data(), nullptr};
   std::vector<std::string> assignments = CommandEnvironment(variables);
@@ -71,7 +73,7 @@ Result<std::unique_ptr<UserCommand>> UserCommand::Start(base::IoLoop& loop, cons
   command->has_terminal_ = tcgetpgrp(STDIN_FILENO) == getpgrp();
   std::signal(SIGTTOU, SIG_IGN);  // this process goes on writing to the terminal, and takes it back at the end
   const pid_t process = fork();
-  if (process == 0) BecomeShell(arguments.data(), environment.data(), command->has_terminal_);
+  if (process == 0) BecomeShell(arguments.data(), environment.data(), command->has_terminal_, entry);
   if (process < 0) return Fail(ErrorCode::kIo, "--run: no process can be started: {}", std::strerror(errno));
   command->process_ = process;
   setpgid(process, process);

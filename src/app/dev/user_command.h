@@ -8,6 +8,7 @@
 #include <string>
 
 #include "app/dev/dev_layout.h"
+#include "app/dev/running_networks.h"
 #include "base/io_loop.h"
 
 namespace grapevine::app {
@@ -15,15 +16,15 @@ namespace grapevine::app {
 // The command leads a group of processes, so that all it has started can be ended. One executor, the loop's.
 class UserCommand {
  public:
-  // The command gets this process's environment with `variables`, and finds this program as `grapevine`.
+  // The command gets this process's environment with `variables`, and finds this program as `grapevine`. The
+  // entry's cleaner knows of it before it runs.
   static base::Result<std::unique_ptr<UserCommand>> Start(base::IoLoop& loop, const std::string& line,
-                                                          const DevVariables& variables);
+                                                          const DevVariables& variables, const NetworkEntry& entry);
   // Asks the command to end if it still runs, and waits five seconds at most; then kills what is left of its group.
   ~UserCommand();
   UserCommand(const UserCommand&) = delete;
   UserCommand& operator=(const UserCommand&) = delete;
 
-  pid_t group() const { return process_; }
   // Returns the exit status as shells give it, or nothing while the command runs.
   std::optional<int> status() const { return status_; }
 
