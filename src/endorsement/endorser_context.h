@@ -73,6 +73,16 @@ struct Scope {
   std::vector<msp::IdentityPtr> signers;  // the proposal's signers under this configuration
   const std::shared_ptr<Simulation> simulation;
   base::JobSequence jobs;  // the jobs that use it
+  bool has_awaited_private_data = false;
 };
+
+// Private data is stored a moment after its block is judged, so the first read of a simulation waits for it. Returns
+// nothing if reading can begin at once; otherwise `done` runs then.
+inline std::optional<base::Handle> AwaitPrivateData(const EndorserContext& context, Scope& scope,
+                                                    std::function<void()> done) {
+  if (!context.executes() || std::exchange(scope.has_awaited_private_data, true)) return std::nullopt;
+  return context.parts.private_sets->AwaitCommitted(scope.config->channel_id(), scope.simulation->state().height(),
+                                                    std::move(done));
+}
 
 }  // namespace grapevine::endorsement

@@ -18,16 +18,26 @@ using chaincode::Message;
 
 namespace {
 
+bool NamesCollection(const Message& request, std::uint32_t field) {
+  for (wire::FieldReader reader(request.payload()); reader.Next();) {
+    if (reader.field().IsBytes(field) && !reader.field().bytes.empty()) return true;
+  }
+  return false;
+}
+
+bool ReadsPrivateData(const Message& request) {
+  const Message::Type type = request.type();
+  if (type == Message::GET_STATE_BY_RANGE) return NamesCollection(request, 3);
+  return (type == Message::GET_STATE || type == Message::GET_STATE_MULTIPLE || type == Message::GET_QUERY_RESULT) &&
+         NamesCollection(request, 2);
+}
+
 // A write of public state that is answered at once: it needs no disk, and is done sooner than a worker has begun.
 bool IsQuick(const Message& request) {
   constexpr std::size_t kMaxBytes = std::size_t{64} << 10;
   const bool is_put = request.type() == Message::PUT_STATE;
   if ((!is_put && request.type() != Message::DEL_STATE) || request.payload().size() > kMaxBytes) return false;
-  const std::uint32_t collection = is_put ? 3 : 2;
-  for (wire::FieldReader reader(request.payload()); reader.Next();) {
-    if (reader.field().IsBytes(collection) && !reader.field().bytes.empty()) return false;
-  }
-  return true;
+  return !NamesCollection(request, is_put ? 3 : 2);
 }
 
 // Answers by as many jobs as it takes, so that those of others begin in between.
@@ -39,12 +49,19 @@ class RequestAnswer {
 
   // Call it once. Destroying this object gives it up.
   void Start(Message request) {
-    is_search_ = requests_->IsSearch(request);
-    requests_->forms() = context_.values.Find(scope_->config->channel_id(), requests_->chaincode(), request);
-    Run([requests = requests_, request = std::move(request)] { return requests->Answer(request); });
+    request_ = std::move(request);
+    auto waiting = ReadsPrivateData(request_) ? AwaitPrivateData(context_, *scope_, [this] { Begin(); }) : std::nullopt;
+    if (!waiting) return Begin();
+    pending_ = std::move(*waiting);
   }
 
  private:
+  void Begin() {
+    is_search_ = requests_->IsSearch(request_);
+    requests_->forms() = context_.values.Find(scope_->config->channel_id(), requests_->chaincode(), request_);
+    Run([requests = requests_, request = std::move(request_)] { return requests->Answer(request); });
+  }
+
   // No template: a job that names itself in its own type never ends to compile.
   void Run(Searches::Job job) {
     Searches::Done done = [this](Result<QueryAnswer> answer) {
@@ -71,6 +88,7 @@ class RequestAnswer {
   const std::shared_ptr<Scope> scope_;
   const std::shared_ptr<StateRequests> requests_;
   chaincode::Responder respond_;
+  Message request_;  // until the first job has it
   bool is_search_ = false;
   base::Handle pending_;
 };

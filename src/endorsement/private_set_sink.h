@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,12 @@ class PrivateSetSink {
   virtual base::Handle Distribute(const std::string& channel, const std::string& transaction_id, std::uint64_t height,
                                   std::vector<DistributedSet> sets,
                                   std::move_only_function<void(base::Result<void>)> done) = 0;
+  // Waits, for a bounded time, for the private data of the blocks below `height` that is on its way to this peer.
+  // Returns nothing if there is none, and `done` does not run then. Otherwise it runs as for Distribute.
+  virtual std::optional<base::Handle> AwaitCommitted(const std::string& /*channel*/, std::uint64_t /*height*/,
+                                                     std::function<void()> /*done*/) {
+    return std::nullopt;
+  }
 };
 
 }  // namespace grapevine::endorsement

@@ -229,6 +229,11 @@ void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
 }
 
 void ProposalRun::InvokeLifecycle() {
+  // Approvals are private data of the organisation.
+  if (auto waiting = scope_ ? AwaitPrivateData(context_, *scope_, [this] { InvokeLifecycle(); }) : std::nullopt) {
+    pending_ = std::move(*waiting);
+    return;
+  }
   outcome_.version = kSystemVersion;
   // A response, or nothing: it is about packages.
   auto invoke = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, config = config_, proposal = proposal_,

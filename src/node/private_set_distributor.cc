@@ -48,7 +48,14 @@ base::Handle PrivateSetDistributor::Distribute(const std::string& channel, const
   return base::Handle(lifetime_.Guard([this, id] { distributions_.erase(id); }));
 }
 
-// Instead of what is under way.
+std::optional<base::Handle> PrivateSetDistributor::AwaitCommitted(const std::string& channel, std::uint64_t height,
+                                                                  std::function<void()> done) {
+  const auto found = channels_.find(channel);
+  if (found == channels_.end() || found->second->IsSettled(height)) return std::nullopt;
+  return found->second->AwaitSettled(height, std::move(done));
+}
+
+// The error takes the place of what is under way.
 void PrivateSetDistributor::FailSoon(std::uint64_t id, base::Error error) {
   distributions_.at(id).step = executor_.After(
       base::Duration::zero(), [this, id, error = std::move(error)] { End(id, std::unexpected(error)); });

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,9 @@ class PrivateSetDistributor final : public endorsement::PrivateSetSink {
   base::Handle Distribute(const std::string& channel, const std::string& transaction_id, std::uint64_t height,
                           std::vector<endorsement::DistributedSet> sets,
                           std::move_only_function<void(base::Result<void>)> done) override;
+  // See privatedata::PrivateData::AwaitSettled.
+  std::optional<base::Handle> AwaitCommitted(const std::string& channel, std::uint64_t height,
+                                             std::function<void()> done) override;
 
  private:
   struct Distribution {

@@ -2,8 +2,10 @@
 // members of its collection: to some when it is endorsed, to others when they ask for it.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,6 +13,7 @@
 
 #include "base/environment.h"
 #include "base/files.h"
+#include "base/observers.h"
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
@@ -39,6 +42,9 @@ struct PrivateDataParts {
 // One executor; destroying it leaves what is kept as it is, and a later one goes on with it.
 class PrivateData {
  public:
+  // AwaitSettled waits so long: time for one peer that is silent, and for another one that answers.
+  static constexpr base::Duration kMaxWait = std::chrono::seconds(2);
+
   PrivateData(const base::Environment& environment, PrivateDataParts parts, const std::string& channel,
               StoreConfig config, PrivateDataLimits limits = {})
       : ledger_(parts.ledger),
@@ -76,7 +82,9 @@ class PrivateData {
           SetCollector::Parts{
               .gossip = parts.gossip, .index = parts.index, .writer = writer_, .chain = std::move(parts.chain)},
           channel, config, limits);
+      collector_->OnGivenUp([this] { changes_.Tell(); });
     }
+    writer_.OnChange([this] { changes_.Tell(); });
   }
 
   // The ledger has grown, or more of its blocks are judged.
@@ -87,6 +95,31 @@ class PrivateData {
   base::Handle Distribute(std::string tx_id, std::uint64_t height, std::vector<EndorsedSet> sets,
                           SetDistributor::Done done) {
     return distributor_.Distribute(std::move(tx_id), height, std::move(sets), std::move(done));
+  }
+
+  // Returns whether the private data of the blocks below `height` is stored, but for what the other peers were asked
+  // for in vain.
+  bool IsSettled(std::uint64_t height) const {
+    return !collector_ || (gathered_to() >= height && !collector_->IsFetchingBelow(height));
+  }
+  // `done` runs once, in a later event, when IsSettled has become true or after kMaxWait. Destroying the handle
+  // suppresses it; the handle may outlive this object.
+  base::Handle AwaitSettled(std::uint64_t height, std::function<void()> done) {
+    struct Wait {
+      base::Handle change;
+      base::Handle timer;
+    };
+    auto wait = std::make_unique<Wait>();
+    const auto end = [wait = wait.get(), done = std::move(done)] {
+      const auto report = done;  // ending the wait destroys this function
+      const Wait ended = std::move(*wait);
+      report();
+    };
+    wait->timer = environment_.executor.After(kMaxWait, end);
+    wait->change = changes_.Add([this, height, end] {
+      if (IsSettled(height)) end();
+    });
+    return base::Handle([wait = std::move(wait)]() mutable { wait.reset(); });
   }
 
   // What was pushed and is not committed, as far as that is known here.
@@ -100,7 +133,7 @@ class PrivateData {
   // The store was damaged, and holds what could be read.
   void StoreWasRepaired() { writer_.Suspect(); }
   // Runs when what is held, missing or looked at may have changed, as an event of its own. One observer.
-  void OnChange(std::function<void()> changed) { writer_.OnChange(std::move(changed)); }
+  void OnChange(std::function<void()> changed) { change_ = changes_.Add(std::move(changed)); }
   // What is there in detail. Any thread, as long as the index is there.
   CommittedReader reader() const { return reader_; }
   // These are null if nothing is judged here.
@@ -112,6 +145,8 @@ class PrivateData {
   CommittedReader reader_;
   StoreWorkers workers_;
   const base::Environment environment_;
+  base::Observers<> changes_;
+  base::Handle change_;
   SetWriter writer_;
   PushReceiver receiver_;
   SetResponder responder_;

@@ -42,12 +42,8 @@ SetCollector::SetCollector(const base::Environment& environment, Parts parts, co
       requester_(
           environment_, parts_.gossip, channel, limits,
           {.received = [this](std::vector<ReceivedSet> sets, auto done) { Received(std::move(sets), std::move(done)); },
-           .not_found =
-               [this](const MissingSet& set, const std::vector<wire::PkiId>& asked) {
-                 asked_[{set.place.chaincode, set.place.collection}].insert(asked.begin(), asked.end());
-                 is_alone_ = is_alone_ || asked.empty();
-                 if (requester_.size() == 0) fetches_.Settled();
-               }}),
+           .not_found = [this](const MissingSet& set,
+                               const std::vector<wire::PkiId>& asked) { NotFound(set, asked); }}),
       pause_(kFirstPause) {
   if (config_.reconciles) Wait();  // something may be missing since an earlier time
 }
@@ -57,9 +53,17 @@ void SetCollector::Ask(std::vector<MissingSet> sets) {
   is_in_vain_ = false;
   fetches_.Begin(sets);
   if (!config_.reconciles && config_.pull_time <= base::Duration::zero()) return;
+  for (const MissingSet& set : sets) new_sets_.insert(set.place);
   requester_.Ask(std::move(sets));
   has_news_ = true;
   Wait();
+}
+
+void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked) {
+  asked_[{set.place.chaincode, set.place.collection}].insert(asked.begin(), asked.end());
+  is_alone_ = is_alone_ || asked.empty();
+  if (requester_.size() == 0) fetches_.Settled();
+  if (new_sets_.erase(set.place) > 0 && given_up_) given_up_();
 }
 
 void SetCollector::AskAgain(std::vector<MissingSet> sets) {
@@ -77,6 +81,7 @@ void SetCollector::Received(std::vector<ReceivedSet> sets,
     for (std::size_t i = 0; i < right.size(); ++i) {
       if (!right[i]) continue;
       is_in_vain_ = false;
+      new_sets_.erase(places[i]);
       fetches_.Found(places[i]);
     }
     done(right);

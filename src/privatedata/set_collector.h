@@ -2,10 +2,13 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/environment.h"
@@ -40,9 +43,14 @@ class SetCollector {
   void Ask(std::vector<MissingSet> sets);
 
   const AskedPeers& asked() const { return asked_; }
+  // Returns whether other peers are being asked, for the first time, for a set of a block below `height`.
+  bool IsFetchingBelow(std::uint64_t height) const { return !new_sets_.empty() && new_sets_.begin()->block < height; }
+  // `given_up` runs when such a first time has ended in vain. One observer.
+  void OnGivenUp(std::function<void()> given_up) { given_up_ = std::move(given_up); }
 
  private:
   void Received(std::vector<ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done);
+  void NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked);
   void AskAgain(std::vector<MissingSet> sets);
   void Wait();
   void Look();
@@ -61,6 +69,8 @@ class SetCollector {
   base::Histogram& round_durations_;
   SetRequester requester_;
   AskedPeers asked_;
+  std::set<SetPlace> new_sets_;  // those of the requester's sets that are asked for the first time
+  std::function<void()> given_up_;
   std::set<wire::PkiId> members_;  // the channel's members at the last look
 
   // A round goes through everything that is missing, a page at a time.

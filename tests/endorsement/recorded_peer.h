@@ -27,6 +27,11 @@ class GivenPeers final : public PrivateSetSink {
   base::Handle Distribute(const std::string& channel, const std::string& transaction_id, std::uint64_t height,
                           std::vector<DistributedSet> sets,
                           std::move_only_function<void(base::Result<void>)> done) override;
+  // Committed private data is always a little late.
+  std::optional<base::Handle> AwaitCommitted(const std::string& /*channel*/, std::uint64_t /*height*/,
+                                             std::function<void()> done) override {
+    return executor_.After(std::chrono::milliseconds(1), std::move(done));
+  }
 
   struct Given {
     std::uint64_t height = 0;
