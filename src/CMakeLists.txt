@@ -27,7 +27,7 @@ grapevine_component(config DEPENDS statetransfer election delivery PRIVATE_LIBRA
 grapevine_component(node DEPENDS config privatedata services follower)
 grapevine_component(rpc DEPENDS base PRIVATE_LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto)
 grapevine_component(runtime DEPENDS node ordering rpc view LIBRARIES Threads::Threads PRIVATE_LIBRARIES leveldb::leveldb
-  PkgConfig::ROCKSDB   PkgConfig::MICROHTTPD nlohmann_json::nlohmann_json OpenSSL::Crypto)
+  PkgConfig::ROCKSDB PkgConfig::MICROHTTPD PkgConfig::P11KIT nlohmann_json::nlohmann_json OpenSSL::Crypto)
 grapevine_component(simulation DEPENDS node ordering)
 grapevine_component(testnet DEPENDS wire crypto PRIVATE_LIBRARIES OpenSSL::Crypto)
 grapevine_component(scenario DEPENDS simulation view testnet PRIVATE_LIBRARIES yaml-cpp)
@@ -69,6 +69,7 @@ if(PROJECT_IS_TOP_LEVEL)
     math(EXPR compilers "${free_megabytes} / 2500 + 1")
     set_property(GLOBAL APPEND PROPERTY JOB_POOLS joined=${compilers})
     set_target_properties(grapevine PROPERTIES UNITY_BUILD OFF JOB_POOL_COMPILE joined)
+    target_link_libraries(grapevine PRIVATE PkgConfig::P11KIT)  # its headers are in a folder of their own
     grapevine_join(grapevine base crypto msp comm gossip membership channel ledger statetransfer election delivery config)
     grapevine_join(grapevine state query validation chaincode endorsement follower privatedata)
     grapevine_join(grapevine services node rpc runtime)

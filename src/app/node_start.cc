@@ -38,6 +38,7 @@
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/worker_pool.h"
 #include "runtime/tls_check.h"
+#include "runtime/token/token.h"
 
 namespace grapevine::app {
 
@@ -98,6 +99,7 @@ class NodeProcess {
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
     if (auto changed = LeaveRoot(); !changed) return changed;
+    if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
     config::ConfigFindings findings = std::move(loaded->reading.findings);
     std::ranges::move(config::Advise(configuration_), std::back_inserter(findings));
     std::ranges::move(runtime::CheckPeer(configuration_, loop_.WallNow()), std::back_inserter(findings));
@@ -316,6 +318,7 @@ class NodeProcess {
   runtime::SignalWatch hang_up_{loop_, SIGHUP, [this] { PrepareReload(); }};
   runtime::SignalWatch report_{loop_, SIGUSR1, [this] { LogState(); }};
   runtime::WorkerPool workers_{loop_, std::max(2U, std::thread::hardware_concurrency())};
+  std::shared_ptr<runtime::Token> token_;  // stays open between the check and the start
   std::unique_ptr<runtime::Peer> peer_;
   std::unique_ptr<AdminService> admin_;
   runtime::TlsMaterial operations_tls_;

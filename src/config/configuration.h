@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,17 @@ struct ProxyVariables {
   friend bool operator==(const ProxyVariables&, const ProxyVariables&) = default;
 };
 
+// peer.BCCSP.PKCS11.*: the token that holds the private keys (docs/hsm.md).
+struct Pkcs11Keys {
+  std::string library;
+  std::string label;
+  std::string pin;  // must never be shown
+  std::string alt_id;
+  std::map<std::string, std::string> key_ids;  // SKI in lower-case hex -> CKA_ID
+
+  friend bool operator==(const Pkcs11Keys&, const Pkcs11Keys&) = default;
+};
+
 struct Configuration {
   std::string id;                 // peer.id, for logs
   base::Endpoint listen_address;  // peer.listenAddress
@@ -99,9 +111,14 @@ struct Configuration {
   bool relay_enabled = true;  // grapevine.relay.enabled
   ProxyVariables proxy;
   bool has_expiration_check = true;  // false if peer.handlers.authFilters names other filters only
+  std::string key_provider = "SW";   // peer.BCCSP.Default
+  Pkcs11Keys pkcs11{};
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
+
+// Whether private keys are in a PKCS #11 token.
+inline bool UsesToken(const Configuration& configuration) { return configuration.key_provider == "PKCS11"; }
 
 // Whether discovery may ever list the peer: a peer that only relays blocks never knows which transactions are valid.
 inline bool MayBeListed(const Configuration& configuration) {

@@ -60,6 +60,8 @@ constexpr ConfigKey OneOf(ConfigKey key, Choices choices) {
   return key;
 }
 
+constexpr std::string_view kPinKey = "peer.BCCSP.PKCS11.Pin";
+
 constexpr ConfigKey kKeys[] = {
     // The peer's identity, and the location of its files.
     {"peer.id", kRaw, "node", &At<&C::id>, "name of the peer in logs"},
@@ -68,12 +70,23 @@ constexpr ConfigKey kKeys[] = {
     {"peer.localMspId", kRaw, "node", &At<&C::organization>, "MSP id of the own organisation"},
     OneOf({"peer.localMspType", kIgnored, "node", {}, "kind of the own MSP"},
           {{"bccsp"}, "is a kind of MSP that is not supported", true}),
-    OneOf({"peer.BCCSP.Default", kIgnored, "node", {}, "where private keys are held"},
-          {{"SW"}, "would keep the private key in a hardware module, which is not supported yet", true}),
+    OneOf({"peer.BCCSP.Default", kWhenAbsent, "node", &At<&C::key_provider>,
+           "where private keys are held: in files, or in a token"},
+          {{"SW", "PKCS11"}, "is no provider of keys", true}),
     {"peer.BCCSP.SW.Hash", kIgnored, "-", {}, "signatures use SHA-256 whatever it says, as in Fabric"},
     {"peer.BCCSP.SW.Security", kIgnored, "-", {}, "signatures use SHA-256 whatever it says, as in Fabric"},
     Path({"peer.BCCSP.SW.FileKeyStore.KeyStore", kRaw, "node", &At<&C::key_store_folder>,
           "folder with the private key; none: keystore in peer.mspConfigPath"}),
+    {"peer.BCCSP.PKCS11.Library", kRaw, "node", &At<&C::pkcs11, &Pkcs11Keys::library>, "the token's PKCS #11 library"},
+    {"peer.BCCSP.PKCS11.Label", kRaw, "node", &At<&C::pkcs11, &Pkcs11Keys::label>, "the token's label"},
+    {kPinKey, kRaw, "node", &At<&C::pkcs11, &Pkcs11Keys::pin>, "the PIN of the token's user; it is never shown"},
+    {"peer.BCCSP.PKCS11.AltID", kRaw, "node", &At<&C::pkcs11, &Pkcs11Keys::alt_id>,
+     "the CKA_ID of keys, if that is not their SKI"},
+    {"peer.BCCSP.PKCS11.KeyIds", kIgnored, "node", {}, "a list of SKI and ID, which gives single keys their CKA_ID"},
+    {"peer.BCCSP.PKCS11.Hash", kIgnored, "-", {}, "signatures use SHA-256 whatever it says, as in Fabric"},
+    {"peer.BCCSP.PKCS11.Security", kIgnored, "-", {}, "the certificate decides the curve"},
+    {"peer.BCCSP.PKCS11.SoftwareVerify", kIgnored, "-", {}, "signatures are always verified in software"},
+    {"peer.BCCSP.PKCS11.Immutable", kIgnored, "-", {}, "it concerns new keys, and the node makes none in the token"},
     Path({"peer.fileSystemPath", kRaw, "node", &At<&C::data_folder>, "folder of ledgers and other durable data"}),
     WithDefault(Path({"grapevine.admin.socket", kRaw, "node", &At<&C::admin_socket>,
                       "Unix socket on which the command line talks to the running peer"}),
@@ -385,7 +398,6 @@ constexpr NotApplicablePart kNotApplicable[] = {
     {"ledger.pvtdataStore.purgeInterval", "private data is purged with each block"},
     {"ledger.state.couchDBConfig",
      "the world state is kept in LevelDB; only cacheSize and internalQueryLimit are read"},
-    {"peer.BCCSP.PKCS11", "private keys are read from files"},
     {"peer.adminService", "Fabric has had none since 2.0"},
     {"peer.client", "concerns Fabric's command line only"},
     {"peer.events", "applications get blocks at peer.listenAddress, as from Fabric since 1.3"},
@@ -486,6 +498,21 @@ const ConfigKey* FindConfigKey(std::string_view name) {
   return found == std::end(kKeys) ? nullptr : found;
 }
 
+bool IsSecretKey(std::string_view name) {
+  if (const ConfigKey* key = FindConfigKey(name)) return key->name == kPinKey;
+  std::string lower(name);
+  std::ranges::transform(lower, lower.begin(), Lower);
+  return lower.contains("pkcs") || lower.ends_with("pin");
+}
+
+bool IsSecretVariable(std::string_view name) {
+  static constexpr std::string_view kPrefix = "CORE_";
+  if (!name.starts_with(kPrefix)) return false;
+  std::string key(name.substr(kPrefix.size()));
+  std::ranges::replace(key, '_', '.');
+  return IsSecretKey(key);
+}
+
 std::span<const NotApplicablePart> NotApplicableParts() { return kNotApplicable; }
 
 const NotApplicablePart* FindNotApplicablePart(std::string_view key) { return FindPart(kNotApplicable, key); }
@@ -528,6 +555,7 @@ void ResolvePaths(const std::string& folder, Configuration& configuration) {
 }
 
 std::string FormatValue(const ConfigKey& key, const Configuration& configuration) {
+  if (key.name == kPinKey && !configuration.pkcs11.pin.empty()) return std::string(kHiddenValue);
   Configuration copy = configuration;  // places are for writing too
   return std::visit(
       [&](auto place) {

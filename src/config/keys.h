@@ -64,6 +64,13 @@ std::span<const ConfigKey> ConfigKeys();
 // Keys compare without regard to case, as viper compares them. Null if there is none.
 const ConfigKey* FindConfigKey(std::string_view name);
 
+// Whether the value of a key must not be shown: it is the token's PIN, or the key is unknown and may be meant for that.
+bool IsSecretKey(std::string_view name);
+// Whether an environment variable sets such a key.
+bool IsSecretVariable(std::string_view name);
+// This text is shown in the place of such a value.
+inline constexpr std::string_view kHiddenValue = "(hidden)";
+
 // A part of Fabric that Grapevine does not have. Its keys are accepted, and said once to be without effect.
 struct NotApplicablePart {
   std::string_view name;  // a key, or what stands before the dot in several
@@ -85,7 +92,7 @@ const ReplacedPart* FindReplacedPart(std::string_view key);
 
 // "duration", "integer", "true or false", "text", "list", ...
 std::string KindOf(const ConfigKey& key);
-// The value as a file has it; nothing set is empty.
+// The value as a file has it; nothing set is empty, and a secret is kHiddenValue.
 std::string FormatValue(const ConfigKey& key, const Configuration& configuration);
 // The default as the document has it.
 std::string FormatDefault(const ConfigKey& key);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <functional>
 #include <iterator>
@@ -86,6 +87,7 @@ class Reader {
   ConfigReading Run() {
     for (const ConfigKey& key : ConfigKeys()) Read(key);
     ReadFilters();
+    ReadKeyIds();
     for (const auto& [name, text] : values_) {
       if (known_.contains(name)) continue;
       if (const NotApplicablePart* part = FindNotApplicablePart(name)) {
@@ -287,6 +289,33 @@ class Reader {
     reading_.configuration.has_expiration_check = names.empty() || names.contains("ExpirationCheck");
   }
 
+  // A file has groups of SKI and ID. A variable has "SKI ID,SKI ID", and takes their place.
+  void ReadKeyIds() {
+    static constexpr std::string_view kKey = "peer.BCCSP.PKCS11.KeyIds";
+    static constexpr std::size_t kSkiDigits = 64;
+    std::vector<std::string> words;
+    for (std::size_t i = 0; i < kMaxGroups; ++i) {
+      Group group(*this, fmt::format("{}.{}", kKey, i));
+      const std::string ski = group.Take("SKI");
+      const std::string id = group.Take("ID");
+      if (!group.is_there()) break;
+      words.insert(words.end(), {ski, id});
+    }
+    if (const auto text = values_.find(kKey); text != values_.end()) words = SplitWords(text->second);
+    if (!UsesToken(reading_.configuration)) return;
+    for (std::size_t i = 0; i < words.size(); i += 2) {
+      std::string ski = words[i];
+      for (char& digit : ski) digit = static_cast<char>(std::tolower(static_cast<unsigned char>(digit)));
+      const bool is_ski = ski.size() == kSkiDigits && ski.find_first_not_of("0123456789abcdef") == std::string::npos;
+      if (is_ski && i + 1 < words.size() && !words[i + 1].empty()) {
+        reading_.configuration.pkcs11.key_ids[ski] = words[i + 1];
+      } else {
+        Add(Severity::kWarning, kKey, words[i], "is no SKI of 64 hexadecimal digits with an ID, so it is skipped",
+            "correct it; a variable has the form 'SKI ID,SKI ID'");
+      }
+    }
+  }
+
   void TakeDefault(const ConfigKey& key) {
     if (key.otherwise.apply != nullptr) key.otherwise.apply(reading_.configuration);
   }
@@ -335,7 +364,8 @@ class Reader {
   }
 
   void Add(Severity severity, std::string_view key, const std::string& value, std::string rule, std::string remedy) {
-    reading_.findings.push_back({severity, std::string(key), value, std::move(rule), std::move(remedy)});
+    const std::string shown = !value.empty() && IsSecretKey(key) ? std::string(kHiddenValue) : value;
+    reading_.findings.push_back({severity, std::string(key), shown, std::move(rule), std::move(remedy)});
   }
 
   const ConfigValues& values_;

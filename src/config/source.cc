@@ -134,7 +134,7 @@ void TakeEmpty(const std::vector<const ConfigKey*>& keys, ConfigValues& values, 
 ConfigFinding Unquoted(const std::string& key, std::string text) {
   return {.severity = Severity::kWarning,
           .key = key,
-          .value = std::move(text),
+          .value = IsSecretKey(key) ? std::string(kHiddenValue) : std::move(text),
           .rule = "stands in quotes, which are left out",
           .remedy = "remove them; docker's --env-file, for one, does not"};
 }

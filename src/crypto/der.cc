@@ -135,4 +135,18 @@ std::string EncodeDer(unsigned char tag, base::ByteView content) {
 std::string DerOctetString(base::ByteView content) { return EncodeDer(kOctetStringTag, content); }
 std::string DerSequence(base::ByteView content) { return EncodeDer(kSequenceTag, content); }
 
+base::Result<std::string> EncodeLowS(base::ByteView halves, KeyAlgorithm algorithm) {
+  const std::size_t half = halves.size() / 2;
+  return WithLowS(DerSequence(DerInteger(halves.substr(0, half)) + DerInteger(halves.substr(half))), algorithm);
+}
+
+base::Result<std::string> WithLowS(base::ByteView der, KeyAlgorithm algorithm) {
+  auto parsed = ParseEcdsaSignature(der, TrailingBytes::kRefused);
+  if (!parsed) return std::unexpected(parsed.error());
+  auto low = LowerS(parsed->s, algorithm);
+  if (!low) return base::Fail(base::ErrorCode::kInternal, "signing gave an s outside of the curve's order");
+  parsed->s = std::move(*low);
+  return EncodeEcdsaSignature(*parsed);
+}
+
 }  // namespace grapevine::crypto

@@ -31,6 +31,12 @@ std::optional<std::string> LowerS(const std::string& s, KeyAlgorithm algorithm);
 // Whether s <= n / 2. Precondition: IsEcdsa(algorithm).
 bool IsLowS(const std::string& s, KeyAlgorithm algorithm);
 
+// Returns the canonical form of a signature that was just made, with low s. Precondition: IsEcdsa(algorithm).
+base::Result<std::string> WithLowS(base::ByteView der, KeyAlgorithm algorithm);
+// Turns r and s, side by side and of equal length as tokens give them, into the canonical form with low s.
+// Precondition: IsEcdsa(algorithm).
+base::Result<std::string> EncodeLowS(base::ByteView halves, KeyAlgorithm algorithm);
+
 // Encodes one element: its tag, the length, and `content`.
 std::string EncodeDer(unsigned char tag, base::ByteView content);
 std::string DerInteger(std::uint64_t value);

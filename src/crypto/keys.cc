@@ -107,7 +107,8 @@ struct PublicKey::Data {
 
 struct PrivateKey::Data {
   EvpKey key;
-  EvpContext signing;  // what a signature begins with; ECDSA only
+  EvpContext signing;                           // what a signature begins with; ECDSA only
+  std::shared_ptr<const ExternalKey> external;  // takes the place of the other two
 };
 
 base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
@@ -211,33 +212,45 @@ base::Result<PrivateKey> PrivateKey::FromPem(base::ByteView pem) {
   return PrivateKey(std::move(data), std::move(*public_key));
 }
 
+PrivateKey PrivateKey::FromExternal(PublicKey public_key, std::shared_ptr<const ExternalKey> key) {
+  auto data = std::make_shared<Data>();
+  data->external = std::move(key);
+  return PrivateKey(std::move(data), std::move(public_key));
+}
+
+const ExternalKey* PrivateKey::external() const { return data_->external.get(); }
+
 base::Result<std::string> PrivateKey::Sign(base::ByteView message, HashAlgorithm hash) const {
   const KeyAlgorithm algorithm = public_key_.algorithm();
-  std::array<unsigned char, 160> buffer{};  // a P-521 signature has at most 139 bytes
-  std::size_t size = buffer.size();
-  bool signed_ok = false;
-  if (IsEcdsa(algorithm)) {
-    const Digest digest = Hash(hash, {message});
-    const EvpContext context(EVP_PKEY_CTX_dup(data_->signing.get()));
-    signed_ok = context != nullptr &&
-                EVP_PKEY_sign(context.get(), buffer.data(), &size, crypto::Data(digest.view()), Digest::kSize) == 1;
-  } else if (algorithm == KeyAlgorithm::kEd25519) {
-    const MdContext context(EVP_MD_CTX_new());
-    signed_ok = context != nullptr &&
-                EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, data_->key.get()) == 1 &&
-                EVP_DigestSign(context.get(), buffer.data(), &size, crypto::Data(message), message.size()) == 1;
-  } else {
+  if (IsEcdsa(algorithm)) return SignDigest(Hash(hash, {message}).view());
+  if (algorithm != KeyAlgorithm::kEd25519) {
     return Fail(ErrorCode::kInvalid, "this kind of key cannot sign: only ECDSA and Ed25519 can");
   }
-  if (!signed_ok) return Fail(ErrorCode::kInternal, "signing failed: {}", TakeOpenSslError());
-  std::string signature(reinterpret_cast<const char*>(buffer.data()), size);
-  if (!IsEcdsa(algorithm)) return signature;
-  auto parsed = ParseEcdsaSignature(signature, TrailingBytes::kRefused);
-  if (!parsed) return std::unexpected(parsed.error());
-  auto low = LowerS(parsed->s, algorithm);
-  if (!low) return Fail(ErrorCode::kInternal, "signing gave an s outside of the curve's order");
-  parsed->s = std::move(*low);
-  return EncodeEcdsaSignature(*parsed);
+  std::array<unsigned char, 64> buffer{};
+  std::size_t size = buffer.size();
+  const MdContext context(EVP_MD_CTX_new());
+  if (context == nullptr || EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, data_->key.get()) != 1 ||
+      EVP_DigestSign(context.get(), buffer.data(), &size, crypto::Data(message), message.size()) != 1) {
+    return Fail(ErrorCode::kInternal, "signing failed: {}", TakeOpenSslError());
+  }
+  return std::string(reinterpret_cast<const char*>(buffer.data()), size);
+}
+
+base::Result<std::string> PrivateKey::SignDigest(base::ByteView digest) const {
+  const KeyAlgorithm algorithm = public_key_.algorithm();
+  if (!IsEcdsa(algorithm)) return Fail(ErrorCode::kInvalid, "only ECDSA keys sign digests");
+  if (data_->external != nullptr) {
+    const auto halves = data_->external->SignDigest(digest);
+    return halves ? EncodeLowS(*halves, algorithm) : halves;
+  }
+  std::array<unsigned char, 160> buffer{};  // a P-521 signature has at most 139 bytes
+  std::size_t size = buffer.size();
+  const EvpContext context(EVP_PKEY_CTX_dup(data_->signing.get()));
+  if (context == nullptr ||
+      EVP_PKEY_sign(context.get(), buffer.data(), &size, crypto::Data(digest), digest.size()) != 1) {
+    return Fail(ErrorCode::kInternal, "signing failed: {}", TakeOpenSslError());
+  }
+  return WithLowS({reinterpret_cast<const char*>(buffer.data()), size}, algorithm);
 }
 
 }  // namespace grapevine::crypto

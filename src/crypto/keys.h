@@ -75,16 +75,33 @@ class PublicKey {
   std::shared_ptr<const PrecomputedKey> multiples_;  // null unless Precomputed() made this copy
 };
 
+// An ECDSA key whose secret is outside of this process, such as in a hardware token. Any thread may use it, several at
+// once.
+class ExternalKey {
+ public:
+  virtual ~ExternalKey() = default;
+  // Returns r and s side by side, big-endian and of equal length; s may be high. The call blocks, but not for ever.
+  virtual base::Result<std::string> SignDigest(base::ByteView digest) const = 0;
+  // Says why the key cannot sign at present; the text is empty if it can. The call does not block.
+  virtual std::string trouble() const = 0;
+};
+
 class PrivateKey {
  public:
   // PEM block PRIVATE KEY (PKCS#8), EC PRIVATE KEY (SEC1) or RSA PRIVATE KEY (PKCS#1), unencrypted. Text around the
   // block is ignored.
   static base::Result<PrivateKey> FromPem(base::ByteView pem);
+  // Precondition: `public_key` is an ECDSA key, and `key` is its private half.
+  static PrivateKey FromExternal(PublicKey public_key, std::shared_ptr<const ExternalKey> key);
 
   const PublicKey& public_key() const { return public_key_; }
+  // Returns null if the secret is in this process.
+  const ExternalKey* external() const;
 
   // ECDSA: canonical DER with low S over the digest of `message`; Ed25519: 64 bytes over the message itself.
   base::Result<std::string> Sign(base::ByteView message, HashAlgorithm hash = HashAlgorithm::kSha256) const;
+  // Makes an ECDSA signature, as Sign does, over a digest that the caller has. kInvalid for other algorithms.
+  base::Result<std::string> SignDigest(base::ByteView digest) const;
 
  private:
   struct Data;

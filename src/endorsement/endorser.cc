@@ -52,7 +52,8 @@ Endorser::Endorser(const base::Environment& environment, EndorserParts parts, En
                                                           .sign = std::move(parts.sign),
                                                           .chaincodes = &parts.chaincodes,
                                                           .packages = &parts.packages,
-                                                          .private_sets = &parts.private_sets},
+                                                          .private_sets = &parts.private_sets,
+                                                          .signing_workers = parts.signing_workers},
                                    config)) {}
 Endorser::Endorser(const base::Environment& environment, const EndorserConfig& config, QueryParts parts)
     : impl_(std::make_unique<Impl>(

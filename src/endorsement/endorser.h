@@ -46,6 +46,8 @@ struct EndorserParts {
   chaincode::Chaincodes& chaincodes;
   chaincode::InstalledPackages& packages;
   PrivateSetSink& private_sets;
+  // Signatures that take long, as a token's do, are made by these workers; null: by the job that ends the simulation.
+  base::Workers* signing_workers = nullptr;
 };
 
 // What an endorser needs that runs no chaincodes of applications.

@@ -32,6 +32,7 @@ struct EndorserContext {
     chaincode::Chaincodes* chaincodes = nullptr;
     chaincode::InstalledPackages* packages = nullptr;
     PrivateSetSink* private_sets = nullptr;
+    base::Workers* signing_workers = nullptr;
   };
 
   base::Environment environment;

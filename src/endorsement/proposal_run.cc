@@ -298,7 +298,9 @@ void ProposalRun::Respond(protos::Response response) {
 void ProposalRun::Finish() {
   auto job = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, proposal = proposal_, outcome = outcome_,
               organization = context_.parts.msp->id(), implicit = context_.config.implicit_collections,
-              identity = context_.parts.identity, sign = context_.parts.sign]() mutable -> Result<Endorsement> {
+              identity = context_.parts.identity,
+              sign = context_.parts.signing_workers == nullptr ? context_.parts.sign
+                                                               : msp::Signer()]() mutable -> Result<Endorsement> {
     SimulationResults results;
     if (simulation != nullptr) {
       auto finished = simulation->Finish();
@@ -338,6 +340,20 @@ void ProposalRun::Finished(Endorsement endorsement) {
                                            [this](const Result<base::Bytes>& signature) { Endorse(signature); });
     return;
   }
+  if (context_.parts.signing_workers == nullptr) return Distribute(std::move(endorsement));
+  pending_ = context_.parts.signing_workers->Run(
+      base::WorkKind::kSign,
+      [sign = context_.parts.sign, message = response_.payload() + context_.parts.identity.ToString()] {
+        return sign(message);
+      },
+      [this, unsigned_one = std::move(endorsement)](Result<base::Bytes> signature) mutable {
+        if (!signature) return Endorse(signature);
+        unsigned_one.signature = std::move(signature);
+        Distribute(std::move(unsigned_one));
+      });
+}
+
+void ProposalRun::Distribute(Endorsement endorsement) {
   if (endorsement.private_sets.empty()) return Endorse(endorsement.signature);
   for (DistributedSet& set : endorsement.private_sets) {
     set.client = proposal_->request.identity.ToString();

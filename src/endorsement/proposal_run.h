@@ -81,6 +81,7 @@ class ProposalRun {
   void Respond(protos::Response response);
   void Finish();
   void Finished(Endorsement endorsement);
+  void Distribute(Endorsement endorsement);
   void Endorse(const base::Result<base::Bytes>& signature);
 
   // Only the log gets `cause`.

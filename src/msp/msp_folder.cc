@@ -233,6 +233,16 @@ Result<crypto::PrivateKey> FindPrivateKey(const MspFolder& folder, const crypto:
               files.size(), ski, reasons.empty() ? "" : "; ", fmt::join(reasons, "; "));
 }
 
+// Fabric's peers do not fall back on the keystore either.
+Result<crypto::PrivateKey> FindKeyElsewhere(const MspFolder& folder, const KeyFinder& find_key,
+                                            const crypto::PublicKey& public_key) {
+  auto key = find_key(public_key);
+  if (!key && key.error().code == ErrorCode::kNotFound && FindPrivateKey(folder, public_key)) {
+    key.error().message += "; a file in keystore has that key, but is used only if peer.BCCSP.Default is SW";
+  }
+  return key;
+}
+
 struct Signer {
   IdentityPtr identity;
   crypto::PrivateKey key;
@@ -240,7 +250,8 @@ struct Signer {
   const Certificate& certificate() const { return *identity->certificate(); }
 };
 
-Result<Signer> ReadSigner(const MspFolder& folder, const Msp& msp, const std::string& pem, base::WallTime now) {
+Result<Signer> ReadSigner(const MspFolder& folder, const Msp& msp, const std::string& pem, base::WallTime now,
+                          const KeyFinder& find_key) {
   auto identity = msp.Deserialize(pem);
   if (!identity) return std::unexpected(identity.error());
   if (const auto& valid = (*identity)->validation(); !valid) return std::unexpected(valid.error());
@@ -250,7 +261,8 @@ Result<Signer> ReadSigner(const MspFolder& folder, const Msp& msp, const std::st
                 "the certificate '{}' has expired; it must be renewed, unless the clock of this machine is wrong",
                 certificate.subject_text());
   }
-  auto key = FindPrivateKey(folder, certificate.public_key());
+  auto key = find_key ? FindKeyElsewhere(folder, find_key, certificate.public_key())
+                      : FindPrivateKey(folder, certificate.public_key());
   if (!key) return std::unexpected(key.error());
   return Signer{std::move(*identity), std::move(*key)};
 }
@@ -263,13 +275,13 @@ bool IsRenewalOf(const Certificate& older, const Certificate& newer, base::WallT
 
 // Chooses the signing certificate. Certificates that are passed over are reported in `warnings`; `next_from` gets the
 // time at which the next one becomes valid.
-Result<Signer> ChooseSigner(const MspFolder& folder, const Msp& msp, base::WallTime now,
+Result<Signer> ChooseSigner(const MspFolder& folder, const Msp& msp, base::WallTime now, const KeyFinder& find_key,
                             std::vector<std::string>& warnings, std::optional<base::WallTime>& next_from) {
   std::optional<Signer> chosen;
   std::optional<base::Error> first_error;
   for (const auto& [name, content] : FilesOf(folder, "signcerts")) {
     if (!DecodePem(content)) continue;
-    auto signer = ReadSigner(folder, msp, content, now);
+    auto signer = ReadSigner(folder, msp, content, now, find_key);
     if (signer) {
       const base::WallTime from = signer->certificate().not_before();
       if (from > now) next_from = std::min(next_from.value_or(from), from);
@@ -326,11 +338,11 @@ Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, Ms
 }
 
 Result<LocalMsp> LoadLocalMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version,
-                              base::WallTime now) {
+                              base::WallTime now, const KeyFinder& find_key) {
   auto loaded = LoadMsp(folder, msp_id, version);
   if (!loaded) return std::unexpected(loaded.error());
   std::optional<base::WallTime> next_from;
-  auto signer = ChooseSigner(folder, *loaded->msp, now, loaded->warnings, next_from);
+  auto signer = ChooseSigner(folder, *loaded->msp, now, find_key, loaded->warnings, next_from);
   if (!signer) return std::unexpected(signer.error());
   base::Bytes serialized(SerializeIdentity(msp_id, EncodePem("CERTIFICATE", signer->certificate().der())));
   return LocalMsp{std::move(loaded->msp), std::move(signer->identity), std::move(serialized),

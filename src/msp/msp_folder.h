@@ -2,6 +2,7 @@
 // runtime hands their content over.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -47,11 +48,14 @@ struct LocalMsp {
   std::optional<base::WallTime> next_from{};  // when another certificate in signcerts begins to be valid: load it again
 };
 
+// Finds the private half of a public key somewhere else than in files, such as in a hardware token.
+using KeyFinder = std::function<base::Result<crypto::PrivateKey>(const crypto::PublicKey&)>;
+
 // The identity is the first certificate in signcerts, by name, that is valid in the MSP, has a key in keystore and has
 // not expired at `now`; of several for the same subject the one that was issued last and is valid already, as renewals
 // under new names leave them. kInvalid if there is none or if anything else that is required is missing; kDenied if the
-// first has expired.
+// first has expired. A `find_key` takes the place of keystore, and its errors keep their codes.
 base::Result<LocalMsp> LoadLocalMsp(const MspFolder& folder, const std::string& msp_id, MspVersion version,
-                                    base::WallTime now);
+                                    base::WallTime now, const KeyFinder& find_key = {});
 
 }  // namespace grapevine::msp

@@ -47,7 +47,8 @@ ChaincodeSupport::ChaincodeSupport(const base::Environment& environment, const s
                  .sign = identity.sign,
                  .chaincodes = chaincodes_,
                  .packages = packages_,
-                 .private_sets = private_sets_},
+                 .private_sets = private_sets_,
+                 .signing_workers = identity.signing_workers},
                 config.endorsing) {
   packages_.OnInstall([this] {
     for (const auto& [name, unused] : channels_) Look(name);

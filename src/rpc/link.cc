@@ -6,6 +6,8 @@
 #include <cstring>
 #include <utility>
 
+#include "base/workers.h"
+
 namespace grapevine::rpc {
 
 using base::ByteView;
@@ -51,15 +53,19 @@ Link::~Link() { Close(); }
 void Link::Start(const std::shared_ptr<LinkEvents>& events) {
   events_ = events;
   SetNoDelay(socket_);
-  watch_ = loop_.Watch(socket_.descriptor(), [this](base::IoReady ready) {
-    const auto keep = events_.lock();  // the owner of this link
-    if (keep) OnReady(ready);
-  });
-  watch_->SetInterest(true, false);
+  Watch();
   start_ = loop_.After(base::Duration::zero(), [this] {
     const auto keep = events_.lock();
     if (keep) Handshake();
   });
+}
+
+void Link::Watch() {
+  watch_ = loop_.Watch(socket_.descriptor(), [this](base::IoReady ready) {
+    const auto keep = events_.lock();  // the owner of this link
+    if (keep) OnReady(ready);
+  });
+  watch_->SetInterest(true, !pending_.empty());
 }
 
 void Link::Close() {
@@ -113,6 +119,7 @@ void Link::ReadAvailable() {
     if (const auto events = events_.lock()) events->OnReceived(bytes);
     return;
   }
+  if (!secured_ && tls_->handshake_workers() != nullptr) return HandshakeOnWorker(bytes);
   tls_->SetInput(bytes);
   if (!secured_) Handshake();
   if (is_open() && secured_) Decrypt();
@@ -125,13 +132,40 @@ void Link::Handshake() {
     return;
   }
   buffers_->cipher.clear();
-  const auto done = tls_->Handshake(buffers_->cipher);
+  EndHandshakeStep(tls_->Handshake(buffers_->cipher));
+}
+
+// Only a step with input can need a signature. The socket is left alone until the step is over.
+void Link::HandshakeOnWorker(ByteView received) {
+  struct Step {
+    std::string input;
+    std::string output{};
+  };
+  const auto step = std::make_shared<Step>(std::string(received));
+  watch_.reset();
+  start_ = tls_->handshake_workers()->Run(
+      base::WorkKind::kSign,
+      [tls = tls_, step] {
+        tls->SetInput(step->input);
+        return tls->Handshake(step->output);
+      },
+      [this, step](const Result<bool>& is_over) {
+        const auto keep = events_.lock();
+        if (!keep) return;
+        Watch();
+        buffers_->cipher.assign(step->output);
+        EndHandshakeStep(is_over);
+        if (is_open() && secured_) Decrypt();
+      });
+}
+
+void Link::EndHandshakeStep(const Result<bool>& is_over) {
   const auto sent = SendCipher();  // also the alert that tells the other side why
-  if (!done) {
-    Broken(done.error());
+  if (!is_over) {
+    Broken(is_over.error());
   } else if (!sent) {
     Broken(sent.error());
-  } else if (*done) {
+  } else if (*is_over) {
     Secured();
   }
 }

@@ -85,10 +85,13 @@ class Link {
   base::PeerInfo MakePeerInfo() const;
 
  private:
+  void Watch();
   void OnReady(base::IoReady ready);
   void ReadAvailable();
   void Decrypt();
   void Handshake();
+  void HandshakeOnWorker(base::ByteView received);
+  void EndHandshakeStep(const base::Result<bool>& is_over);
   void Secured();
   base::Result<void> SendCipher();
   base::Result<void> SendBytes(base::ByteView bytes);
@@ -97,7 +100,7 @@ class Link {
 
   base::IoLoop& loop_;
   Socket socket_;
-  std::unique_ptr<TlsConnection> tls_;
+  std::shared_ptr<TlsConnection> tls_;  // shared with a step of the handshake that runs on a worker
   std::shared_ptr<SharedBuffers> buffers_;
   RpcMetrics& metrics_;
   std::weak_ptr<LinkEvents> events_;
@@ -105,7 +108,7 @@ class Link {
   std::string pending_;  // ciphertext, or plaintext without TLS, that the operating system has not taken
   std::size_t pending_sent_ = 0;
   bool secured_ = false;
-  base::Handle start_;
+  base::Handle start_;  // the first step of the handshake, or the one on a worker
 };
 
 }  // namespace grapevine::rpc

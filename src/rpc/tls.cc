@@ -113,6 +113,21 @@ Result<std::shared_ptr<const TlsIdentity>> TlsIdentity::FromPem(ByteView certifi
   return std::shared_ptr<const TlsIdentity>(new TlsIdentity(std::move(der), std::move(native)));
 }
 
+Result<std::shared_ptr<const TlsIdentity>> TlsIdentity::FromSigner(ByteView certificate_chain, DigestSigner sign) {
+  auto chain = ReadCertificates(certificate_chain);
+  if (!chain) return Wrap(chain.error(), "TLS certificate");
+  auto native = std::make_unique<Native>();
+  native->leaf.reset(sk_X509_shift(chain->get()));
+  native->chain = std::move(*chain);
+  native->key = MakeDelegatingKey(native->leaf.get(), sign);
+  if (!native->key) return Fail(ErrorCode::kInvalid, "TLS certificate: it has no ECDSA key");
+  native->signer = std::move(sign);
+  Bytes der = EncodeCertificate(native->leaf.get());
+  return std::shared_ptr<const TlsIdentity>(new TlsIdentity(std::move(der), std::move(native)));
+}
+
+const DigestSigner& TlsIdentity::signer() const { return native_->signer; }
+
 std::string TlsIdentity::ChainPem() const {
   const BioPtr text(BIO_new(BIO_s_mem()));
   PEM_write_bio_X509(text.get(), native_->leaf.get());
@@ -123,6 +138,7 @@ std::string TlsIdentity::ChainPem() const {
 }
 
 std::string TlsIdentity::KeyPem() const {
+  if (native_->signer) return {};
   const BioPtr text(BIO_new(BIO_s_mem()));
   PEM_write_bio_PrivateKey(text.get(), native_->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
   return TextOf(text);

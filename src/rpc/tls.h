@@ -10,10 +10,17 @@
 #include "base/bytes.h"
 #include "base/result.h"
 
+namespace grapevine::base {
+class Workers;
+}
+
 namespace grapevine::rpc {
 
 class TlsTrust;
 enum class TlsRole { kServer, kClient };
+
+// Returns the DER of an ECDSA signature over a digest. It may block, and any thread may call it, several at once.
+using DigestSigner = std::function<base::Result<std::string>(base::ByteView digest)>;
 
 // An own certificate, its chain and its private key. Immutable; share it between roles and connections.
 class TlsIdentity {
@@ -21,6 +28,10 @@ class TlsIdentity {
   // PEM texts. Error (kInvalid): not PEM, no certificate, an unreadable key, or a key that does not match.
   static base::Result<std::shared_ptr<const TlsIdentity>> FromPem(base::ByteView certificate_chain,
                                                                   base::ByteView private_key);
+  // Makes an identity whose key is outside of this process; `sign` has the key of the chain's first certificate.
+  // Error (kInvalid): not PEM, no certificate, or no ECDSA key.
+  static base::Result<std::shared_ptr<const TlsIdentity>> FromSigner(base::ByteView certificate_chain,
+                                                                     DigestSigner sign);
   ~TlsIdentity();
 
   const base::Bytes& certificate() const { return certificate_; }  // DER of the leaf
@@ -29,7 +40,9 @@ class TlsIdentity {
   base::Result<void> CheckFor(TlsRole role, const TlsTrust& trust) const;
   // Again as texts, for another TLS library.
   std::string ChainPem() const;
-  std::string KeyPem() const;
+  std::string KeyPem() const;  // empty if there is a signer
+  // The signer is empty unless FromSigner made the identity.
+  const DigestSigner& signer() const;
 
   struct Native;  // tls_native.h
   const Native& native() const { return *native_; }
@@ -70,6 +83,8 @@ struct TlsClientConfig {
   TlsIdentitySource identity;  // may return null: no certificate is shown
   TlsTrustSource trust;
   std::string server_name = {};  // the name that servers' certificates must have; empty: the dialled host
+  // Handshakes with an identity that has a signer run on these workers, which are borrowed; null: on the loop.
+  base::Workers* signing_workers = nullptr;
 };
 
 struct TlsServerConfig {
@@ -79,6 +94,7 @@ struct TlsServerConfig {
   // of the layer above.
   TlsTrustSource client_trust;
   bool require_client_certificate = false;
+  base::Workers* signing_workers = nullptr;  // as in TlsClientConfig
 };
 
 }  // namespace grapevine::rpc

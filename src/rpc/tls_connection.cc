@@ -140,7 +140,8 @@ struct TlsConnection::Native {
 TlsConnection::TlsConnection(std::unique_ptr<Native> native) : native_(std::move(native)) {}
 TlsConnection::~TlsConnection() = default;
 
-Result<void> TlsConnection::UseIdentity(const TlsIdentity& identity) {
+Result<void> TlsConnection::UseIdentity(const TlsIdentity& identity, base::Workers* signing_workers) {
+  if (identity.signer()) handshake_workers_ = signing_workers;
   const auto& own = identity.native();
   if (SSL_use_cert_and_key(native_->ssl.get(), own.leaf.get(), own.key.get(), own.chain.get(), 1) != 1) {
     return Fail(ErrorCode::kInvalid, "own TLS certificate cannot be used: {}", TakeOpenSslError());
@@ -175,7 +176,8 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Connect(const TlsContext& 
   if (!address) SSL_set_tlsext_host_name(ssl, host.c_str());
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));
   if (const auto identity = config.identity ? config.identity() : nullptr) {
-    if (const auto used = connection->UseIdentity(*identity); !used) return std::unexpected(used.error());
+    if (const auto used = connection->UseIdentity(*identity, config.signing_workers); !used)
+      return std::unexpected(used.error());
   }
   return connection;
 }
@@ -201,7 +203,8 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Accept(const TlsContext& c
   }
   SSL_set_verify(ssl, SSL_VERIFY_PEER | (verify ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0), AcceptClientAsGo());
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));
-  if (const auto used = connection->UseIdentity(*identity); !used) return std::unexpected(used.error());
+  if (const auto used = connection->UseIdentity(*identity, config.signing_workers); !used)
+    return std::unexpected(used.error());
   return connection;
 }
 
@@ -213,6 +216,9 @@ std::unexpected<Error> TlsConnection::Failure(const char* what, int result) cons
   if (kind == SSL_ERROR_ZERO_RETURN) return Fail(ErrorCode::kUnavailable, "{}: the other side has closed", what);
   const int cause = ERR_GET_REASON(ERR_peek_error());
   std::string reason = TakeOpenSslError();
+  if (const std::string own = TakeSignerError(); !own.empty()) {
+    return Fail(ErrorCode::kUnavailable, "{}: the own key cannot sign: {}", what, own);
+  }
   if (cause == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE || cause == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN ||
       cause == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED || cause == SSL_R_TLSV1_ALERT_UNKNOWN_CA) {
     reason += native_->client ? " (the server wants a valid client certificate from a CA that it trusts)"

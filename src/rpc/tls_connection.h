@@ -54,15 +54,18 @@ class TlsConnection {
   // SHA-256 of the trusted certificate at which the other side's chain ends; empty when no chain was verified.
   std::string remote_root() const;
   const base::Bytes& local_certificate() const { return local_certificate_; }
+  // Returns the workers on which Handshake is to be called because it may block; null if it is called on the loop.
+  base::Workers* handshake_workers() const { return handshake_workers_; }
 
  private:
   struct Native;
   explicit TlsConnection(std::unique_ptr<Native> native);
-  base::Result<void> UseIdentity(const TlsIdentity& identity);
+  base::Result<void> UseIdentity(const TlsIdentity& identity, base::Workers* signing_workers);
   std::unexpected<base::Error> Failure(const char* what, int result) const;
 
   std::unique_ptr<Native> native_;
   base::Bytes local_certificate_;
+  base::Workers* handshake_workers_ = nullptr;
 };
 using TlsChannel = TlsConnection;  // the former name, kept for programs
 

@@ -33,6 +33,7 @@ struct TlsIdentity::Native {
   X509Ptr leaf;
   X509StackPtr chain;  // what follows the leaf
   KeyPtr key;
+  DigestSigner signer{};
 };
 
 struct TlsTrust::Native {
@@ -47,6 +48,11 @@ VerifyCallback AcceptServerAsGo();
 VerifyCallback AcceptClientAsGo();
 // Works like NamesHost in tls.h, on a parsed certificate.
 bool NamesHost(X509* certificate, const std::string& host);
+
+// Makes a key that has the certificate's public half and leaves signing to `sign`. Null unless that is an ECDSA key.
+KeyPtr MakeDelegatingKey(X509* certificate, DigestSigner sign);
+// Takes the reason why such a key has last failed on this thread; empty if none has.
+std::string TakeSignerError();
 
 // Takes the reason out of the error queue of this thread; "unknown error" when there is none.
 std::string TakeOpenSslError();

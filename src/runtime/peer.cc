@@ -14,6 +14,7 @@
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
 #include "runtime/peer_channels.h"
+#include "runtime/token/token_work.h"
 
 namespace grapevine::runtime {
 
@@ -99,7 +100,8 @@ Peer::Peer(PeerHost host, PeerOptions options)
       random_(options.seed ? *options.seed : SystemSeed()),
       log_(&host.log, std::move(options.log_name)),
       opens_in_background_(options.opens_in_background),
-      workers_(host.workers) {}
+      workers_(host.workers),
+      token_work_(std::make_unique<TokenWork>(host.loop, log_)) {}
 
 Peer::~Peer() {
   stop_.request_stop();
@@ -164,7 +166,8 @@ Result<void> Peer::OpenChannels() {
 
 // Nothing if the one in force stays. Half of a renewal, a key without its certificate or the other way round, is none.
 Result<std::optional<msp::LocalMsp>> Peer::FindNewIdentity(const PeerFiles& files) {
-  auto local = msp::LoadLocalMsp(files.msp, configuration_.organization, kLocalMspVersion, host_.loop.WallNow());
+  auto local =
+      msp::LoadLocalMsp(files.msp, configuration_.organization, kLocalMspVersion, host_.loop.WallNow(), files.find_key);
   if (!local) {
     if (local_ && files.msp == files_.msp) return std::nullopt;  // it has expired; what else is renewed is taken up
     return base::Wrap(local.error(), "peer.mspConfigPath '{}' of peer.localMspId '{}'", configuration_.msp_folder,
@@ -186,6 +189,7 @@ Result<void> Peer::TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> ident
   if (identity) local_ = std::move(*identity);
   files_ = std::move(files);
   certificates_.Watch(CertificatesOf(*local_, files_));
+  token_work_->Watch(local_->key, files_.tls_keys_in_token);
   return {};
 }
 
@@ -216,7 +220,10 @@ Result<void> Peer::Listen() {
   rpc::ServerOptions options;
   options.listen_address =
       listening_.empty() ? configuration_.listen_address : WithPort(configuration_.listen_address, listening_);
-  if (configuration_.tls.enabled) options.tls = tls_.ForServer(configuration_.tls.client_auth_required);
+  if (configuration_.tls.enabled) {
+    options.tls = tls_.ForServer(configuration_.tls.client_auth_required);
+    options.tls->signing_workers = &token_work_->handshakes();
+  }
   options.limits = LimitsOf(configuration_);
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
@@ -250,7 +257,10 @@ Result<void> Peer::Start() {
     if (auto listening = Listen(); !listening) return listening;
   }
   rpc::ClientOptions client;
-  if (configuration_.tls.enabled) client.tls = tls_.ForClient();
+  if (configuration_.tls.enabled) {
+    client.tls = tls_.ForClient();
+    client.tls->signing_workers = &token_work_->handshakes();
+  }
   client.limits = LimitsOf(configuration_);
   client.keepalive = {configuration_.keepalive.client_interval, configuration_.keepalive.client_timeout};
   client.proxies = ProxiesOf(configuration_);
@@ -258,6 +268,7 @@ Result<void> Peer::Start() {
   OrdererDialerOptions orderers;
   orderers.tls = configuration_.tls.enabled;
   if (configuration_.tls.client_auth_required) orderers.identity = tls_.client_identity();
+  orderers.signing_workers = &token_work_->handshakes();
   orderers.limits = OrdererLimitsOf(configuration_);
   orderers.keepalive = {configuration_.keepalive.deliver_interval, configuration_.keepalive.deliver_timeout};
   orderers.proxies = ProxiesOf(configuration_);
@@ -287,10 +298,12 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
   const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
   return std::make_unique<node::ApplicationServices>(
       MakeEnvironment(), *gate_,
-      services::EndorserIdentity{.msp = local_->msp,
-                                 .identity = local_->serialized_identity,
-                                 .crypto = *crypto_,
-                                 .sign = msp::SignerOf(*local_)},
+      services::EndorserIdentity{
+          .msp = local_->msp,
+          .identity = local_->serialized_identity,
+          .crypto = *crypto_,
+          .sign = msp::SignerOf(*local_),
+          .signing_workers = local_->key.external() != nullptr ? &token_work_->endorsements() : nullptr},
       delivery::DeliverServiceConfig{
           .time_window = window, .mutual_tls = mutual_tls, .max_streams = LimitOf(configuration_.limits.deliver)},
       services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration_),
@@ -402,6 +415,8 @@ void Peer::Stop(base::Task done) {
 base::Endpoint Peer::external_endpoint() const {
   return running() ? node_->gossip().Self().external_endpoint : base::Endpoint();
 }
+
+std::string Peer::token_trouble() const { return token_work_->trouble(); }
 
 // What happens to a channel is in PeerChannels.
 void Peer::JoinChannel(base::Bytes block, Joined done) { channels_->Join(std::move(block), std::move(done)); }

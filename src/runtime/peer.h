@@ -37,6 +37,7 @@
 namespace grapevine::runtime {
 
 class PeerChannels;
+class TokenWork;
 
 // What the peers of a process share; borrowed, and must outlive them.
 struct PeerHost {
@@ -169,6 +170,8 @@ class Peer {
   const TlsMaterial& tls() const { return files_.tls; }
   // When they expire.
   const CertificateWatch& certificates() const { return certificates_; }
+  // Says why keys in a token cannot sign at present; the text is empty if they can, or if there is no token.
+  std::string token_trouble() const;
   const wire::PkiId& pki_id() const { return pki_id_; }
   // Null unless running, or if no chaincode is executed here.
   const node::ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
@@ -231,6 +234,7 @@ class Peer {
   SnapshotStore snapshots_{host_.files, configuration_};
   TrackedWorkers workers_;  // its jobs use the data folder and the snapshots
   CertificateWatch certificates_{MakeEnvironment()};
+  std::unique_ptr<TokenWork> token_work_;  // its threads start only if keys are in a token
   std::unique_ptr<PeerChannels> channels_;
   std::unique_ptr<ChaincodeHost> chaincode_host_;
   ClientJoins client_joins_{host_.loop, *this, log_};

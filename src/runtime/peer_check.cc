@@ -31,6 +31,7 @@
 #include "runtime/peer_files.h"
 #include "runtime/storage/data_folder_check.h"
 #include "runtime/tls_check.h"
+#include "runtime/token/token.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -48,11 +49,14 @@ class Checker {
 
   ConfigFindings Run() {
     findings_ = config::Check(configuration_);
+    const auto token = UsesToken(configuration_) ? Token::Of(configuration_) : nullptr;
+    const auto connected = token != nullptr ? token->Connect() : base::Result<void>();
     PeerFilesReading reading = ReadPeerFiles(configuration_);
     findings_.insert(findings_.end(), reading.findings.begin(), reading.findings.end());
     // Where a file of the MSP cannot be read, the identity would only be said to lack it.
     const auto is_unread = [](const auto& one) { return one.severity == Severity::kError && one.key == kMspFolder; };
-    if (std::ranges::none_of(reading.findings, is_unread)) CheckIdentity(reading.files.msp);
+    if (std::ranges::none_of(reading.findings, is_unread)) CheckIdentity(reading.files);
+    if (!connected) BlameToken(connected.error());
     CheckTls(reading.files);
     CheckKeyPermissions(reading.files.msp);
     CheckData();
@@ -67,9 +71,16 @@ class Checker {
   }
 
  private:
-  void CheckIdentity(const msp::MspFolder& folder) {
-    if (folder.empty() || configuration_.organization.empty()) return;
-    const auto local = msp::LoadLocalMsp(folder, configuration_.organization, kLocalMspVersion, now_);
+  // One finding takes the place of those about each key in the token.
+  void BlameToken(const base::Error& error) {
+    std::erase_if(findings_, [&](const auto& finding) { return finding.rule.contains(error.message); });
+    Error("peer.BCCSP.Default", configuration_.key_provider, error.message, "see docs/hsm.md");
+  }
+
+  void CheckIdentity(const PeerFiles& files) {
+    if (files.msp.empty() || configuration_.organization.empty()) return;
+    const auto local =
+        msp::LoadLocalMsp(files.msp, configuration_.organization, kLocalMspVersion, now_, files.find_key);
     if (!local) {
       return Error(
           kMspFolder, configuration_.msp_folder, local.error().message,

@@ -10,8 +10,10 @@
 #include <utility>
 
 #include "base/text.h"
+#include "msp/certificate.h"
 #include "msp/pem_problem.h"
 #include "runtime/platform/read_file.h"
+#include "runtime/token/token.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -47,7 +49,23 @@ std::string DescribeOtherFolder(const std::string& path) {
 
 class Reader {
  public:
-  explicit Reader(const Configuration& configuration) : configuration_(configuration) {}
+  explicit Reader(const Configuration& configuration) : configuration_(configuration) {
+    if (!UsesToken(configuration)) return;
+    reading_.files.find_key = [token = Token::Of(configuration)](const crypto::PublicKey& key) {
+      return token->FindKey(key);
+    };
+  }
+
+  PeerFilesReading RunForMsp() {
+    ReadMsp();
+    return std::move(reading_);
+  }
+
+  PeerFilesReading RunForClientTls() {
+    reading_.files.tls.client =
+        ReadPair(kClientPair, configuration_.tls.client_cert_file, configuration_.tls.client_key_file);
+    return std::move(reading_);
+  }
 
   PeerFilesReading Run() {
     ReadMsp();
@@ -72,7 +90,11 @@ class Reader {
     if (!folder) return Error(kFolder, path, folder.error().message, kWantedFolder);
     if (folder->empty()) return Error(kFolder, path, DescribeOtherFolder(path), kWantedFolder);
     reading_.files.msp = std::move(*folder);
-    ReadKeyStore(unread);
+    if (UsesToken(configuration_)) {
+      std::erase_if(unread, [](const UnreadFile& file) { return file.subfolder == kKeys; });
+    } else {
+      ReadKeyStore(unread);
+    }
     for (const UnreadFile& file : unread) ReportUnread(file);
   }
 
@@ -167,11 +189,22 @@ class Reader {
   std::shared_ptr<const rpc::TlsIdentity> ReadPair(PairKeys keys, const std::string& certificate_path,
                                                    const std::string& key_path) {
     const auto certificate = ReadNamed(keys.certificate, certificate_path, "the certificate", "a PEM certificate");
-    const auto key = ReadNamed(keys.key, key_path, "the private key", "the PEM private key of the certificate");
-    if (!certificate || !key) return nullptr;
+    std::error_code error;
+    const bool is_in_token = UsesToken(configuration_) && !std::filesystem::exists(key_path, error) && !error;
+    const auto key = is_in_token
+                         ? std::nullopt
+                         : ReadNamed(keys.key, key_path, "the private key", "the PEM private key of the certificate");
+    if (!certificate || (!key && !is_in_token)) return nullptr;
     if (!msp::HasPem(*certificate, kCertificate)) {
       Error(keys.certificate, certificate_path, msp::DescribeNonCertificate(*certificate),
             "it must be a PEM certificate");
+      return nullptr;
+    }
+    if (is_in_token) {
+      auto identity = FindInToken(*certificate);
+      if (identity) return *identity;
+      Error(keys.key, key_path, "names no file, so the key is looked for in the token: " + identity.error().message,
+            "the token or the file must have the private key of " + certificate_path);
       return nullptr;
     }
     if (msp::IsEncryptedKey(*key) || !msp::HasPem(*key, "PRIVATE KEY")) {
@@ -186,6 +219,17 @@ class Reader {
       return nullptr;
     }
     return *identity;
+  }
+
+  base::Result<std::shared_ptr<const rpc::TlsIdentity>> FindInToken(const std::string& chain) {
+    const auto without_key = rpc::TlsIdentity::FromSigner(chain, {});
+    if (!without_key) return std::unexpected(without_key.error());
+    const auto certificate = msp::Certificate::FromDer((*without_key)->certificate());
+    if (!certificate) return std::unexpected(certificate.error());
+    const auto key = reading_.files.find_key((*certificate)->public_key());
+    if (!key) return std::unexpected(key.error());
+    reading_.files.tls_keys_in_token.push_back(*key);
+    return rpc::TlsIdentity::FromSigner(chain, [own = *key](base::ByteView digest) { return own.SignDigest(digest); });
   }
 
   void ReadAuthorities(std::string_view key, const std::string& path, std::vector<std::string>& into) {
@@ -225,15 +269,30 @@ class Reader {
   PeerFilesReading reading_;
 };
 
+base::Result<PeerFiles> FilesUnlessError(PeerFilesReading reading) {
+  const auto error = std::ranges::find(reading.findings, Severity::kError, &ConfigFinding::severity);
+  if (error != reading.findings.end()) return base::Fail(ErrorCode::kInvalid, "{}", ToString(*error));
+  return std::move(reading.files);
+}
+
 }  // namespace
 
 PeerFilesReading ReadPeerFiles(const Configuration& configuration) { return Reader(configuration).Run(); }
 
 base::Result<PeerFiles> LoadPeerFiles(const Configuration& configuration) {
-  PeerFilesReading reading = ReadPeerFiles(configuration);
-  const auto error = std::ranges::find(reading.findings, Severity::kError, &ConfigFinding::severity);
-  if (error != reading.findings.end()) return base::Fail(ErrorCode::kInvalid, "{}", ToString(*error));
-  return std::move(reading.files);
+  return FilesUnlessError(ReadPeerFiles(configuration));
+}
+
+base::Result<msp::LocalMsp> LoadLocalMsp(const Configuration& configuration, base::WallTime now) {
+  const auto files = FilesUnlessError(Reader(configuration).RunForMsp());
+  if (!files) return std::unexpected(files.error());
+  return msp::LoadLocalMsp(files->msp, configuration.organization, kLocalMspVersion, now, files->find_key);
+}
+
+base::Result<std::shared_ptr<const rpc::TlsIdentity>> LoadClientTlsIdentity(const Configuration& configuration) {
+  const auto files = FilesUnlessError(Reader(configuration).RunForClientTls());
+  if (!files) return std::unexpected(files.error());
+  return files->tls.client;
 }
 
 std::vector<std::string> WatchedPaths(const Configuration& configuration) {

@@ -429,12 +429,10 @@ TEST(ConfigReaderTest, KeysWithChoicesRefuseOthers) {
   EXPECT_EQ(idemix.findings[0].severity, Severity::kError);
   EXPECT_EQ(ToString(idemix.findings[0]),
             "peer.localMspType = idemix: is a kind of MSP that is not supported; set it to bccsp");
-  const OneKey hardware("peer.BCCSP.Default", "PKCS11");
+  const OneKey hardware("peer.BCCSP.Default", "HSM");
   ASSERT_EQ(hardware.findings.size(), 1u);
   EXPECT_EQ(hardware.findings[0].severity, Severity::kError);
-  EXPECT_EQ(ToString(hardware.findings[0]),
-            "peer.BCCSP.Default = PKCS11: would keep the private key in a hardware module, which is not supported yet; "
-            "set it to SW");
+  EXPECT_EQ(ToString(hardware.findings[0]), "peer.BCCSP.Default = HSM: is no provider of keys; set it to SW or PKCS11");
 }
 
 TEST(ConfigReaderTest, OtherMetricsProvidersThanFabricsAreDisabled) {

@@ -21,6 +21,9 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (!peer.certificates().HasExpired(certificate)) continue;
     failed.push_back({.component = "certificate", .reason = peer.certificates().Describe(certificate)});
   }
+  if (std::string trouble = peer.token_trouble(); !trouble.empty()) {
+    failed.push_back({.component = "token", .reason = std::move(trouble)});
+  }
   for (const auto& name : peer.Channels()) {
     const node::ChannelPeer* channel = peer.node()->FindChannel(name);
     if (channel == nullptr) continue;
@@ -50,7 +53,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
 void ShowTroubles(Peer& peer) {
   const std::vector<FailedCheck> troubles = CheckHealth(peer);
   for (const char* component :
-       {"certificate", "channel", "delivery", "endorser", "gossip", "ledger", "privatedata", "validation"}) {
+       {"certificate", "channel", "delivery", "endorser", "gossip", "ledger", "privatedata", "token", "validation"}) {
     peer.metrics()
         .GetGauge("grapevine_troubles", "The number of entries that /troubles has for a component",
                   {{"component", component}})

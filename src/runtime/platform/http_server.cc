@@ -1,5 +1,6 @@
 #include "runtime/platform/http_server.h"
 
+#include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
 #include <microhttpd.h>
@@ -15,6 +16,7 @@
 
 #include "base/client_host.h"
 #include "rpc/socket.h"
+#include "runtime/platform/delegating_credentials.h"
 
 namespace grapevine::runtime {
 
@@ -71,8 +73,15 @@ class HttpServer::Impl {
       key = options_.identity->KeyPem();
       for (const std::string& pem : options_.client_authorities) authorities += pem + "\n";
       flags |= MHD_USE_TLS;
-      items.push_back({MHD_OPTION_HTTPS_MEM_CERT, 0, chain.data()});
-      items.push_back({MHD_OPTION_HTTPS_MEM_KEY, 0, key.data()});
+      if (options_.identity->signer()) {
+        auto credentials = DelegatingCredentials::Make(*options_.identity, authorities);
+        if (!credentials) return std::unexpected(credentials.error());
+        credentials_ = std::move(*credentials);
+        items.push_back({MHD_OPTION_HTTPS_CERT_CALLBACK, 0, reinterpret_cast<void*>(&NoCertificate)});
+      } else {
+        items.push_back({MHD_OPTION_HTTPS_MEM_CERT, 0, chain.data()});
+        items.push_back({MHD_OPTION_HTTPS_MEM_KEY, 0, key.data()});
+      }
       items.push_back({MHD_OPTION_HTTPS_PRIORITIES, 0, priorities_.data()});
       if (!authorities.empty()) items.push_back({MHD_OPTION_HTTPS_MEM_TRUST, 0, authorities.data()});
     }
@@ -124,6 +133,12 @@ class HttpServer::Impl {
     return session != nullptr && gnutls_certificate_verify_peers(session, &demand, 1, &problems) == 0 && problems == 0;
   }
 
+  // The library does not start without a source of certificates, but each session gets `credentials_` in its place.
+  static int NoCertificate(gnutls_session_t, const gnutls_datum_t*, int, const gnutls_pk_algorithm_t*, int,
+                           gnutls_pcert_st**, unsigned*, gnutls_privkey_t*) {
+    return -1;
+  }
+
   static MHD_Result OnAccept(void* self, const sockaddr* raw, socklen_t size) {
     auto& impl = *static_cast<Impl*>(self);
     rpc::SocketAddress address{.size = std::min<socklen_t>(size, sizeof(sockaddr_storage))};
@@ -148,6 +163,7 @@ class HttpServer::Impl {
     *context = nullptr;
   }
   void Started(MHD_Connection* connection) {
+    if (credentials_ != nullptr) credentials_->UseFor(SessionOf(connection));
     if (options_.identity && options_.require_client_certificate) {
       if (gnutls_session_t session = SessionOf(connection); session != nullptr) {
         gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUIRE);
@@ -235,6 +251,7 @@ class HttpServer::Impl {
   Handler handler_;
   std::string priorities_ = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
   base::Endpoint address_;
+  std::unique_ptr<DelegatingCredentials> credentials_;  // null unless the identity has a signer
   MHD_Daemon* daemon_ = nullptr;
   std::map<MHD_Connection*, Exchange> exchanges_;
   std::unique_ptr<base::IoWatch> watch_;

@@ -19,6 +19,8 @@
 #include <utility>
 #include <vector>
 
+#include "config/keys.h"
+
 namespace grapevine::runtime {
 
 using base::ErrorCode;
@@ -81,6 +83,7 @@ std::vector<char*> PointersTo(std::vector<std::string>& texts) {
 std::vector<std::string> ValuesOf(const std::vector<std::string>& variables) {
   std::vector<std::string> values;
   for (const std::string& name : variables) {
+    if (config::IsSecretVariable(name)) continue;
     if (const char* const value = std::getenv(name.c_str()); value != nullptr) values.push_back(name + "=" + value);
   }
   return values;

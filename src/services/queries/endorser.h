@@ -37,6 +37,8 @@ struct EndorserIdentity {
   base::Bytes identity;        // serialised
   msp::MessageCrypto& crypto;  // signs; borrowed
   msp::Signer sign = {};       // the same, for endorsements; needed only where chaincodes are executed
+  // Signatures that take long, as a token's do, are made by these workers; null: by the job that ends the simulation.
+  base::Workers* signing_workers = nullptr;
 };
 
 // Serves the method from construction to destruction, and adds qscc, cscc, lscc and _state to the endorser. One
