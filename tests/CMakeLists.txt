@@ -75,6 +75,7 @@ grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LAB
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback SHARDS 2)
 grapevine_test(runtime DEPENDS runtime simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc LIBRARIES yaml-cpp PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback)
+grapevine_test(token DEPENDS runtime testnet LABELS loopback)
 grapevine_test(style LABELS style)
 if(TARGET grapevine_app)
   grapevine_test(app DEPENDS app LABELS loopback SHARDS 2)

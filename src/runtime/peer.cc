@@ -101,7 +101,7 @@ Peer::Peer(PeerHost host, PeerOptions options)
       log_(&host.log, std::move(options.log_name)),
       opens_in_background_(options.opens_in_background),
       workers_(host.workers),
-      token_work_(std::make_unique<TokenWork>(host.loop, log_)) {}
+      token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_) : nullptr) {}
 
 Peer::~Peer() {
   stop_.request_stop();
@@ -189,7 +189,7 @@ Result<void> Peer::TakeFiles(PeerFiles files, std::optional<msp::LocalMsp> ident
   if (identity) local_ = std::move(*identity);
   files_ = std::move(files);
   certificates_.Watch(CertificatesOf(*local_, files_));
-  token_work_->Watch(local_->key, files_.tls_keys_in_token);
+  if (token_work_) token_work_->Watch(local_->key, files_.tls_keys_in_token);
   return {};
 }
 
@@ -222,7 +222,7 @@ Result<void> Peer::Listen() {
       listening_.empty() ? configuration_.listen_address : WithPort(configuration_.listen_address, listening_);
   if (configuration_.tls.enabled) {
     options.tls = tls_.ForServer(configuration_.tls.client_auth_required);
-    options.tls->signing_workers = &token_work_->handshakes();
+    if (token_work_) options.tls->signing_workers = &token_work_->handshakes();
   }
   options.limits = LimitsOf(configuration_);
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
@@ -259,7 +259,7 @@ Result<void> Peer::Start() {
   rpc::ClientOptions client;
   if (configuration_.tls.enabled) {
     client.tls = tls_.ForClient();
-    client.tls->signing_workers = &token_work_->handshakes();
+    if (token_work_) client.tls->signing_workers = &token_work_->handshakes();
   }
   client.limits = LimitsOf(configuration_);
   client.keepalive = {configuration_.keepalive.client_interval, configuration_.keepalive.client_timeout};
@@ -268,7 +268,7 @@ Result<void> Peer::Start() {
   OrdererDialerOptions orderers;
   orderers.tls = configuration_.tls.enabled;
   if (configuration_.tls.client_auth_required) orderers.identity = tls_.client_identity();
-  orderers.signing_workers = &token_work_->handshakes();
+  if (token_work_) orderers.signing_workers = &token_work_->handshakes();
   orderers.limits = OrdererLimitsOf(configuration_);
   orderers.keepalive = {configuration_.keepalive.deliver_interval, configuration_.keepalive.deliver_timeout};
   orderers.proxies = ProxiesOf(configuration_);
@@ -298,12 +298,11 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
   const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
   return std::make_unique<node::ApplicationServices>(
       MakeEnvironment(), *gate_,
-      services::EndorserIdentity{
-          .msp = local_->msp,
-          .identity = local_->serialized_identity,
-          .crypto = *crypto_,
-          .sign = msp::SignerOf(*local_),
-          .signing_workers = local_->key.external() != nullptr ? &token_work_->endorsements() : nullptr},
+      services::EndorserIdentity{.msp = local_->msp,
+                                 .identity = local_->serialized_identity,
+                                 .crypto = *crypto_,
+                                 .sign = msp::SignerOf(*local_),
+                                 .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
       delivery::DeliverServiceConfig{
           .time_window = window, .mutual_tls = mutual_tls, .max_streams = LimitOf(configuration_.limits.deliver)},
       services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration_),
@@ -416,7 +415,7 @@ base::Endpoint Peer::external_endpoint() const {
   return running() ? node_->gossip().Self().external_endpoint : base::Endpoint();
 }
 
-std::string Peer::token_trouble() const { return token_work_->trouble(); }
+std::string Peer::token_trouble() const { return token_work_ ? token_work_->trouble() : ""; }
 
 // What happens to a channel is in PeerChannels.
 void Peer::JoinChannel(base::Bytes block, Joined done) { channels_->Join(std::move(block), std::move(done)); }

@@ -234,7 +234,7 @@ class Peer {
   SnapshotStore snapshots_{host_.files, configuration_};
   TrackedWorkers workers_;  // its jobs use the data folder and the snapshots
   CertificateWatch certificates_{MakeEnvironment()};
-  std::unique_ptr<TokenWork> token_work_;  // its threads start only if keys are in a token
+  std::unique_ptr<TokenWork> token_work_;  // null unless keys are in a token
   std::unique_ptr<PeerChannels> channels_;
   std::unique_ptr<ChaincodeHost> chaincode_host_;
   ClientJoins client_joins_{host_.loop, *this, log_};

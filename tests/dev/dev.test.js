@@ -254,3 +254,5 @@ test('a full disk is told, and the next start works', (t) => {
   for (const run of runs.slice(0, 4)) assert.match(run, /No space left on device.*make room[^]*status 1/);
   assert.match(runs[4], /Restored 'roomy'.*\nstatus 0/);
 });
+
+require('./token');

@@ -85,6 +85,14 @@ TEST_F(PosixProcessesTest, GetsNamedVariablesOnly) {
   EXPECT_THAT(lines_, ElementsAre("1,"));
 }
 
+TEST_F(PosixProcessesTest, NeverGetsTheTokensPin) {
+  setenv("CORE_PEER_BCCSP_PKCS11_PIN", "4711", 1);
+  Start("echo \"pin:$CORE_PEER_BCCSP_PKCS11_PIN\" >&2", {"CORE_PEER_BCCSP_PKCS11_PIN"});
+  unsetenv("CORE_PEER_BCCSP_PKCS11_PIN");
+  EXPECT_EQ(Outcome(), "well");
+  EXPECT_THAT(lines_, ElementsAre("pin:"));
+}
+
 TEST_F(PosixProcessesTest, ALongLineIsCut) {
   Start("head -c 200000 /dev/zero | tr '\\0' x >&2; echo >&2; echo next >&2");
   EXPECT_EQ(Outcome(), "well");

@@ -1,0 +1,196 @@
+// Peers that have no private key in a file.
+#include <gmock/gmock.h>
+
+#include "runtime/operations/operations_peer.h"
+#include "runtime/peer_check.h"
+#include "runtime/peer_world.h"
+#include "runtime/platform/http_server.h"
+#include "runtime/token/token.h"
+#include "token/played_device.h"
+#include "token/soft_token.h"
+
+namespace grapevine::runtime {
+namespace {
+
+namespace fs = std::filesystem;
+using test::kDeadline;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class TokenPeerTest : public ::testing::Test {
+ protected:
+  TokenPeerTest() {
+    soft_.UseIn(configuration_);
+    configuration_.msp_folder = (world_.folder / "msp").string();
+    configuration_.tls.cert_file = Write("tls/server.crt", member_.tls_certificate);
+    configuration_.tls.key_file = (world_.folder / "tls/server.key").string();
+    configuration_.tls.root_cert_file = Write("tls/ca.crt", organization_.tls_ca.certificate);
+    for (const auto& [subfolder, files] : testnet::LocalMspFolder(organization_, member_)) {
+      if (subfolder == "keystore" || subfolder == "signcerts") continue;
+      for (const auto& [name, content] : files) Write(fs::path("msp") / subfolder / name, content);
+    }
+    Write("msp/signcerts/cert.pem", member_.certificate);
+  }
+
+  std::string Write(const fs::path& name, const std::string& content) const {
+    fs::create_directories((world_.folder / name).parent_path());
+    std::ofstream(world_.folder / name) << content;
+    return (world_.folder / name).string();
+  }
+  std::unique_ptr<Peer> StartWithToken() {
+    soft_.Import(member_.key);
+    soft_.Import(member_.tls_key, "tls");
+    PeerOptions options;
+    options.configuration = configuration_;
+    options.files = LoadPeerFiles(configuration_).value();
+    return world_.Start(std::move(options));
+  }
+  std::unique_ptr<Peer> StartNeighbour(const Peer& known) {
+    PeerOptions options = world_.Options(0, 1, "neighbour");
+    options.configuration.gossip.bootstrap = {known.endpoint()};
+    return world_.Start(std::move(options));
+  }
+  bool Until(const std::function<bool()>& holds) { return world_.loop.RunUntil(holds, kDeadline); }
+  bool SeeEachOther(Peer& one, Peer& other) {
+    return Until([&] { return !one.node()->gossip().Peers().empty() && !other.node()->gossip().Peers().empty(); });
+  }
+  std::vector<std::string> TokenErrors() const {
+    std::vector<std::string> errors;
+    for (const auto& finding : CheckPeer(configuration_, world_.loop.WallNow())) {
+      const bool counts = finding.severity == config::Severity::kError && finding.rule.contains("token");
+      if (counts) errors.push_back(ToString(finding));
+    }
+    return errors;
+  }
+
+  test::SoftToken soft_;
+  test::PeerWorld world_;
+  const testnet::Organization& organization_ = world_.network.organizations()[0];
+  const testnet::Member& member_ = world_.network.peer(0, 0);
+  config::Configuration configuration_ = world_.Options(0, 0, "peer").configuration;
+};
+
+TEST_F(TokenPeerTest, IsDialledByAPeerWithFiles) {
+  const auto peer = StartWithToken();
+  const auto neighbour = StartNeighbour(*peer);
+  EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
+}
+
+TEST_F(TokenPeerTest, DialsAPeerWithFiles) {
+  const auto neighbour = world_.Start(world_.Options(0, 1, "neighbour"));
+  configuration_.gossip.bootstrap = {neighbour->endpoint()};
+  const auto peer = StartWithToken();
+  EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
+}
+
+TEST_F(TokenPeerTest, ATokenThatIsPulledOutIsATroubleUntilItIsBack) {
+  const auto peer = StartWithToken();
+  soft_.PullOut();
+  EXPECT_FALSE(peer->identity().key.Sign("message"));
+  constexpr const char* kCause = "no token with the label 'ForFabric'";
+  ASSERT_TRUE(Until([&] {
+    return ::testing::Value(world_.log.lines, Contains(HasSubstr(std::string("the node cannot sign: ") + kCause)));
+  }));
+  const std::vector<FailedCheck> troubles = CheckHealth(*peer);
+  ASSERT_EQ(troubles.size(), 1U);
+  EXPECT_EQ(troubles[0].component, "token");
+  EXPECT_THAT(troubles[0].reason, HasSubstr(kCause));
+  EXPECT_TRUE(CheckLiveness(*peer).empty());
+  EXPECT_TRUE(peer->Reload(LoadPeerFiles(configuration_).value())) << "keys in use need no token";
+
+  soft_.PutBack();
+  ASSERT_TRUE(Until([&] { return CheckHealth(*peer).empty(); }));
+  const auto neighbour = StartNeighbour(*peer);
+  EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
+}
+
+TEST_F(TokenPeerTest, ARenewedCertificateIsTakenUpOnceItsKeyIsInTheToken) {
+  const auto peer = StartWithToken();
+  const testnet::Member renewed = world_.network.Issue(organization_, testnet::Role::kPeer, "renewed");
+  Write("msp/signcerts/cert.pem", renewed.certificate);
+  EXPECT_THAT(peer->Reload(LoadPeerFiles(configuration_).value()).error().message, HasSubstr("has no private key"));
+  EXPECT_EQ(peer->token_trouble(), "");
+  EXPECT_TRUE(peer->identity().key.Sign("message"));
+
+  soft_.Import(renewed.key);
+  soft_.Import(renewed.tls_key);
+  Write("tls/server.crt", renewed.tls_certificate);
+  ASSERT_TRUE(peer->Reload(LoadPeerFiles(configuration_).value()));
+  EXPECT_EQ(peer->identity().serialized_identity, renewed.SerializedIdentity());
+  EXPECT_EQ(peer->tls().server->ChainPem(), renewed.tls_certificate);
+  const auto neighbour = StartNeighbour(*peer);
+  EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
+}
+
+TEST_F(TokenPeerTest, TheCheckSaysWhatIsMissing) {
+  Write("msp/keystore/priv_sk", member_.key.PrivatePem());
+  EXPECT_THAT(TokenErrors(), ElementsAre(HasSubstr("names no file, so the key is looked for in the token"),
+                                         HasSubstr("is used only if peer.BCCSP.Default is SW")));
+  soft_.Import(member_.key);
+  configuration_.pkcs11.label = "Other";
+  EXPECT_THAT(TokenErrors(), ElementsAre(HasSubstr("peer.BCCSP.Default = PKCS11: no token with the label 'Other'")));
+  soft_.UseIn(configuration_);
+  Write("tls/server.key", member_.tls_key.PrivatePem());
+  EXPECT_THAT(TokenErrors(), ElementsAre());
+  EXPECT_NE(LoadLocalMsp(configuration_, world_.loop.WallNow()).value().key.external(), nullptr);
+}
+
+TEST_F(TokenPeerTest, TheOperationsEndpointHasItsKeyInTheTokenToo) {
+  soft_.Import(member_.tls_key);
+  configuration_.tls.client_cert_file = configuration_.tls.cert_file;
+  const auto server =
+      HttpServer::Listen(
+          world_.loop,
+          {.listen_address = "127.0.0.1:0",
+           .identity = LoadClientTlsIdentity(configuration_).value(),
+           .client_authorities = {organization_.tls_ca.certificate},
+           .require_client_certificate = true},
+          [](const base::HttpRequest& request, HttpServer::Respond respond) {
+            respond({.status = request.has_trusted_certificate ? 200U : 401U, .headers = {}, .body = ""});
+            return base::Handle();
+          })
+          .value();
+  const testnet::Member& user = organization_.admin();
+  for (const char* version : {"1.2", "1.3"}) {
+    const std::string command =
+        fmt::format("curl -sSf --noproxy '*' --tls-max {} --cacert '{}' --cert '{}' --key '{}' https://{}/", version,
+                    configuration_.tls.root_cert_file, Write("user.crt", user.tls_certificate),
+                    Write("user.key", user.tls_key.PrivatePem()), server->address());
+    bool has_ended = false;
+    const base::Handle call = world_.workers.Run(
+        base::WorkKind::kDisk, [command] { return std::system(command.c_str()); },
+        [&](int status) {
+          EXPECT_EQ(status, 0) << command;
+          has_ended = true;
+        });
+    ASSERT_TRUE(Until([&] { return has_ended; }));
+  }
+}
+
+// The loop would never turn again if a handshake waited for the token on it.
+TEST_F(TokenPeerTest, TheLoopGoesOnWhileAHandshakeWaitsForTheToken) {
+  const auto device = std::make_shared<test::PlayedDevice>(member_.tls_key);
+  const auto token = std::make_shared<Token>(device->Plug(), "played", TokenLimits{.patience = std::chrono::hours(1)});
+  const crypto::PrivateKey key = token->FindKey(test::PublicKeyOf(member_.tls_key)).value();
+  PeerOptions options = world_.Options(0, 0, "peer");
+  options.files.find_key = [this](const crypto::PublicKey&) {
+    return crypto::PrivateKey::FromPem(member_.key.PrivatePem());
+  };
+  options.files.tls.server = rpc::TlsIdentity::FromSigner(member_.tls_certificate, [key](base::ByteView digest) {
+                               return key.SignDigest(digest);
+                             }).value();
+  const auto peer = world_.Start(std::move(options));
+  const std::size_t before = device->calls();
+  device->SetHanging(true);
+  auto neighbour = StartNeighbour(*peer);
+  EXPECT_TRUE(Until([&] { return device->calls() > before; }));
+  neighbour.reset();  // its connection ends in the middle of the step
+  neighbour = StartNeighbour(*peer);
+  EXPECT_TRUE(Until([&] { return device->calls() > before + 1; }));
+  device->SetHanging(false);
+  EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
