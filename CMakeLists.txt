@@ -5,6 +5,7 @@ project(Grapevine VERSION 0.1.0 LANGUAGES CXX
 option(GRAPEVINE_BUILD_TESTS "Build the test suite" ${PROJECT_IS_TOP_LEVEL})
 option(GRAPEVINE_BUILD_BENCH "Build the benchmarks" OFF)
 option(GRAPEVINE_BUILD_FUZZ "Build the fuzz targets (clang only)" OFF)
+option(GRAPEVINE_STATIC_LIBRARIES "Link the large libraries of which little is used statically, for a small image" OFF)
 option(GRAPEVINE_JOIN_ROOMS "Compile the command only, several rooms in one unit: half the work, 2 GB for each compiler" OFF)
 set(GRAPEVINE_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
 

@@ -37,6 +37,7 @@
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/worker_pool.h"
+#include "runtime/storage/shared_folder.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
 
@@ -82,6 +83,7 @@ class NodeProcess {
 
   Result<void> Run() {
     if (auto read = ReadConfiguration(); !read) return read;
+    if (auto taken = TakeOver(); !taken) return taken;
     if (auto opened = OpenPeer(); !opened) return opened;
     if (auto started = StartServices(); !started) return started;
     // The node runs while ledgers are still opening: one of them may take minutes.
@@ -125,6 +127,18 @@ class NodeProcess {
     }
     log_.Warn("runs as root in the folder of user {0}: before a node starts there as {0}, run `chown -R {0} {1}`",
               owner->name, configuration_.data_folder);
+    return {};
+  }
+
+  Result<void> TakeOver() {
+    if (configuration_.shared_folder.empty()) return {};
+    auto shared =
+        runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder, configuration_.organization, log_);
+    if (!shared) return std::unexpected(shared.error());
+    giving_back_ = base::Handle([this, folder = std::move(*shared)] {
+      const auto given = folder->GiveBack();
+      if (!given) log_.Error("a Fabric peer may lack what is new in this folder: {}", given.error().message);
+    });
     return {};
   }
 
@@ -311,6 +325,7 @@ class NodeProcess {
   runtime::LogOutput sink_;
   base::Logger log_{&sink_, "node"};
   runtime::PosixFileSystem file_system_;
+  base::Handle giving_back_;  // runs when all below has let go of the data folder, also after a failed start
   runtime::EventLoop loop_;
   // These must be constructed before the first thread starts.
   std::optional<runtime::SignalWatch> terminate_{std::in_place, loop_, SIGTERM, [this] { Stop(SIGTERM); }};

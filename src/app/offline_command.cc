@@ -16,6 +16,7 @@
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/data_folder.h"
+#include "runtime/storage/fabric_folder.h"
 
 namespace grapevine::app {
 
@@ -57,6 +58,13 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
                       "terminate it before retrying");
   }
   if (!data) return std::unexpected(data.error());
+  // The next start would take the Fabric peer's channel over again.
+  const std::string& shared = loaded->reading.configuration.shared_folder;
+  if (!shared.empty() && command.name == std::string_view("unjoin")) {
+    const auto had_it = runtime::UnjoinFabricPeer(shared, options.channel);
+    if (!had_it) return std::unexpected(had_it.error());
+    if (*had_it && !(*data)->HasLedger(options.channel)) return {};
+  }
   return command.change(**data, options);
 }
 

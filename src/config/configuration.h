@@ -113,6 +113,8 @@ struct Configuration {
   bool has_expiration_check = true;  // false if peer.handlers.authFilters names other filters only
   std::string key_provider = "SW";   // peer.BCCSP.Default
   Pkcs11Keys pkcs11{};
+  bool shares_data_folder = false;  // grapevine.sharedDataFolder
+  std::string shared_folder{};      // peer.fileSystemPath, if data_folder has become a subfolder of it
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -88,6 +88,9 @@ constexpr ConfigKey kKeys[] = {
     {"peer.BCCSP.PKCS11.SoftwareVerify", kIgnored, "-", {}, "signatures are always verified in software"},
     {"peer.BCCSP.PKCS11.Immutable", kIgnored, "-", {}, "it concerns new keys, and the node makes none in the token"},
     Path({"peer.fileSystemPath", kRaw, "node", &At<&C::data_folder>, "folder of ledgers and other durable data"}),
+    {"grapevine.sharedDataFolder", kRaw, "node", &At<&C::shares_data_folder>,
+     "peer.fileSystemPath is a Fabric peer's, too: the node takes over what is there when it starts, and gives back "
+     "when it stops"},
     WithDefault(Path({"grapevine.admin.socket", kRaw, "node", &At<&C::admin_socket>,
                       "Unix socket on which the command line talks to the running peer"}),
                 "peer.fileSystemPath/grapevine/admin.sock",

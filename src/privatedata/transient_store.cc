@@ -43,6 +43,17 @@ std::string NamePart(const SetName& name) {
   return id;
 }
 
+std::optional<SetName> NameIn(ByteView id) {
+  SetName name;
+  for (std::string* const part : {&name.tx_id, &name.chaincode, &name.collection}) {
+    const auto size = ledger::TakeOrderPreserving(id);
+    if (!size || *size > id.size()) return std::nullopt;
+    *part = id.substr(0, *size);
+    id.remove_prefix(*size);
+  }
+  return name;
+}
+
 std::string AgeKey(const std::string& prefix, std::uint64_t height) {
   std::string key = prefix + kAgeKind;
   ledger::AppendOrderPreserving(key, height);
@@ -114,6 +125,31 @@ KeyRange ContentKeys(const std::string& channel) {
 
 Result<std::optional<std::string>> TransientReader::Read(const std::string& id) const {
   return index_.Get(prefix_ + kContentKind + id);
+}
+
+Result<void> TransientReader::ForEach(const std::function<Result<void>(const PushedSet&)>& visit) const {
+  const std::string kind = prefix_ + kConfigKind;
+  std::set<SetName> names;
+  auto scanned = index_.Scan(kind, [&](ByteView key, ByteView) {
+    if (auto name = NameIn(key.substr(kind.size()))) names.insert(std::move(*name));
+    return true;
+  });
+  if (!scanned) return scanned;
+  for (const SetName& name : names) {
+    const auto sets = Find(name, std::nullopt);
+    if (!sets) return std::unexpected(sets.error());
+    for (const StoredSet& set : *sets) {
+      auto content = Read(set.id);
+      if (!content) return std::unexpected(content.error());
+      if (!*content) continue;
+      auto visited = visit({.name = name,
+                            .rwset = base::Bytes(std::move(**content)),
+                            .collection_configs = set.collection_configs,
+                            .sender = {}});
+      if (!visited) return visited;
+    }
+  }
+  return {};
 }
 
 // ---- Writing

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -78,6 +79,8 @@ class TransientReader {
   base::Result<std::vector<StoredSet>> Find(const SetName& name, const std::optional<std::string>& hash) const;
   // Nothing if it was removed meanwhile.
   base::Result<std::optional<std::string>> Read(const std::string& id) const;
+  // Visits all sets with name, content and configuration. An error of `visit` ends it.
+  base::Result<void> ForEach(const std::function<base::Result<void>(const PushedSet&)>& visit) const;
 
  private:
   base::KeyValueIndex& index_;

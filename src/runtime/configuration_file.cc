@@ -22,6 +22,7 @@
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/log_spec.h"
 #include "runtime/platform/read_file.h"
+#include "runtime/storage/shared_folder.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -141,6 +142,21 @@ void DetectAddress(const config::ConfigValues& values, config::ConfigReading& re
   }
 }
 
+// A node that shares the folder with a Fabric peer has a subfolder. What is there already goes before the key.
+void ChooseDataFolder(config::Configuration& configuration) {
+  const std::string named = configuration.data_folder;
+  const std::string subfolder = OwnPartOf(named);
+  std::error_code error;
+  if (named.empty() || fs::exists(named + "/grapevine", error)) return;
+  if (!configuration.shares_data_folder && !fs::exists(subfolder, error)) return;
+  configuration.snapshots_folder = config::SnapshotsFolder(configuration);
+  if (configuration.admin_socket.starts_with(named + "/grapevine/")) {
+    configuration.admin_socket.replace(0, named.size(), subfolder);
+  }
+  configuration.shared_folder = named;
+  configuration.data_folder = subfolder;
+}
+
 }  // namespace
 
 ProcessEnvironment ReadProcessEnvironment() {
@@ -201,6 +217,7 @@ base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, con
   loaded.reading = config::ReadConfiguration(*values);
   loaded.reading.findings.insert(loaded.reading.findings.end(), variables.begin(), variables.end());
   config::ResolvePaths(folder.string(), loaded.reading.configuration);
+  ChooseDataFolder(loaded.reading.configuration);
   DetectAddress(*values, loaded.reading);
   ReadProxy(environment, loaded.reading);
   ReadServiceValues(environment, loaded.reading);

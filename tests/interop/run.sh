@@ -8,7 +8,7 @@
 # Without the programs: says so and ends with status 0.
 #
 #   GRAPEVINE   the program                                         (build/release/src/grapevine, build/src/grapevine)
-#   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
+#   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
 #               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders;
 #               and development, which needs the ports of Fabric's test network, and a checkout of fabric-samples in FABRIC_SAMPLES
 #   --soak      instead: load for that many minutes, every process restarted in turn
@@ -25,7 +25,7 @@
 # Everything lies in a temporary folder, which stays on failure. Exit status 1: an item failed.
 set -uo pipefail
 ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-ALL="join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement checkpoints discovery relay upgrade"
+ALL="join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade"
 GRAPEVINE='' CASES=$ALL SOAK='' KEEP=''
 while [ $# -gt 0 ]; do
   case $1 in

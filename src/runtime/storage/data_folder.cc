@@ -65,7 +65,7 @@ Result<void> DataFolder::Prepare() {
   if (*foreign) {
     return Fail(ErrorCode::kInvalid,
                 "'{}' holds the ledgers of a Fabric peer (ledgersData/ledgerProvider): name another folder in "
-                "peer.fileSystemPath, and join the channels there",
+                "peer.fileSystemPath, or set grapevine.sharedDataFolder to true to go on with them",
                 folder_);
   }
   for (const std::string& needed : {own_folder(), chains_folder()}) {

@@ -66,7 +66,7 @@ std::optional<Obstacle> FindObstacle(const fs::path& folder) {
   if (auto obstacle = CheckEntry(existing, folder)) return obstacle;
   if (fs::exists(folder / "ledgersData" / "ledgerProvider", error)) {
     return Obstacle{.rule = "it holds the ledgers of a Fabric peer (ledgersData/ledgerProvider)",
-                    .remedy = "set it to another folder, and join the channels there"};
+                    .remedy = "set grapevine.sharedDataFolder to true to go on with them, or name another folder"};
   }
   if (auto obstacle = CheckOwner(folder / "grapevine")) return obstacle;
   for (const char* part :

@@ -13,8 +13,10 @@
 
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
+#include "ledger/chain_start.h"
 #include "runtime/platform/leveldb_index.h"
 #include "wire/field_reader.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::runtime {
 
@@ -28,7 +30,33 @@ namespace {
 
 constexpr char kLedgerKind = 's';         // channel -> LedgerMetadata
 constexpr char kPrivateSetKind = '\x02';  // block, transaction, chaincode, collection -> CollectionPvtReadWriteSet
+constexpr char kLastBlockKind = '\x01';   // -> the number of the last block, as a varint
+constexpr const char* kFormatKey = "f";
+constexpr const char* kLedgersFormat = "2.0";  // releases 2.0 to 3.1 have it
+constexpr const char* kLedgersPath = "/ledgersData/ledgerProvider";
+constexpr const char* kPrivateDataPath = "/ledgersData/pvtdataStore";
+constexpr const char* kTransientPath = "/transientstore";
 constexpr const char* kSnapshotMark = "bootstrappingSnapshot.info";
+
+enum LedgerStatus : std::uint8_t { kLedgerActive, kLedgerPaused, kLedgerJoining, kLedgerLeaving };
+
+// Returns the last value of field 1, which is the status in a LedgerMetadata.
+std::uint64_t FirstNumberIn(ByteView message) {
+  std::uint64_t number = 0;
+  for (wire::FieldReader reader(message); reader.Next();) {
+    if (reader.field().IsVarint(1)) number = reader.field().integer;
+  }
+  return number;
+}
+
+// Writes one value durably into a database, which is made if it is not there.
+Result<void> PutInto(const std::string& database, std::string key, std::string value) {
+  const auto index = LevelDbIndex::Open(database, LevelDbIndex::Damage::kReport);
+  if (!index) return std::unexpected(index.error());
+  base::IndexBatch batch;
+  batch.Put(std::move(key), std::move(value));
+  return (*index)->Write(batch, true);
+}
 
 std::unexpected<base::Error> CannotCopy(const fs::path& from, const std::error_code& error) {
   return Fail(ErrorCode::kIo, "cannot copy '{}': {}", from.string(), error.message());
@@ -82,12 +110,15 @@ Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files
   if (flock(lock, LOCK_SH | LOCK_NB) != 0) {
     return Fail(ErrorCode::kUnavailable, "the Fabric peer of '{}' is running: stop it first", opened->folder_);
   }
-  auto ledgers = opened->OpenCopy("ledgerProvider", scratch);
+  auto ledgers = opened->OpenCopy(kLedgersPath, scratch);
   if (!ledgers) return std::unexpected(ledgers.error());
   opened->ledgers_ = std::move(*ledgers);
-  auto private_data = opened->OpenCopy("pvtdataStore", scratch);
+  auto private_data = opened->OpenCopy(kPrivateDataPath, scratch);
   if (!private_data) return std::unexpected(private_data.error());
   opened->private_data_ = std::move(*private_data);
+  auto uncommitted = opened->OpenCopy(kTransientPath, scratch);
+  if (!uncommitted && uncommitted.error().code != ErrorCode::kNotFound) return std::unexpected(uncommitted.error());
+  if (uncommitted) opened->uncommitted_ = std::move(*uncommitted);
   return opened;
 }
 
@@ -95,8 +126,8 @@ FabricFolder::~FabricFolder() { close(lock_); }
 
 Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::string& name,
                                                                     const std::string& scratch) const {
-  const std::string from = folder_ + "/ledgersData/" + name;
-  const std::string to = scratch + "/" + name;
+  const std::string from = folder_ + name;
+  const std::string to = scratch + name;
   const auto names = files_.List(from);
   if (!names) return std::unexpected(names.error());
   if (auto made = files_.MakeFolder(to); !made) return std::unexpected(made.error());
@@ -115,21 +146,24 @@ Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
   auto scanned = ledgers_->Scan(ByteView(&kLedgerKind, 1), [&](ByteView key, ByteView metadata) {
     std::string channel(key.substr(1));
     std::string obstacle = ObstacleOf(channel, metadata);
-    ledgers.push_back({.channel = std::move(channel), .obstacle = std::move(obstacle)});
+    ledgers.push_back({.channel = std::move(channel),
+                       .obstacle = std::move(obstacle),
+                       .is_leaving = FirstNumberIn(metadata) >= kLedgerJoining});
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
+  for (FabricLedger& ledger : ledgers) {
+    const auto last = private_data_->Get(ledger.channel + '\0' + kLastBlockKind);
+    if (!last) return std::unexpected(last.error());
+    if (*last) ledger.height = FirstNumberIn("\x08" + **last) + 1;  // with a tag, a varint is a message
+  }
   return ledgers;
 }
 
 std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metadata) const {
-  enum Status : std::uint8_t { kActive, kPaused, kJoining, kLeaving };
-  std::uint64_t status = kActive;
-  for (wire::FieldReader reader(metadata); reader.Next();) {
-    if (reader.field().IsVarint(1)) status = reader.field().integer;
-  }
-  if (status == kPaused) return "the peer had paused it: `peer node resume` first, or join it";
-  if (status != kActive) return "the peer was joining or leaving it: join it";
+  const std::uint64_t status = FirstNumberIn(metadata);
+  if (status == kLedgerPaused) return "the peer had paused it: `peer node resume` first, or join it";
+  if (status != kLedgerActive) return "the peer was joining or leaving it: join it";
   std::error_code error;
   if (!fs::exists(BlocksOf(channel) + "/" + kSnapshotMark, error)) return {};
   return "it begins with a snapshot, of which the peer has kept no files: once the node runs, `grapevine channel join "
@@ -160,10 +194,13 @@ Result<void> FabricFolder::CopyBlocks(const std::string& channel, const std::str
 }
 
 Result<void> FabricFolder::ForEachPrivateSet(const std::string& channel,
-                                             const std::function<Result<void>(const FabricPrivateSet&)>& visit) const {
+                                             const std::function<Result<void>(const FabricPrivateSet&)>& visit,
+                                             std::uint64_t first_block) const {
   const std::string prefix = channel + '\0' + kPrivateSetKind;
   Result<void> visited;
-  auto scanned = private_data_->Scan(prefix, [&](ByteView key, ByteView value) {
+  std::string start = prefix;
+  ledger::AppendOrderPreserving(start, first_block);
+  auto scanned = private_data_->ScanFrom(prefix, start, [&](ByteView key, ByteView value) {
     const auto set = ParsePrivateSet(key.substr(prefix.size()), value);
     if (!set) {
       visited = Fail(ErrorCode::kCorrupt, "'{}/ledgersData/pvtdataStore' has a record that does not decode: {}",
@@ -194,6 +231,39 @@ Result<std::vector<std::string>> FabricFolder::CopyPackages(const std::string& t
   }
   if (auto synced = files_.SyncFolder(to); !synced) return std::unexpected(synced.error());
   return copied;
+}
+
+// The peer makes indexes and state from the block when it starts. The channel counts only after the last step.
+Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, const std::string& channel,
+                            ByteView genesis) {
+  auto block = ledger::ParseBlock(genesis);
+  if (!block) return std::unexpected(block.error());
+  const std::string all_valid(block->transactions.size(), '\0');
+  block->metadata.resize(std::max(block->metadata.size(), ledger::kTransactionsFilterSlot + 1));
+  block->metadata[ledger::kTransactionsFilterSlot] = all_valid;
+  std::string record;
+  ledger::AppendRecord(record, *block);
+  const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
+  Result<void> done = files.MakeFolder(blocks);
+  if (done) done = ledger::WriteFileOnce(files, blocks, fs::path(ledger::BlockFilePath(blocks, 0)).filename(), record);
+  if (done) done = PutInto(folder + kPrivateDataPath, channel + '\0' + kLastBlockKind, std::string(1, '\0'));
+  if (done) done = PutInto(folder + kLedgersPath, kFormatKey, kLedgersFormat);
+  if (done) done = PutInto(folder + kLedgersPath, kLedgerKind + channel, "");
+  return done;
+}
+
+Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel) {
+  std::error_code error;
+  if (!fs::exists(folder + kLedgersPath, error)) return false;
+  const auto ledgers = LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kReport);
+  if (!ledgers) return std::unexpected(ledgers.error());
+  const auto metadata = (*ledgers)->Get(kLedgerKind + channel);
+  if (!metadata) return std::unexpected(metadata.error());
+  if (!*metadata || FirstNumberIn(**metadata) == kLedgerLeaving) return false;
+  base::IndexBatch batch;
+  batch.Put(kLedgerKind + channel, **metadata + wire::FieldWriter().Integer(1, kLedgerLeaving).Take());
+  if (auto written = (*ledgers)->Write(batch, true); !written) return std::unexpected(written.error());
+  return true;
 }
 
 }  // namespace grapevine::runtime

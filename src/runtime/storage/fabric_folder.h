@@ -11,12 +11,15 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
+#include "runtime/storage/fabric_transient_store.h"
 
 namespace grapevine::runtime {
 
 struct FabricLedger {
   std::string channel;
   std::string obstacle;  // why nobody else can go on with it; empty: nothing
+  std::uint64_t height = 0;
+  bool is_leaving = false;  // the peer deletes it when it starts
 };
 
 // The private data of one collection in a committed transaction.
@@ -43,9 +46,17 @@ class FabricFolder {
   base::Result<std::vector<FabricLedger>> Ledgers() const;
   // Copies the block files to an empty folder, durably.
   base::Result<void> CopyBlocks(const std::string& channel, const std::string& to) const;
-  // Visits the private sets in the order of blocks and transactions. An error of `visit` ends it.
+  // Visits the private sets from `first_block` on, in the order of blocks and transactions. An error of `visit` ends
+  // it.
   base::Result<void> ForEachPrivateSet(const std::string& channel,
-                                       const std::function<base::Result<void>(const FabricPrivateSet&)>& visit) const;
+                                       const std::function<base::Result<void>(const FabricPrivateSet&)>& visit,
+                                       std::uint64_t first_block = 0) const;
+  // Visits the private sets of transactions that the peer has not committed.
+  base::Result<void> ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const {
+    return uncommitted_ ? ForEachTransientSet(*uncommitted_, channel, visit) : base::Result<void>();
+  }
+  // Returns the folder of a channel's block files.
+  std::string BlocksOf(const std::string& channel) const { return folder_ + "/ledgersData/chains/chains/" + channel; }
   // Copies installed chaincode packages that are not in the folder `to` yet. Their names.
   base::Result<std::vector<std::string>> CopyPackages(const std::string& to) const;
 
@@ -56,13 +67,21 @@ class FabricFolder {
                                                               const std::string& scratch) const;
   std::string ObstacleOf(const std::string& channel, base::ByteView metadata) const;
   std::string NewestSnapshotOf(const std::string& channel) const;
-  std::string BlocksOf(const std::string& channel) const { return folder_ + "/ledgersData/chains/chains/" + channel; }
 
   base::FileSystem& files_;
   const std::string folder_;
   const int lock_;  // descriptor of the file that a running peer locks
   std::unique_ptr<base::KeyValueIndex> ledgers_;
   std::unique_ptr<base::KeyValueIndex> private_data_;
+  std::unique_ptr<base::KeyValueIndex> uncommitted_;  // null: the peer has no transient store
 };
+
+// These two change the folder of a Fabric peer that does not run. They block on the disk.
+
+// Adds a channel that the peer does not have, as if it had just joined it by this serialised common.Block number 0.
+base::Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, const std::string& channel,
+                                  base::ByteView genesis);
+// Has the peer delete the channel when it starts, as after `peer node unjoin`. False: it does not have the channel.
+base::Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel);
 
 }  // namespace grapevine::runtime

@@ -10,6 +10,7 @@
 #include "ledger/transaction_id.h"
 #include "msp/msp_principal.pb.h"
 #include "peer/collection.pb.h"
+#include "privatedata/committed_store.h"
 #include "privatedata/transient_store.h"
 #include "runtime/platform/folder_draft.h"
 #include "runtime/storage/data_folder.h"
@@ -118,8 +119,16 @@ class Importer {
       : files_(files), from_(from), to_(to), organization_(organization) {}
 
   Result<ImportedLedger> Import(const FabricLedger& ledger) {
-    ImportedLedger imported{.channel = ledger.channel, .height = 0, .private_sets = 0, .left_out = ledger.obstacle};
-    if (to_.HasLedger(ledger.channel)) imported.left_out = "it is here already";
+    ImportedLedger imported{.channel = ledger.channel,
+                            .height = ledger.height,
+                            .private_sets = 0,
+                            .left_out = ledger.obstacle,
+                            .is_leaving = ledger.is_leaving};
+    if (to_.HasLedger(ledger.channel)) {
+      imported.left_out = "it is here already";
+      imported.was_here = true;
+      if (auto taken = TakeNewerPrivateData(imported); !taken) return std::unexpected(taken.error());
+    }
     if (!imported.left_out.empty()) return imported;
     auto draft = FolderDraft::Make(files_, to_.LedgerFolder(ledger.channel) + kDraftEnd);
     if (!draft) return std::unexpected(draft.error());
@@ -132,13 +141,24 @@ class Importer {
     if (!height) return std::unexpected(height.error());
     imported.height = *height;
     BlockWalk blocks(files_, (*draft)->path(), std::move(*numbers));
-    if (auto taken = TakePrivateData(blocks, imported); !taken) return std::unexpected(taken.error());
+    if (auto taken = TakePrivateData(blocks, 0, imported); !taken) return std::unexpected(taken.error());
     if (auto begun = to_.BeginLedger(ledger.channel, **draft); !begun) return std::unexpected(begun.error());
     return imported;
   }
 
  private:
-  Result<void> TakePrivateData(BlockWalk& blocks, ImportedLedger& imported) {
+  // The node fetches the blocks that it lacks as always.
+  Result<void> TakeNewerPrivateData(ImportedLedger& imported) {
+    if (imported.is_leaving) return {};
+    privatedata::CommittedStore held(to_.private_data(), imported.channel);
+    if (auto loaded = held.Load(); !loaded) return loaded;
+    auto numbers = ledger::ListBlockFiles(files_, from_.BlocksOf(imported.channel));
+    if (!numbers) return std::unexpected(numbers.error());
+    BlockWalk blocks(files_, from_.BlocksOf(imported.channel), std::move(*numbers));
+    return TakePrivateData(blocks, held.progress() ? held.progress()->next : 0, imported);
+  }
+
+  Result<void> TakePrivateData(BlockWalk& blocks, std::uint64_t first_block, ImportedLedger& imported) {
     privatedata::PrivateDataLimits limits;
     limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // the node has it anyway
     privatedata::TransientStore store(to_.private_data(), imported.channel, limits);
@@ -146,24 +166,30 @@ class Importer {
     std::size_t bytes = 0;
     const auto write = [&]() -> Result<void> {
       for (const auto& added : store.Add(group)) {
-        if (!added) return added;
+        // Other peers may have pushed anything to the Fabric peer.
+        if (!added && added.error().code != ErrorCode::kInvalid) return added;
       }
       imported.private_sets += group.size();
       group.clear();
       bytes = 0;
       return {};
     };
-    auto read = from_.ForEachPrivateSet(imported.channel, [&](const FabricPrivateSet& set) -> Result<void> {
+    const auto add = [&](privatedata::PushedSet set) {
+      set.height = imported.height;
+      bytes += set.size();
+      group.push_back(std::move(set));
+      return bytes < kGroupBytes ? Result<void>() : write();
+    };
+    const auto add_committed = [&](const FabricPrivateSet& set) -> Result<void> {
       auto id = blocks.TransactionId(set.block, set.transaction);
       if (!id) return std::unexpected(id.error());
-      group.push_back({.name = {.tx_id = std::move(*id), .chaincode = set.chaincode, .collection = set.collection},
-                       .rwset = base::Bytes::Copy(set.rwset),
-                       .collection_configs = OwnCollection(set.collection, organization_),
-                       .height = imported.height,
-                       .sender = {}});
-      bytes += group.back().size();
-      return bytes < kGroupBytes ? Result<void>() : write();
-    });
+      return add({.name = {.tx_id = std::move(*id), .chaincode = set.chaincode, .collection = set.collection},
+                  .rwset = base::Bytes::Copy(set.rwset),
+                  .collection_configs = OwnCollection(set.collection, organization_),
+                  .sender = {}});
+    };
+    auto read = from_.ForEachPrivateSet(imported.channel, add_committed, first_block);
+    if (read) read = from_.ForEachUncommittedSet(imported.channel, add);
     if (!read) return read;
     return write();
   }

@@ -15,7 +15,9 @@ struct ImportedLedger {
   std::string channel;
   std::uint64_t height = 0;
   std::uint64_t private_sets = 0;
-  std::string left_out;  // why it was not taken over, and what to do; empty: it was
+  std::string left_out;     // why it was not taken over, and what to do; empty: it was
+  bool was_here = false;    // the node had the channel, and has only got private data that is newer than its own
+  bool is_leaving = false;  // the Fabric peer deletes it when it starts
 };
 
 struct FabricImport {

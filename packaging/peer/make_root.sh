@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# make_root.sh PROGRAM FOLDER: makes the files of the image (Containerfile beside it) from those of this Debian system.
+# It needs the packages of the section "image" in scripts/packages.txt.
+set -euo pipefail
+program=$1 root=$2
+here=$(dirname "$0")
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+mkdir -p "$root"/{usr/{bin,sbin,lib,lib64,local/bin},etc/hyperledger/fabric,var/{hyperledger,run,lib/dpkg/status.d},root,tmp}
+chmod 1777 "$root/tmp"
+for folder in bin sbin lib lib64; do ln -s "usr/$folder" "$root/$folder"; done
+strip -o "$root/usr/local/bin/grapevine" "$program"
+ln -s grapevine "$root/usr/local/bin/peer"
+install -m 644 "$here/core.yaml" "$root/etc/hyperledger/fabric"
+install -D -m 644 "$here/../debian/copyright" "$root/usr/share/doc/grapevine/copyright"
+printf 'root:x:0:0:root:/root:/bin/bash\n' > "$root/etc/passwd"
+printf 'root:x:0:\n' > "$root/etc/group"
+printf 'hosts: files dns\n' > "$root/etc/nsswitch.conf"
+
+# People expect a shell, and external builders are scripts. Modules of tokens are linked against the small parts of glibc.
+libc=$(ldd "$program" | awk '$1 == "libc.so.6" {print $3}')
+tools=(/bin/bash /bin/busybox "${libc%/*}"/{libdl.so.2,libpthread.so.0,librt.so.1})
+mapfile -t files < <({ printf '%s\n' "${tools[@]}"; ldd "$program" "${tools[@]}" | grep -oP '(?<=\s)/\S+'; } | sort -u)
+for file in "${files[@]}"; do
+  install -D "$file" "$root$file"
+  real=$(realpath "$file")
+  dpkg-query -S "$real" 2> /dev/null || dpkg-query -S "${real#/usr}"
+done | cut -d: -f1 | sort -u > "$work/packages"
+for tool in $(busybox --list); do [ -e "$root/bin/$tool" ] || ln -s busybox "$root/bin/$tool"; done
+
+# Scanners find the packages as in other images without dpkg. Those that are named here are linked into the program.
+for package in $(cat "$work/packages") librocksdb-dev libicu-dev; do
+  dpkg-query -s "$package" > "$root/var/lib/dpkg/status.d/$package"
+  [ ! -e "/usr/share/doc/$package/copyright" ] || install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
+done
+
+# ICU's data has 30 MB for all languages, of which rich queries use the root order of texts alone.
+data=$(printf '%s\n' "${files[@]}" | grep /libicudata)
+name=icudt${data##*.so.}
+objcopy -O binary -j .rodata "$data" "$work/${name}l.dat"
+mkdir "$work/small"
+icupkg -l "$work/${name}l.dat" | grep -vxE 'coll/(root\.res|ucadata\.icu)' > "$work/unused.txt"
+icupkg --ignore-deps -r "$work/unused.txt" "$work/${name}l.dat" "$work/small/${name}l.dat"
+genccode -a gcc -e "$name" -d "$work/small" "$work/small/${name}l.dat" > /dev/null
+g++ -shared -nostdlib -s -Wl,-soname,"${data##*/}" -o "$root$data" "$work"/small/*.S

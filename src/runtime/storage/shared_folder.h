@@ -1,0 +1,52 @@
+// A data folder that a node and a Fabric peer use in turns (docs/data-folder.md#beside-a-fabric-peer). The Fabric peer
+// has it as always, and the node has a subfolder.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/files.h"
+#include "base/log.h"
+#include "base/result.h"
+#include "runtime/storage/fabric_import.h"
+
+namespace grapevine::runtime {
+
+// Returns the node's data folder within a shared one.
+inline std::string OwnPartOf(const std::string& shared_folder) { return shared_folder + "/grapevine-node"; }
+
+// Keeps the Fabric peer and other nodes from starting while it lives. The node's own part must not be open during a
+// call. All calls block on the disk; one thread.
+class SharedFolder {
+ public:
+  // Brings into the node's part what the Fabric peer has and the node lacks: channels with their blocks, and private
+  // data. Packages and what builders made of them are common. `files` and the log's sink must outlive it. kUnavailable
+  // while the Fabric peer or another node runs there.
+  static base::Result<std::unique_ptr<SharedFolder>> TakeOver(base::FileSystem& files, const std::string& folder,
+                                                              const std::string& organization, base::Logger log);
+  ~SharedFolder();
+  SharedFolder(const SharedFolder&) = delete;
+  SharedFolder& operator=(const SharedFolder&) = delete;
+
+  // Gives the Fabric peer the channels that it lacks, and the private data of the blocks that it has yet to fetch. A
+  // channel that cannot be given is logged, and the others are given all the same. Call it once, as the last thing.
+  base::Result<void> GiveBack();
+
+ private:
+  SharedFolder(base::FileSystem& files, std::string folder, base::Logger log)
+      : files_(files), folder_(std::move(folder)), log_(std::move(log)) {}
+  base::Result<void> Lock();
+  base::Result<void> ShareChaincodes();
+  base::Result<void> Import(const std::string& organization);
+
+  base::FileSystem& files_;
+  const std::string folder_;
+  const base::Logger log_;
+  std::unique_ptr<base::FolderLock> against_nodes_;
+  int against_fabric_ = -1;                               // descriptor of the file that a running Fabric peer locks
+  std::map<std::string, ImportedLedger> fabric_ledgers_;  // by channel
+};
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,175 @@
+// A node and a Fabric peer use one data folder in turns: tests/data/fabric-folder is that of a Fabric peer. That Fabric
+// peers go on with what they are given is shown by the case `turns` of tests/interop.
+#include "runtime/storage/shared_folder.h"
+
+#include <fcntl.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "peer/transient_store.pb.h"
+#include "runtime/configuration_file.h"
+#include "runtime/peer_world.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/storage/fabric_folder.h"
+#include "support/paths.h"
+#include "support/private_sets.h"
+
+namespace grapevine::runtime {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class SharedFolderTest : public ::testing::Test {
+ protected:
+  static constexpr std::uint64_t kBlocks = 8;
+  static constexpr std::uint64_t kHeldSets = 14;
+
+  SharedFolderTest() { fs::copy(testing::TestData() / "fabric-folder", folder_, fs::copy_options::recursive); }
+
+  base::Result<std::unique_ptr<SharedFolder>> TakeOver() {
+    return SharedFolder::TakeOver(world_.files, folder_.string(), "Org1MSP", base::Logger(&world_.log, "node"));
+  }
+  // Runs the node until it has judged all blocks, and returns how many private sets it holds and how many wait.
+  std::pair<std::uint64_t, std::uint64_t> RunNode() {
+    const auto peer = world_.Start(world_.Options(0, 0, OwnPartOf("shared")));
+    const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+    EXPECT_TRUE(world_.loop.RunUntil([&] { return data.gathered_to() == kBlocks; }, test::kDeadline));
+    std::uint64_t held = 0;
+    for (const auto& [collection, use] : data.collections()) held += use.held;
+    return {held, data.use().sets};
+  }
+  // A node's turn from start to stop.
+  std::pair<std::uint64_t, std::uint64_t> Turn() {
+    const auto shared = TakeOver().value();
+    EXPECT_FALSE(fs::exists(folder_ / "transientstore"));
+    const auto sets = RunNode();
+    EXPECT_TRUE(world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline));
+    EXPECT_TRUE(shared->GiveBack());
+    return sets;
+  }
+  // Leaves the folder as if the node had joined the channel, and no Fabric peer had ever run there.
+  void ForgetFabricPeer() {
+    ASSERT_TRUE(TakeOver());
+    fs::remove_all(folder_ / "ledgersData");
+  }
+  std::vector<FabricLedger> FabricLedgers() {
+    const fs::path scratch = world_.folder / "scratch";
+    fs::remove_all(scratch);
+    return FabricFolder::Open(world_.files, folder_.string(), scratch.string()).value()->Ledgers().value();
+  }
+  std::unique_ptr<LevelDbIndex> OpenTransientStore() { return LevelDbIndex::Open(folder_ / "transientstore").value(); }
+  std::map<std::string, std::string> TransientEntries(char kind) {
+    std::map<std::string, std::string> entries;
+    EXPECT_TRUE(OpenTransientStore()->Scan(std::string("mychannel") + '\0' + kind,
+                                           [&](auto key, auto value) { return entries.emplace(key, value).second; }));
+    return entries;
+  }
+
+  test::PeerWorld world_;
+  const fs::path folder_ = world_.folder / "shared";
+};
+
+TEST_F(SharedFolderTest, AFabricPeerThatHasEverythingIsGivenNothing) {
+  for (int turn = 0; turn < 2; ++turn) {
+    EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL));
+    EXPECT_TRUE(TransientEntries('P').empty());
+    EXPECT_EQ(FabricLedgers().at(0).height, kBlocks);
+  }
+  EXPECT_TRUE(fs::equivalent(folder_ / "lifecycle/chaincodes", OwnPartOf(folder_) + "/lifecycle/chaincodes"));
+}
+
+TEST_F(SharedFolderTest, AFabricPeerGetsTheChannelAndThePrivateDataThatItLacks) {
+  ForgetFabricPeer();
+  for (int turn = 0; turn < 2; ++turn) {
+    EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL)) << "what the node has given does not come back";
+    const std::vector<FabricLedger> ledgers = FabricLedgers();
+    ASSERT_EQ(ledgers.size(), 1U);
+    EXPECT_EQ(std::tie(ledgers[0].channel, ledgers[0].obstacle, ledgers[0].height), std::tuple("mychannel", "", 1U));
+    for (const char kind : {'P', 'T', 'H'}) EXPECT_EQ(TransientEntries(kind).size(), kHeldSets) << kind;
+  }
+}
+
+TEST_F(SharedFolderTest, WhatIsEndorsedAndNotCommittedGoesBothWays) {
+  base::IndexBatch batch;
+  transientstore::TxPvtReadWriteSetWithConfigInfo entry;
+  auto& chaincode = *entry.mutable_pvt_rwset()->add_ns_pvt_rwset();
+  chaincode.set_namespace_(testing::kChaincode);
+  chaincode.add_collection_pvt_rwset()->set_collection_name(testing::kCollection);
+  chaincode.mutable_collection_pvt_rwset(0)->set_rwset(testing::PrivateSet("42"));
+  (*entry.mutable_collection_configs())[testing::kChaincode].ParseFromString(
+      testing::ConfigsFor({"Org1MSP"}, testing::kCollection));
+  entry.set_endorsed_at(kBlocks);
+  using std::string_literals::operator""s;
+  batch.Put("mychannel\0P\0tx\0uuid\0\1\10"s, '\0' + entry.SerializeAsString());
+  batch.Put("mychannel\0P\0damaged\0uuid\0\1\10"s, "\0\xff"s);
+  ASSERT_TRUE(OpenTransientStore()->Write(batch, false));
+  for (int turn = 0; turn < 2; ++turn) {
+    EXPECT_EQ(Turn(), std::pair(kHeldSets, 1UL));
+    EXPECT_THAT(TransientEntries('P'),
+                ElementsAre(std::pair("mychannel\0P\0tx\0grapevine-0\0\1\10"s, '\0' + entry.SerializeAsString())));
+  }
+}
+
+TEST_F(SharedFolderTest, PrivateDataThatTheFabricPeerHasGotMeanwhileIsTakenOver) {
+  ASSERT_TRUE(TakeOver());
+  fs::remove_all(OwnPartOf(folder_) + "/grapevine/private_data");
+  EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL));
+}
+
+TEST_F(SharedFolderTest, AChannelThatWasUnjoinedDoesNotComeBack) {
+  EXPECT_EQ(UnjoinFabricPeer(folder_, "other"), false);
+  EXPECT_EQ(UnjoinFabricPeer(folder_, "mychannel"), true);
+  EXPECT_EQ(UnjoinFabricPeer(folder_, "mychannel"), false);
+  ASSERT_TRUE(TakeOver());
+  EXPECT_FALSE(fs::exists(OwnPartOf(folder_) + "/ledgersData/chains/chains/mychannel"));
+  EXPECT_THAT(world_.log.lines, ElementsAre());
+}
+
+TEST_F(SharedFolderTest, AChannelThatIsLeftOutIsNamedAndKeepsItsPrivateData) {
+  std::ofstream(folder_ / "ledgersData/chains/chains/mychannel/bootstrappingSnapshot.info") << "x";
+  OpenTransientStore();
+  ASSERT_TRUE(TakeOver());
+  EXPECT_THAT(world_.log.lines, ElementsAre(HasSubstr("mychannel: not taken over from the Fabric peer: it begins")));
+  EXPECT_TRUE(fs::exists(folder_ / "transientstore"));
+}
+
+TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {
+  const int fabric = open((folder_ / "ledgersData/fileLock/LOCK").c_str(), O_RDWR | O_CLOEXEC);
+  {
+    const auto shared = TakeOver();
+    EXPECT_NE(flock(fabric, LOCK_EX | LOCK_NB), 0);
+    EXPECT_THAT(TakeOver().error().message, HasSubstr("another node runs there"));
+  }
+  ASSERT_EQ(flock(fabric, LOCK_EX | LOCK_NB), 0);
+  EXPECT_THAT(TakeOver().error().message, HasSubstr("a Fabric peer runs there"));
+  close(fabric);
+}
+
+TEST_F(SharedFolderTest, WhatIsInTheFolderGoesBeforeTheKey) {
+  std::ofstream(world_.folder / "core.yaml") << "peer: {fileSystemPath: shared}\n";
+  const auto load = [&](const char* key) {
+    const ProcessEnvironment variables = {{"CORE_GRAPEVINE_SHAREDDATAFOLDER", key}};
+    return LoadConfiguration(world_.folder.string(), variables).value().reading.configuration;
+  };
+  EXPECT_EQ(load("false").data_folder, folder_);
+  EXPECT_EQ(load("true").data_folder, OwnPartOf(folder_));
+  EXPECT_EQ(load("true").admin_socket, OwnPartOf(folder_) + "/grapevine/admin.sock");
+  EXPECT_EQ(config::SnapshotsFolder(load("true")), folder_ / "snapshots");
+  fs::create_directory(OwnPartOf(folder_));
+  EXPECT_EQ(load("false").shared_folder, folder_);
+  fs::create_directory(folder_ / "grapevine");
+  EXPECT_EQ(load("true").data_folder, folder_);
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
