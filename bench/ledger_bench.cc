@@ -10,62 +10,10 @@
 #include "ledger/block_store.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/posix_files.h"
+#include "runtime/platform/throwaway_data.h"
 
 namespace grapevine::ledger {
 namespace {
-
-// Forgets syncs, to show what they cost.
-class UnsyncedFile final : public base::File {
- public:
-  explicit UnsyncedFile(std::unique_ptr<base::File> file) : file_(std::move(file)) {}
-  base::Result<std::uint64_t> Size() const override { return file_->Size(); }
-  base::Result<std::string> ReadAt(std::uint64_t offset, std::size_t length) const override {
-    return file_->ReadAt(offset, length);
-  }
-  base::Result<void> Append(base::ByteView data) override { return file_->Append(data); }
-  base::Result<void> Truncate(std::uint64_t size) override { return file_->Truncate(size); }
-  base::Result<void> Sync() override { return {}; }
-
- private:
-  std::unique_ptr<base::File> file_;
-};
-
-class UnsyncedFiles final : public base::FileSystem {
- public:
-  base::Result<std::unique_ptr<base::File>> OpenForAppend(const std::string& path) override {
-    auto file = files_.OpenForAppend(path);
-    if (!file) return file;
-    return std::make_unique<UnsyncedFile>(std::move(*file));
-  }
-  base::Result<std::unique_ptr<base::File>> OpenForRead(const std::string& path) override {
-    return files_.OpenForRead(path);
-  }
-  base::Result<void> Rename(const std::string& from, const std::string& to) override { return files_.Rename(from, to); }
-  base::Result<void> Remove(const std::string& path) override { return files_.Remove(path); }
-  base::Result<std::vector<std::string>> List(const std::string& folder) override { return files_.List(folder); }
-  base::Result<void> MakeFolder(const std::string& folder) override { return files_.MakeFolder(folder); }
-  base::Result<void> SyncFolder(const std::string&) override { return {}; }
-  base::Result<std::unique_ptr<base::FolderLock>> LockFolder(const std::string& folder) override {
-    return files_.LockFolder(folder);
-  }
-
- private:
-  runtime::PosixFileSystem files_;
-};
-
-class UnsyncedIndex final : public base::KeyValueIndex {
- public:
-  explicit UnsyncedIndex(base::KeyValueIndex& index) : index_(index) {}
-  base::Result<std::optional<std::string>> Get(base::ByteView key) const override { return index_.Get(key); }
-  base::Result<void> Scan(base::ByteView prefix,
-                          const std::function<bool(base::ByteView, base::ByteView)>& visit) const override {
-    return index_.Scan(prefix, visit);
-  }
-  base::Result<void> Write(const base::IndexBatch& batch, bool) override { return index_.Write(batch, false); }
-
- private:
-  base::KeyValueIndex& index_;
-};
 
 // Blocks of ten transactions of 4 KB that continue one another.
 class ChainMaker {
@@ -103,12 +51,11 @@ class Folder {
   std::string path_;
 };
 
-void Append(benchmark::State& state, base::FileSystem& files, bool synced) {
+void AppendSynced(benchmark::State& state) {
   const Folder folder;
+  runtime::PosixFileSystem files;
   const auto index = runtime::LevelDbIndex::Open(folder.index()).value();
-  UnsyncedIndex unsynced(*index);
-  base::KeyValueIndex& used = synced ? static_cast<base::KeyValueIndex&>(*index) : unsynced;
-  const auto store = BlockStore::Open(files, used, {folder.chain(), "channel", {}, {}}).value();
+  const auto store = BlockStore::Open(files, *index, {folder.chain(), "channel", {}, {}}).value();
   ChainMaker chain;
   std::int64_t bytes = 0;
   for ([[maybe_unused]] auto _ : state) {
@@ -123,13 +70,9 @@ void Append(benchmark::State& state, base::FileSystem& files, bool synced) {
   state.SetItemsProcessed(static_cast<std::int64_t>(state.iterations()) * state.range(0));
 }
 
-void AppendSynced(benchmark::State& state) {
-  runtime::PosixFileSystem files;
-  Append(state, files, true);
-}
 void AppendUnsynced(benchmark::State& state) {
-  UnsyncedFiles files;
-  Append(state, files, false);
+  const runtime::ThrowawayData unsynced;
+  AppendSynced(state);
 }
 // Blocks per append, which share one sync.
 BENCHMARK(AppendSynced)->Arg(1)->Arg(16)->UseRealTime();
@@ -138,9 +81,9 @@ BENCHMARK(AppendUnsynced)->Arg(1)->Arg(16)->UseRealTime();
 constexpr int kStoredBlocks = 1000;
 
 void Fill(const Folder& folder, base::KeyValueIndex& index) {
-  UnsyncedFiles files;
-  UnsyncedIndex unsynced(index);
-  const auto store = BlockStore::Open(files, unsynced, {folder.chain(), "channel", {}, {}}).value();
+  const runtime::ThrowawayData unsynced;
+  runtime::PosixFileSystem files;
+  const auto store = BlockStore::Open(files, index, {folder.chain(), "channel", {}, {}}).value();
   ChainMaker chain;
   for (int i = 0; i < kStoredBlocks; ++i) (void)store->Append(std::vector{chain.Next()});
 }

@@ -7,6 +7,7 @@
 #include "rpc/client.h"
 #include "rpc/stream_probe.h"
 #include "runtime/peer_world.h"
+#include "runtime/platform/throwaway_data.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -68,7 +69,8 @@ class RealOrderer : public ::testing::Test, public test::PeerWorld {
 TEST_F(RealOrderer, OrdersAndDeliversAndIsOpenedAgainAtOnceAtTheSameAddresses) {
   OrdererOptions options = Usual();
   for (const std::uint64_t before : {1U, 2U, 3U}) {
-    options.durable = before != 2;
+    std::optional<ThrowawayData> unsynced;
+    if (before == 2) unsynced.emplace();
     const auto orderer = OpenOrderer(options).value();
     options.listen_address = orderer->endpoint();
     options.admin_listen_address = orderer->admin_endpoint();

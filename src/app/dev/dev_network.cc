@@ -81,7 +81,6 @@ Result<void> DevNetwork::StartOrderer() {
                               .admin_listen_address = fmt::format("127.0.0.1:{}", world_.plan.orderer_admin_port),
                               .data_folder = world_.layout.Node(DevLayout::kOrdererName) + "/data",
                               .block_time = options_.block_time,
-                              .durable = options_.is_durable,
                               .is_hurried = [this] { return is_hurried_; }});
   if (!orderer) return base::Wrap(orderer.error(), "{}", DevLayout::kOrdererName);
   orderer_ = std::move(*orderer);

@@ -33,7 +33,6 @@ struct DevWorld {
 struct DevNetworkOptions {
   std::optional<base::Duration> block_time;  // nothing: a transaction is in a block at once
   bool is_debugging = false;                 // a chaincode may take as long as its developer does
-  bool is_durable = true;                    // the chain is to survive a power failure
   runtime::ProgramVersion program;
 };
 

@@ -23,6 +23,7 @@
 #include "runtime/platform/posix_processes.h"
 #include "runtime/platform/remove_folder.h"
 #include "runtime/platform/signal_watch.h"
+#include "runtime/platform/throwaway_data.h"
 #include "runtime/platform/worker_pool.h"
 #include "testnet/block_maker.h"
 
@@ -88,12 +89,12 @@ class DevProcess {
 
   Result<void> StartNodes() {
     const DevLayout& layout = setup_.layout;
+    if (!setup_.is_kept) throwaway_.emplace();
     Result<void> done = setup_.is_continued ? states().FinishRestore() : RemoveChain();
     if (!done) return done;
     network_.emplace(world_, *identities_,
                      DevNetworkOptions{.block_time = options_.block_time,
                                        .is_debugging = is_debugging_,
-                                       .is_durable = setup_.is_kept,
                                        .program = {.version = options_.version, .commit = options_.commit}});
     done = network_->Start();
     if (done && !setup_.is_continued) done = BeginChain();
@@ -310,6 +311,7 @@ class DevProcess {
   std::list<DevChaincode> chaincodes_;
   bool is_debugging_ = false;
   bool is_half_restored_ = false;
+  std::optional<runtime::ThrowawayData> throwaway_;
   std::optional<DevNetwork> network_;
   std::optional<TransactionTicker> ticker_;
   std::unique_ptr<rpc::GrpcServer> control_;

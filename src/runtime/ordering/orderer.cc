@@ -8,7 +8,6 @@
 #include "ordering/participation.h"
 #include "rpc/server.h"
 #include "rpc/socket.h"
-#include "runtime/ordering/unsynced_disk.h"
 #include "runtime/platform/http_server.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/tracked_workers.h"
@@ -126,7 +125,6 @@ class Orderer::Parts {
     if (!index) return base::Wrap(index.error(), "the orderer's data folder");
     index_ = std::move(*index);
     if (!index_->discarded().empty()) log_.Warn("the block index is built again: {}", index_->discarded());
-    unsynced_index_.emplace(*index_);
     return {};
   }
 
@@ -134,9 +132,7 @@ class Orderer::Parts {
     const base::Environment environment{
         .executor = host_.loop, .workers = workers_, .random = random_, .metrics = metrics_, .log = log_};
     auto service = ordering::OrderingService::Open(
-        environment, *server_,
-        options_.durable ? ordering::LedgerFolder(host_.files, *index_, options_.data_folder)
-                         : ordering::LedgerFolder(unsynced_files_, *unsynced_index_, options_.data_folder),
+        environment, *server_, ordering::LedgerFolder(host_.files, *index_, options_.data_folder),
         {.identity = {.serialized = local.serialized_identity, .sign = msp::SignerOf(local)},
          .tls_certificate = options_.tls_certificate,
          .chain = {.block_time = options_.block_time, .is_hurried = options_.is_hurried}});
@@ -154,8 +150,6 @@ class Orderer::Parts {
   std::shared_ptr<const rpc::TlsIdentity> tls_;  // null: plaintext
   std::unique_ptr<base::FolderLock> lock_;
   std::unique_ptr<LevelDbIndex> index_;
-  UnsyncedFileSystem unsynced_files_{host_.files};
-  std::optional<UnsyncedIndex> unsynced_index_;
   TrackedWorkers workers_{host_.workers};
   std::unique_ptr<rpc::GrpcServer> server_;
   base::Handle health_;

@@ -30,7 +30,6 @@ struct OrdererOptions {
   std::string data_folder = {};              // its channels are served again after a restart
   // A transaction waits so long for others, as in Fabric. If this is not set, it is in a block at once.
   std::optional<base::Duration> block_time = std::nullopt;
-  bool durable = true;  // false: blocks are not synced, so a power failure may damage the folder
   // Optional: while it returns true, the block time does not count.
   std::function<bool()> is_hurried = {};
 };

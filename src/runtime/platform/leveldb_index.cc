@@ -10,6 +10,8 @@
 #include <mutex>
 #include <utility>
 
+#include "runtime/platform/throwaway_data.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -172,7 +174,7 @@ Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
     }
   }
   leveldb::WriteOptions options;
-  options.sync = sync;
+  options.sync = sync && !ThrowawayData::is_declared();
   std::shared_lock lock(mutex_);
   if (write_failed_) {
     lock.unlock();

@@ -12,6 +12,8 @@
 #include <system_error>
 #include <utility>
 
+#include "runtime/platform/throwaway_data.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -96,7 +98,7 @@ class PosixFile final : public base::File {
   }
 
   Result<void> Sync() override {
-    if (::fdatasync(descriptor_.value()) != 0) return Refused("sync", path_);
+    if (!ThrowawayData::is_declared() && ::fdatasync(descriptor_.value()) != 0) return Refused("sync", path_);
     return {};
   }
 
@@ -174,7 +176,7 @@ Result<void> PosixFileSystem::MakeFolder(const std::string& folder) {
 Result<void> PosixFileSystem::SyncFolder(const std::string& folder) {
   const auto descriptor = Open("open the folder", folder, O_RDONLY | O_DIRECTORY);
   if (!descriptor) return std::unexpected(descriptor.error());
-  if (::fsync(descriptor->value()) != 0) return Refused("sync the folder", folder);
+  if (!ThrowawayData::is_declared() && ::fsync(descriptor->value()) != 0) return Refused("sync the folder", folder);
   return {};
 }
 

@@ -22,6 +22,7 @@
 
 #include "base/damage_mark.h"
 #include "runtime/platform/fail_stop_files.h"
+#include "runtime/platform/throwaway_data.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -261,7 +262,7 @@ Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
     }
   }
   rocksdb::WriteOptions options;
-  options.sync = sync;
+  options.sync = sync && !ThrowawayData::is_declared();
   const auto lock = Use(Access::kWrite);
   if (!lock) return std::unexpected(lock.error());
   const rocksdb::Status status = database_->Write(options, &writes);
