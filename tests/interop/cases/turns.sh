@@ -39,7 +39,7 @@ with_image_settings() {
 keeps() { # keeps NAME KEY
   # shellcheck disable=SC2046
   as_admin "$1" chaincode invoke $(ord_flags org2) -C $CHANNEL -n $CC --waitForEvent -c "{\"Args\":[\"putpvt\",\"_implicit_org_Org2MSP\",\"$2\"]}" \
-    --transient "{\"value\":\"$(printf %s "secret-$2" | base64)\"}" && tells "$1" "$2"
+    --transient "{\"value\":\"$(printf %s "secret-$2" | base64)\"}" 2>> "$LOGS/cli.log" && tells "$1" "$2"
 }
 tells() { # tells NAME KEY...: at once
   local name=$1 key
@@ -49,7 +49,7 @@ tells() { # tells NAME KEY...: at once
 }
 approves() {
   # shellcheck disable=SC2046
-  as_admin "$1" lifecycle chaincode approveformyorg $(ord_flags org2) -C $CHANNEL -n planned -v 7 --sequence 1 && has_approved "$1"
+  as_admin "$1" lifecycle chaincode approveformyorg $(ord_flags org2) -C $CHANNEL -n planned -v 7 --sequence 1 2>> "$LOGS/cli.log" && has_approved "$1"
 }
 has_approved() { as_admin "$1" lifecycle chaincode queryapproved -C $CHANNEL -n planned | grep -o 'version: 7'; }
 is_unjoined() {
