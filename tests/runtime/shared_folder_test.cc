@@ -94,6 +94,7 @@ TEST_F(SharedFolderTest, AFabricPeerGetsTheChannelAndThePrivateDataThatItLacks) 
     EXPECT_EQ(Turn(), std::pair(kHeldSets, 0UL)) << "what the node has given does not come back";
     const std::vector<FabricLedger> ledgers = FabricLedgers();
     ASSERT_EQ(ledgers.size(), 1U);
+    EXPECT_TRUE(fs::exists(folder_ / "ledgersData/fileLock/CURRENT"));
     EXPECT_EQ(std::tie(ledgers[0].channel, ledgers[0].obstacle, ledgers[0].height), std::tuple("mychannel", "", 1U));
     for (const char kind : {'P', 'T', 'H'}) EXPECT_EQ(TransientEntries(kind).size(), kHeldSets) << kind;
   }

@@ -120,7 +120,11 @@ Result<void> SharedFolder::Lock() {
   }
   if (!lock) return std::unexpected(lock.error());
   against_nodes_ = std::move(*lock);
-  return {};
+  // A Fabric peer takes its lock by opening this folder as a database, which must be whole unless the folder is empty.
+  std::error_code error;
+  if (fs::exists(place + "/CURRENT", error)) return {};
+  const auto database = LevelDbIndex::Open(place);
+  return database ? Result<void>() : std::unexpected(database.error());
 }
 
 Result<void> SharedFolder::ShareChaincodes() {
