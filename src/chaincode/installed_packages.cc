@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "chaincode/connection.h"
@@ -18,6 +19,7 @@ namespace {
 constexpr base::ByteView kSuffix = ".tar.gz";
 constexpr char kUnfinished[] = ".unfinished";
 constexpr std::size_t kHashDigits = 64;
+constexpr std::ptrdiff_t kParallelInstallations = 4;
 
 // `label.hash.tar.gz`
 std::string FileOf(const std::string& folder, const std::string& package_id) {
@@ -141,46 +143,51 @@ base::Handle InstalledPackages::Install(base::Bytes package, Done<std::string> d
   // The package is installed and listed even if the caller stops waiting.
   auto wanted = std::make_shared<Done<std::string>>(std::move(done));
   installing_.push_back({.bytes = std::move(package), .done = wanted});
-  if (installing_.size() == 1) BeginNext();
+  BeginNext();
   return base::Handle([wanted] { *wanted = nullptr; });
 }
 
 void InstalledPackages::BeginNext() {
-  step_ = environment_.workers.Run(
-      base::WorkKind::kDisk,
-      [&files = files_, folder = folder_, bytes = installing_.front().bytes] { return ParseNew(files, folder, bytes); },
-      [this](Result<std::shared_ptr<const Package>> package) { Parsed(std::move(package)); });
+  for (Installation& next : installing_) {
+    if (std::ranges::count_if(installing_, &Installation::has_begun) == kParallelInstallations) return;
+    const auto is_in_the_way = [&](const Installation& other) { return other.has_begun && other.bytes == next.bytes; };
+    if (next.has_begun || std::ranges::any_of(installing_, is_in_the_way)) continue;
+    next.has_begun = true;
+    next.step = environment_.workers.Run(
+        base::WorkKind::kDisk,
+        [&files = files_, folder = folder_, bytes = next.bytes] { return ParseNew(files, folder, bytes); },
+        [this, &next](Result<std::shared_ptr<const Package>> package) { Parsed(next, std::move(package)); });
+  }
 }
 
-void InstalledPackages::Parsed(Result<std::shared_ptr<const Package>> package) {
-  if (!package) return End(std::unexpected(package.error()));
-  if (!build_) return Keep(*package);
-  step_ = build_(*package, [this, package = *package](const Result<void>& built) {
-    built ? Keep(package) : End(base::Wrap(built.error(), "could not build chaincode"));
+void InstalledPackages::Parsed(Installation& installation, Result<std::shared_ptr<const Package>> package) {
+  if (!package) return End(installation, std::unexpected(package.error()));
+  if (!build_) return Keep(installation, *package);
+  installation.step = build_(*package, [this, &installation, package = *package](const Result<void>& built) {
+    built ? Keep(installation, package) : End(installation, base::Wrap(built.error(), "could not build chaincode"));
   });
 }
 
-void InstalledPackages::Keep(const std::shared_ptr<const Package>& package) {
-  step_ = environment_.workers.Run(
+void InstalledPackages::Keep(Installation& installation, const std::shared_ptr<const Package>& package) {
+  installation.step = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [&files = files_, protect = protect_, folder = folder_, id = package->id, bytes = installing_.front().bytes] {
+      [&files = files_, protect = protect_, folder = folder_, id = package->id, bytes = installation.bytes] {
         return Save(files, protect, folder, id, bytes);
       },
-      [this, id = package->id, label = package->metadata.label](const Result<void>& saved) {
-        if (!saved) return End(base::Wrap(saved.error(), "could not save the package"));
+      [this, &installation, id = package->id, label = package->metadata.label](const Result<void>& saved) {
+        if (!saved) return End(installation, base::Wrap(saved.error(), "could not save the package"));
         list_ = std::make_shared<const PackageList>(list_->With(id, label));
         environment_.log.Info("chaincode package {} is installed", id);
         if (installed_) installed_();
-        End(id);
+        End(installation, id);
       });
 }
 
-void InstalledPackages::End(Result<std::string> id) {
-  step_.Reset();  // a build is cleared away
-  const Installation ended = std::move(installing_.front());
-  installing_.pop_front();
-  if (!installing_.empty()) BeginNext();
-  if (auto report = std::exchange(*ended.done, nullptr)) report(std::move(id));
+void InstalledPackages::End(Installation& installation, Result<std::string> id) {
+  const auto done = installation.done;
+  installing_.remove_if([&](const Installation& other) { return &other == &installation; });  // clears a build away
+  BeginNext();
+  if (auto report = std::exchange(*done, nullptr)) report(std::move(id));
 }
 
 base::Handle InstalledPackages::Read(const std::string& package_id, Done<std::string> done) {

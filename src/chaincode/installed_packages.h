@@ -1,8 +1,8 @@
 // The chaincode packages that administrators have installed on this peer: files, as Fabric's peers keep them.
 #pragma once
 
-#include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -69,8 +69,8 @@ class InstalledPackages {
   void OnInstall(std::function<void()> installed) { installed_ = std::move(installed); }
   // Returns an immutable snapshot of the list.
   const std::shared_ptr<const PackageList>& list() const { return list_; }
-  // Builds it and keeps it durably, one after the other. `done` gets the package's id; errors are for the
-  // administrator.
+  // Builds it and keeps it durably. A few packages are installed side by side, so that a slow build holds up no other;
+  // equal ones take turns. `done` gets the package's id; errors are for the administrator.
   base::Handle Install(base::Bytes package, Done<std::string> done);
   // The bytes that were installed. kNotFound if there is no such package, kCorrupt if its file is damaged.
   base::Handle Read(const std::string& package_id, Done<std::string> done);
@@ -79,12 +79,14 @@ class InstalledPackages {
   struct Installation {
     base::Bytes bytes;
     std::shared_ptr<Done<std::string>> done;  // has none when nobody waits any more
+    bool has_begun = false;
+    base::Handle step{};
   };
 
   void BeginNext();
-  void Parsed(base::Result<std::shared_ptr<const Package>> package);
-  void Keep(const std::shared_ptr<const Package>& package);
-  void End(base::Result<std::string> id);
+  void Parsed(Installation& installation, base::Result<std::shared_ptr<const Package>> package);
+  void Keep(Installation& installation, const std::shared_ptr<const Package>& package);
+  void End(Installation& installation, base::Result<std::string> id);
 
   const base::Environment environment_;
   base::FileSystem& files_;
@@ -93,8 +95,7 @@ class InstalledPackages {
   const Build build_;
   const ProtectFile protect_;
   std::function<void()> installed_;
-  std::deque<Installation> installing_;  // the first is at work
-  base::Handle step_;
+  std::list<Installation> installing_;
 };
 
 }  // namespace grapevine::chaincode

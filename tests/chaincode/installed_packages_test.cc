@@ -82,6 +82,20 @@ TEST_F(InstalledPackagesTest, TwoWhoInstallTheSameBuildItOnce) {
   EXPECT_EQ(builds_, 1);
 }
 
+TEST_F(InstalledPackagesTest, ASlowBuildHoldsUpNoOtherPackageUntilFourAreAtWork) {
+  Start();
+  std::vector<base::Handle> installing;
+  for (const char* label : {"a", "a", "b", "c", "d", "e"}) {
+    const std::string package = label[0] == 'a' ? package_ : MakePackage(label, "{}");
+    installing.push_back(packages_->Install(base::Bytes(package), [](const base::Result<std::string>& /*id*/) {}));
+  }
+  world_.scheduler.RunFor(90s);
+  EXPECT_EQ(packages_->list()->labels().size(), 4u);
+  world_.scheduler.RunFor(1min);
+  EXPECT_EQ(packages_->list()->labels().size(), 5u);
+  EXPECT_EQ(builds_, 5);
+}
+
 TEST_F(InstalledPackagesTest, ACrashLeavesTheWholePackageOrNone) {
   for (std::uint64_t operation = 1;; ++operation) {
     packages_.reset();

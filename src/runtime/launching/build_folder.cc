@@ -131,7 +131,7 @@ Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, 
 }
 
 Result<void> KeepConnection(const std::string& folder, const std::string& package_id, const std::string& connection) {
-  const BuildScratch scratch{folder + "/unfinished/service"};
+  const BuildScratch scratch{folder + "/unfinished/" + FileNameOf(package_id)};
   const fs::path file = fs::path(scratch.folder) / kConnectionFile;
   for (const fs::path& part : {fs::path(scratch.build()), file.parent_path()}) {
     if (auto made = MakeFolder(part); !made) return made;

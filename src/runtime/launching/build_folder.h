@@ -41,7 +41,7 @@ base::Result<void> FillScratch(const BuildScratch& scratch, const chaincode::Pac
 // not outlive the move.
 base::Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, const std::string& folder,
                              const std::string& package_id);
-// Keeps the filled-in connection.json of a service as the build of kServiceBuilder. One call at a time.
+// Keeps the filled-in connection.json of a service as the build of kServiceBuilder.
 base::Result<void> KeepConnection(const std::string& folder, const std::string& package_id,
                                   const std::string& connection);
 // Lets only the own user read and write the file.
