@@ -8,6 +8,7 @@ pkg_check_modules(GMP REQUIRED IMPORTED_TARGET gmp)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd gnutls)
 pkg_check_modules(P11KIT REQUIRED IMPORTED_TARGET p11-kit-1)
+find_library(HTTP_PARSER_LIBRARY http_parser REQUIRED)  # it has no package for CMake or pkg-config
 find_package(leveldb REQUIRED)
 pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
 pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)

@@ -27,7 +27,8 @@ grapevine_component(config DEPENDS statetransfer election delivery PRIVATE_LIBRA
 grapevine_component(node DEPENDS config privatedata services follower)
 grapevine_component(rpc DEPENDS base PRIVATE_LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto)
 grapevine_component(runtime DEPENDS node ordering rpc view LIBRARIES Threads::Threads PRIVATE_LIBRARIES leveldb::leveldb
-  PkgConfig::ROCKSDB PkgConfig::MICROHTTPD PkgConfig::P11KIT nlohmann_json::nlohmann_json OpenSSL::Crypto)
+  PkgConfig::ROCKSDB PkgConfig::MICROHTTPD PkgConfig::P11KIT PkgConfig::ARCHIVE http_parser
+  nlohmann_json::nlohmann_json OpenSSL::Crypto)
 grapevine_component(simulation DEPENDS node ordering)
 grapevine_component(testnet DEPENDS wire crypto PRIVATE_LIBRARIES OpenSSL::Crypto)
 grapevine_component(scenario DEPENDS simulation view testnet PRIVATE_LIBRARIES yaml-cpp)

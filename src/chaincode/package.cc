@@ -52,7 +52,10 @@ Result<PackageMetadata> ParseMetadata(const std::string& text) {
                 ends_early ? "unexpected end of JSON input" : error.what());
   }
   if (!metadata.is_object()) return Fail(ErrorCode::kInvalid, "{} is no JSON object", kMetadataFile);
-  return PackageMetadata{.type = TextOf(metadata, "type"), .label = TextOf(metadata, "label"), .text = text};
+  return PackageMetadata{.type = TextOf(metadata, "type"),
+                         .label = TextOf(metadata, "label"),
+                         .text = text,
+                         .path = TextOf(metadata, "path")};
 }
 
 // Relative, and without a way out.

@@ -19,7 +19,8 @@ inline constexpr std::size_t kMaxUnpackedBytes = std::size_t{4} << 30;
 struct PackageMetadata {
   std::string type;  // the chaincode's type; its builder decides what that means
   std::string label;
-  std::string text;  // the whole file: builders may look for more in it
+  std::string text;       // the whole file: builders may look for more in it
+  std::string path = {};  // the import path of a Go chaincode
 };
 
 struct Package {

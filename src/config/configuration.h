@@ -115,6 +115,7 @@ struct Configuration {
   Pkcs11Keys pkcs11{};
   bool shares_data_folder = false;  // grapevine.sharedDataFolder
   std::string shared_folder{};      // peer.fileSystemPath, if data_folder has become a subfolder of it
+  DockerConfig docker = {};
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -21,6 +21,8 @@ using S = StateTransferConfig;
 using P = PrivateDataConfig;
 using V = ValidationConfig;
 using H = ChaincodeConfig;
+using X = DockerConfig;
+using Y = DockerHostConfig;
 using D = DeliverClientConfig;
 using T = TlsConfig;
 using O = OperationsConfig;
@@ -64,8 +66,9 @@ constexpr std::string_view kPinKey = "peer.BCCSP.PKCS11.Pin";
 
 constexpr ConfigKey kKeys[] = {
     // The peer's identity, and the location of its files.
-    {"peer.id", kRaw, "node", &At<&C::id>, "name of the peer in logs"},
-    {"peer.networkId", kIgnored, "-", {}, "a label of the network"},
+    {"peer.id", kRaw, "node", &At<&C::id>,
+     "name of the peer in logs, and in the names of chaincodes' images and containers"},
+    {"peer.networkId", kRaw, "Docker", &At<&C::docker, &X::network_id>, "stands before peer.id in those names"},
     Path({"peer.mspConfigPath", kRaw, "node", &At<&C::msp_folder>, "folder with the own certificate, key and CAs"}),
     {"peer.localMspId", kRaw, "node", &At<&C::organization>, "MSP id of the own organisation"},
     OneOf({"peer.localMspType", kIgnored, "node", {}, "kind of the own MSP"},
@@ -311,10 +314,10 @@ constexpr ConfigKey kKeys[] = {
      "until a chaincode that is started or reached has registered itself"},
     {"chaincode.externalBuilders", kRaw, "chaincode", &At<&C::chaincode, &H::builders>,
      "programs that build and start chaincodes: name, path, propagateEnvironment; packages of type ccaas need none"},
-    WithDefault(
-        {"peer.chaincodeListenAddress", kRaw, "chaincode", &At<&C::chaincode, &H::listen_address>,
-         "where chaincodes connect that these programs or developers start; the peer listens there only for them"},
-        "port 7052 beside peer.listenAddress, in development mode on 127.0.0.1", nullptr),
+    WithDefault({"peer.chaincodeListenAddress", kRaw, "chaincode", &At<&C::chaincode, &H::listen_address>,
+                 "where chaincodes connect that these programs, Docker or developers start; the peer listens there "
+                 "only for them"},
+                "port 7052 beside peer.listenAddress, in development mode on 127.0.0.1", nullptr),
     WithDefault({"peer.chaincodeAddress", kRaw, "chaincode", &At<&C::chaincode, &H::address>,
                  "where these chaincodes are told to connect"},
                 "peer.chaincodeListenAddress, with the host of peer.address for 0.0.0.0", nullptr),
@@ -335,6 +338,80 @@ constexpr ConfigKey kKeys[] = {
     {"ledger.state.couchDBConfig.cacheSize", kWhenAbsent, "chaincode", &At<&C::chaincode, &H::cache_megabytes>,
      "with CouchDB: megabytes of values that GetState may give as they were written, 0 for none; set it as on the "
      "Fabric peers of the channel"},
+    // Docker. An unreadable value is a warning: the keys stand in many files of peers that never use them.
+    {"vm.endpoint", kRaw, "Docker", &At<&C::docker, &X::endpoint>,
+     "the daemon that builds and runs the packages that no external builder takes: unix://PATH or "
+     "tcp://HOST:PORT; none: they are refused"},
+    {"vm.docker.tls.enabled", kUnlessPositive, "Docker", &At<&C::docker, &X::tls_enabled>,
+     "TLS on the way to the daemon"},
+    Path({"vm.docker.tls.ca.file", kRaw, "Docker", &At<&C::docker, &X::tls_ca_file>, "CA of the daemon's certificate"}),
+    Path({"vm.docker.tls.cert.file", kRaw, "Docker", &At<&C::docker, &X::tls_cert_file>,
+          "the certificate that the peer shows to the daemon"}),
+    Path({"vm.docker.tls.key.file", kRaw, "Docker", &At<&C::docker, &X::tls_key_file>, "its private key"}),
+    {"vm.docker.attachStdout", kUnlessPositive, "Docker", &At<&C::docker, &X::attach_stdout>,
+     "what chaincodes print goes to the peer's log"},
+    {"vm.docker.hostConfig.NetworkMode", kWhenAbsent, "Docker", &At<&C::docker, &X::host, &Y::network_mode>,
+     "the network of chaincodes' containers, from which they must reach peer.chaincodeAddress"},
+    {"vm.docker.hostConfig.Dns", kRaw, "Docker", &At<&C::docker, &X::host, &Y::dns>, "their name servers"},
+    {"vm.docker.hostConfig.DnsSearch", kRaw, "Docker", &At<&C::docker, &X::host, &Y::dns_search>,
+     "their search domains"},
+    {"vm.docker.hostConfig.ExtraHosts", kRaw, "Docker", &At<&C::docker, &X::host, &Y::extra_hosts>,
+     "entries for their /etc/hosts, as name:address"},
+    {"vm.docker.hostConfig.CapAdd", kRaw, "Docker", &At<&C::docker, &X::host, &Y::cap_add>,
+     "capabilities that they get"},
+    {"vm.docker.hostConfig.CapDrop", kRaw, "Docker", &At<&C::docker, &X::host, &Y::cap_drop>,
+     "capabilities that they lose"},
+    {"vm.docker.hostConfig.SecurityOpt", kRaw, "Docker", &At<&C::docker, &X::host, &Y::security_options>,
+     "as --security-opt of docker run"},
+    {"vm.docker.hostConfig.IpcMode", kRaw, "Docker", &At<&C::docker, &X::host, &Y::ipc_mode>, "as --ipc"},
+    {"vm.docker.hostConfig.PidMode", kRaw, "Docker", &At<&C::docker, &X::host, &Y::pid_mode>, "as --pid"},
+    {"vm.docker.hostConfig.UTSMode", kRaw, "Docker", &At<&C::docker, &X::host, &Y::uts_mode>, "as --uts"},
+    {"vm.docker.hostConfig.ReadonlyRootfs", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::readonly_rootfs>,
+     "as --read-only"},
+    {"vm.docker.hostConfig.LogConfig.Type", kRaw, "Docker", &At<&C::docker, &X::host, &Y::log_driver>,
+     "as --log-driver; the keys below LogConfig.Config beside it are its --log-opt"},
+    {"vm.docker.hostConfig.CgroupParent", kRaw, "Docker", &At<&C::docker, &X::host, &Y::cgroup_parent>,
+     "as --cgroup-parent"},
+    {"vm.docker.hostConfig.Memory", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::memory_bytes>,
+     "bytes of memory for each container; 0: no limit"},
+    {"vm.docker.hostConfig.MemorySwap", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::memory_swap_bytes>,
+     "bytes of memory and swap together; -1: no limit"},
+    {"vm.docker.hostConfig.MemorySwappiness", kUnlessPositive, "Docker",
+     &At<&C::docker, &X::host, &Y::memory_swappiness>, "as --memory-swappiness"},
+    {"vm.docker.hostConfig.OomKillDisable", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::oom_kill_disable>,
+     "as --oom-kill-disable"},
+    {"vm.docker.hostConfig.CpuShares", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::cpu_shares>,
+     "as --cpu-shares"},
+    {"vm.docker.hostConfig.CpuPeriod", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::cpu_period>,
+     "as --cpu-period"},
+    {"vm.docker.hostConfig.CpuQuota", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::cpu_quota>,
+     "as --cpu-quota"},
+    {"vm.docker.hostConfig.CpusetCPUs", kRaw, "Docker", &At<&C::docker, &X::host, &Y::cpuset_cpus>, "as --cpuset-cpus"},
+    {"vm.docker.hostConfig.CpusetMEMs", kRaw, "Docker", &At<&C::docker, &X::host, &Y::cpuset_mems>, "as --cpuset-mems"},
+    {"vm.docker.hostConfig.BlkioWeight", kUnlessPositive, "Docker", &At<&C::docker, &X::host, &Y::blkio_weight>,
+     "as --blkio-weight"},
+    {"chaincode.builder", kWhenAbsent, "Docker", &At<&C::docker, &X::builder_image>,
+     "the image in which Go chaincodes are built"},
+    {"chaincode.golang.runtime", kWhenAbsent, "Docker", &At<&C::docker, &X::golang_image>,
+     "the image in which they run"},
+    {"chaincode.golang.dynamicLink", kUnlessPositive, "Docker", &At<&C::docker, &X::dynamic_link>,
+     "they are linked dynamically"},
+    {"chaincode.java.runtime", kWhenAbsent, "Docker", &At<&C::docker, &X::java_image>,
+     "the image in which Java chaincodes are built and run"},
+    {"chaincode.node.runtime", kWhenAbsent, "Docker", &At<&C::docker, &X::node_image>,
+     "the image in which Node.js chaincodes are built and run"},
+    {"grapevine.docker.fabricVersion", kRaw, "Docker", &At<&C::docker, &X::fabric_version>,
+     "the release of Fabric, as 2.5.15, that fills the names of these images; none: the newest whose image the "
+     "daemon has"},
+    {"chaincode.pull", kUnlessPositive, "Docker", &At<&C::docker, &X::pull>, "each build pulls the runtime image anew"},
+    {"chaincode.installTimeout", kUnlessPositive, "Docker", &At<&C::docker, &X::build_timeout>,
+     "a build by Docker is ended after this time; external builders get an hour"},
+    {"chaincode.logging.level", kWhenAbsent, "Docker", &At<&C::docker, &X::log_level>,
+     "containers get it as CORE_CHAINCODE_LOGGING_LEVEL"},
+    {"chaincode.logging.shim", kWhenAbsent, "Docker", &At<&C::docker, &X::shim_log_level>,
+     "containers get it as CORE_CHAINCODE_LOGGING_SHIM"},
+    {"chaincode.logging.format", kRaw, "Docker", &At<&C::docker, &X::log_format>,
+     "containers get it as CORE_CHAINCODE_LOGGING_FORMAT"},
     // Deliver client.
     {"peer.deliveryclient.blockGossipEnabled", kWhenAbsent, "deliver client",
      &At<&C::deliver, &D::block_gossip_enabled>,
@@ -384,14 +461,7 @@ constexpr ConfigKey kKeys[] = {
 };
 
 constexpr NotApplicablePart kNotApplicable[] = {
-    {"chaincode.builder", "it concerns Docker only"},
-    {"chaincode.golang", "it concerns Docker only"},
-    {"chaincode.installTimeout", "who installs a package waits until it is built, for an hour at most"},
-    {"chaincode.java", "it concerns Docker only"},
     {"chaincode.keepalive", "connections to chaincodes are kept open by HTTP/2 pings"},
-    {"chaincode.logging", "it concerns Docker only"},
-    {"chaincode.node", "it concerns Docker only"},
-    {"chaincode.pull", "it concerns Docker only"},
     {"chaincode.system", "_lifecycle, qscc and cscc always answer"},
     {"ledger.blockchain", "Fabric has no settings there"},
     {"ledger.history", "the history of keys is always kept"},
@@ -414,7 +484,6 @@ constexpr NotApplicablePart kNotApplicable[] = {
     {"peer.profile", "there is no profiling endpoint"},
     {"peer.tls.serverhostoverride", "concerns Fabric's command line only"},
     {"peer.validatorPoolSize", "as many transactions are validated at a time as there are processors"},
-    {"vm", "chaincodes do not run in containers of the peer"},
 };
 
 constexpr std::string_view kOldMetrics = "was read by Fabric up to 1.3; metrics.provider has taken its place";
@@ -444,6 +513,7 @@ char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + '
 
 std::string Format(base::Duration value) { return FormatDuration(value); }
 std::string Format(std::uint64_t value) { return fmt::format("{}", value); }
+std::string Format(std::int64_t value) { return fmt::format("{}", value); }
 std::string Format(bool value) { return value ? "true" : "false"; }
 std::string Format(const std::string& value) { return value; }
 std::string Format(DelivererPolicy value) { return value == DelivererPolicy::kSimple ? "simple" : "cluster"; }
@@ -534,7 +604,8 @@ std::string KindOf(const ConfigKey& key) {
       "list",
       "cluster or simple",
       "list of from, to, caCertsFile",
-      "list of name, path, propagateEnvironment"};
+      "list of name, path, propagateEnvironment",
+      "64-bit integer"};
   const auto& [first, second, third] = key.choices.values;
   if (!third.empty()) return fmt::format("{}, {} or {}", first, second, third);
   if (!second.empty()) return fmt::format("{} or {}", first, second);

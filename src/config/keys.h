@@ -31,7 +31,8 @@ using ConfigPlace =
     std::variant<std::monostate, base::Duration& (*)(Configuration&), std::uint64_t& (*)(Configuration&),
                  bool& (*)(Configuration&), std::string& (*)(Configuration&),
                  std::vector<std::string>& (*)(Configuration&), DelivererPolicy& (*)(Configuration&),
-                 std::vector<AddressOverride>& (*)(Configuration&), std::vector<ExternalBuilder>& (*)(Configuration&)>;
+                 std::vector<AddressOverride>& (*)(Configuration&), std::vector<ExternalBuilder>& (*)(Configuration&),
+                 std::int64_t& (*)(Configuration&)>;
 
 // A default that depends on values read before it.
 struct DerivedDefault {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/ascii.h"
 #include "config/edit_distance.h"
 #include "config/value.h"
 
@@ -88,6 +89,7 @@ class Reader {
     for (const ConfigKey& key : ConfigKeys()) Read(key);
     ReadFilters();
     ReadKeyIds();
+    ReadLogOptions();
     for (const auto& [name, text] : values_) {
       if (known_.contains(name)) continue;
       if (const NotApplicablePart* part = FindNotApplicablePart(name)) {
@@ -173,6 +175,12 @@ class Reader {
       return Refuse(key, text, fmt::format("is larger than {}", kMaxCount), "set a smaller number");
     }
     place(reading_.configuration) = static_cast<std::uint64_t>(*value);
+  }
+
+  void Store(const ConfigKey& key, const std::string& text, std::int64_t& (*place)(Configuration&)) {
+    const auto value = ParseInteger(text);
+    if (!value) return Unreadable(key, text, value.error());
+    place(reading_.configuration) = *value;
   }
 
   void Store(const ConfigKey& key, const std::string& text, bool& (*place)(Configuration&)) {
@@ -313,6 +321,16 @@ class Reader {
         Add(Severity::kWarning, kKey, words[i], "is no SKI of 64 hexadecimal digits with an ID, so it is skipped",
             "correct it; a variable has the form 'SKI ID,SKI ID'");
       }
+    }
+  }
+
+  // Each log driver of Docker has options of its own.
+  void ReadLogOptions() {
+    constexpr std::string_view kOptions = "vm.docker.hostConfig.LogConfig.Config.";
+    for (const auto& [name, text] : values_) {
+      if (!IsSame(std::string_view(name).substr(0, kOptions.size()), kOptions)) continue;
+      known_.insert(name);
+      reading_.configuration.docker.host.log_options[base::ToLower(name.substr(kOptions.size()))] = text;
     }
   }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -59,6 +60,64 @@ struct ExternalBuilder {
 
 // The value of chaincode.mode with which chaincodes are started by their developer.
 inline constexpr char kDevelopmentMode[] = "dev";
+
+// vm.docker.hostConfig.*: the limits and the network of a chaincode's container, as Docker's HostConfig has them. Zero
+// or empty leaves the choice to Docker.
+struct DockerHostConfig {
+  std::string network_mode = "host";
+  std::vector<std::string> dns;
+  std::vector<std::string> dns_search;
+  std::vector<std::string> extra_hosts;
+  std::vector<std::string> cap_add;
+  std::vector<std::string> cap_drop;
+  std::vector<std::string> security_options;
+  std::string ipc_mode;
+  std::string pid_mode;
+  std::string uts_mode;
+  bool readonly_rootfs = false;
+  std::string log_driver;
+  std::map<std::string, std::string> log_options;
+  std::string cgroup_parent;
+  std::int64_t memory_bytes = 0;
+  std::int64_t memory_swap_bytes = 0;
+  std::int64_t memory_swappiness = 0;
+  bool oom_kill_disable = false;
+  std::int64_t cpu_shares = 0;
+  std::int64_t cpu_period = 0;
+  std::int64_t cpu_quota = 0;
+  std::string cpuset_cpus;
+  std::string cpuset_mems;
+  std::int64_t blkio_weight = 0;
+
+  friend bool operator==(const DockerHostConfig&, const DockerHostConfig&) = default;
+};
+
+// How Docker builds and runs the chaincodes that no external builder takes. Images and log settings default to those of
+// Fabric's sample file.
+struct DockerConfig {
+  std::string endpoint;    // empty: Docker is not used
+  std::string network_id;  // peer.networkId, with which the names of images and containers begin
+  bool tls_enabled = false;
+  std::string tls_ca_file;
+  std::string tls_cert_file;
+  std::string tls_key_file;
+  bool attach_stdout = false;
+  DockerHostConfig host;
+  std::string builder_image = "$(DOCKER_NS)/fabric-ccenv:$(TWO_DIGIT_VERSION)";
+  std::string golang_image = "$(DOCKER_NS)/fabric-baseos:$(TWO_DIGIT_VERSION)";
+  std::string java_image = "$(DOCKER_NS)/fabric-javaenv:2.5";
+  std::string node_image = "$(DOCKER_NS)/fabric-nodeenv:2.5";
+  std::string fabric_version;  // fills the names of images; empty: a release whose images Docker has
+  bool pull = false;
+  bool dynamic_link = false;
+  base::Duration build_timeout = 5min;
+  std::vector<std::string> go_variables;  // GOPROXY and GOSUMDB of the peer's environment, as NAME=VALUE
+  std::string log_level = "info";
+  std::string shim_log_level = "warning";
+  std::string log_format;
+
+  friend bool operator==(const DockerConfig&, const DockerConfig&) = default;
+};
 
 // How chaincodes are built, started and used.
 struct ChaincodeConfig {

@@ -92,6 +92,7 @@ struct TlsConnection::Native {
   ByteView input;
   std::string* output = nullptr;  // only during a call that writes
   bool client = false;
+  bool is_http1 = false;
 
   static int WriteBio(BIO* bio, const char* data, int size) {
     auto* native = static_cast<Native*>(BIO_get_data(bio));
@@ -232,6 +233,11 @@ std::unexpected<Error> TlsConnection::Failure(const char* what, int result) cons
   return Fail(ErrorCode::kDenied, "{}: {}", what, reason);
 }
 
+void TlsConnection::UseHttp1() {
+  native_->is_http1 = true;
+  SSL_set_alpn_protos(native_->ssl.get(), nullptr, 0);
+}
+
 Result<bool> TlsConnection::Handshake(std::string& out) {
   SSL* const ssl = native_->ssl.get();
   ERR_clear_error();
@@ -242,6 +248,7 @@ Result<bool> TlsConnection::Handshake(std::string& out) {
     if (SSL_get_error(ssl, result) == SSL_ERROR_WANT_READ) return false;
     return Failure("TLS handshake", result);
   }
+  if (native_->is_http1) return true;
   const unsigned char* protocol = nullptr;
   unsigned int size = 0;
   SSL_get0_alpn_selected(ssl, &protocol, &size);

@@ -36,6 +36,9 @@ class TlsConnection {
                                                              base::WallTime now);
   ~TlsConnection();
 
+  // Makes the connection one for HTTP/1.1: it neither offers HTTP/2 nor insists on it. Call it before the handshake.
+  void UseHttp1();
+
   // Received ciphertext; must stay valid until Handshake or Read has used it up, which both do before they ask for
   // more.
   void SetInput(base::ByteView ciphertext);

@@ -74,6 +74,14 @@ void ReadServiceValues(const ProcessEnvironment& environment, config::ConfigRead
   reading.configuration.chaincode.service_values = ReadVariable(environment, "CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG");
 }
 
+// Go's builds in Docker get these variables, even empty ones.
+void ReadGoVariables(const ProcessEnvironment& environment, config::ConfigReading& reading) {
+  for (const std::string name : {"GOPROXY", "GOSUMDB"}) {
+    if (!environment.contains(name)) continue;
+    reading.configuration.docker.go_variables.push_back(name + "=" + ReadVariable(environment, name));
+  }
+}
+
 // What a file has that was made for another program, as orderer.yaml; empty if it may be a peer's.
 std::string NamesOfOthers(const config::ConfigValues& values) {
   std::set<std::string, config::KeyLess> names;
@@ -221,6 +229,7 @@ base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, con
   DetectAddress(*values, loaded.reading);
   ReadProxy(environment, loaded.reading);
   ReadServiceValues(environment, loaded.reading);
+  ReadGoVariables(environment, loaded.reading);
   CheckLogging(environment, loaded.reading.findings);
   return loaded;
 }

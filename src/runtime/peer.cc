@@ -407,7 +407,7 @@ void Peer::Stop(base::Task done) {
   if (server_ == nullptr) return host_.loop.Post(std::move(done));
   server_->Shutdown(kDrain, lifetime_.Guard([this, done = std::move(done)]() mutable {
     Kill();
-    done();
+    chaincode_host_->AwaitContainers(std::move(done));
   }));
 }
 

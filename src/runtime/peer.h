@@ -158,6 +158,7 @@ class Peer {
   chaincode::Chaincodes* running_chaincodes() { return chaincodes_.get(); }
 
   bool running() const { return node_ != nullptr; }
+  ChaincodeHost& chaincode_host() { return *chaincode_host_; }
   // Null unless running; another one after Reload.
   node::Node* node() { return node_.get(); }
   // Where peers of the own organisation reach it, with the real port.

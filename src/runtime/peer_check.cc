@@ -27,6 +27,7 @@
 #include "rpc/proxy.h"
 #include "rpc/socket.h"
 #include "rpc/unix_socket.h"
+#include "runtime/docker/docker_client.h"
 #include "runtime/launching/chaincode_host.h"
 #include "runtime/peer_files.h"
 #include "runtime/storage/data_folder_check.h"
@@ -65,6 +66,7 @@ class Checker {
     CheckListening("peer.chaincodeListenAddress", ChaincodeListenAddress(configuration_), false);
     CheckAdminSocket();
     CheckProxy();
+    CheckDocker();
     CheckServiceValues();
     SortBySeverity(findings_);
     return std::move(findings_);
@@ -202,6 +204,15 @@ class Checker {
     } else if (!is_running_) {
       Error(key, address, socket.error().message, "stop that one, or choose another port");
     }
+  }
+
+  // Only a warning: the peer does everything else without Docker.
+  void CheckDocker() {
+    if (configuration_.docker.endpoint.empty()) return;
+    const auto endpoint = ParseDockerEndpoint(configuration_.docker);
+    if (endpoint) return;
+    Warn("vm.endpoint", configuration_.docker.endpoint, endpoint.error().message + ", so Docker builds no chaincodes",
+         "correct it, or remove the key");
   }
 
   void CheckData() {

@@ -31,7 +31,7 @@ peer:
     rootcert: {file: tls/ca.crt}
   gateway: {enabled: true}
 grapevine: {admin: {socket: /tmp/admin.sock}}
-vm: {endpoint: x}
+vm: {endpoint: "unix:///no/docker.sock"}
 )";
   const std::string port = std::to_string(test::FreePort());
   while (text.contains("PORT")) text.replace(text.find("PORT"), 4, port);
@@ -53,11 +53,10 @@ TEST(CheckCommandTest, AGoodConfigurationHasNoError) {
   const PeerFolder folder;
   folder.Write("core.yaml", File());
   const CheckRun run({.config = folder / "core.yaml", .json = false, .environment = {}});
-  EXPECT_EQ(
-      run.out,
-      "note    not applicable = peer.gateway.enabled, vm: concern parts of Fabric that Grapevine does not have, so "
-      "nothing reads them; remove them if you like\n" +
-          folder / "core.yaml" + ": 0 errors, 0 warnings, 1 note\n");
+  EXPECT_EQ(run.out,
+            "note    not applicable = peer.gateway.enabled: concern parts of Fabric that Grapevine does not have, so "
+            "nothing reads them; remove them if you like\n" +
+                folder / "core.yaml" + ": 0 errors, 0 warnings, 1 note\n");
   EXPECT_EQ(run.err, "");
   EXPECT_EQ(run.status, 0);
 }
@@ -74,7 +73,7 @@ TEST(CheckCommandTest, ErrorsComeFirstAndMakeItFail) {
                 "': No such file or directory; it must be a PEM certificate\n"
                 "warning PEER.GOSIP.ORGLEADER = true: no such key, nothing reads it; the nearest known key is "
                 "peer.gossip.orgLeader\n"
-                "note    not applicable = peer.gateway.enabled, vm: concern parts of Fabric that Grapevine does not "
+                "note    not applicable = peer.gateway.enabled: concern parts of Fabric that Grapevine does not "
                 "have, so nothing reads them; remove them if you like\n" +
                 folder / "core.yaml" + ": 1 error, 1 warning, 1 note\n");
   EXPECT_EQ(run.status, 1);

@@ -114,7 +114,6 @@ const std::vector<Row> kRows = {
 // Keys of other kinds, each with tests of its own below.
 const std::set<std::string> kOthers = {
     "peer.id",
-    "peer.networkId",
     "peer.mspConfigPath",
     "peer.localMspId",
     "peer.localMspType",
@@ -194,6 +193,8 @@ TEST(ConfigReaderTest, TheTableHasTheKeysOfTheSpecification) {
   for (const Row& row : kRows) expected.insert(row.key);
   std::set<std::string> keys;
   for (const ConfigKey& key : ConfigKeys()) EXPECT_TRUE(keys.emplace(key.name).second) << key.name << " stands twice";
+  // The keys for Docker are compared with what a Fabric peer makes of them (runtime/docker_test.cc).
+  std::erase_if(keys, [](const std::string& key) { return FindConfigKey(key)->component == "Docker"; });
   EXPECT_EQ(keys, expected);
   for (const Row& row : kRows) {
     const ConfigKey& key = *FindConfigKey(row.key);
@@ -459,19 +460,34 @@ TEST(ConfigReaderTest, OtherMetricsProvidersThanFabricsAreDisabled) {
       "metrics.provider = graphite: is not offered, so disabled is used; set it to disabled, prometheus or statsd");
 }
 
+TEST(ConfigReaderTest, DockersLimitsMayBeLargeOrNegativeAndAnUnreadableOneIsOnlyAWarning) {
+  const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
+                                                   {"vm.docker.hostConfig.Memory", "8589934592"},
+                                                   {"vm.docker.hostConfig.MemorySwap", "-1"},
+                                                   {"vm.docker.hostConfig.CpuShares", "many"},
+                                                   {"vm.docker.hostConfig.LogConfig.Config.Max-Size", "50m"},
+                                                   {"chaincode.pull", "yes"}});
+  const DockerHostConfig& host = reading.configuration.docker.host;
+  EXPECT_EQ(host.memory_bytes, std::int64_t{8} << 30);
+  EXPECT_EQ(host.memory_swap_bytes, -1);
+  EXPECT_EQ(host.log_options, (std::map<std::string, std::string>{{"max-size", "50m"}}));
+  EXPECT_EQ(reading.findings.size(), 2u);
+  EXPECT_FALSE(HasError(reading.findings));
+}
+
 TEST(ConfigReaderTest, KeysOfAbsentPartsAreListedOnce) {
   const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
-                                                   {"VM.ENDPOINT", "unix:///var/run/docker.sock"},
-                                                   {"chaincode.builder", "x"},
-                                                   {"chaincode.golang.runtime", "y"},
+                                                   {"PEER.PROFILE.ENABLED", "false"},
+                                                   {"chaincode.keepalive", "x"},
+                                                   {"chaincode.system.qscc", "y"},
                                                    {"peer.gateway.enabled", "true"},
                                                    {"ledger.state.couchDBConfig.username", "z"},
                                                    {"peer.validatorPoolSize", "4"}});
   ASSERT_EQ(reading.findings.size(), 1u);
   EXPECT_EQ(reading.findings[0].severity, Severity::kNote);
   EXPECT_EQ(ToString(reading.findings[0]),
-            "not applicable = chaincode.builder, chaincode.golang, ledger.state.couchDBConfig, "
-            "peer.gateway.enabled, peer.validatorPoolSize, vm: concern "
+            "not applicable = chaincode.keepalive, chaincode.system, ledger.state.couchDBConfig, "
+            "peer.gateway.enabled, peer.profile, peer.validatorPoolSize: concern "
             "parts of "
             "Fabric that Grapevine does not have, so nothing reads them; remove them if you like");
   for (const NotApplicablePart& part : NotApplicableParts()) {

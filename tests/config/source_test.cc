@@ -211,6 +211,8 @@ Configuration SampleOfMain() {
   sample.private_data.reconciliation_enabled = true;
   sample.deliver.block_gossip_enabled = false;
   sample.chaincode.builders = {{.name = "ccaas_builder", .path = "/opt/hyperledger/ccaas_builder", .variables = {}}};
+  sample.docker.network_id = "dev";
+  sample.docker.endpoint = "unix:///var/run/docker.sock";
   return sample;
 }
 
@@ -235,7 +237,7 @@ TEST(ConfigSourceTest, TheSampleFileOfMainGivesTheDocumentedValues) {
   EXPECT_EQ(KeysOf(reading.findings),
             (std::vector<std::string>{"note peer.gossip.skipBlockVerification",
                                       "note peer.gossip.maxConnectionAttempts", "note not applicable"}));
-  EXPECT_EQ(reading.findings[2].value, "peer.client, peer.gateway.enabled, peer.profile, vm");
+  EXPECT_EQ(reading.findings[2].value, "peer.client, peer.gateway.enabled, peer.profile");
   EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.address"}));
 }
 
@@ -573,7 +575,7 @@ TEST(ConfigSourceTest, TheEnvironmentWins) {
                            {"CORE_METRICS_PROVIDER", "prometheus"},
                            {"CORE_GRAPEVINE_ADMIN_SOCKET", "/run/a.sock"},
                            {"CORE_PEER_BCCSP_SW_FILEKEYSTORE_KEYSTORE", "/keys"},
-                           {"CORE_VM_ENDPOINT", "x"},
+                           {"CORE_PEER_PROFILE_ENABLED", "x"},
                            {"FABRIC_CFG_PATH", "/etc"},
                            {"PEER_GOSSIP_PULLPEERNUM", "9"}},
                           *values);
@@ -587,7 +589,7 @@ TEST(ConfigSourceTest, TheEnvironmentWins) {
                                  {"metrics.provider", "prometheus"},
                                  {"grapevine.admin.socket", "/run/a.sock"},
                                  {"peer.BCCSP.SW.FileKeyStore.KeyStore", "/keys"},
-                                 {"VM.ENDPOINT", "x"}};
+                                 {"PEER.PROFILE.ENABLED", "x"}};
   EXPECT_EQ(*values, expected);
   const Configuration configuration = ReadConfiguration(*values).configuration;
   EXPECT_EQ(configuration.gossip.pull_interval, 7s);

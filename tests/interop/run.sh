@@ -10,7 +10,8 @@
 #   GRAPEVINE   the program                                         (build/release/src/grapevine, build/src/grapevine)
 #   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
 #               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders;
-#               and development, which needs the ports of Fabric's test network, and a checkout of fabric-samples in FABRIC_SAMPLES
+#               and development, which needs the ports of Fabric's test network, and a checkout of fabric-samples in FABRIC_SAMPLES;
+#               and docker, which needs root, podman and Fabric's images (cases/docker.sh)
 #   --soak      instead: load for that many minutes, every process restarted in turn
 #   --keep      keep logs and ledgers of a run that passed, too
 #   BLOCKS      environment: blocks of 1 kB that a latecomer finds (300; time limits grow with it)
@@ -32,7 +33,7 @@ while [ $# -gt 0 ]; do
     --cases) CASES=$2; shift ;;
     --soak) SOAK=$2 CASES=soak; shift ;;
     --keep) KEEP=1 ;;
-    -*) sed -n '2,26s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+    -*) sed -n '2,27s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
     *) GRAPEVINE=$(realpath "$1") ;;
   esac
   shift

@@ -43,7 +43,8 @@ std::map<std::string, std::string> NamesInSource() {
   std::map<std::string, std::string> names;
   const std::regex literal(
       "(Get(Counter|Gauge|Histogram|TimeHistogram)\\(\\s*)?"
-      "\"((gossip|grapevine|deliver|ledger|rpc|worker|operations|endorser|chaincode|fabric|grpc|logging|process|go)_[a-"
+      "\"((gossip|grapevine|deliver|ledger|rpc|worker|operations|endorser|chaincode|dockercontroller|fabric|grpc|"
+      "logging|process|go)_[a-"
       "z_]+)\"");
   const std::map<std::string, std::string> types = {
       {"", ""}, {"Counter", "counter"}, {"Gauge", "gauge"}, {"Histogram", "histogram"}, {"TimeHistogram", "histogram"}};
@@ -89,6 +90,7 @@ const std::vector<FabricMetric> kFabricMetrics = {
     {"deliver_requests_received", "counter", {"channel", "filtered", "data_type"}},
     {"deliver_streams_closed", "counter", {}},
     {"deliver_streams_opened", "counter", {}},
+    {"dockercontroller_chaincode_container_build_duration", "histogram", {"chaincode", "success"}},
     {"endorser_duplicate_transaction_failures", "counter", {"channel", "chaincode"}},
     {"endorser_endorsement_failures", "counter", {"channel", "chaincode", "chaincodeerror"}},
     {"endorser_proposal_duration", "histogram", {"channel", "chaincode", "success"}},

@@ -7,6 +7,7 @@
 #include "config/value.h"
 #include "rpc/proxy.h"
 #include "rpc/tls.h"
+#include "runtime/docker/docker_chaincodes.h"
 #include "runtime/launching/build_folder.h"
 #include "runtime/launching/package_build.h"
 
@@ -58,6 +59,23 @@ Result<rpc::TlsServerConfig> TlsFor(const LaunchAuthority& authority, const std:
                               .require_client_certificate = true};
 }
 
+base::Endpoint ChaincodePortAddress(const Configuration& configuration) {
+  const config::ChaincodeConfig& chaincode = configuration.chaincode;
+  if (!chaincode.listen_address.empty()) return chaincode.listen_address;
+  // The port of development mode admits anybody: other machines reach it only if the configuration asks for that.
+  const bool is_local = chaincode.mode == config::kDevelopmentMode && chaincode.address.empty();
+  return (is_local ? "127.0.0.1" : HostPart(configuration.listen_address)) + kDefaultPort;
+}
+
+// Gives Docker, if there is one, all packages but services.
+chaincode::Build BuildInDocker(DockerChaincodes* docker, chaincode::Build services) {
+  if (docker == nullptr) return services;
+  return [docker, services = std::move(services)](const auto& package, chaincode::Built built) {
+    return chaincode::IsService(*package) ? services(package, std::move(built))
+                                          : docker->Build(package, std::move(built));
+  };
+}
+
 }  // namespace
 
 base::Endpoint ChaincodeListenAddress(const Configuration& configuration) {
@@ -66,11 +84,7 @@ base::Endpoint ChaincodeListenAddress(const Configuration& configuration) {
       chaincode.mode == config::kDevelopmentMode || std::ranges::any_of(chaincode.builders, [](const auto& builder) {
         return HasProgram(builder, "detect") && HasProgram(builder, "run");
       });
-  if (!is_needed) return {};
-  if (!chaincode.listen_address.empty()) return chaincode.listen_address;
-  // The port of development mode admits anybody: other machines reach it only if the configuration asks for that.
-  const bool is_local = chaincode.mode == config::kDevelopmentMode && chaincode.address.empty();
-  return (is_local ? "127.0.0.1" : HostPart(configuration.listen_address)) + kDefaultPort;
+  return is_needed ? ChaincodePortAddress(configuration) : base::Endpoint();
 }
 
 Result<std::unique_ptr<ChaincodeHost>> ChaincodeHost::Open(const base::Environment& environment,
@@ -90,20 +104,34 @@ ChaincodeHost::ChaincodeHost(const base::Environment& environment, const Chainco
       processes_(parts.loop),
       builders_(environment, processes_, configuration.chaincode.builders,
                 configuration.data_folder + "/externalbuilder"),
-      packages_(environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
-                BuildWith(builders_, BuildAndKeepServices(environment.workers, configuration.chaincode.service_values,
-                                                          builders_.folder())),
-                ProtectFile) {}
+      docker_(MakeDocker()),
+      packages_(
+          environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
+          BuildWith(builders_, BuildInDocker(docker_.get(), BuildAndKeepServices(environment.workers,
+                                                                                 configuration.chaincode.service_values,
+                                                                                 builders_.folder()))),
+          ProtectFile) {}
+
+ChaincodeHost::~ChaincodeHost() = default;
+
+// Many peers have a vm.endpoint that they do not use, and must start although their port for chaincodes is taken.
+std::unique_ptr<DockerChaincodes> ChaincodeHost::MakeDocker() {
+  if (configuration_.docker.endpoint.empty()) return nullptr;
+  return std::make_unique<DockerChaincodes>(environment_, parts_.loop, parts_.resolvers, configuration_,
+                                            [this]() -> Result<ChaincodePort> {
+                                              const auto opened = setup_ ? Result<void>() : Listen();
+                                              if (!opened) return std::unexpected(opened.error());
+                                              return ChaincodePort{*registrations_, *setup_};
+                                            });
+}
 
 Result<void> ChaincodeHost::Start() {
   std::unique_ptr<ProcessLauncher> processes;
-  base::Endpoint address;
-  if (const base::Endpoint wanted = ChaincodeListenAddress(configuration_); !wanted.empty()) {
-    auto setup = Listen(wanted);
-    if (!setup) return std::unexpected(setup.error());
-    address = setup->address;
-    processes = std::make_unique<ProcessLauncher>(environment_, processes_, *registrations_, std::move(*setup));
+  if (!ChaincodeListenAddress(configuration_).empty()) {
+    if (auto listening = Listen(); !listening) return listening;
+    processes = std::make_unique<ProcessLauncher>(environment_, processes_, *registrations_, *setup_);
   }
+  if (docker_ != nullptr) docker_->Start();
   auto proxies = rpc::ProxyRules::Parse(configuration_.proxy.https_proxy, configuration_.proxy.no_proxy)
                      .value_or(rpc::ProxyRules());  // what cannot be used was told when it was read
   launcher_ = std::make_unique<PackageLauncher>(
@@ -112,15 +140,17 @@ Result<void> ChaincodeHost::Start() {
                                            .services = ServiceDialer(parts_.loop, parts_.resolvers, std::move(proxies),
                                                                      &environment_.metrics),
                                            .processes = std::move(processes),
-                                           .values = configuration_.chaincode.service_values});
+                                           .values = configuration_.chaincode.service_values,
+                                           .docker = docker_.get()});
   if (is_development()) {
     environment_.log.Warn(
         "development mode: any program that reaches {} can register as any chaincode, installed or not, without TLS",
         ChaincodeListenAddress(configuration_));
     development_ = std::make_unique<chaincode::DevelopmentLauncher>(
-        environment_,
-        chaincode::DevelopmentLauncher::Parts{
-            .registrations = *registrations_, .packages = packages_, .installed = *launcher_, .address = address});
+        environment_, chaincode::DevelopmentLauncher::Parts{.registrations = *registrations_,
+                                                            .packages = packages_,
+                                                            .installed = *launcher_,
+                                                            .address = setup_->address});
   }
   return {};
 }
@@ -130,7 +160,8 @@ chaincode::Launcher& ChaincodeHost::launcher() {
   return *launcher_;
 }
 
-Result<ProcessSetup> ChaincodeHost::Listen(const base::Endpoint& wanted) {
+Result<void> ChaincodeHost::Listen() {
+  const base::Endpoint wanted = ChaincodePortAddress(configuration_);
   rpc::ServerOptions options;
   if (!is_development()) {  // else a debugger may hold it
     const base::Duration patience = std::max(options.keepalive.timeout, configuration_.chaincode.execute_timeout);
@@ -163,7 +194,8 @@ Result<ProcessSetup> ChaincodeHost::Listen(const base::Endpoint& wanted) {
         "enable TLS, or set peer.chaincodeListenAddress to 127.0.0.1{}",
         wanted, PortPart(wanted));
   }
-  return setup;
+  setup_ = std::move(setup);
+  return {};
 }
 
 void ChaincodeHost::Stop() {
@@ -171,7 +203,15 @@ void ChaincodeHost::Stop() {
   launcher_.reset();
   registrations_.reset();
   server_.reset();
+  setup_.reset();
+  if (docker_ != nullptr) docker_->Stop();
   RemoveRunFolders(configuration_.data_folder + "/externalbuilder");
 }
+
+void ChaincodeHost::AwaitContainers(base::Task done) { docker_ ? docker_->AwaitRemovals(std::move(done)) : done(); }
+
+Result<void> ChaincodeHost::CheckDocker() { return docker_ ? docker_->CheckHealth() : Result<void>(); }
+
+Result<void> ChaincodeHost::docker_health() const { return docker_ ? docker_->health() : Result<void>(); }
 
 }  // namespace grapevine::runtime

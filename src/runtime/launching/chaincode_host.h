@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "base/environment.h"
 #include "base/files.h"
@@ -18,6 +19,8 @@
 
 namespace grapevine::runtime {
 
+class DockerChaincodes;
+
 // Borrowed, and must outlive it.
 struct ChaincodeHostParts {
   base::IoLoop& loop;
@@ -26,6 +29,7 @@ struct ChaincodeHostParts {
 };
 
 // Where chaincodes connect that builders start, or in development mode their developer. Empty if there can be none.
+// For chaincodes in containers the port is opened only when the first of them is started.
 base::Endpoint ChaincodeListenAddress(const config::Configuration& configuration);
 
 // One executor, the loop's.
@@ -36,6 +40,8 @@ class ChaincodeHost {
                                                            const ChaincodeHostParts& parts,
                                                            const config::Configuration& configuration);
 
+  ~ChaincodeHost();
+
   chaincode::InstalledPackages& packages() { return packages_; }
 
   // Chaincodes can be launched from now on. Errors name the key of the address where they cannot connect.
@@ -44,20 +50,31 @@ class ChaincodeHost {
   chaincode::Launcher& launcher();
   // Precondition: no stream of the launcher is left. Removes what the chaincodes were given, which has keys.
   void Stop();
+  // Runs `done` when Docker has removed the containers of a stopped host, or after some seconds; at once, within this
+  // call, if there are none.
+  void AwaitContainers(base::Task done);
+
+  // Fails while a Docker daemon that has answered before does not. It never blocks: the first call starts the pings.
+  base::Result<void> CheckDocker();
+  // Returns the same without starting the pings.
+  base::Result<void> docker_health() const;
 
  private:
   ChaincodeHost(const base::Environment& environment, const ChaincodeHostParts& parts,
                 const config::Configuration& configuration, chaincode::PackageList installed);
   bool is_development() const { return configuration_.chaincode.mode == config::kDevelopmentMode; }
-  // Where chaincodes register, and what they are told.
-  base::Result<ProcessSetup> Listen(const base::Endpoint& wanted);
+  std::unique_ptr<DockerChaincodes> MakeDocker();
+  // Opens the port where chaincodes register.
+  base::Result<void> Listen();
 
   const base::Environment environment_;
   const ChaincodeHostParts parts_;
   const config::Configuration configuration_;
   PosixProcesses processes_;
   ExternalBuilders builders_;
+  std::unique_ptr<DockerChaincodes> docker_;  // null: there is no vm.endpoint
   chaincode::InstalledPackages packages_;
+  std::optional<ProcessSetup> setup_;  // what chaincodes are told; nothing: the port is closed
   std::unique_ptr<rpc::GrpcServer> server_;
   std::unique_ptr<chaincode::Registrations> registrations_;
   std::unique_ptr<PackageLauncher> launcher_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "chaincode/package.h"
+#include "runtime/docker/docker_chaincodes.h"
 
 namespace grapevine::runtime {
 
@@ -114,28 +115,34 @@ void PackageLauncher::Dial(Attempt& attempt, const Result<Connection>& connectio
 }
 
 void PackageLauncher::Read(Attempt& attempt, base::Error reason) {
-  attempt.pending =
-      parts_.packages.Read(attempt.id, [this, &attempt, reason = std::move(reason)](Result<std::string> bytes) {
-        if (!bytes) return attempt.End(std::unexpected(bytes.error()));
-        attempt.pending = environment_.workers.Run(
-            base::WorkKind::kDisk,
-            [bytes = std::move(*bytes), values = parts_.values, folder = parts_.builders.folder()] {
-              return Parse(bytes, values, folder);
-            },
-            [this, &attempt, reason](Result<ParsedPackage> parsed) {
-              if (!parsed) return attempt.End(std::unexpected(parsed.error()));
-              if (parsed->connection) return Dial(attempt, parsed->connection);
-              const bool is_known = reason.code != ErrorCode::kNotFound;  // its builder is no longer there
-              Build(attempt, std::move(parsed->package), is_known ? reason : parsed->connection.error());
-            });
-      });
+  attempt.pending = parts_.packages.Read(attempt.id, [this, &attempt,
+                                                      reason = std::move(reason)](Result<std::string> bytes) {
+    if (!bytes) return attempt.End(std::unexpected(bytes.error()));
+    attempt.pending = environment_.workers.Run(
+        base::WorkKind::kDisk,
+        [bytes = std::move(*bytes), values = parts_.values, folder = parts_.builders.folder()] {
+          return Parse(bytes, values, folder);
+        },
+        [this, &attempt, reason](Result<ParsedPackage> parsed) {
+          if (!parsed) return attempt.End(std::unexpected(parsed.error()));
+          if (parsed->connection) return Dial(attempt, parsed->connection);
+          const bool is_known = reason.code != ErrorCode::kNotFound;  // its builder is no longer there
+          const base::Error failure = is_known ? reason : parsed->connection.error();
+          const bool is_for_docker = parts_.docker != nullptr && !is_known && !chaincode::IsService(*parsed->package);
+          Build(attempt, parsed->package, [this, &attempt, package = parsed->package, failure, is_for_docker] {
+            if (!is_for_docker) return attempt.End(std::unexpected(failure));
+            attempt.pending = parts_.docker->Launch(
+                package, [&attempt](Result<std::unique_ptr<base::Stream>> stream) { attempt.End(std::move(stream)); });
+          });
+        });
+  });
 }
 
-void PackageLauncher::Build(Attempt& attempt, std::shared_ptr<const Package> package, base::Error reason) {
+void PackageLauncher::Build(Attempt& attempt, std::shared_ptr<const Package> package, base::Task untaken) {
   const auto [building, is_new] = buildings_.try_emplace(attempt.id);
-  building->second.wanted = [this, &attempt, reason = std::move(reason)](const Result<bool>& taken) {
+  building->second.wanted = [this, &attempt, untaken = std::move(untaken)](const Result<bool>& taken) mutable {
     if (!taken) return attempt.End(std::unexpected(taken.error()));
-    if (!*taken) return attempt.End(std::unexpected(reason));
+    if (!*taken) return untaken();
     attempt.pending = parts_.builders.Find(attempt.id, [this, &attempt](Result<BuiltPackage> built) {
       built ? Start(attempt, std::move(*built)) : attempt.End(std::unexpected(built.error()));
     });

@@ -19,6 +19,8 @@
 
 namespace grapevine::runtime {
 
+class DockerChaincodes;
+
 // Accepts services as chaincode::BuildServices does, and keeps in `folder`, that of the builders, what `values` have
 // filled in.
 chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder);
@@ -34,6 +36,7 @@ class PackageLauncher final : public chaincode::Launcher {
     ServiceDialer services;
     std::unique_ptr<ProcessLauncher> processes;  // null: no builder starts any
     std::string values;                          // fills the placeholders in connection.json
+    DockerChaincodes* docker = nullptr;          // runs what no builder takes; null: such packages fail
   };
 
   // What `parts` borrows must outlive it and the streams.
@@ -53,9 +56,10 @@ class PackageLauncher final : public chaincode::Launcher {
 
   void Start(Attempt& attempt, BuiltPackage built);
   void Dial(Attempt& attempt, const base::Result<chaincode::Connection>& connection);
-  // Reads a package that no builder has built here: it is a service, or its build is lost.
+  // Reads a package that no builder has built here: it is a service or for Docker, or its build is lost.
   void Read(Attempt& attempt, base::Error reason);
-  void Build(Attempt& attempt, std::shared_ptr<const chaincode::Package> package, base::Error reason);
+  // Asks the builders. `untaken` runs if none of them takes the package.
+  void Build(Attempt& attempt, std::shared_ptr<const chaincode::Package> package, base::Task untaken);
 
   base::Environment environment_;
   Parts parts_;

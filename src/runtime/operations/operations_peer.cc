@@ -47,13 +47,16 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
   for (const auto& [name, reason] : peer.StoppedChannels()) {
     failed.push_back({.component = "channel", .reason = "channel " + name + " is stopped: " + reason.message});
   }
+  if (const auto docker = peer.chaincode_host().docker_health(); !docker) {
+    failed.push_back({.component = "docker", .reason = docker.error().message});
+  }
   return failed;
 }
 
 void ShowTroubles(Peer& peer) {
   const std::vector<FailedCheck> troubles = CheckHealth(peer);
-  for (const char* component :
-       {"certificate", "channel", "delivery", "endorser", "gossip", "ledger", "privatedata", "token", "validation"}) {
+  for (const char* component : {"certificate", "channel", "delivery", "docker", "endorser", "gossip", "ledger",
+                                "privatedata", "token", "validation"}) {
     peer.metrics()
         .GetGauge("grapevine_troubles", "The number of entries that /troubles has for a component",
                   {{"component", component}})
@@ -66,7 +69,14 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
   return {.metrics = peer.metrics(),
           .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
           .log = log,
-          .check_health = [&peer] { return CheckLiveness(peer); },
+          .check_health =
+              [&peer] {
+                std::vector<FailedCheck> failed = CheckLiveness(peer);
+                if (const auto docker = peer.chaincode_host().CheckDocker(); !docker) {
+                  failed.push_back({.component = "docker", .reason = docker.error().message});
+                }
+                return failed;
+              },
           .version = std::move(program.version),
           .commit = std::move(program.commit),
           .network = [network](std::string_view since) { return network->Answer(since); },

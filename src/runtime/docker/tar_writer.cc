@@ -1,0 +1,42 @@
+#include "runtime/docker/tar_writer.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+
+#include <memory>
+#include <utility>
+
+namespace grapevine::runtime {
+
+base::Result<std::string> WriteTar(std::vector<TarFile> files) {
+  constexpr unsigned kMode = 0644;
+  constexpr std::size_t kRoomForHeaders = 64 << 10;
+  std::string tar;
+  const auto append = [](::archive* /*writer*/, void* to, const void* data, std::size_t size) {
+    static_cast<std::string*>(to)->append(static_cast<const char*>(data), size);
+    return static_cast<la_ssize_t>(size);
+  };
+  const std::unique_ptr<::archive, int (*)(::archive*)> writer(archive_write_new(), archive_write_free);
+  bool is_good = archive_write_set_format_ustar(writer.get()) == ARCHIVE_OK &&
+                 archive_write_set_bytes_per_block(writer.get(), 0) == ARCHIVE_OK &&
+                 archive_write_open(writer.get(), &tar, nullptr, append, nullptr) == ARCHIVE_OK;
+  for (TarFile& file : files) {
+    std::size_t size = 0;
+    for (const std::string& piece : file.pieces) size += piece.size();
+    if (size > kRoomForHeaders) tar.reserve(tar.size() + size + kRoomForHeaders);
+    const std::unique_ptr<::archive_entry, void (*)(::archive_entry*)> entry(archive_entry_new(), archive_entry_free);
+    archive_entry_set_pathname(entry.get(), file.name.c_str());
+    archive_entry_set_mode(entry.get(), AE_IFREG | kMode);
+    archive_entry_set_size(entry.get(), static_cast<la_int64_t>(size));
+    is_good = is_good && archive_write_header(writer.get(), entry.get()) == ARCHIVE_OK;
+    for (std::string& piece : file.pieces) {
+      const std::string written = std::move(piece);  // its memory is given back at once
+      is_good = is_good && archive_write_data(writer.get(), written.data(), written.size()) >= 0;
+    }
+  }
+  if (is_good && archive_write_close(writer.get()) == ARCHIVE_OK) return tar;
+  const char* const reason = archive_error_string(writer.get());
+  return base::Fail(base::ErrorCode::kInternal, "cannot write an archive: {}", reason == nullptr ? "" : reason);
+}
+
+}  // namespace grapevine::runtime
