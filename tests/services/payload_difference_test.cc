@@ -26,6 +26,7 @@ struct Simulated {
     outcome.results = FieldWriter().Element(2, name_space.Take()).Take();
     outcome.event = FieldWriter().Bytes(4, event).Take();
     outcome.response.set_payload(response);
+    outcome.response.set_message(message);
     return endorsement::EndorsementPayload({}, outcome);
   }
 
@@ -35,6 +36,7 @@ struct Simulated {
   std::string secret = "a";
   std::string event{};
   std::string response{};
+  std::string message{};
 };
 
 std::string DifferenceTo(const Simulated& other, const Simulated& first = {}) {
@@ -47,14 +49,19 @@ TEST(PayloadDifference, NamesWhatDiffersAndNothingElse) {
   EXPECT_EQ(DifferenceTo({.writes = {{"other", "1"}}}),
             "write of key 'asset' in basic: '12:00' against none; write of key 'other' in basic: none against '1'");
   EXPECT_EQ(DifferenceTo({.secret = "b"}), "write of key hash 6b in collection prices of basic: '61' against '62'");
-  EXPECT_EQ(DifferenceTo({.event = "e", .response = "r"}),
-            "event payload: '' against 'e'; response payload: '' against 'r'");
   EXPECT_THAT(DifferenceTo({.is_range_exhausted = false}), HasSubstr("range from 'a' to 'z' in basic"));
+}
+
+TEST(PayloadDifference, HasNothingThatAChaincodeReturns) {
+  EXPECT_EQ(DifferenceTo({.event = "price 7", .response = "price 7", .message = "price 7"}, {.response = "price 8"}),
+            "event payload: 0 bytes against 7 other bytes; response message: 0 bytes against 7 other bytes; "
+            "response payload: 7 bytes against 7 other bytes");
 }
 
 TEST(PayloadDifference, OfLargeTransactionsIsShortAndShowsThePlace) {
   const std::string equal(100'000, '.');
-  const std::string text = DifferenceTo({.response = equal + "two" + equal}, {.response = equal + "one" + equal});
+  const std::string text =
+      DifferenceTo({.writes = {{"asset", equal + "two" + equal}}}, {.writes = {{"asset", equal + "one" + equal}}});
   EXPECT_THAT(text, ::testing::AllOf(HasSubstr(".one."), HasSubstr(".two.")));
   EXPECT_LT(text.size(), 400U);
   Simulated many;

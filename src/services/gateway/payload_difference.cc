@@ -91,6 +91,11 @@ std::string Excerpt(ByteView value, ByteView other) {
                      value.size() - begin > kMaxShownValue ? "..." : "");
 }
 
+// Chaincodes put private data into these, and a read of it need not show in the payload.
+bool MayBePrivate(const std::string& name) {
+  return name == "response message" || name == "response payload" || name == "event payload";
+}
+
 }  // namespace
 
 std::string DescribeDifference(ByteView first, ByteView second) {
@@ -107,6 +112,8 @@ std::string DescribeDifference(ByteView first, ByteView second) {
     const auto other = others->find(name);
     if (other == others->end()) {
       add(name, Excerpt(value, {}), "none");
+    } else if (other->second != value && MayBePrivate(name)) {
+      add(name, fmt::format("{} bytes", value.size()), fmt::format("{} other bytes", other->second.size()));
     } else if (other->second != value) {
       add(name, Excerpt(value, other->second), Excerpt(other->second, value));
     }

@@ -10,7 +10,8 @@
 namespace grapevine::services {
 
 // Compares two serialised protos.ProposalResponsePayload that are not equal, and names the first few keys, responses
-// and events that differ, each with both values. The bytes may be anything, and the length of the text is bounded.
+// and events that differ, each with both values. Responses and the payloads of events may have private data, so only
+// their sizes are told. The bytes may be anything, and the length of the text is bounded.
 std::string DescribeDifference(base::ByteView first, base::ByteView second);
 
 // An argument for a log line. The payloads are compared only if the line is written.
