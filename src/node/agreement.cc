@@ -8,6 +8,7 @@
 
 #include "ledger/block.h"
 #include "statetransfer/nonces.h"
+#include "validation/transaction.h"
 
 namespace grapevine::node {
 
@@ -17,23 +18,52 @@ using base::Result;
 
 namespace {
 
+constexpr std::size_t kCodesSlot = 2;
 constexpr std::size_t kCommitHashSlot = 4;
+constexpr std::uint64_t kBlocksPerSearchJob = 100;
 
 // What a block of a peer says about its outcome.
 struct Outcome {
   crypto::Digest block;
   std::string commit_hash;  // empty: nothing
+  std::string codes;
 };
 
 Result<Outcome> OutcomeIn(const Bytes& block) {
   const auto view = ledger::ParseBlock(block);
   if (!view) return std::unexpected(view.error());
-  Outcome outcome{.block = view->header.Hash(), .commit_hash = {}};
+  Outcome outcome{.block = view->header.Hash(), .commit_hash = {}, .codes = {}};
   if (view->metadata.size() <= kCommitHashSlot) return outcome;
   const auto slot = msp::ParseBlockMetadata(view->metadata[kCommitHashSlot]);
   if (!slot) return std::unexpected(slot.error());
   outcome.commit_hash = slot->value;
+  outcome.codes = view->metadata[kCodesSlot];
   return outcome;
+}
+
+bool SetsPolicyAlone(const state::NamespaceSet& set) {
+  return std::ranges::any_of(set.metadata_writes, [&](const state::MetadataWrite& policy) {
+    return std::ranges::find(set.writes, policy.key, &state::KeyWrite::key) == set.writes.end();
+  });
+}
+
+// Finds the first block in [first, end) with a valid transaction that sets the policy of a public key and not its
+// value.
+Result<std::optional<std::uint64_t>> FindPolicyWrite(const follower::JudgedBlocks& blocks, std::uint64_t first,
+                                                     std::uint64_t end) {
+  for (std::uint64_t number = first; number < end; ++number) {
+    const Result<Bytes> block = blocks.Read(number);
+    if (!block) return std::unexpected(block.error());
+    const auto view = ledger::ParseBlock(*block);
+    if (!view) return std::unexpected(view.error());
+    const ByteView codes = view->metadata.size() > kCodesSlot ? view->metadata[kCodesSlot] : ByteView();
+    for (std::size_t i = 0; i < std::min(codes.size(), view->transactions.size()); ++i) {
+      if (codes[i] != static_cast<char>(validation::Code::kValid)) continue;
+      const auto results = validation::ParseTransaction(view->transactions[i]).results;
+      if (results && std::ranges::any_of(results->namespaces, SetsPolicyAlone)) return number;
+    }
+  }
+  return std::nullopt;
 }
 
 std::string NameOf(const gossip::Peer& peer) { return fmt::format("{} of {}", peer.endpoint, peer.organization); }
@@ -75,13 +105,14 @@ AgreementCheck::~AgreementCheck() {
 }
 
 void AgreementCheck::Look() {
-  if (peer_) return;
+  if (peer_ || is_searching_) return;
   const std::uint64_t newest = std::max<std::uint64_t>(follower_.height(), 1) - 1;
   const std::uint64_t due = newest - newest % config_.interval_blocks;
   if (due > block_ && due >= follower_.first_block() && dissenter_.empty()) {
     block_ = due;
     open_ = true;
     asked_.clear();
+    codes_differ_ = false;
   }
   if (open_) AskNext();
 }
@@ -96,7 +127,7 @@ void AgreementCheck::AskNext() {
   }
   if (!peers.empty()) return Ask(peers[environment_.random.Below(peers.size())]);
   if (asked_.size() == config_.max_asked) open_ = false;
-  if (!dissenter_.empty()) Differ();
+  if (!dissenter_.empty()) Explain();
 }
 
 void AgreementCheck::Ask(const gossip::Peer& peer) {
@@ -133,6 +164,7 @@ void AgreementCheck::Compare(const Bytes& theirs, const Result<Bytes>& ours) {
     Agree();
     return Settle("equal");
   }
+  codes_differ_ = codes_differ_ || other->codes != own->codes;
   if (!dissenter_.empty()) return Settle("different");
   // The others may not have judged the block yet, or not said so.
   dissenter_ = NameOf(*peer_);
@@ -153,6 +185,7 @@ void AgreementCheck::Settle(const char* result) {
 
 void AgreementCheck::Agree() {
   open_ = false;
+  has_excused_ = false;
   last_ = {.block = block_, .peer = NameOf(*peer_)};
   agreed_block_.Set(static_cast<std::int64_t>(block_));
   if (!dissenter_.empty()) {
@@ -165,6 +198,40 @@ void AgreementCheck::Agree() {
   follower_.SetDispute({});
   environment_.log.Info("channel {}: {} has the same world state after block {}: the dispute is over", channel_,
                         last_->peer, block_);
+}
+
+// No peer has confirmed this node.
+void AgreementCheck::Explain() {
+  if (config_.database != state::StateDatabase::kCouchDb || codes_differ_ || disputed_block_ != 0) return Differ();
+  if (policy_block_) return Excuse();
+  searched_below_ <= block_ ? SearchPolicyWrite() : Differ();
+}
+
+void AgreementCheck::SearchPolicyWrite() {
+  const std::uint64_t first = std::max(searched_below_, follower_.first_block());
+  const std::uint64_t end = std::min(first + kBlocksPerSearchJob, block_ + 1);
+  is_searching_ = true;
+  step_ =
+      follower_.Read([first, end](const follower::JudgedBlocks& blocks) { return FindPolicyWrite(blocks, first, end); },
+                     [this, end](const Result<std::optional<std::uint64_t>>& found) {
+                       is_searching_ = false;
+                       if (!found) return Differ();
+                       searched_below_ = end;
+                       policy_block_ = *found;
+                       AskNext();
+                     });
+}
+
+void AgreementCheck::Excuse() {
+  open_ = false;
+  const std::string dissenter = std::exchange(dissenter_, {});
+  if (std::exchange(has_excused_, true)) return;
+  environment_.log.Warn(
+      "channel {}: {} has another commit hash after block {} than this node. With CouchDB both can be right, since "
+      "block "
+      "{} sets a key's policy without its value; `grapevine ledger audit` on the ledger of the other peer compares all "
+      "codes",
+      channel_, dissenter, block_, *policy_block_);
 }
 
 void AgreementCheck::Differ() {

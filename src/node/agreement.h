@@ -19,7 +19,8 @@ namespace grapevine::node {
 struct AgreementConfig {
   std::uint64_t interval_blocks = 100;  // the blocks whose numbers are multiples of it are compared
   base::Duration answer_timeout = std::chrono::seconds(10);
-  std::size_t max_asked = 5;  // peers, about one block
+  std::size_t max_asked = 5;                                       // peers, about one block
+  state::StateDatabase database = state::StateDatabase::kLevelDb;  // whose rules the peers of the channel follow
 };
 
 // A comparison that was equal.
@@ -32,7 +33,8 @@ struct Agreement {
 // hash, is silent or answers with something else says nothing: another one is asked. Nothing proves what a peer claims,
 // so a difference counts only if no other peer agrees with this node. Then the channel is in trouble
 // (Follower::SetDispute) until a peer agrees again, and the world state is built anew, once; whatever comes after that
-// is for the operator.
+// is for the operator. With CouchDB's rules, hashes may differ for good once a transaction has set a key's policy
+// without its value (docs/chaincode.md#the-form-of-values): from then on, a difference with equal codes is only logged.
 //
 // One executor; destroying it stops it.
 class AgreementCheck {
@@ -56,6 +58,9 @@ class AgreementCheck {
   // Ends the question to peer_.
   void Settle(const char* result);
   void Agree();
+  void Explain();
+  void SearchPolicyWrite();
+  void Excuse();
   void Differ();
 
   base::Environment environment_;
@@ -73,11 +78,18 @@ class AgreementCheck {
   std::optional<Agreement> last_;
   std::uint64_t disputed_block_ = 0;  // agreement about it, or a later one, ends the dispute; 0: there is none
   bool rebuilt_ = false;
+  bool codes_differ_ = false;  // a dissenter has judged the transactions of block_ differently
+
+  // The search for a transaction that has set a policy alone. It runs only when there is a difference to explain.
+  std::uint64_t searched_below_ = 0;
+  std::optional<std::uint64_t> policy_block_;
+  bool is_searching_ = false;
+  bool has_excused_ = false;  // since the last agreement
 
   // The question that is under way.
   std::optional<gossip::Peer> peer_;
   std::uint64_t nonce_ = 0;
-  base::Handle step_;  // its timeout, then reading the own block
+  base::Handle step_;  // its timeout, then reading the own block; or a part of the search
 
   base::Handle answers_;
   base::Handle growth_;

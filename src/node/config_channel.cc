@@ -19,6 +19,7 @@ ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration) {
   config.private_data.reconciles = configuration.private_data.reconciliation_enabled;
   config.private_data.logs_purged_keys = configuration.private_data.logs_purged_keys;
   if (configuration.validation.state_database == "CouchDB") config.follower.database = state::StateDatabase::kCouchDb;
+  config.agreement.database = config.follower.database;
   // Fabric's producers wait while more than twice the buffer is held; here they wait for numbers beyond the window.
   config.committer.window = std::max(config.committer.window, 2 * configuration.state.buffer_blocks);
   return config;

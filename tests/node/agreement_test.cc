@@ -10,6 +10,7 @@
 #include "follower/follower_world.h"
 #include "ledger/block.h"
 #include "statetransfer/transfer_world.h"
+#include "support/kept_log.h"
 
 namespace grapevine::node {
 namespace {
@@ -40,10 +41,15 @@ void AnswerWithCommitHash(const Server::Request& request, const std::string& slo
 
 void SayTheTruth(const Server::Request& request) { AnswerWith(request, PeersBlock(request.range.first)); }
 void Disagree(const Server::Request& request) { AnswerWithCommitHash(request, "\x0a\x20" + std::string(32, 'x')); }
+void DisagreeInHashOnly(const Server::Request& request) {
+  const base::Bytes block = PeersBlock(request.range.first);
+  const std::string codes(ledger::ParseBlock(block).value().metadata.at(2));
+  AnswerWith(request, validation::testing::WithSlots(block, codes, "\x0a\x20" + std::string(32, 'x')));
+}
 
 class AgreementTest : public statetransfer::TransferWorld {
  protected:
-  void Start(std::vector<Server::Play> plays) {
+  void Start(std::vector<Server::Play> plays, state::StateDatabase database = state::StateDatabase::kLevelDb) {
     Build(plays.size());
     for (std::size_t i = 0; i < plays.size(); ++i) {
       server(i).play = [this, play = plays[i]](const Server::Request& request) {
@@ -52,19 +58,26 @@ class AgreementTest : public statetransfer::TransferWorld {
         play(request);
       };
     }
-    const base::Environment environment = node_->host().environment();
+    base::Environment environment = node_->host().environment();
+    environment.log = base::Logger(&warnings_, "gossip");
     index_ = disk_.OpenIndex("index").value();
     ledger_ = ledger::Ledger::Open(environment, disk_, *index_, {"chains/mychannel", kChannel, {}, {}}).value();
     follower_ =
         std::make_unique<follower::Follower>(environment, *ledger_, folder_, kChannel, follower::FollowerConfig());
     agreement_ = std::make_unique<AgreementCheck>(environment, node_->gossip(), *follower_, kChannel,
-                                                  AgreementConfig{.interval_blocks = 10});
+                                                  AgreementConfig{.interval_blocks = 10, .database = database});
   }
   // Everybody has so many blocks.
   void Grow(std::uint64_t height) {
     Commit(height);
     Advertise(std::vector<std::uint64_t>(servers_.size(), height));
     ASSERT_TRUE(RunUntil([&] { return follower_->height() == height; }, 60s));
+  }
+  // The node judges the blocks before the others have them, so that only the newest is compared.
+  void GrowFirst(std::uint64_t height) {
+    Commit(height);
+    RunFor(1min);
+    Grow(height);
   }
   // The node itself will have them.
   void Commit(std::uint64_t height) {
@@ -88,6 +101,7 @@ class AgreementTest : public statetransfer::TransferWorld {
     return node_->host().metrics().Snapshot().at(name + "{channel=\"mychannel\"}");
   }
 
+  grapevine::testing::KeptLog warnings_;
   simulation::SimulatedDisk disk_;
   follower::testing::SimulatedStateFolder folder_{disk_};
   std::unique_ptr<base::KeyValueIndex> index_;
@@ -168,6 +182,38 @@ TEST_F(AgreementTest, AsksTheOperatorIfItDiffersAgain) {
   Grow(31);
   ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
   EXPECT_FALSE(follower_->status().is_trouble());
+}
+
+// The chain's first transaction that sets a policy without a value is after block 20.
+TEST_F(AgreementTest, WithCouchDbOnlyWarnsAfterAPolicyWasSetWithoutItsValue) {
+  Start({DisagreeInHashOnly}, state::StateDatabase::kCouchDb);
+  for (const std::uint64_t height : {31, 41}) {
+    GrowFirst(height);
+    RunFor(5min);
+    EXPECT_EQ(asked_.back(), height - 1);
+    EXPECT_FALSE(follower_->status().is_trouble());
+  }
+  EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
+  EXPECT_EQ(folder_.removals, 0);
+  EXPECT_THAT(warnings_.With("another commit hash"), ::testing::ElementsAre(HasSubstr("block 24 sets a key's policy")));
+}
+
+TEST_F(AgreementTest, WithCouchDbADifferenceBeforeSuchATransactionIsADispute) {
+  Start({DisagreeInHashOnly}, state::StateDatabase::kCouchDb);
+  GrowFirst(21);
+  EXPECT_TRUE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
+}
+
+TEST_F(AgreementTest, WithCouchDbOtherCodesAreADispute) {
+  Start({Disagree}, state::StateDatabase::kCouchDb);
+  GrowFirst(31);
+  EXPECT_TRUE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
+}
+
+TEST_F(AgreementTest, WithLevelDbSuchATransactionExcusesNothing) {
+  Start({DisagreeInHashOnly});
+  GrowFirst(31);
+  EXPECT_TRUE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
 }
 
 // Commit hashes are not signed: one peer alone must not make the others distrust themselves.
