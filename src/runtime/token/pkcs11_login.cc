@@ -45,7 +45,7 @@ Result<std::string> LocateLibrary(const std::string& library) {
   link_map* loaded = nullptr;
   std::error_code error;
   const bool is_known = dlinfo(handle, RTLD_DI_LINKMAP, static_cast<void*>(&loaded)) == 0;
-  const std::string path = std::filesystem::absolute(is_known ? loaded->l_name : library, error).string();
+  std::string path = std::filesystem::absolute(is_known ? loaded->l_name : library, error).string();
   dlclose(handle);
   return path;
 }
