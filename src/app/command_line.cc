@@ -14,6 +14,7 @@
 #include "app/manual_command.h"
 #include "app/node_command.h"
 #include "app/orderer/orderer_command.h"
+#include "app/peer/peer_program.h"
 #include "app/peers_command.h"
 #include "app/private_data_command.h"
 #include "app/relay_command.h"
@@ -40,6 +41,9 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddChaincodeCommand(app, context);
   AddNodeCommand(app, context);
   AddChannelCommand(app, context);
+  // Its words follow Fabric's syntax, so that it is here for the help only.
+  app.add_subcommand("peer", "Do what Fabric's command line `peer` does; so does a link of that name to this program")
+      ->footer("Examples:\n  grapevine peer --help\n  grapevine peer lifecycle chaincode queryinstalled");
   AddPeersCommand(app, context);
   AddTransactionCommand(app, context);
   AddStateCommand(app, context);
@@ -59,6 +63,9 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   if (!arguments.empty() && arguments.front() == "help") {
     arguments.erase(arguments.begin());
     arguments.emplace_back("--help");
+  }
+  if (!arguments.empty() && arguments.front() == "peer") {
+    return RunPeerProgram(program, {arguments.begin() + 1, arguments.end()}, out, err);
   }
   if (const std::string unknown = DescribeUnknownCommand(app, arguments); !unknown.empty()) {
     context.Fail({base::ErrorCode::kInvalid, unknown});

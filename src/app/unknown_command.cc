@@ -14,7 +14,7 @@
 namespace grapevine::app {
 namespace {
 
-// Fabric's `peer lifecycle chaincode` has these, and works with a node.
+// These words belong to `grapevine peer lifecycle chaincode`.
 constexpr std::array<std::string_view, 11> kLifecycleWords = {
     "lifecycle", "package",        "install",       "approve",        "approveformyorg",
     "commit",    "queryinstalled", "queryapproved", "querycommitted", "checkcommitreadiness",
@@ -40,7 +40,7 @@ std::string SuggestCommand(const CLI::App& app, const std::string& typed, const 
   std::vector<std::string> meant;
   FindNamesakes(app, app.get_name(), word, meant);
   if (meant.empty() && std::ranges::find(kLifecycleWords, word) != kLifecycleWords.end()) {
-    return "Fabric's `peer lifecycle chaincode` deploys chaincodes on a node (docs/chaincode.md), and `grapevine "
+    return "`grapevine peer lifecycle chaincode` deploys chaincodes (docs/chaincode.md), and `grapevine "
            "chaincode status` shows how far they are";
   }
   const std::string nearest = scenario::Nearest(word, names);

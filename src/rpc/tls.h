@@ -2,6 +2,7 @@
 // Both roles take their certificate from one place at each handshake.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -85,6 +86,7 @@ struct TlsClientConfig {
   std::string server_name = {};  // the name that servers' certificates must have; empty: the dialled host
   // Handshakes with an identity that has a signer run on these workers, which are borrowed; null: on the loop.
   base::Workers* signing_workers = nullptr;
+  std::chrono::nanoseconds time_shift = {};  // servers' certificates are checked for a moment this much earlier
 };
 
 struct TlsServerConfig {

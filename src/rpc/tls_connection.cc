@@ -161,7 +161,7 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Connect(const TlsContext& 
   native->Attach(context.native_->context.get());
   SSL* const ssl = native->ssl.get();
   SSL_set_connect_state(ssl);
-  native->SetTime(now);
+  native->SetTime(now - config.time_shift);
   SSL_set1_verify_cert_store(ssl, trust->native().store.get());
   SSL_set_verify(ssl, SSL_VERIFY_PEER, AcceptServerAsGo());
   X509_VERIFY_PARAM* const parameters = SSL_get0_param(ssl);

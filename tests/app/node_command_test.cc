@@ -416,7 +416,7 @@ TEST(CommandLineTest, AMistypedCommandGetsAHint) {
             "Error: `grapevine` has no command 'chanel'; did you mean `grapevine channel`?\n");
   EXPECT_THAT(RunCommand({"channel", "lst"}).err, HasSubstr("did you mean `grapevine channel list`?"));
   EXPECT_THAT(RunCommand({"join"}).err, HasSubstr("did you mean `grapevine channel join`?"));
-  EXPECT_THAT(RunCommand({"lifecycle", "chaincode", "install"}).err, HasSubstr("`peer lifecycle chaincode`"));
+  EXPECT_THAT(RunCommand({"lifecycle", "chaincode", "install"}).err, HasSubstr("`grapevine peer lifecycle chaincode`"));
   EXPECT_THAT(RunCommand({"state", "explode"}).err, HasSubstr("there are get"));
   EXPECT_THAT(RunCommand({"node"}).err, HasSubstr("`grapevine node` needs a command: start, check"));
   EXPECT_THAT(RunCommand({"node", "status", "--nothing"}).err, StartsWith("Error: "));

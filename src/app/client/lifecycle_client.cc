@@ -31,6 +31,13 @@ To CopyTerms(const std::string& name, const From& from) {
 
 }  // namespace
 
+std::string ApprovalArgument(const ChaincodeTerms& terms, const std::string& package_id) {
+  auto approval = CopyTerms<::lifecycle::ApproveChaincodeDefinitionForMyOrgArgs>(terms.name(), terms);
+  approval.mutable_source()->mutable_unavailable();
+  if (!package_id.empty()) approval.mutable_source()->mutable_local_package()->set_package_id(package_id);
+  return approval.SerializeAsString();
+}
+
 template <typename Answer>
 Result<Answer> LifecycleClient::Ask(const std::string& channel, const char* function, std::string argument) {
   const auto payload = peer_.Propose(
@@ -109,10 +116,7 @@ Result<void> LifecycleClient::Install(std::string package) {
 }
 
 Result<void> LifecycleClient::Approve(const ChaincodeTerms& terms, const std::string& package_id) {
-  auto approval = CopyTerms<::lifecycle::ApproveChaincodeDefinitionForMyOrgArgs>(terms.name(), terms);
-  approval.mutable_source()->mutable_unavailable();
-  if (!package_id.empty()) approval.mutable_source()->mutable_local_package()->set_package_id(package_id);
-  return Submit("ApproveChaincodeDefinitionForMyOrg", approval.SerializeAsString(), {peer_.profile().msp_id});
+  return Submit("ApproveChaincodeDefinitionForMyOrg", ApprovalArgument(terms, package_id), {peer_.profile().msp_id});
 }
 
 Result<void> LifecycleClient::Commit(const ChaincodeTerms& terms, std::vector<std::string> endorsers) {

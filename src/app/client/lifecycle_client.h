@@ -16,6 +16,10 @@ namespace grapevine::app {
 // What organisations agree upon: name, sequence, version, policy and collections.
 using ChaincodeTerms = ::lifecycle::CheckCommitReadinessArgs;
 
+// Returns the argument of ApproveChaincodeDefinitionForMyOrg. An empty package id means that the organisation agrees,
+// but runs nothing itself.
+std::string ApprovalArgument(const ChaincodeTerms& terms, const std::string& package_id);
+
 // Calls block, and fail, as those of PeerClient.
 class LifecycleClient {
  public:
@@ -43,7 +47,6 @@ class LifecycleClient {
   base::Result<std::map<std::string, bool>> Readiness(const ChaincodeTerms& terms);
 
   base::Result<void> Install(std::string package);
-  // An empty package id means that the organisation agrees, but runs nothing itself.
   base::Result<void> Approve(const ChaincodeTerms& terms, const std::string& package_id);
   base::Result<void> Commit(const ChaincodeTerms& terms, std::vector<std::string> endorsers);
 

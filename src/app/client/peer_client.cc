@@ -1,16 +1,11 @@
 #include "app/client/peer_client.h"
 
-#include <random>
 #include <utility>
 
 #include "common/common.pb.h"
-#include "crypto/hash.h"
 #include "gateway/gateway.pb.h"
-#include "msp/signer.h"
-#include "peer/proposal.pb.h"
 #include "runtime/peer_files.h"
 #include "runtime/platform/read_file.h"
-#include "testnet/transactions.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {
@@ -21,17 +16,8 @@ using base::Result;
 
 namespace {
 
-constexpr base::Duration kDialTimeout = std::chrono::seconds(5);
-constexpr std::size_t kNonceBytes = 24;
 constexpr int kFirstErrorStatus = 400;
 constexpr int kStatusNotFound = 404;
-
-std::string RandomNonce() {
-  std::random_device device;
-  std::string nonce;
-  while (nonce.size() < kNonceBytes) nonce += static_cast<char>(device());
-  return nonce;
-}
 
 // Returns the message of a status, followed by a line for each peer that its details name.
 std::string WithPeersFailures(const base::Status& status) {
@@ -50,25 +36,6 @@ std::string WithPeersFailures(const base::Status& status) {
   return text;
 }
 
-Result<rpc::TlsClientConfig> LoadTls(const ClientProfile& profile) {
-  const auto root = runtime::ReadFile(profile.tls_root_file, "the TLS root certificate");
-  if (!root) return std::unexpected(root.error());
-  const auto trust = rpc::TlsTrust::FromPem({*root});
-  if (!trust) return base::Wrap(trust.error(), "the TLS root certificate '{}'", profile.tls_root_file);
-  Result<std::shared_ptr<const rpc::TlsIdentity>> identity;
-  if (!profile.tls_certificate_file.empty()) {
-    const auto certificate = runtime::ReadFile(profile.tls_certificate_file, "the TLS client certificate");
-    if (!certificate) return std::unexpected(certificate.error());
-    const auto key = runtime::ReadFile(profile.tls_key_file, "the TLS client key");
-    if (!key) return std::unexpected(key.error());
-    identity = rpc::TlsIdentity::FromPem(*certificate, *key);
-    if (!identity) return base::Wrap(identity.error(), "the TLS client certificate '{}'", profile.tls_certificate_file);
-  }
-  return rpc::TlsClientConfig{.identity = [own = *identity] { return own; },
-                              .trust = [trusted = *trust] { return trusted; },
-                              .server_name = profile.server_name};
-}
-
 // Returns what the chaincode has answered in an endorsed transaction.
 std::string ResultIn(const common::Envelope& envelope) {
   common::Payload payload;
@@ -85,8 +52,8 @@ std::string ResultIn(const common::Envelope& envelope) {
 
 }  // namespace
 
-PeerClient::PeerClient(Waiter& waiter, ClientProfile profile, msp::LocalMsp user)
-    : waiter_(waiter), profile_(std::move(profile)), user_(std::move(user)) {}
+PeerClient::PeerClient(ClientProfile profile, ClientUser user, std::unique_ptr<ClientConnection> connection)
+    : profile_(std::move(profile)), user_(std::move(user)), connection_(std::move(connection)) {}
 
 Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Workers& workers,
                                                         const ClientProfile& profile) {
@@ -94,33 +61,22 @@ Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Wo
   if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
   auto user = msp::LoadLocalMsp(*folder, profile.msp_id, runtime::kLocalMspVersion, waiter.loop().WallNow());
   if (!user) return base::Wrap(user.error(), "the user's MSP folder '{}'", profile.msp_folder);
-  std::unique_ptr<PeerClient> client(new PeerClient(waiter, profile, std::move(*user)));
-  rpc::ClientOptions options;
-  if (!profile.tls_root_file.empty()) {
-    auto tls = LoadTls(profile);
-    if (!tls) return std::unexpected(tls.error());
-    if (const auto own = tls->identity()) client->tls_certificate_hash_ = crypto::Sha256(own->certificate()).ToString();
-    options.tls = std::move(*tls);
-  }
-  client->transport_ = std::make_unique<rpc::GrpcTransport>(waiter.loop(), workers, std::move(options));
-  auto connection = waiter.For<std::unique_ptr<base::Connection>>(
-      [&](auto done) { return client->transport_->DialOnce(profile.address, kDialTimeout, std::move(done)); },
-      2 * kDialTimeout, "a connection");
+  auto connection = ClientConnection::Dial(waiter, workers,
+                                           {.address = profile.address,
+                                            .root_file = profile.tls_root_file,
+                                            .certificate_file = profile.tls_certificate_file,
+                                            .key_file = profile.tls_key_file,
+                                            .server_name = profile.server_name});
   if (!connection) {
     return base::Wrap(connection.error(), "cannot reach the peer at {} {} TLS", profile.address,
                       profile.tls_root_file.empty() ? "without" : "with");
   }
-  client->connection_ = std::move(*connection);
-  return client;
+  return std::unique_ptr<PeerClient>(new PeerClient(profile, ClientUser(std::move(*user)), std::move(*connection)));
 }
 
 template <typename Response, typename Request>
 Result<Response> PeerClient::Call(const char* method, const Request& request) {
-  const auto result = waiter_.For<base::UnaryResult>(
-      [&](auto done) {
-        return connection_->Unary(method, base::Bytes(request.SerializeAsString()), {}, std::move(done));
-      },
-      kCallTimeout, "the peer's answer");
+  const auto result = connection_->Call(method, request.SerializeAsString(), kCallTimeout);
   if (!result) return std::unexpected(result.error());
   if (!result->status.ok()) {
     const bool is_passing = result->status.code == base::StatusCode::kUnavailable;
@@ -131,51 +87,10 @@ Result<Response> PeerClient::Call(const char* method, const Request& request) {
   return Fail(ErrorCode::kInvalid, "{} is no peer: its answer to {} cannot be read", profile_.address, method);
 }
 
-Result<std::string> PeerClient::Sign(const std::string& message) const {
-  const auto signature = msp::SignerOf(user_)(message);
-  if (!signature) return std::unexpected(signature.error());
-  return signature->ToString();
-}
-
-Result<std::string> PeerClient::MakeProposal(const ChaincodeRequest& request,
-                                             protos::SignedProposal& signed_proposal) const {
-  common::SignatureHeader creator;
-  creator.set_creator(user_.serialized_identity.ToString());
-  creator.set_nonce(RandomNonce());
-  protos::ChaincodeHeaderExtension extension;
-  extension.mutable_chaincode_id()->set_name(request.chaincode);
-  common::ChannelHeader channel =
-      testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, request.channel, std::chrono::system_clock::now());
-  channel.set_tx_id(testnet::MakeTransactionId(creator.nonce(), creator.creator()));
-  channel.set_extension(extension.SerializeAsString());
-  channel.set_tls_cert_hash(tls_certificate_hash_);
-  common::Header header;
-  header.set_channel_header(channel.SerializeAsString());
-  header.set_signature_header(creator.SerializeAsString());
-
-  protos::ChaincodeInvocationSpec invocation;
-  *invocation.mutable_chaincode_spec()->mutable_chaincode_id() = extension.chaincode_id();
-  protos::ChaincodeInput& input = *invocation.mutable_chaincode_spec()->mutable_input();
-  input.mutable_args()->Add(request.arguments.begin(), request.arguments.end());
-  input.set_is_init(request.is_init);
-  protos::ChaincodeProposalPayload payload;
-  payload.set_input(invocation.SerializeAsString());
-  payload.mutable_transientmap()->insert(request.transient.begin(), request.transient.end());
-
-  protos::Proposal proposal;
-  proposal.set_header(header.SerializeAsString());
-  proposal.set_payload(payload.SerializeAsString());
-  signed_proposal.set_proposal_bytes(proposal.SerializeAsString());
-  auto signature = Sign(signed_proposal.proposal_bytes());
-  if (!signature) return signature;
-  signed_proposal.set_signature(std::move(*signature));
-  return channel.tx_id();
-}
-
 Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {
   protos::SignedProposal proposal;
-  if (auto id = MakeProposal(request, proposal); !id) return id;
-  const auto answer = Call<protos::ProposalResponse>("/protos.Endorser/ProcessProposal", proposal);
+  if (auto id = user_.MakeProposal(request, connection_->certificate_hash(), proposal); !id) return id;
+  const auto answer = Call<protos::ProposalResponse>(kProcessProposalMethod, proposal);
   if (!answer) return std::unexpected(answer.error());
   const protos::Response& response = answer->response();
   if (response.status() < kFirstErrorStatus) return response.payload();
@@ -185,7 +100,7 @@ Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {
 
 Result<std::string> PeerClient::Evaluate(const ChaincodeRequest& request) {
   ::gateway::EvaluateRequest evaluate;
-  auto id = MakeProposal(request, *evaluate.mutable_proposed_transaction());
+  auto id = user_.MakeProposal(request, connection_->certificate_hash(), *evaluate.mutable_proposed_transaction());
   if (!id) return id;
   evaluate.set_transaction_id(*id);
   evaluate.set_channel_id(request.channel);
@@ -197,7 +112,7 @@ Result<std::string> PeerClient::Evaluate(const ChaincodeRequest& request) {
 
 Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request) {
   ::gateway::EndorseRequest endorse;
-  const auto id = MakeProposal(request, *endorse.mutable_proposed_transaction());
+  const auto id = user_.MakeProposal(request, connection_->certificate_hash(), *endorse.mutable_proposed_transaction());
   if (!id) return std::unexpected(id.error());
   endorse.set_transaction_id(*id);
   endorse.set_channel_id(request.channel);
@@ -208,11 +123,11 @@ Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request)
   ::gateway::CommitStatusRequest question;
   question.set_transaction_id(*id);
   question.set_channel_id(request.channel);
-  question.set_identity(user_.serialized_identity.ToString());
+  question.set_identity(user_.identity());
   ::gateway::SignedCommitStatusRequest signed_question;
   signed_question.set_request(question.SerializeAsString());
-  const auto signature = Sign(endorsed->prepared_transaction().payload());
-  const auto questions_signature = signature ? Sign(signed_question.request()) : signature;
+  const auto signature = user_.Sign(endorsed->prepared_transaction().payload());
+  const auto questions_signature = signature ? user_.Sign(signed_question.request()) : signature;
   if (!questions_signature) return std::unexpected(questions_signature.error());
   signed_question.set_signature(*questions_signature);
 

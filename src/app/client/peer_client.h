@@ -3,20 +3,11 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "app/client/waiter.h"
-#include "base/transport.h"
-#include "base/workers.h"
-#include "msp/msp_folder.h"
-#include "rpc/client.h"
-
-namespace protos {
-class SignedProposal;
-}
+#include "app/client/client_connection.h"
+#include "app/client/client_user.h"
 
 namespace grapevine::app {
 
@@ -29,15 +20,6 @@ struct ClientProfile {
   std::string tls_certificate_file{};  // CORE_PEER_TLS_CLIENTCERT_FILE; empty: the client shows none
   std::string tls_key_file{};          // CORE_PEER_TLS_CLIENTKEY_FILE
   std::string server_name{};           // CORE_PEER_TLS_SERVERHOSTOVERRIDE
-};
-
-struct ChaincodeRequest {
-  std::string channel;  // empty: the request is about the peer itself
-  std::string chaincode;
-  std::vector<std::string> arguments;  // the function first
-  std::map<std::string, std::string> transient{};
-  std::vector<std::string> organizations{};  // MSP ids of the endorsers; empty: the gateway chooses
-  bool is_init = false;
 };
 
 struct CommittedTransaction {
@@ -68,20 +50,13 @@ class PeerClient {
   const ClientProfile& profile() const { return profile_; }
 
  private:
-  PeerClient(Waiter& waiter, ClientProfile profile, msp::LocalMsp user);
-  base::Result<std::string> Sign(const std::string& message) const;
-  // Fills `signed_proposal` in, and returns the id of its transaction.
-  base::Result<std::string> MakeProposal(const ChaincodeRequest& request,
-                                         protos::SignedProposal& signed_proposal) const;
+  PeerClient(ClientProfile profile, ClientUser user, std::unique_ptr<ClientConnection> connection);
   template <typename Response, typename Request>
   base::Result<Response> Call(const char* method, const Request& request);
 
-  Waiter& waiter_;
   const ClientProfile profile_;
-  const msp::LocalMsp user_;
-  std::string tls_certificate_hash_;
-  std::unique_ptr<rpc::GrpcTransport> transport_;
-  std::unique_ptr<base::Connection> connection_;
+  const ClientUser user_;
+  const std::unique_ptr<ClientConnection> connection_;
 };
 
 }  // namespace grapevine::app

@@ -36,6 +36,8 @@ class PolicyParser {
   }
 
  private:
+  using Principals = std::vector<std::pair<common::SignaturePolicy*, std::string>>;
+
   Result<void> ReadGate(common::SignaturePolicy& rule, std::size_t depth) {
     if (depth == kMaxPolicyDepth) return Expected(fmt::format("a principal (gates nest {} deep)", kMaxPolicyDepth));
     SkipSpace();
@@ -54,11 +56,18 @@ class PolicyParser {
       if (error != std::errc() || end != number.end() || !Take(',')) return Expected("a number and a comma");
     }
     common::SignaturePolicy::NOutOf& rules = *rule.mutable_n_out_of();
+    Principals principals;
     do {
       const bool is_principal = Take('\'') || Take('"');
-      auto read = is_principal ? ReadPrincipal(*rules.add_rules()) : ReadGate(*rules.add_rules(), depth + 1);
+      auto read =
+          is_principal ? ReadPrincipal(*rules.add_rules(), principals) : ReadGate(*rules.add_rules(), depth + 1);
       if (!read) return read;
     } while (Take(','));
+    // Approvals are compared byte for byte, and Fabric numbers the principals of inner gates first.
+    for (auto& [signed_by, principal] : principals) {
+      signed_by->set_signed_by(policy_.identities_size());
+      policy_.add_identities()->set_principal(std::move(principal));
+    }
     if (needed > rules.rules_size()) return Expected(fmt::format("a comma (OutOf needs {} choices)", needed));
     if (!Take(')')) return Expected("a comma or )");
     rules.set_n(gate == "AND" ? rules.rules_size() : needed);
@@ -66,7 +75,7 @@ class PolicyParser {
   }
 
   // The opening quote has been taken.
-  Result<void> ReadPrincipal(common::SignaturePolicy& rule) {
+  Result<void> ReadPrincipal(common::SignaturePolicy& rule, Principals& principals) {
     const std::size_t end = text_.find(text_[next_ - 1], next_);
     const std::string_view name = text_.substr(next_, end == std::string_view::npos ? 0 : end - next_);
     const std::size_t dot = name.rfind('.');
@@ -82,8 +91,7 @@ class PolicyParser {
     common::MSPRole role;
     role.set_msp_identifier(std::string(name.substr(0, dot)));
     role.set_role(type);
-    rule.set_signed_by(policy_.identities_size());
-    policy_.add_identities()->set_principal(role.SerializeAsString());
+    principals.emplace_back(&rule, role.SerializeAsString());
     return {};
   }
 

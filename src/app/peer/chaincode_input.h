@@ -1,0 +1,17 @@
+// The JSON in which `peer chaincode` takes a chaincode's input. Pure functions.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace grapevine::app {
+
+// Reads --ctor, {"Args": [...]} or {"Function": "...", "Args": [...]} with names in any case; the function comes first.
+base::Result<std::vector<std::string>> ParseChaincodeArguments(const std::string& text);
+// Reads --transient, an object whose values are base64; an empty text is an empty map.
+base::Result<std::map<std::string, std::string>> ParseTransientMap(const std::string& text);
+
+}  // namespace grapevine::app

@@ -1,0 +1,24 @@
+// Values as Fabric's command line prints them through Go's libraries. Pure functions.
+#pragma once
+
+#include <google/protobuf/message.h>
+
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+
+#include "base/status.h"
+#include "peer/transaction.pb.h"
+
+namespace grapevine::app {
+
+// Returns what encoding/json makes of the message's Go struct, which is not protobuf's own JSON: defaults are left
+// out, enums are numbers, and a oneof is an object with capitalised names.
+nlohmann::ordered_json GoStruct(const google::protobuf::Message& message);
+// Formats JSON as encoding/json does, on one line or indented with tabs.
+std::string GoJson(const nlohmann::ordered_json& value, bool is_indented);
+// Returns protobuf's text format on one line: status:200 payload:"abc".
+std::string GoText(const protos::Response& response);
+// Returns gRPC's error: "rpc error: code = Unknown desc = ...".
+std::string GoText(const base::Status& status);
+
+}  // namespace grapevine::app

@@ -1,0 +1,104 @@
+#include "app/peer/go_source.h"
+
+#include <nlohmann/json.hpp>
+#include <sstream>
+#include <utility>
+
+#include "app/peer/go_tool.h"
+#include "app/peer/user_files.h"
+#include "base/ascii.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// Returns the packages that `go list -json` describes, the named one last.
+Result<std::vector<nlohmann::json>> ListGoPackages(const GoCall& call) {
+  const auto output = RunGo(call);
+  if (!output) return std::unexpected(output.error());
+  std::vector<nlohmann::json> packages;
+  std::istringstream stream(*output);
+  while (!(stream >> std::ws).eof()) stream >> packages.emplace_back();
+  if (packages.empty()) return Fail(ErrorCode::kNotFound, "'go list' finds no package '{}'", call.arguments.back());
+  return packages;
+}
+
+Result<ChaincodeSource> CollectGoModule(const std::string& folder) {
+  const auto listed = ListGoPackages({{"list", "-json", "."}, folder, {{"GO111MODULE", "on"}}});
+  if (!listed) return std::unexpected(listed.error());
+  const nlohmann::json& package = listed->back();
+  ChaincodeSource source{.path = package.at("ImportPath"), .files = {}};
+  const auto added = AddSourceFiles(
+      {package.at("Module").at("Dir").get<std::string>(), package.at("Dir").get<std::string>() + "/META-INF", "src/",
+       [](const std::string& name, bool is_folder) { return is_folder && name.starts_with('.'); }},
+      source.files);
+  if (!added) return std::unexpected(added.error());
+  return source;
+}
+
+Result<void> AddGoFiles(const nlohmann::json& package, PackedFiles& files) {
+  for (const char* kind : {"GoFiles", "CgoFiles", "CFiles", "HFiles", "SFiles", "IgnoredGoFiles", "EmbedFiles"}) {
+    for (const std::string& name : package.value(kind, std::vector<std::string>())) {
+      auto content = ReadUserFile(package.at("Dir").get<std::string>() + "/" + name);
+      if (!content) return std::unexpected(content.error());
+      files[fmt::format("src/{}/{}", package.at("ImportPath").get<std::string>(), name)] = std::move(*content);
+    }
+  }
+  return {};
+}
+
+// The imports are those for Linux on amd64 and on this machine's processor, since any of them may build the package.
+Result<ChaincodeSource> CollectGoPath(const std::string& path) {
+  ChaincodeSource source{.path = path, .files = {}};
+  std::string folder;
+  for (const char* processor : {"amd64", ""}) {
+    const auto listed =
+        ListGoPackages({{"list", "-deps", "-json", "--", path}, ".", {{"GOOS", "linux"}, {"GOARCH", processor}}});
+    if (!listed) return std::unexpected(listed.error());
+    for (const nlohmann::json& package : *listed) {
+      if (package.value("Goroot", false)) continue;
+      if (auto added = AddGoFiles(package, source.files); !added) return std::unexpected(added.error());
+    }
+    folder = listed->back().at("Dir");
+  }
+  const auto added = AddSourceFiles(
+      {folder, folder + "/META-INF", (std::filesystem::path("src") / path / "").lexically_normal(),
+       [](const std::string& name, bool is_folder) { return is_folder || name == "go.mod" || name == "go.sum"; }},
+      source.files);
+  if (!added) return std::unexpected(added.error());
+  return source;
+}
+
+Result<bool> IsInGoModule(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(path, error)) return false;
+  const auto file = RunGo({{"env", "GOMOD"}, path, {{"GO111MODULE", "on"}}});
+  if (!file) return std::unexpected(file.error());
+  return std::filesystem::is_regular_file(base::Trim(*file), error);
+}
+
+}  // namespace
+
+Result<ChaincodeSource> CollectGoSource(const std::string& path) try {
+  const auto is_module = IsInGoModule(path);
+  if (!is_module) return std::unexpected(is_module.error());
+  auto source = *is_module ? CollectGoModule(path) : CollectGoPath(path);
+  if (!source) return source;
+  // Folders have entries of their own, so that they belong to the user that builds.
+  PackedFiles folders;
+  for (const auto& [name, content] : source->files) {
+    for (std::size_t slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
+      folders.try_emplace(name.substr(0, slash + 1));
+    }
+  }
+  source->files.merge(folders);
+  return source;
+} catch (const nlohmann::json::exception& error) {
+  return Fail(ErrorCode::kInvalid, "the output of 'go list' cannot be read: {}", error.what());
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,57 @@
+#include "app/peer/user_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include "base/ascii.h"
+#include "base/handle.h"
+
+namespace grapevine::app {
+namespace {
+
+std::unexpected<base::Error> UserFileError(const char* action, const std::string& path, int cause = errno) {
+  return base::Fail(cause == ENOENT ? base::ErrorCode::kNotFound : base::ErrorCode::kIo, "{} {}: {}", action, path,
+                    base::ToLower(std::strerror(cause)));
+}
+
+}  // namespace
+
+base::Result<std::string> ReadUserFile(const std::string& path) {
+  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return UserFileError("open", path);
+  const base::Handle closing([file] { close(file); });
+  std::string content;
+  std::array<char, 64 << 10> part{};
+  while (const ssize_t size = read(file, part.data(), part.size())) {
+    if (size < 0) return UserFileError("read", path);
+    if (content.size() + static_cast<std::size_t>(size) > kMaxUserFileBytes) return UserFileError("read", path, EFBIG);
+    content.append(part.data(), static_cast<std::size_t>(size));
+  }
+  return content;
+}
+
+base::Result<void> WriteUserFile(const std::string& path, std::string_view content, mode_t mode) {
+  const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, mode);
+  if (file < 0) return UserFileError("open", path);
+  const base::Handle closing([file] { close(file); });
+  struct stat status{};
+  const bool is_regular = fstat(file, &status) == 0 && S_ISREG(status.st_mode);
+  const auto size = static_cast<off_t>(content.size());
+  if (is_regular && fallocate(file, FALLOC_FL_KEEP_SIZE, 0, size) != 0 && (errno == ENOSPC || errno == EDQUOT)) {
+    return UserFileError("write", path);
+  }
+  while (!content.empty()) {
+    const ssize_t written = write(file, content.data(), content.size());
+    if (written < 0) return UserFileError("write", path);
+    content.remove_prefix(static_cast<std::size_t>(written));
+  }
+  if (is_regular && ftruncate(file, size) != 0) return UserFileError("write", path);
+  return {};
+}
+
+}  // namespace grapevine::app
