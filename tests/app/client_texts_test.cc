@@ -29,6 +29,15 @@ TEST(PolicyText, IsReadInAnyCaseWithEitherQuote) {
             "OutOf(2,'A.admin',OR('B.client','C.orderer'),'D.peer')");
 }
 
+TEST(PolicyText, NumbersThePrincipalsOfInnerGatesFirstAsFabricDoes) {
+  const auto policy = ParsePolicyText("OR('A.peer', AND('B.peer', 'C.peer'), 'D.peer')");
+  ASSERT_TRUE(policy);
+  const auto& rules = policy->rule().n_out_of().rules();
+  EXPECT_EQ(std::tuple(rules[0].signed_by(), rules[1].n_out_of().rules(0).signed_by(), rules[2].signed_by()),
+            std::tuple(2, 0, 3));
+  EXPECT_EQ(PolicyText(*policy), "OR('A.peer',AND('B.peer','C.peer'),'D.peer')");
+}
+
 TEST(PolicyText, SaysWhereItStopsMakingSense) {
   EXPECT_THAT(ReadAndWritten(""), HasSubstr("AND, OR or OutOf at character 1"));
   EXPECT_THAT(ReadAndWritten("OR(A.peer)"), HasSubstr("AND, OR or OutOf at character 4"));

@@ -10,6 +10,7 @@
 #   GRAPEVINE   the program                                         (build/release/src/grapevine, build/src/grapevine)
 #   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
 #               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders;
+#               and command_line, alone, which starts the network anew for Fabric's `peer` and for Grapevine's;
 #               and development, which needs the ports of Fabric's test network, and a checkout of fabric-samples in FABRIC_SAMPLES;
 #               and docker, which needs root, podman and Fabric's images (cases/docker.sh)
 #   --soak      instead: load for that many minutes, every process restarted in turn

@@ -1,0 +1,30 @@
+// Command lines of `peer`, a word in each line, and the texts that its flags carry.
+#include <cstddef>
+#include <cstdint>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "app/peer/chaincode_input.h"
+#include "app/peer/command_help.h"
+#include "app/peer/go_format.h"
+#include "app/peer/peer_program.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace app = grapevine::app;
+  static const app::PeerCommand root = app::PeerCommandTree();
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  static_cast<void>(app::ParseChaincodeArguments(text));
+  static_cast<void>(app::ParseTransientMap(text));
+  protos::Response response;
+  response.set_payload(text);
+  app::GoText(response);
+  std::vector<std::string> words;
+  std::istringstream lines(text);
+  for (std::string word; std::getline(lines, word);) words.push_back(word);
+  if (const auto parsed = app::ParsedCommand::Parse(root, words)) {
+    static_cast<void>(parsed->CheckRequired());
+    app::PeerHelp(*parsed);
+  }
+  return 0;
+}

@@ -1,0 +1,125 @@
+// A chaincode with four functions of tests/interop's labcc, which needs no library of Fabric:
+//   put KEY VALUE, get KEY, putpvt COLLECTION KEY (with the transient field "value"), getpvt COLLECTION KEY
+#include <chrono>
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "peer/chaincode_shim.pb.h"
+#include "peer/endorser.pb.h"
+#include "peer/proposal.pb.h"
+#include "rpc/client.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/worker_pool.h"
+
+namespace grapevine {
+namespace {
+
+using protos::ChaincodeMessage;
+
+std::string TransientValue(const ChaincodeMessage& transaction) {
+  protos::SignedProposal signed_proposal;
+  protos::Proposal proposal;
+  protos::ChaincodeProposalPayload payload;
+  signed_proposal.ParseFromString(transaction.proposal());
+  proposal.ParseFromString(signed_proposal.proposal_bytes());
+  payload.ParseFromString(proposal.payload());
+  return (*payload.mutable_transientmap())["value"];
+}
+
+// Each function is one request to the peer, whose answer is the result.
+class StoreChaincode final : public base::StreamHandler {
+ public:
+  StoreChaincode(runtime::EventLoop& loop, base::Connection& peer, const char* name)
+      : loop_(loop), stream_(peer.Open("/protos.ChaincodeSupport/Register", {})) {
+    stream_->SetHandler(*this);
+    protos::ChaincodeID id;
+    id.set_name(name);
+    Send({}, ChaincodeMessage::REGISTER, id.SerializeAsString());
+    stream_->Read(1);
+  }
+
+  void OnMessage(base::Bytes bytes) override {
+    ChaincodeMessage message;
+    message.ParseFromString(bytes.ToString());
+    if (message.type() == ChaincodeMessage::TRANSACTION) Invoke(message);
+    if (message.type() == ChaincodeMessage::INIT) Complete(message, "", "");
+    if (message.type() == ChaincodeMessage::RESPONSE) Complete(message, message.payload(), "");
+    if (message.type() == ChaincodeMessage::ERROR) Complete(message, "", message.payload());
+    stream_->Read(1);
+  }
+  void OnSent(std::size_t /*count*/) override {}
+  void OnHalfClose() override {}
+  void OnEnd(const base::Status& /*status*/) override { loop_.Stop(); }
+
+ private:
+  void Invoke(const ChaincodeMessage& message) {
+    protos::ChaincodeInput input;
+    input.ParseFromString(message.payload());
+    const std::string function = input.args_size() > 0 ? input.args(0) : "";
+    const int needed = function == "get" ? 1 : 2;
+    if (input.args_size() <= needed) {
+      return Complete(message, "",
+                      fmt::format("{} needs {} arguments, got {}", function, needed, input.args_size() - 1));
+    }
+    const bool is_private = function.ends_with("pvt");
+    const std::string& key = input.args(is_private ? 2 : 1);
+    const std::string collection = is_private ? input.args(1) : "";
+    if (function.starts_with("get")) {
+      protos::GetState get;
+      get.set_key(key);
+      get.set_collection(collection);
+      return Send(message, ChaincodeMessage::GET_STATE, get.SerializeAsString());
+    }
+    protos::PutState put;
+    put.set_key(key);
+    put.set_collection(collection);
+    put.set_value(is_private ? TransientValue(message) : input.args(2));
+    Send(message, ChaincodeMessage::PUT_STATE, put.SerializeAsString());
+  }
+
+  void Complete(const ChaincodeMessage& cause, const std::string& result, const std::string& error) {
+    protos::Response response;
+    response.set_status(error.empty() ? 200 : 500);
+    response.set_payload(result);
+    response.set_message(error);
+    Send(cause, ChaincodeMessage::COMPLETED, response.SerializeAsString());
+  }
+
+  void Send(const ChaincodeMessage& cause, ChaincodeMessage::Type type, std::string payload) {
+    ChaincodeMessage message;
+    message.set_type(type);
+    message.set_payload(std::move(payload));
+    message.set_txid(cause.txid());
+    message.set_channel_id(cause.channel_id());
+    stream_->Send(base::Bytes(message.SerializeAsString()));
+  }
+
+  runtime::EventLoop& loop_;
+  std::unique_ptr<base::Stream> stream_;
+};
+
+int Serve(const char* address, const char* name) {
+  runtime::EventLoop loop;
+  runtime::WorkerPool workers(loop, 1);
+  rpc::GrpcTransport transport(loop, workers, {});
+  std::unique_ptr<base::Connection> peer;
+  std::unique_ptr<StoreChaincode> chaincode;
+  const base::Handle dial = transport.Dial(address, std::chrono::minutes(1), [&](auto connection) {
+    if (!connection) return loop.Stop();
+    peer = std::move(*connection);
+    chaincode = std::make_unique<StoreChaincode>(loop, *peer, name);
+  });
+  loop.Run();
+  return chaincode ? 0 : 1;
+}
+
+}  // namespace
+}  // namespace grapevine
+
+int main() {
+  const char* const address = std::getenv("CORE_PEER_ADDRESS");
+  const char* const name = std::getenv("CORE_CHAINCODE_ID_NAME");
+  return address == nullptr || name == nullptr ? 2 : grapevine::Serve(address, name);
+}
