@@ -15,7 +15,7 @@ work=$(mktemp -d)
 node=
 trap '[ -z "$node" ] || { kill "$node"; wait; }; rm -rf "$work"' EXIT
 cd "$work" || exit 1
-export LC_ALL=C FABRIC_LOGGING_SPEC=info CORE_PEER_TLS_ENABLED=true CORE_PEER_TLS_CLIENTAUTHREQUIRED=true CORE_PEER_CLIENT_CONNTIMEOUT=60s
+export LC_ALL=C FABRIC_LOGGING_SPEC=grpc=error:info CORE_PEER_TLS_ENABLED=true CORE_PEER_TLS_CLIENTAUTHREQUIRED=true CORE_PEER_CLIENT_CONNTIMEOUT=60s
 export GOFLAGS= GOPROXY=off GOTOOLCHAIN=local GOWORK=off GOCACHE=$work/go-cache GOPATH=$work/go
 
 as() { # as Org1|Org2|Orderer [USER]
@@ -31,15 +31,15 @@ both=(--peerAddresses "$PEER0_ORG1_ADDRESS" --tlsRootCertFiles "$PEER0_ORG1_CA" 
 wait=(--waitForEvent --waitForEventTimeout 5m)
 
 masked() {
-  sed -E -e 's/[0-9a-f]{64}/HASH/g; s#[A-Za-z0-9+/]{43}="#HASH"#g; s/(localhost|127\.0\.0\.1):[0-9]+/ADDRESS/g' \
-    -e 's/([Bb]lock: |"height":|"lastBlockInSnapshot":)([2-9]|[1-9][0-9]+)/\1N/'
+  sed -E -e 's/[0-9a-f]{64}/HASH/g; s#(Hash":")[A-Za-z0-9+/]{43}=#\1HASH#g; s/(localhost|127\.0\.0\.1):[0-9]+/ADDRESS/g' \
+    -e 's/([Bb]lock: |"height":|"lastBlockInSnapshot":)([2-9]|[1-9][0-9]+)/\1N/g'
 }
 typed() { # typed ARGUMENT...: the command without what only says where things are
   echo "\$ peer $*" | sed -E 's/ --(cafile|certfile|keyfile|tlsRootCertFiles?|connTimeout|snapshotpath)[ =][^ ]+| --clientauth//g' | masked
 }
-# Go's protobuf library varies its blanks and escapes between releases, and peers answer in any order.
+# Go's protobuf library varies its blanks and escapes between releases, and Fabric logs some things that no script reads.
 logged() {
-  sed -E -e 's/\x1b\[[0-9;]*m//g; /InitCmdFactory: Entry|Org specific endpoints|Deprecated global/d' -e 's/^[-0-9]+ [0-9:.]+ [^ ]+ [0-9a-f]{4} //' \
+  sed -E -e 's/\x1b\[[0-9;]*m//g; /InitCmdFactory: Entry|Org specific endpoints|Deprecated global|Ignoring hidden file/d' -e 's/^[-0-9]+ [0-9:.]+ [^ ]+ [0-9a-f]{4} //' \
     -e 's/(Installed remotely:).*/\1/; s/(Retrieved channel.*:) .*/\1/; s/^INFO .* -> (Retrieved channel)/\1/; s/  +/ /g; s/ $//; s/^/! /' err | masked
 }
 run() { # run ARGUMENT...: shows the standard output, the log and the exit status
@@ -90,7 +90,7 @@ syntax() {
   run channel list
   run -c mychannel channel --tls getinfo
   run channel getinfo -cnone -c=mychannel --tls=false
-  FABRIC_LOGGING_SPEC=channelCmd=warn:info run channel list
+  FABRIC_LOGGING_SPEC=grpc,channelCmd=error:info run channel list
   CORE_PEER_MSPCONFIGPATH=$(realpath --relative-to "$FABRIC_CFG_PATH" "$CORE_PEER_MSPCONFIGPATH") run channel list
   CORE_PEER_MSPCONFIGPATH=$work/none refused 'Cannot run peer because cannot init crypto' channel list
   CORE_PEER_TLS_SERVERHOSTOVERRIDE=another CORE_PEER_CLIENT_CONNTIMEOUT=1s refused 'endorser client failed to connect to' channel list
@@ -140,7 +140,7 @@ installing() {
   mkdir fetched
   run lifecycle chaincode getinstalledpackage --package-id "$id" --output-directory fetched
   check "the package comes back" cmp service.tgz "fetched/$id.tar.gz"
-  refused 'proposal failed with status: 404' lifecycle chaincode getinstalledpackage --package-id none:1
+  refused 'proposal failed with status: 500 - ' lifecycle chaincode getinstalledpackage --package-id none:1
 }
 
 defining() {
@@ -240,14 +240,14 @@ start_node() { # start_node FOLDER: a node with the first peer's identity, which
   cat > "$1/core.yaml" <<< "peer: {id: new, localMspId: Org1MSP, mspConfigPath: $own/msp, fileSystemPath: data, address: '127.0.0.1:0', listenAddress: '127.0.0.1:0',
     chaincodeListenAddress: '127.0.0.1:0', gossip: {orgLeader: false, useLeaderElection: false},
     tls: {enabled: true, cert: {file: $own/tls/server.crt}, key: {file: $own/tls/server.key}, rootcert: {file: $own/tls/ca.crt}}}"
-  env -i FABRIC_CFG_PATH="$work/$1" "$1/peer" node start --ready-fd 3 3> "$1/ready" 2> "$1/log" &
+  env -i FABRIC_CFG_PATH="$work/$1" "$1/peer" node start > "$1/ready" 2> "$1/log" &
   node=$!
-  read -r _ < "$1/ready" || { cat "$1/log"; exit 1; }
-  CORE_PEER_ADDRESS=$(env -i FABRIC_CFG_PATH="$work/$1" "$1/peer" node status --json | sed -n 's/^  "address": "\(.*\)",\?$/\1/p')
+  exec 3< "$1/ready"
+  IFS=' ,' read -r _ _ _ _ _ _ CORE_PEER_ADDRESS _ <&3 || { cat "$1/log"; exit 1; }
   export CORE_PEER_TLS_SERVERHOSTOVERRIDE=peer0.org1.example.com
 }
 stop_node() { kill "$node" && wait "$node"; node=; }
-has_snapshot() { snapshot=$(compgen -G "$SNAPSHOTS/completed/mychannel/*"); }
+has_snapshot() { snapshot=$(compgen -G "$SNAPSHOTS/completed/mychannel/*[0-9]"); }
 has_joined() { quietly channel joinbysnapshotstatus | grep -q '^No'; }
 joining() {
   local request=(-c mychannel --tlsRootCertFile "$PEER0_ORG1_CA") snapshot

@@ -18,7 +18,7 @@ Result<rpc::TlsClientConfig> LoadTls(const DialSettings& settings) {
   if (!root) return std::unexpected(root.error());
   const auto trust = rpc::TlsTrust::FromPem({*root});
   if (!trust) return base::Wrap(trust.error(), "the TLS root certificate '{}'", settings.root_file);
-  Result<std::shared_ptr<const rpc::TlsIdentity>> identity;
+  Result<std::shared_ptr<const rpc::TlsIdentity>> identity = settings.identity;
   if (!settings.certificate_file.empty()) {
     const auto certificate = runtime::ReadFile(settings.certificate_file, "the TLS client certificate");
     if (!certificate) return std::unexpected(certificate.error());

@@ -18,8 +18,10 @@ struct DialSettings {
   // TLS is on if one of these two names the server's authorities.
   std::string root_file{};
   std::string root_pem{};
-  std::string certificate_file{};  // empty: the client shows none
+  // The client shows the certificate of these files, or else `identity`, or else none.
+  std::string certificate_file{};
   std::string key_file{};
+  std::shared_ptr<const rpc::TlsIdentity> identity{};
   std::string server_name{};    // empty: the host of the address
   base::Duration time_shift{};  // the server's certificate must have been valid this long ago
   base::Duration timeout = std::chrono::seconds(5);

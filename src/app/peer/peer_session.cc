@@ -15,28 +15,6 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-namespace {
-
-Result<msp::LocalMsp> LoadClientMsp(const config::Configuration& configuration, base::WallTime now) {
-  if (configuration.organization.empty()) {
-    return Fail(ErrorCode::kInvalid, "the local MSP must have an ID: set CORE_PEER_LOCALMSPID");
-  }
-  std::vector<runtime::UnreadFile> unread;
-  auto folder = runtime::ReadMspFolder(configuration.msp_folder, &unread);
-  if (!folder) return base::Wrap(folder.error(), "cannot init crypto: CORE_PEER_MSPCONFIGPATH");
-  if (!configuration.key_store_folder.empty()) {
-    auto keys = runtime::ReadTextFiles(configuration.key_store_folder, unread);
-    if (!keys) return base::Wrap(keys.error(), "peer.BCCSP.SW.FileKeyStore.KeyStore");
-    (*folder)["keystore"] = std::move(*keys);
-  }
-  auto local = msp::LoadLocalMsp(*folder, configuration.organization, runtime::kLocalMspVersion, now);
-  if (local) return local;
-  return Fail(local.error().code, "error when setting up MSP from directory {}: {}{}", configuration.msp_folder,
-              local.error().message, unread.empty() ? "" : "; " + unread.front().reason);
-}
-
-}  // namespace
-
 std::vector<PeerFlag> OrdererFlags() {
   return {
       {"orderer", 'o', FlagKind::kString, "host:port of the orderer; transactions go to several, with commas"},
@@ -65,6 +43,10 @@ Result<void> PeerSession::LoadUser() {
   if (!loaded) return std::unexpected(loaded.error());
   configuration_path_ = loaded->path;
   configuration_ = std::move(loaded->reading.configuration);
+  if (config::TlsConfig& tls = configuration_.tls; tls.client_cert_file.empty()) {  // as a node does
+    tls.client_cert_file = tls.cert_file;
+    tls.client_key_file = tls.key_file;
+  }
   const auto text = runtime::ReadFile(loaded->path, "the configuration");
   auto values = text ? config::ReadCoreYaml(*text) : std::unexpected(text.error());
   if (!values) return std::unexpected(values.error());
@@ -74,8 +56,8 @@ Result<void> PeerSession::LoadUser() {
     return Fail(ErrorCode::kInvalid, "peer.localMspType is '{}', but only users with certificates (bccsp) can sign",
                 type);
   }
-  auto local = LoadClientMsp(configuration_, loop_.WallNow());
-  if (!local) return std::unexpected(local.error());
+  auto local = runtime::LoadLocalMsp(configuration_, loop_.WallNow());
+  if (!local) return base::Wrap(local.error(), "cannot init crypto with '{}'", configuration_.msp_folder);
   user_.emplace(std::move(*local));
   return {};
 }
@@ -111,8 +93,9 @@ Result<std::unique_ptr<ClientConnection>> PeerSession::DialPeer(const PeerTarget
   settings.server_name = Setting("peer.tls.serverhostoverride");
   settings.time_shift = base::ParseDuration(Setting("peer.tls.handshakeTimeShift")).value_or(base::Duration::zero());
   if (tls.client_auth_required) {
-    settings.certificate_file = tls.client_cert_file.empty() ? tls.cert_file : tls.client_cert_file;
-    settings.key_file = tls.client_key_file.empty() ? tls.key_file : tls.client_key_file;
+    auto identity = runtime::LoadClientTlsIdentity(configuration_);
+    if (!identity) return std::unexpected(identity.error());
+    settings.identity = std::move(*identity);
   }
   return Dial(std::move(settings), role);
 }
