@@ -29,8 +29,8 @@ class Node {
   }
 
   async connect(tlsRoot) {
-    const port = (await this.says(/ at \S+:(\d+), channels mychannel/))[1];
-    this.clients.push(new peer.EndorserClient(`localhost:${port}`, grpc.credentials.createSsl(tlsRoot)));
+    this.port = (await this.says(/ at \S+:(\d+), channels mychannel/))[1];
+    this.clients.push(new peer.EndorserClient(`localhost:${this.port}`, grpc.credentials.createSsl(tlsRoot)));
   }
 
   endorse(proposal) {
@@ -99,6 +99,14 @@ test('a node endorses the same with a token as with files, and again after the t
   const withToken = new Node(t, config, variables);
   await withToken.connect(tlsRoot);
   assert.deepEqual(await endorseAll(withToken), expected);
+
+  // The command line signs with the token too, and shows a TLS certificate whose key is in it.
+  const asPeer = (more) => grapevine(['channel', 'getinfo', '-c', 'mychannel'], { argv0: 'peer',
+    env: { ...variables, FABRIC_CFG_PATH: config, CORE_PEER_ADDRESS: `localhost:${withToken.port}`, CORE_PEER_TLS_CLIENTAUTHREQUIRED: 'true',
+      CORE_PEER_TLS_CLIENTCERT_FILE: path.join(own, 'tls/server.crt'), ...more } });
+  const queried = asPeer({});
+  assert.match(queried.stdout, /Blockchain info: /, queried.output);
+  assert.match(asPeer({ CORE_PEER_BCCSP_PKCS11_LABEL: 'Other' }).stderr, /no token with the label 'Other'/);
 
   fs.renameSync(path.join(folder, 'tokens'), path.join(folder, 'away'));
   fs.mkdirSync(path.join(folder, 'tokens'));
