@@ -54,6 +54,17 @@ rpc::SessionLimits OrdererLimitsOf(const config::Configuration& configuration) {
   return limits;
 }
 
+// The start of a container is mostly waiting for Docker, so the next one need not wait for its end. Processes that
+// builders start keep their turns.
+chaincode::ChaincodeConfig LaunchingOf(const config::Configuration& configuration) {
+  constexpr base::Duration kContainerTurn = std::chrono::milliseconds(100);
+  chaincode::ChaincodeConfig launching = node::ToChaincodeSupportConfig(configuration).chaincodes;
+  if (!configuration.docker.endpoint.empty() && ChaincodeListenAddress(configuration).empty()) {
+    launching.launch_turn = kContainerTurn;
+  }
+  return launching;
+}
+
 // What cannot be used was told when it was read.
 rpc::ProxyRules ProxiesOf(const config::Configuration& configuration) {
   return rpc::ProxyRules::Parse(configuration.proxy.https_proxy, configuration.proxy.no_proxy)
@@ -276,7 +287,7 @@ Result<void> Peer::Start() {
   chaincodes_.reset();
   if (auto started = chaincode_host_->Start(); !started) return started;
   chaincodes_ = std::make_unique<chaincode::Chaincodes>(MakeEnvironment(), chaincode_host_->launcher(),
-                                                        node::ToChaincodeSupportConfig(configuration_).chaincodes);
+                                                        LaunchingOf(configuration_));
   return StartNode();
 }
 

@@ -3,8 +3,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
+#include <ranges>
+#include <sstream>
 
 #include "base/base64.h"
 #include "chaincode/archives.h"
@@ -261,6 +265,25 @@ TEST_F(DockerTest, AnImageThatWasRemovedIsBuiltAgainAtTheLaunch) {
   Start();
   StartContainer();
   EXPECT_THAT(docker_.Requests("POST /build"), SizeIs(2));
+}
+
+TEST_F(DockerTest, LostImagesAreCompiledFourAtATime) {
+  Start();
+  std::vector<std::string> ids;
+  for (const char* label : {"a", "b", "c", "d", "e"}) ids.push_back(Install(PackageForDocker("golang", label)));
+  ASSERT_TRUE(NoContainerIsLeft());
+  docker_.images = {kGoBuilderImage, kGoRuntimeImage};
+  docker_.build_status.reset();
+  std::vector<base::Handle> launches;
+  for (const std::string& id : ids) launches.push_back(host_->launcher().Launch(id, [](const auto& /*stream*/) {}));
+  ASSERT_TRUE(Asked("GET /images/hyperledger/fabric-baseos", 10));
+  ASSERT_TRUE(Until([&] {
+    return std::ranges::count(docker_.containers | std::views::values, true, &MockDocker::Container::is_started) >= 4;
+  }));
+  EXPECT_THAT(log_.With("Docker builds"), SizeIs(5 + 4));
+  docker_.containers.begin()->second.exit_status = 1;
+  docker_.Resume();
+  EXPECT_TRUE(Until([&] { return log_.With("Docker builds").size() == 5 + 5; }));
 }
 
 TEST_F(DockerTest, TheBaseImagesAreThoseOfAReleaseThatDockerHasOrElseArePulled) {

@@ -15,6 +15,8 @@ using chaincode::Package;
 
 namespace {
 
+// If all images are lost, their builds must not slow each other down until each runs out of time.
+constexpr std::size_t kParallelCompilations = 4;
 constexpr base::Duration kDockerPingInterval = std::chrono::seconds(2);
 constexpr base::Duration kDockerPingPatience = std::chrono::seconds(30);
 // A stopping peer waits no longer for Docker. Containers that stay are replaced at the next start.
@@ -48,7 +50,8 @@ DockerChaincodes::DockerChaincodes(const base::Environment& environment, base::I
       configuration_(std::move(configuration)),
       open_port_(std::move(open_port)),
       client_(loop, resolvers, configuration_.docker),
-      containers_(environment_, client_) {}
+      containers_(environment_, client_),
+      compilers_(loop, kParallelCompilations) {}
 
 base::Handle DockerChaincodes::Build(std::shared_ptr<const Package> package, chaincode::Built built) {
   const std::string id = package->id;
@@ -63,9 +66,9 @@ base::Handle DockerChaincodes::Build(std::shared_ptr<const Package> package, cha
   static_cast<void>(CheckHealth());
   Building& building = buildings_[id];
   if (building.build == nullptr) {
-    building.build = std::make_unique<ImageBuild>(ImageBuildParts{environment_, configuration_, client_, containers_},
-                                                  std::move(package), *language, std::move(*image),
-                                                  [this, id](const Result<void>& result) { Built(id, result); });
+    building.build = std::make_unique<ImageBuild>(
+        ImageBuildParts{environment_, configuration_, client_, containers_, compilers_}, std::move(package), *language,
+        std::move(*image), [this, id](const Result<void>& result) { Built(id, result); });
   }
   building.waiting.emplace(next_waiter_, std::move(built));
   return base::Handle(lifetime_.Guard([this, id, number = next_waiter_++] {

@@ -73,6 +73,7 @@ class DockerChaincodes {
   const OpenPort open_port_;
   DockerClient client_;
   Containers containers_;
+  services::Turns compilers_;
   std::map<std::string, Building> buildings_;  // by package id
   std::uint64_t next_waiter_ = 0;
   bool is_stopped_ = false;

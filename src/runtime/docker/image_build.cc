@@ -52,9 +52,10 @@ void ImageBuild::Inspect(const std::string& image, std::move_only_function<void(
 }
 
 void ImageBuild::ChooseImages(std::size_t index) {
-  const auto provide_runtime = [this] {
+  const auto compile = [this] { turn_ = parts_.compilers.Take([this] { Compile(); }); };
+  const auto provide_runtime = [this, compile] {
     Inspect(images_->runtime.name,
-            [this](bool is_there) { is_there ? Compile() : Pull(images_->runtime, [this] { Compile(); }); });
+            [this, compile](bool is_there) { is_there ? compile() : Pull(images_->runtime, compile); });
   };
   if (index == choices_.size()) {
     images_ = &choices_.front();
@@ -92,8 +93,8 @@ void ImageBuild::Compile() {
        .settings = BuilderSettings(parts_.configuration, language_, *images_, package_->metadata.path),
        .archive = base::Bytes(package_->code),
        .folder = "/chaincode/input"},
-      [this, is_due = parts_.environment.executor.Now() + limit](const Result<int>& status) {
-        if (parts_.environment.executor.Now() >= is_due) return;  // the timer ends the build
+      [this, deadline = parts_.environment.executor.Now() + limit](const Result<int>& status) {
+        if (parts_.environment.executor.Now() >= deadline) return;  // the timer ends the build
         if (!status) return End(std::unexpected(status.error()));
         *status == 0 ? Download() : FailWithOutput(fmt::format("Error returned from build: {}", *status));
       });

@@ -12,6 +12,7 @@
 #include "runtime/docker/containers.h"
 #include "runtime/docker/docker_client.h"
 #include "runtime/docker/docker_plans.h"
+#include "services/turns.h"
 
 namespace grapevine::runtime {
 
@@ -21,6 +22,7 @@ struct ImageBuildParts {
   const config::Configuration& configuration;
   DockerClient& client;
   Containers& containers;
+  services::Turns& compilers;  // a build has a turn from its compilation to its end
 };
 
 // Looks whether Docker has the image. If not, it pulls the base images that are missing, compiles the package in a
@@ -59,6 +61,7 @@ class ImageBuild {
   base::SteadyTime since_;
   std::vector<std::string> output_;  // pieces of the archive with what was compiled
   std::size_t output_bytes_ = 0;
+  base::Handle turn_;
   base::Handle container_;
   base::Handle step_;
   base::Handle timer_;
