@@ -107,7 +107,7 @@ std::string FillImageName(std::string name, const std::string& release) {
 
 // Returns the level as Fabric's logger spells it; unknown ones count as info.
 std::string ChaincodeLogLevel(const std::string& text) {
-  const std::string level = base::ToLower(text);
+  std::string level = base::ToLower(text);
   for (const char* known : {"debug", "warn", "error", "dpanic", "panic", "fatal"}) {
     if (level == known) return level;
   }
