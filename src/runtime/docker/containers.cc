@@ -80,7 +80,7 @@ class Containers::Slot {
     if (phase_ == Phase::kCreating || phase_ == Phase::kRemoving) return;
     phase_ = Phase::kRemoving;
     output_.Reset();
-    // Without this call, podman would give the container ten seconds to end.
+    // Podman would give a container that still runs ten seconds before it removes it.
     Call("POST", "/stop?t=0", [this](const Result<std::string>& stopped) {
       if (!stopped && stopped.error().code != ErrorCode::kInvalid) return Removed(stopped);
       Call("DELETE", "?force=1&v=1", [this](const Result<std::string>& removed) { Removed(removed); });

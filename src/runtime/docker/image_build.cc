@@ -70,7 +70,7 @@ void ImageBuild::ChooseImages(std::size_t index) {
 
 void ImageBuild::Pull(const BaseImage& image, base::Task pulled) {
   parts_.environment.log.Info("Docker pulls {}", image.name);
-  // Without a tag, Docker would pull all of them.
+  // Docker would pull all tags of a name that has none.
   const bool has_tag = image.name.find(':', image.name.rfind('/') + 1) != std::string::npos;
   CallWithProgress(
       {.method = "POST",
