@@ -166,7 +166,8 @@ defining() {
   refused 'transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)' lifecycle chaincode commit "${orderer[@]}" "${terms[@]}" "${wait[@]}"
   as Org2
   eventually is_level
-  run lifecycle chaincode approveformyorg "${orderer_tls[@]}" "${terms[@]}" "${wait[@]}"
+  # Without -o the orderer is found in the channel's configuration, but not by Fabric 2 if only organisations name it.
+  run lifecycle chaincode approveformyorg ${FABRIC_2:+-o "$ORDERER_ADDRESS"} "${orderer_tls[@]}" "${terms[@]}" "${wait[@]}"
   run lifecycle chaincode queryapproved -C mychannel -n second -O json
   as Org1
   eventually is_level

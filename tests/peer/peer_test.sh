@@ -12,5 +12,5 @@ GRAPEVINE=$(realpath "$1")
 ln -s "$GRAPEVINE" "$work/peer"
 [ $# = 3 ] || export FABRIC_CFG_PATH=$work/network/grapevine-dev/nodes/peer0.org1.example.com
 TMPDIR=$work timeout 500 "$GRAPEVINE" dev --port 0 --folder "$work/network" --chaincode "labcc=$(realpath "$2")" --policy "OR('Org1MSP.peer','Org2MSP.peer')" \
-  --run "'$here/token.sh' '$work' >&2 && '$here/commands.sh'" > "$work/transcript.txt" 2> "$work/dev.log" || { tail -n 20 "$work/transcript.txt" "$work/dev.log"; exit 1; }
+  --run "'$here/commands.sh'" > "$work/transcript.txt" 2> "$work/dev.log" || { tail -n 20 "$work/transcript.txt" "$work/dev.log"; exit 1; }
 if [ $# = 3 ]; then cp "$work/transcript.txt" "$expected"; else diff -u "$expected" "$work/transcript.txt"; fi

@@ -56,7 +56,7 @@ Result<std::string> FetchBlock(PeerSession& session, ClientConnection& source, c
     const auto block = msp::ParseBlock(fields.field().bytes);
     if (!block) return base::Wrap(block.error(), "can't read the block");
     session.log().Info("cli.common", "readBlock", fmt::format("Received block: {}", block->header.number));
-    (void)stream.Next(limit);  // the closing status; a server logs a client that leaves before it
+    stream.Close();
     return std::string(fields.field().bytes);
   }
   orderer::DeliverResponse response;

@@ -1,5 +1,6 @@
 #include "app/peer/client_stream.h"
 
+#include <chrono>
 #include <utility>
 
 #include "app/peer/go_format.h"
@@ -24,6 +25,13 @@ base::Result<std::string> ClientStream::Next(base::Duration limit) {
   if (!message_) return base::Fail(base::ErrorCode::kUnavailable, "{}", end_->ok() ? "EOF" : GoText(*end_));
   if (!end_) stream_->Read(1);
   return *std::exchange(message_, std::nullopt);
+}
+
+void ClientStream::Close() {
+  constexpr base::Duration kPatience = std::chrono::seconds(1);
+  if (!end_) stream_->HalfClose();
+  while (Next(kPatience)) {
+  }
 }
 
 }  // namespace grapevine::app

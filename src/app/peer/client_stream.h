@@ -21,6 +21,8 @@ class ClientStream final : private base::StreamHandler {
   base::Result<void> Flush(base::Duration limit);
   // Returns the next answer. kTimeout: `limit` has passed; kUnavailable: the stream is over.
   base::Result<std::string> Next(base::Duration limit);
+  // Ends the stream in good order, so that the server logs no warning. Further answers are dropped.
+  void Close();
 
  private:
   void OnMessage(base::Bytes message) override { message_ = message.ToString(); }

@@ -92,6 +92,7 @@ Result<void> Orderers::Broadcast(const std::string& envelope) const {
   Result<void> outcome = Fail(ErrorCode::kInternal, "there is no orderer");
   for (ClientStream& stream : streams) {
     Result<void> acknowledged = ReadAcknowledgement(stream);
+    stream.Close();
     if (!outcome) outcome = std::move(acknowledged);
   }
   return outcome;
