@@ -14,7 +14,7 @@ class Orderers {
  public:
   // Connects to all that --orderer names.
   static base::Result<Orderers> Connect(PeerSession& session);
-  // Without --orderer, the first peer tells one from the channel's configuration, which `logger` logs.
+  // Asks the first peer for an orderer of the channel if --orderer is empty, and tells `logger` which one it is.
   static base::Result<Orderers> Connect(PeerSession& session, const Endorsers& endorsers, std::string_view logger);
 
   // Sends a serialised common.Envelope to all, and succeeds if one accepts it.
