@@ -36,7 +36,7 @@ class PrivateSetSink {
   // Waits, for a bounded time, for the private data of the blocks below `height` that is on its way to this peer.
   // Returns nothing if there is none, and `done` does not run then. Otherwise it runs as for Distribute.
   virtual std::optional<base::Handle> AwaitCommitted(const std::string& /*channel*/, std::uint64_t /*height*/,
-                                                     std::function<void()> /*done*/) {
+                                                     std::function<void()> /*done*/) {  // NOLINT(performance-*)
     return std::nullopt;
   }
 };
