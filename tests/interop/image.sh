@@ -14,7 +14,7 @@ mkdir "$work/bin"
 ln -s "$FABRIC_BIN"/{cryptogen,configtxgen,configtxlator,osnadmin} "$work/bin"
 cd "$work/test-network"
 trap 'status=$?; [ $status = 0 ] || { tail -n 20 "$work/log"; for org in 1 2; do docker logs --tail 20 peer0.org$org.example.com; done; }
-  ./network.sh down > /dev/null 2>&1; rm -rf "$work"' EXIT
+  ./network.sh down > /dev/null 2>&1 || true; rm -rf "$work"' EXIT
 container=$(docker create "$image")
 docker cp "$container:/usr/local/bin/grapevine" "$work/bin/peer"
 docker rm "$container" > /dev/null
@@ -25,9 +25,9 @@ files=(compose/compose-test-net.yaml compose/docker/docker-compose-test-net.yaml
 use() { # use IMAGE ORGANISATION
   sed -i "/container_name: peer0.org$2.example.com/{n;s|image: .*|image: $1|}" "${files[@]}"
 }
-change() { # change IMAGE ORGANISATION
+change() { # change IMAGE ORGANISATION ; 10 s to stop are Docker's default, and podman 4.3 would give none
   use "$@"
-  DOCKER_SOCK=${DOCKER_HOST#unix://} "${compose[@]}" -f "${files[0]}" -f "${files[1]}" up -d --no-deps "peer0.org$2.example.com"
+  DOCKER_SOCK=${DOCKER_HOST#unix://} "${compose[@]}" -f "${files[0]}" -f "${files[1]}" up -d --timeout 10 --no-deps "peer0.org$2.example.com"
 }
 check() { # check WHAT COMMAND...
   local what=$1 since=$SECONDS
