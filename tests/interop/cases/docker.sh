@@ -1,13 +1,14 @@
 # Chaincodes that Docker builds, with podman as the daemon on a socket of the case's own. One peer is a Fabric peer and a node
-# by turns. It needs root, podman with Fabric's images or stand-ins (docker/stand_ins.sh), and a checkout of Fabric 3 in FABRIC_SOURCE.
+# by turns. It needs root, podman with the images fabric-ccenv, -baseos and -nodeenv, and in GO_CHAINCODE a copy of docker/go that is the
+# module example.com/values, with its dependencies vendored.
 
 SUBJECT=peer2.org1 PREFIX=lab-peer2.org1.example.com
 CHAINCODES="go1 js1 go2 js2 go3 go4 go5 go6 go7 go8"
 export CONTAINERS_CONF=${CONTAINERS_CONF:-$ROOM/docker/containers.conf}
 
 case_docker() {
-  if ! podman image exists hyperledger/fabric-ccenv:3.1 2> /dev/null || [ ! -d "${FABRIC_SOURCE:-}" ]; then
-    row docker "" "not checked" "needs podman with Fabric's images, and FABRIC_SOURCE"
+  if ! podman image exists hyperledger/fabric-ccenv:3.1 2> /dev/null || [ ! -d "${GO_CHAINCODE:-}" ]; then
+    row docker "" "not checked" "needs podman with Fabric's images, and GO_CHAINCODE"
     return
   fi
   make_packages && start_daemon && define_all || { echo docker >> "$WORK/failed"; return; }
@@ -47,8 +48,8 @@ make_package() { # make_package LABEL TYPE FOLDER
 }
 make_packages() {
   local name
-  mkdir -p "$WORK"/{js,broken/src,javaenv}
-  "$ROOM/docker/stand_ins.sh" chaincode "$WORK/go/src" && cp -r "$ROOM/docker/node" "$WORK/js/src" || return
+  mkdir -p "$WORK"/{go,js,broken/src,javaenv}
+  cp -r "$GO_CHAINCODE" "$WORK/go/src" && cp -r "$ROOM/docker/node" "$WORK/js/src" || return
   echo 'module example.com/values' > "$WORK/broken/src/go.mod"
   echo 'package main; func main() { 1 + }' > "$WORK/broken/src/main.go"
   for name in $CHAINCODES; do case $name in go*) make_package "$name" golang go ;; *) make_package "$name" node js ;; esac; done
