@@ -28,7 +28,7 @@ std::string OutcomeOfPeer(std::vector<std::string> words) {
 
 TEST(PeerProgram, ShowsBothVersions) {
   EXPECT_THAT(OutcomeOfPeer({"version"}),
-              testing::AllOf(HasSubstr("0:peer:\n Version: v3."), HasSubstr("Grapevine 7.8.9")));
+              ::testing::AllOf(HasSubstr("0:peer:\n Version: v3."), HasSubstr("Grapevine 7.8.9")));
 }
 
 TEST(PeerProgram, RefusesTheOldLifecycleWhateverItsFlags) {
@@ -66,7 +66,7 @@ TEST(PeerInput, KeepsEmptyArgumentsAndShowsNoPrivateText) {
   EXPECT_THAT(*ParseChaincodeArguments(R"({"ARGS":["",null,"a\u0000b"],"function":""})"),
               ElementsAre("", "", std::string("a\0b", 3)));
   EXPECT_EQ(ParseTransientMap(R"({"a":"c2Vj\ncmV0"})")->at("a"), "secret");
-  EXPECT_THAT(ParseTransientMap(R"({"a":"secret)").error().message, testing::Not(HasSubstr("secret")));
+  EXPECT_THAT(ParseTransientMap(R"({"a":"secret)").error().message, ::testing::Not(HasSubstr("secret")));
 }
 
 TEST(PeerOutput, EscapesAsGoDoes) {
