@@ -75,6 +75,7 @@ const std::vector<Row> kRows = {
     {'i', 'Z', "ledger.state.totalQueryLimit", "10000"},
     {'b', 'R', "grapevine.discovery.alwaysListed", "false"},
     {'b', 'R', "grapevine.operations.trustAllHosts", "false"},
+    {'b', 'R', "grapevine.sharedDataFolder", "false"},
     {'b', 'S', "peer.discovery.enabled", "true"},
     {'b', 'R', "peer.discovery.orgMembersAllowedAccess", "false"},
     {'b', 'S', "grapevine.validation.enabled", "true"},
