@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <mutex>
 #include <thread>
 #include <vector>
 
@@ -71,6 +72,14 @@ class RocksDbIndexTest : public ::testing::Test {
   bool TryToPut(const std::string& key) {
     base::IndexBatch batch;
     batch.Put(key, LargeValueOf(key));
+#ifdef __has_feature
+#if __has_feature(thread_sanitizer)
+    // RocksDB hands a batch to another writer by atomics that ThreadSanitizer does not see. The report then has no
+    // frame of RocksDB, so tsan.supp does not match it.
+    static std::mutex one_writer;
+    const std::scoped_lock lock(one_writer);
+#endif
+#endif
     return index_->Write(batch, true).has_value();
   }
   bool IsInAFile(const std::string& text) const {
