@@ -71,18 +71,34 @@ TEST_F(SnapshotCommandTest, MakesWhatFabricsPeersMake) {
 TEST_F(SnapshotCommandTest, KeepsNoRequestedSnapshotFromBeingMade) {
   Follow("state");
   runtime::PosixFileSystem files;
+  const fs::path temp = world_.folder / "peer/snapshots/temp/mychannel";
   const fs::path completed = world_.folder / "peer/snapshots/completed/mychannel";
-  auto draft = runtime::FolderDraft::Make(files, completed / runtime::kDraftEnd).value();
+  auto draft = runtime::FolderDraft::Make(files, temp / runtime::kDraftEnd).value();
   runtime::SnapshotStore store(files, peer_->configuration());
-  fs::create_directory(completed / "requested_unfinished");
-  std::ofstream(completed / "requested_unfinished/public_state.data") << "left by a crash";
+  fs::create_directories(completed / "_unfinished");  // earlier releases have their drafts there
+  for (const fs::path& place : {temp, completed}) {
+    fs::create_directory(place / "requested_unfinished");
+    std::ofstream(place / "requested_unfinished/public_state.data") << "left by a crash";
+  }
   ASSERT_TRUE(store.ReadRequests("mychannel"));
-  EXPECT_FALSE(fs::exists(completed / "requested_unfinished"));
+  EXPECT_FALSE(fs::exists(temp / "requested_unfinished"));
+  EXPECT_TRUE(fs::is_empty(completed));
   EXPECT_TRUE(fs::exists(draft->path())) << "somebody works on it";
   const auto moment = peer_->node()->FindChannel("mychannel")->follower()->blocks().AtOneMoment();
   const auto made = store.Make("mychannel", *moment);
   EXPECT_TRUE(made) << made.error().message;
   EXPECT_TRUE(fs::exists(completed / "45/public_state.data"));
+}
+
+// Operators' scripts take whatever appears below `completed`.
+TEST_F(SnapshotCommandTest, WritesNothingBelowCompletedBeforeItIsComplete) {
+  Follow("state");
+  runtime::PosixFileSystem files;
+  runtime::SnapshotStore store(files, peer_->configuration());
+  store.Stop();
+  EXPECT_FALSE(store.Make("mychannel", *peer_->node()->FindChannel("mychannel")->follower()->blocks().AtOneMoment()));
+  EXPECT_TRUE(fs::exists(world_.folder / "peer/snapshots/temp"));
+  EXPECT_FALSE(fs::exists(world_.folder / "peer/snapshots/completed"));
 }
 
 TEST_F(SnapshotCommandTest, JoinsByFabricsSnapshot) {

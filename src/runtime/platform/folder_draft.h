@@ -21,8 +21,8 @@ class FolderDraft {
   FolderDraft& operator=(const FolderDraft&) = delete;
 
   const std::string& path() const { return path_; }
-  // Gives it its name in the same folder, durably; the files in it are durable already. kInvalid if there is something
-  // of that name, other than an empty folder.
+  // Gives it its name in the same file system, durably; the files in it are durable already. kInvalid if there is
+  // something of that name, other than an empty folder.
   base::Result<void> Finish(const std::string& target);
 
  private:

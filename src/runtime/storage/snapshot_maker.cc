@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <filesystem>
 #include <string_view>
 #include <utility>
 
@@ -24,8 +25,9 @@ namespace {
 
 constexpr char kRequestedDraft[] = "requested";
 
-std::string DraftFolder(const std::string& root, const std::string& channel, const std::string& draft) {
-  return fmt::format("{}/completed/{}/{}{}", root, channel, draft, kDraftEnd);
+std::string DraftFolder(const std::string& root, const std::string& channel, const std::string& draft,
+                        const char* place = "temp") {
+  return fmt::format("{}/{}/{}/{}{}", root, place, channel, draft, kDraftEnd);
 }
 
 std::string CompletedFolder(const std::string& root, const std::string& channel, std::uint64_t last_block) {
@@ -50,7 +52,9 @@ Result<MadeSnapshot> MakeSnapshot(const follower::JudgedBlocks& blocks, const Sn
   auto info = follower::WriteSnapshot(files, (*draft)->path(), order.channel, order.database, blocks, stop);
   if (!info) return base::Wrap(info.error(), "no snapshot is made");
   std::string folder = target(info->last_block);
-  if (auto finished = (*draft)->Finish(folder); !finished) return base::Wrap(finished.error(), "no snapshot is made");
+  auto finished = files.MakeFolder(std::filesystem::path(folder).parent_path());
+  if (finished) finished = (*draft)->Finish(folder);
+  if (!finished) return base::Wrap(finished.error(), "no snapshot is made");
   return MadeSnapshot{.folder = std::move(folder), .info = std::move(*info)};
 }
 
@@ -61,10 +65,12 @@ SnapshotStore::SnapshotStore(base::FileSystem& files, const config::Configuratio
       database_(node::ToChannelPeerConfig(configuration).follower.database) {}
 
 void SnapshotStore::RemoveDrafts(const std::string& channel) {
-  for (const char* draft : {"", kRequestedDraft}) {
-    const std::string folder = DraftFolder(root_, channel, draft);
-    // Making a draft and dropping it removes the old one, unless it is in use.
-    if (IsTaken(folder)) static_cast<void>(FolderDraft::Make(files_, folder));
+  for (const char* place : {"temp", "completed"}) {  // earlier releases have their drafts in the latter
+    for (const char* draft : {"", kRequestedDraft}) {
+      const std::string folder = DraftFolder(root_, channel, draft, place);
+      // Making a draft and dropping it removes the old one, unless it is in use.
+      if (files_.List(folder)) static_cast<void>(FolderDraft::Make(files_, folder));
+    }
   }
 }
 
