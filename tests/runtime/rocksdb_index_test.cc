@@ -267,6 +267,20 @@ TEST_F(RocksDbIndexTest, AFullDiskRefusesWritesAndLosesNothing) {
   for (const std::string& key : kept) EXPECT_TRUE(index_->Get(key) == LargeValueOf(key)) << key;
 }
 
+TEST_F(RocksDbIndexTest, AReadWithinAScanFailsRatherThanWaitsForTheScan) {
+  Put("a", "1");
+  EXPECT_TRUE(index_->Scan("a", [&](base::ByteView key, base::ByteView) {
+    EXPECT_EQ(index_->Get(key).value(), "1");
+    {
+      const NearlyFullDisk disk(100);
+      const std::jthread writer([&] { (void)TryToPut("refused"); });
+    }
+    EXPECT_FALSE(index_->Get(key));
+    return true;
+  }));
+  EXPECT_EQ(index_->Get("a").value(), "1");
+}
+
 // Stores look a key up before they write it, and do not write what they find.
 TEST_F(RocksDbIndexTest, ARefusedBatchIsNotRead) {
   {

@@ -21,6 +21,7 @@
 #include <utility>
 
 #include "base/damage_mark.h"
+#include "base/handle.h"
 #include "runtime/platform/fail_stop_files.h"
 #include "runtime/platform/throwaway_data.h"
 
@@ -34,6 +35,9 @@ using base::Result;
 
 // The least free space with which opening for writing is tried: each attempt reads the whole write-ahead log.
 constexpr std::uintmax_t kRoomToOpen = 1UL << 20;
+
+// The index that this thread is scanning, and whose lock it therefore holds.
+thread_local const RocksDbIndex* scanned_index = nullptr;
 
 // RocksDB's own log file asserts that the disk has room. Failures reach the caller as errors.
 class NoInfoLog final : public rocksdb::Logger {
@@ -209,6 +213,10 @@ Result<void> RocksDbIndex::OpenDatabase(Access access) const {
 // Reads need a new database, too: the old one shows the batch that did not reach the disk.
 Result<std::shared_lock<std::shared_mutex>> RocksDbIndex::Use(Access access) const {
   const auto is_usable = [&] { return database_ != nullptr && !files_->has_failed() && access <= access_; };
+  if (scanned_index == this) {  // opening anew would wait for the caller's own scan
+    if (is_usable()) return std::shared_lock<std::shared_mutex>();
+    return Fail(ErrorCode::kIo, "the index '{}' cannot be opened anew during a scan", folder_);
+  }
   while (true) {
     if (std::shared_lock lock(mutex_); is_usable()) return lock;
     if (access == Access::kWrite && IsDiskFull(folder_)) {
@@ -238,6 +246,7 @@ Result<void> RocksDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                     const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
   const auto lock = Use(Access::kRead);
   if (!lock) return std::unexpected(lock.error());
+  const base::Handle scanning([outer = std::exchange(scanned_index, this)] { scanned_index = outer; });
   // An upper bound keeps the iterator from going through removed entries behind the last key.
   const std::string behind = BehindPrefix(prefix);
   const rocksdb::Slice end(behind);
