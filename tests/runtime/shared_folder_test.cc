@@ -19,6 +19,7 @@
 #include "runtime/peer_world.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/fabric_folder.h"
+#include "runtime/storage/fabric_transient_store.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 
@@ -138,10 +139,19 @@ TEST_F(SharedFolderTest, AChannelThatWasUnjoinedDoesNotComeBack) {
 
 TEST_F(SharedFolderTest, AChannelThatIsLeftOutIsNamedAndKeepsItsPrivateData) {
   std::ofstream(folder_ / "ledgersData/chains/chains/mychannel/bootstrappingSnapshot.info") << "x";
-  OpenTransientStore();
+  using std::string_literals::operator""s;
+  const std::string fabrics = "mychannel\0T\0tx\0uuid\0\1\10"s;
+  {
+    const auto store = OpenTransientStore();
+    base::IndexBatch batch;
+    batch.Put(fabrics, "");
+    TransientSetWriter earlier_stop(*store, "mychannel");
+    ASSERT_TRUE(store->Write(batch, false) && earlier_stop.Add({}) && earlier_stop.Flush());
+  }
   ASSERT_TRUE(TakeOver());
   EXPECT_THAT(world_.log.lines, ElementsAre(HasSubstr("mychannel: not taken over from the Fabric peer: it begins")));
-  EXPECT_TRUE(fs::exists(folder_ / "transientstore"));
+  EXPECT_THAT(TransientEntries('T'), ElementsAre(std::pair(fabrics, ""))) << "the node's copies go all the same";
+  EXPECT_TRUE(TransientEntries('P').empty() && TransientEntries('H').empty());
 }
 
 TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {
@@ -168,6 +178,10 @@ TEST_F(SharedFolderTest, WhatIsInTheFolderGoesBeforeTheKey) {
   EXPECT_EQ(config::SnapshotsFolder(load("true")), folder_ / "snapshots");
   fs::create_directory(OwnPartOf(folder_));
   EXPECT_EQ(load("false").shared_folder, folder_);
+  fs::create_directory(OwnPartOf(folder_) + "/grapevine");
+  const ProcessEnvironment alone = {{"CORE_GRAPEVINE_SHAREDDATAFOLDER", "true"},
+                                    {"CORE_PEER_FILESYSTEMPATH", OwnPartOf(folder_)}};
+  EXPECT_EQ(LoadConfiguration(world_.folder.string(), alone).value().reading.configuration.shared_folder, "");
   fs::create_directory(folder_ / "grapevine");
   EXPECT_EQ(load("true").data_folder, folder_);
 }

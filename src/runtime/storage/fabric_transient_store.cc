@@ -59,6 +59,15 @@ Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const std::st
   return scanned ? visited : scanned;
 }
 
+Result<void> RemoveOwnTransientSets(base::KeyValueIndex& store) {
+  base::IndexBatch batch;
+  const auto scanned = store.Scan({}, [&, own = '\0' + std::string(kOwnEntry)](ByteView key, ByteView) {
+    if (key.contains(own)) batch.Delete(std::string(key));
+    return true;
+  });
+  return scanned ? store.Write(batch, true) : scanned;
+}
+
 Result<void> TransientSetWriter::Add(const privatedata::PushedSet& set) {
   transientstore::TxPvtReadWriteSetWithConfigInfo entry;
   entry.set_endorsed_at(set.height);

@@ -19,6 +19,9 @@ using VisitPushedSet = std::function<base::Result<void>(const privatedata::Pushe
 base::Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const std::string& channel,
                                        const VisitPushedSet& visit);
 
+// Removes the sets of all channels that a TransientSetWriter has added.
+base::Result<void> RemoveOwnTransientSets(base::KeyValueIndex& store);
+
 // Adds sets of one channel. All calls block on the disk; `store` must outlive it.
 class TransientSetWriter {
  public:

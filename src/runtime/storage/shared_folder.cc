@@ -156,7 +156,9 @@ Result<void> SharedFolder::Import(const std::string& organization) {
     }
   }
   // What is purged from now on must not stay in a copy.
-  return has_all ? RemoveFolder(folder_ + "/transientstore") : Result<void>();
+  if (has_all) return RemoveFolder(folder_ + "/transientstore");
+  const auto store = LevelDbIndex::Open(folder_ + "/transientstore", LevelDbIndex::Damage::kReport);
+  return store ? RemoveOwnTransientSets(**store) : std::unexpected(store.error());
 }
 
 Result<void> SharedFolder::GiveBack() {
