@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "rpc/tls_native.h"
 
 namespace grapevine::rpc {
@@ -29,7 +30,8 @@ std::string TextOf(const BioPtr& memory) {
 // All certificates of a PEM text; other PEM blocks are passed over.
 Result<X509StackPtr> ReadCertificates(ByteView pem) {
   ERR_clear_error();
-  const BioPtr text = OpenText(pem);
+  const std::string decoded = base::DecodeText(std::string(pem));
+  const BioPtr text = OpenText(decoded);
   X509StackPtr certificates(sk_X509_new_null());
   while (X509* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) {
     sk_X509_push(certificates.get(), certificate);
@@ -98,7 +100,8 @@ Result<std::shared_ptr<const TlsIdentity>> TlsIdentity::FromPem(ByteView certifi
   native->chain = std::move(*chain);
 
   ERR_clear_error();
-  const BioPtr text = OpenText(private_key);
+  const std::string decoded = base::DecodeText(std::string(private_key));
+  const BioPtr text = OpenText(decoded);
   native->key.reset(PEM_read_bio_PrivateKey(text.get(), nullptr, NoPassPhrase, nullptr));
   if (!native->key) {
     return Fail(ErrorCode::kInvalid, "TLS private key: not an unencrypted PEM private key: {}", TakeOpenSslError());

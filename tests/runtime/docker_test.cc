@@ -444,7 +444,9 @@ TEST_F(DockerTest, ADaemonAtATcpPortIsReachedWithMutualTls) {
   spec.extensions = {{"subjectAltName", "IP:127.0.0.1"}};
   const auto both = msp::Issue(authority, spec);
   const auto write = [&](const char* name, const std::string& text) {
-    std::ofstream(world_.folder / name) << text;
+    std::ofstream file(world_.folder / name);
+    file << "\xff\xfe";  // PowerShell writes UTF-16
+    for (const char c : text) file << c << '\0';
     return (world_.folder / name).string();
   };
   config::DockerConfig& docker = configuration_.docker;
