@@ -37,7 +37,7 @@ add_subdirectory(${PROJECT_SOURCE_DIR}/testing ${PROJECT_BINARY_DIR}/testing)
 
 if(PROJECT_IS_TOP_LEVEL)
   grapevine_component(app DEPENDS runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
-    PRIVATE_LIBRARIES PkgConfig::ARCHIVE yaml-cpp)
+    PRIVATE_LIBRARIES yaml-cpp)
   # The builder of development networks is a text in the program.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/builder.sh)
   file(READ app/dev/builder.sh BUILDER_SCRIPT)

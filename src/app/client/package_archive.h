@@ -3,14 +3,20 @@
 
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
-#include "base/result.h"
+#include "runtime/docker/tar_writer.h"
 
 namespace grapevine::app {
 
 using PackedFiles = std::map<std::string, std::string>;  // content by path; a path that ends with a slash is a folder
 
 // Equal files give equal bytes. `owner` is the number of the user and of the group that all entries belong to.
-base::Result<std::string> PackArchive(const PackedFiles& files, int owner = 0);
+inline base::Result<std::string> PackArchive(const PackedFiles& files, int owner = 0) {
+  std::vector<runtime::TarFile> entries;
+  for (const auto& [path, content] : files) entries.push_back({path, {content}});
+  return runtime::WriteTar(std::move(entries), /*is_gzipped=*/true, owner);
+}
 
 }  // namespace grapevine::app

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <utility>
 #include <vector>
 
+#include "base/ascii.h"
 #include "msp/msp_principal.pb.h"
 
 namespace grapevine::app {
@@ -17,12 +17,6 @@ using base::ErrorCode;
 using base::Result;
 
 namespace {
-
-std::string InCase(std::string_view text, int (*change)(int)) {
-  std::string changed;
-  for (const char letter : text) changed += static_cast<char>(change(static_cast<unsigned char>(letter)));
-  return changed;
-}
 
 class PolicyParser {
  public:
@@ -42,18 +36,17 @@ class PolicyParser {
     if (depth == kMaxPolicyDepth) return Expected(fmt::format("a principal (gates nest {} deep)", kMaxPolicyDepth));
     SkipSpace();
     const std::size_t begin = next_;
-    const std::string gate = InCase(ReadWord(), std::toupper);
-    if (gate != "AND" && gate != "OR" && gate != "OUTOF") {
+    const std::string gate = base::ToLower(ReadWord());
+    if (gate != "and" && gate != "or" && gate != "outof") {
       next_ = begin;
       return Expected("AND, OR or OutOf");
     }
     if (!Take('(')) return Expected("(");
     int needed = 1;
-    if (gate == "OUTOF") {
+    if (gate == "outof") {
       SkipSpace();
-      const std::string_view number = ReadWord();
-      const auto [end, error] = std::from_chars(number.begin(), number.end(), needed);
-      if (error != std::errc() || end != number.end() || !Take(',')) return Expected("a number and a comma");
+      needed = base::ParseNumber<int>(ReadWord()).value_or(-1);
+      if (needed < 0 || !Take(',')) return Expected("a number and a comma");
     }
     common::SignaturePolicy::NOutOf& rules = *rule.mutable_n_out_of();
     Principals principals;
@@ -70,7 +63,7 @@ class PolicyParser {
     }
     if (needed > rules.rules_size()) return Expected(fmt::format("a comma (OutOf needs {} choices)", needed));
     if (!Take(')')) return Expected("a comma or )");
-    rules.set_n(gate == "AND" ? rules.rules_size() : needed);
+    rules.set_n(gate == "and" ? rules.rules_size() : needed);
     return {};
   }
 
@@ -82,9 +75,11 @@ class PolicyParser {
     const auto is_plain = [](unsigned char letter) {
       return std::isalnum(letter) || letter == '.' || letter == '-' || letter == '_';
     };
+    std::string word(name.substr(dot + 1));
+    for (char& letter : word) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
     common::MSPRole::MSPRoleType type{};
     if (dot == 0 || dot == std::string_view::npos || !std::ranges::all_of(name, is_plain) ||
-        !common::MSPRole::MSPRoleType_Parse(InCase(name.substr(dot + 1), std::toupper), &type)) {
+        !common::MSPRole::MSPRoleType_Parse(word, &type)) {
       return Expected("MSPID.ROLE and a quote (roles: member, admin, client, peer, orderer)");
     }
     next_ = end + 1;
@@ -132,8 +127,7 @@ std::string RuleText(const common::SignaturePolicy& rule, const common::Signatur
         !role.ParseFromString(policy.identities(index).principal())) {
       return "'?'";
     }
-    return fmt::format("'{}.{}'", role.msp_identifier(),
-                       InCase(common::MSPRole::MSPRoleType_Name(role.role()), std::tolower));
+    return fmt::format("'{}.{}'", role.msp_identifier(), base::ToLower(common::MSPRole::MSPRoleType_Name(role.role())));
   }
   std::vector<std::string> parts;
   for (const common::SignaturePolicy& part : rule.n_out_of().rules()) parts.push_back(RuleText(part, policy));

@@ -10,8 +10,8 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "base/characters.h"
 #include "peer/collection.pb.h"
-#include "wire/field_reader.h"
 
 namespace grapevine::app {
 namespace {
@@ -79,32 +79,22 @@ ordered_json GoElements(const google::protobuf::Message& message, const FieldDes
   return field.is_map() ? ordered_json(sorted) : list;
 }
 
-// Returns how many bytes the first character of `text` has; 0 if it is no UTF-8.
-std::size_t FirstCharacterSize(std::string_view text) {
-  constexpr std::size_t kLongest = 4;
-  for (std::size_t size = 1; size <= kLongest && size <= text.size(); ++size) {
-    if (wire::IsUtf8(text.substr(0, size))) return size;
-  }
-  return 0;
-}
-
 std::string GoQuoted(std::string_view text) {
   constexpr std::string_view kEscaped = "\"\\\n\r\t";
   constexpr std::string_view kEscapes = "\"\\nrt";
   std::string quoted = "\"";
   while (!text.empty()) {
-    const std::size_t size = FirstCharacterSize(text);
-    const auto first = static_cast<unsigned char>(text[0]);
-    if (const std::size_t place = kEscaped.find(text[0]); place != std::string_view::npos) {
+    const std::string_view before = text;
+    const auto character = base::TakeCharacter(text);
+    if (const std::size_t place = kEscaped.find(before[0]); place != std::string_view::npos) {
       quoted += {'\\', kEscapes[place]};
-    } else if (size == 0 || first < ' ' || first == 0x7f) {
-      quoted += fmt::format("\\x{:02x}", first);
-    } else if (first == 0xc2 && static_cast<unsigned char>(text[1]) < 0xa0) {
-      quoted += fmt::format("\\u{:04x}", static_cast<unsigned char>(text[1]));
+    } else if (!character || *character < U' ' || *character == 0x7f) {
+      quoted += fmt::format("\\x{:02x}", static_cast<unsigned char>(before[0]));
+    } else if (*character >= 0x80 && *character < 0xa0) {
+      quoted += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(*character));
     } else {
-      quoted += text.substr(0, size);
+      quoted += before.substr(0, before.size() - text.size());
     }
-    text.remove_prefix(size == 0 ? 1 : size);
   }
   return quoted + '"';
 }

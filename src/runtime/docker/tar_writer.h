@@ -1,4 +1,4 @@
-// The archives in which Docker takes files. Internal to the room.
+// Writes the archives in which Docker takes files, and those that chaincode packages consist of.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 namespace grapevine::runtime {
 
 struct TarFile {
-  std::string name;
+  std::string name;                 // a name that ends with a slash is a folder
   std::vector<std::string> pieces;  // together they are its content
 };
 
-// Returns an uncompressed archive of files that root owns and everybody may read. Any thread.
-base::Result<std::string> WriteTar(std::vector<TarFile> files);
+// Equal files give equal bytes. Everybody may read them; `owner` is the number of their user and group. Any thread.
+base::Result<std::string> WriteTar(std::vector<TarFile> files, bool is_gzipped = false, int owner = 0);
 
 }  // namespace grapevine::runtime
