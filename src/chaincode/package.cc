@@ -46,7 +46,7 @@ Result<PackageMetadata> ParseMetadata(const std::string& text) {
   ordered_json metadata;
   try {
     metadata = ordered_json::parse(base::DecodeText(text));
-  } catch (const ordered_json::parse_error& error) {
+  } catch (const ordered_json::exception& error) {
     const bool ends_early = base::ByteView(error.what()).contains("unexpected end of input");
     return Fail(ErrorCode::kInvalid, "could not unmarshal {} as json: {}", kMetadataFile,
                 ends_early ? "unexpected end of JSON input" : error.what());

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "app/client/package_archive.h"
 #include "app/command_line.h"
 #include "app/peer/chaincode_input.h"
 #include "app/peer/connection_profile.h"
@@ -62,6 +63,35 @@ TEST(PeerProgram, PacksEqualSourcesIntoEqualBytesOverALongerFile) {
   EXPECT_THAT(pack(first), HasSubstr("/loop' is neither a file nor a link to one"));
 }
 
+TEST(PeerProgram, PacksNoIndexThatFabricsPeersWouldPassOver) {
+  const auto folder = TemporaryFolder::Make("source").value();
+  const std::string source = folder->path() + "/source";
+  const std::string indexes = source + "/META-INF/statedb/couchdb/indexes";
+  std::filesystem::create_directories(indexes);
+  const auto pack = [&](const std::string& index) {
+    EXPECT_TRUE(WriteUserFile(indexes + "/a.json", index, 0600));
+    return OutcomeOfPeer({"lifecycle", "chaincode", "package", source + ".tgz", "-lnode", "--label=a", "-p", source});
+  };
+  const std::string good = R"({"index": {"fields": ["a", {"b": "DESC"}], "partial_filter_selector": {}}, "name": "a"})";
+  EXPECT_EQ(pack(good), "0:");
+  const auto plain = ReadUserFile(source + ".tgz");
+  EXPECT_EQ(pack("\xef\xbb\xbf" + good), "0:");
+  EXPECT_TRUE(ReadUserFile(source + ".tgz") == plain);
+  for (const char* wrong : {R"({"index": {"field": ["a"]}})", R"({"index": {"fields": [{"a": "down"}]}})",
+                            R"({"index": {"fields": [{"a": -1}]}})", R"({"index": {"fields": "a"}})", "{}"}) {
+    EXPECT_THAT(pack(wrong), HasSubstr("a.json] is not a valid index definition: it needs")) << wrong;
+  }
+}
+
+TEST(PeerProgram, RefusesMetadataWithANumberOutOfRange) {
+  const auto folder = TemporaryFolder::Make("package").value();
+  const std::string file = folder->path() + "/package";
+  ASSERT_TRUE(
+      WriteUserFile(file, PackArchive({{"metadata.json", R"({"label": "a", "commit": 12e4567})"}}).value(), 0600));
+  EXPECT_THAT(OutcomeOfPeer({"lifecycle", "chaincode", "calculatepackageid", file}),
+              HasSubstr("could not unmarshal metadata.json as json"));
+}
+
 TEST(PeerInput, KeepsEmptyArgumentsAndShowsNoPrivateText) {
   EXPECT_THAT(*ParseChaincodeArguments(R"({"ARGS":["",null,"a\u0000b"],"function":""})"),
               ElementsAre("", "", std::string("a\0b", 3)));
@@ -86,6 +116,7 @@ TEST(ConnectionProfile, IsReadAsApplicationsHaveIt) {
   EXPECT_TRUE(ReadConnectionProfile(text, "mychannel", "")->empty());
   EXPECT_THAT(ReadConnectionProfile(text, "", "q").error().message, HasSubstr("peer 'q'"));
   EXPECT_THAT(ReadConnectionProfile("{", "", "p").error().message, HasSubstr("YAML"));
+  EXPECT_THAT(ReadConnectionProfile("peers:\n\tp: 1\n", "", "p").error().message, HasSubstr("indented with a tab"));
 }
 
 }  // namespace

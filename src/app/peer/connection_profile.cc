@@ -18,7 +18,8 @@ std::string ProfileText(const YAML::Node& map, const std::string& name) { return
 
 base::Result<std::vector<PeerTarget>> ReadConnectionProfile(std::string text, const std::string& channel,
                                                             const std::string& target) try {
-  const YAML::Node root = base::LoadYaml(base::DecodeText(std::move(text))).root;
+  text = base::DecodeText(std::move(text));
+  const YAML::Node root = base::LoadYaml(text).root;
   std::vector<std::string> names;
   for (const auto& member : ProfileMember(ProfileMember(ProfileMember(root, "channels"), channel), "peers")) {
     if (ProfileMember(member.second, "endorsingPeer").as<bool>(false)) names.push_back(member.first.Scalar());
@@ -39,7 +40,8 @@ base::Result<std::vector<PeerTarget>> ReadConnectionProfile(std::string text, co
   }
   return peers;
 } catch (const YAML::Exception& error) {
-  return base::Fail(base::ErrorCode::kInvalid, "error unmarshalling YAML: {}", error.what());
+  return base::Fail(base::ErrorCode::kInvalid, "error unmarshalling YAML: {}{}", error.what(),
+                    base::FindInvisibleCause(text, error.mark.line + 1));
 }
 
 }  // namespace grapevine::app

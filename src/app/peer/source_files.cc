@@ -2,10 +2,13 @@
 
 #include <fnmatch.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "app/peer/user_files.h"
+#include "base/ascii.h"
+#include "base/text.h"
 
 namespace grapevine::app {
 
@@ -15,6 +18,20 @@ using base::Result;
 
 namespace {
 
+bool HasFieldsInOrder(const nlohmann::json& index) {
+  const auto is_order = [](const nlohmann::json& order) {
+    const std::string text = order.is_string() ? base::ToLower(order.get<std::string>()) : "";
+    return text == "asc" || text == "desc";
+  };
+  if (!index.is_object() || index.size() != index.count("fields") + index.count("partial_filter_selector"))
+    return false;
+  const auto fields = index.value("fields", nlohmann::json::array());
+  return fields.is_array() && std::all_of(fields.begin(), fields.end(), [&](const nlohmann::json& field) {
+           return !field.is_object() || std::all_of(field.begin(), field.end(), is_order);
+         });
+}
+
+// Peers install a package with a wrong index, and go on without that index.
 Result<void> CheckIndexFile(const std::string& name, const std::string& content) {
   if (fnmatch("META-INF/statedb/couchdb/indexes/*.json*", name.c_str(), 0) != 0 &&
       fnmatch("META-INF/statedb/couchdb/collections/*/indexes/*.json*", name.c_str(), 0) != 0) {
@@ -28,13 +45,13 @@ Result<void> CheckIndexFile(const std::string& name, const std::string& content)
   const auto invalid = [&](std::string_view reason) {
     return Fail(ErrorCode::kInvalid, "Index metadata file [{}] is not a valid index definition: {}", name, reason);
   };
-  if (!definition.contains("index")) return invalid(R"(it needs {"index": {"fields": [...]}})");
+  if (!HasFieldsInOrder(definition.value("index", nlohmann::json()))) {
+    return invalid(R"(it needs {"index": {"fields": ["NAME", {"NAME": "asc" or "desc"}, ...]}})");
+  }
   for (auto member = definition.begin(); member != definition.end(); ++member) {
     const std::string& key = member.key();
-    const bool is_good = key == "index"
-                             ? member->is_object() && (!member->contains("fields") || member->at("fields").is_array())
-                         : key == "type" ? *member == "json"
-                                         : (key == "ddoc" || key == "name") && member->is_string();
+    const bool is_good = key == "index" || (key == "type" && *member == "json") ||
+                         ((key == "ddoc" || key == "name") && member->is_string());
     if (!is_good) return invalid(fmt::format(R"("{}" is unknown or has a wrong value)", key));
   }
   return {};
@@ -64,6 +81,7 @@ Result<void> AddSourceFolder(const SourceLayout& layout, const std::filesystem::
     }
     auto content = ReadUserFile(entry->path());
     if (!content) return std::unexpected(content.error());
+    if (is_metadata) *content = base::DecodeText(std::move(*content));  // Fabric's peers take no byte-order mark
     if (auto checked = is_metadata ? CheckIndexFile(prefix + name, *content) : Result<void>(); !checked) return checked;
     files[prefix + name] = std::move(*content);
   }
