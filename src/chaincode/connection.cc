@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/duration.h"
-#include "base/text.h"
 #include "chaincode/json_members.h"
 
 namespace grapevine::chaincode {
@@ -30,7 +29,7 @@ ByteView Trim(ByteView text) {
 }
 
 Result<ordered_json> ParseObject(ByteView text, ByteView what) {
-  ordered_json parsed = ordered_json::parse(base::DecodeText(std::string(text)), nullptr, false);
+  ordered_json parsed = ordered_json::parse(DecodeJson(text), nullptr, false);
   if (parsed.is_object()) return parsed;
   return Fail(ErrorCode::kInvalid, "{} is no JSON object", what);
 }

@@ -5,8 +5,20 @@
 #include <nlohmann/json.hpp>
 
 #include "base/bytes.h"
+#include "base/characters.h"
+#include "base/text.h"
 
 namespace grapevine::chaincode {
+
+// Decodes a file for the parser. Bytes that are no UTF-8, as from a Windows code page, become U+FFFD.
+inline std::string DecodeJson(base::ByteView file) {
+  const std::string text = base::DecodeText(std::string(file));
+  std::string valid;
+  for (base::ByteView rest = text, before = rest; !rest.empty(); before = rest) {
+    valid += base::TakeCharacter(rest) ? before.substr(0, before.size() - rest.size()) : "\ufffd";
+  }
+  return valid;
+}
 
 // `lower` has no capital letters.
 inline bool EqualsInAnyCase(base::ByteView text, base::ByteView lower) {

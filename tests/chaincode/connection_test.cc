@@ -25,6 +25,7 @@ TEST(Connection, OfAServiceInPlainText) {
   EXPECT_FALSE(connection.tls);
   EXPECT_EQ(ParseConnection(R"({"address": "a:1"})", "").value().dial_timeout, 3s);
   EXPECT_EQ(ParseConnection(R"({"address": "a:1", "dial_timeout": 5000000000})", "").value().dial_timeout, 5s);
+  EXPECT_EQ(ParseConnection("{\"address\": \"a:1\", \"note\": \"Z\xfcrich\"}", "").value().address, "a:1");
 }
 
 TEST(Connection, TakesPlacesFromThePeersEnvironment) {

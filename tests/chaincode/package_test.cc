@@ -36,6 +36,13 @@ TEST(Package, IsReadHoweverItWasSaved) {
   EXPECT_EQ(ReadCodeFile(package.code, "connection.json").value(), "{}");
 }
 
+TEST(Package, MayHaveTextOfAWindowsCodePage) {
+  const std::string metadata = "{\"label\": \"a\", \"path\": \"Z\xfcrich/\u00fc\"}";
+  const auto package = ParsePackage(MakeArchive({{.name = "code.tar.gz", .content = MakeArchive({{.name = "a"}})},
+                                                 {.name = "metadata.json", .content = metadata}}));
+  EXPECT_EQ(package.value().metadata.path, "Z\ufffdrich/\u00fc");
+}
+
 TEST(Package, SaysWhatIsWrong) {
   const std::string code = MakeArchive({{.name = "connection.json", .content = "{}"}});
   EXPECT_THAT(RefusalOf("text that is no archive"), HasSubstr("gzip"));
