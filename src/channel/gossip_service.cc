@@ -3,14 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
-#include <utility>
 
-#include "channel/channel_macs.h"
-#include "channel/relay.h"
 #include "comm/ack_summary.h"
-#include "comm/demultiplexer.h"
-#include "gossip/envelope_verifier.h"
 #include "gossip/select_peers.h"
 #include "wire/tag.h"
 
@@ -63,128 +57,66 @@ GossipConfig Consistent(GossipConfig config) {
 
 }  // namespace
 
-class GossipService::Impl final : public gossip::ChannelDirectory {
- public:
-  Impl(base::Environment environment, GossipParts parts, base::Bytes identity, GossipConfig config)
-      : environment_(std::move(environment)),
-        crypto_(parts.crypto),
-        config_(Consistent(std::move(config))),
-        mapper_(environment_, crypto_, std::move(identity), config_.identities),
-        comm_(environment_, parts.transport, parts.server, mapper_, crypto_, config_.comm),
-        verifier_(environment_, mapper_, crypto_),
-        rounds_(environment_, [this] { return discovery_.UnchangedSince(); }),
-        emitter_(environment_, config_.emitter, [this](const auto& batch) { router_.Route(batch); }),
-        discovery_(environment_,
-                   {.comm = comm_,
-                    .rounds = rounds_,
-                    .mapper = mapper_,
-                    .crypto = crypto_,
-                    .emitter = emitter_,
-                    .verifier = verifier_},
-                   config_.membership),
-        router_(environment_, comm_, discovery_, *this, config_.router),
-        identity_exchange_(environment_, comm_, rounds_, mapper_, crypto_, discovery_, config_.identity_exchange),
-        relay_(environment_, emitter_, verifier_,
-               {.time_to_live = config_.channel.publish_state_info_interval * 100,
-                .capacity = config_.max_relayed,
-                .max_channels_of_subject = config_.max_relayed_of_subject}),
-        accepted_(environment_),
-        macs_([this](const wire::PkiId& peer) { return !mapper_.OrganizationOf(peer).empty(); }),
-        purges_(mapper_.OnPurge(
-            [this](const msp::IdentityMapper::Entry& entry, const std::string&) { macs_.Forget(entry.pki_id); })),
-        transfers_(comm_.Accept("state transfer and private data", IsTransfer, kIntakeCapacity)) {
-    transfers_.DeliverTo(dispatcher_);
-  }
+GossipService::GossipService(base::Environment environment, GossipParts parts, base::Bytes identity,
+                             GossipConfig config)
+    : environment_(std::move(environment)),
+      crypto_(parts.crypto),
+      config_(Consistent(std::move(config))),
+      mapper_(environment_, crypto_, std::move(identity), config_.identities),
+      comm_(environment_, parts.transport, parts.server, mapper_, crypto_, config_.comm),
+      verifier_(environment_, mapper_, crypto_),
+      rounds_(environment_, [this] { return discovery_.UnchangedSince(); }),
+      emitter_(environment_, config_.emitter, [this](const auto& batch) { router_.Route(batch); }),
+      discovery_(environment_,
+                 {.comm = comm_,
+                  .rounds = rounds_,
+                  .mapper = mapper_,
+                  .crypto = crypto_,
+                  .emitter = emitter_,
+                  .verifier = verifier_},
+                 config_.membership),
+      router_(environment_, comm_, discovery_, *this, config_.router),
+      identity_exchange_(environment_, comm_, rounds_, mapper_, crypto_, discovery_, config_.identity_exchange),
+      relay_(environment_, emitter_, verifier_,
+             {.time_to_live = config_.channel.publish_state_info_interval * 100,
+              .capacity = config_.max_relayed,
+              .max_channels_of_subject = config_.max_relayed_of_subject}),
+      accepted_(environment_),
+      macs_([this](const wire::PkiId& peer) { return !mapper_.OrganizationOf(peer).empty(); }),
+      purges_(mapper_.OnPurge(
+          [this](const msp::IdentityMapper::Entry& entry, const std::string&) { macs_.Forget(entry.pki_id); })),
+      transfers_(comm_.Accept("state transfer and private data", IsTransfer, kIntakeCapacity)) {
+  transfers_.DeliverTo(dispatcher_);
+}
 
-  void Start() {
-    discovery_.Start();
-    identity_exchange_.Start();
-    membership_changes_ = discovery_.OnChange([this] {
-      for (const auto& [name, joined] : channels_) joined.channel->MembershipChanged();
-    });
-    liveness_intake_ = std::make_unique<gossip::Intake>(
-        environment_.metrics, comm_.Accept("membership", IsLiveness, kIntakeCapacity), config_.membership.intake,
-        [&discovery = discovery_](const ReceivedMessagePtr& message, const Ticket& ticket) {
-          discovery.Handle(message, ticket);
-        });
-    intake_ = std::make_unique<gossip::Intake>(
-        environment_.metrics, comm_.Accept("gossip", IsOtherGossip, kIntakeCapacity), config_.intake,
-        [this](const ReceivedMessagePtr& message, const Ticket& ticket) { Handle(message, ticket); });
-  }
+GossipService::~GossipService() = default;
 
-  bool Join(const std::string& name, const JoinMessage& join, BlockExchange::OnBlock on_block,
-            ledger::BlockSink* blocks);
-  void Leave(const std::string& name);
-  Channel* Find(const std::string& name) const {
-    const auto found = channels_.find(name);
-    return found == channels_.end() ? nullptr : found->second.channel.get();
-  }
-  base::Result<void> Gossip(const wire::Message& message);
-  base::Result<void> PublishBlock(const std::string& name, std::uint64_t number, const msp::Block& block);
-  base::Handle SendByCriteria(const wire::Message& message, SendCriteria criteria,
-                              std::move_only_function<void(base::Result<std::vector<comm::AckResult>>)> done);
-
-  const std::string& organization() const { return discovery_.Self().organization; }
-
-  // gossip::ChannelDirectory.
-  bool IsJoined(const std::string& name) const override { return Find(name) != nullptr; }
-  bool IsOrgInChannel(const std::string& name, const std::string& organization) const override {
-    const Channel* channel = Find(name);
-    return channel != nullptr && channel->IsOrgInChannel(organization);
-  }
-  bool IsEligible(const std::string& name, const wire::PkiId& pki_id) const override {
-    const Channel* channel = Find(name);
-    return channel != nullptr && channel->IsEligible(pki_id);
-  }
-
-  struct Joined {
-    std::unique_ptr<Channel> channel;
-    base::Handle removal;  // set once the channel was left
-  };
-
-  base::Environment environment_;
-  msp::MessageCrypto& crypto_;
-  GossipConfig config_;
-  msp::IdentityMapper mapper_;
-  comm::Comm comm_;
-  gossip::EnvelopeVerifier verifier_;
-  gossip::Rounds rounds_;
-  gossip::Emitter emitter_;
-  membership::Discovery discovery_;
-  gossip::Router router_;
-  membership::IdentityExchange identity_exchange_;
-  StateInfoRelay relay_;
-  comm::Demultiplexer<ReceivedMessagePtr> accepted_;
-  gossip::Dispatcher dispatcher_;
-  std::map<std::string, Joined> channels_;
-  ChannelMacs macs_;  // the MACs of channels_
-  base::Handle purges_;
-  comm::AcceptedMessages transfers_;
-  base::Handle membership_changes_;
-  std::unique_ptr<gossip::Intake> liveness_intake_;
-  std::unique_ptr<gossip::Intake> intake_;
-  base::Lifetime lifetime_;
-
- private:
-  void Handle(const ReceivedMessagePtr& message, const Ticket& ticket);
-  void HandleChannelMessage(const ReceivedMessagePtr& message, const Ticket& ticket);
-  Channel* FindByMac(const wire::PkiId& subject, const base::Bytes& mac);
-  Channel* ChannelOf(const ReceivedMessage& received);
-  void Refuse(const wire::Message& message, const char* reason);
-  void Deliver(const ReceivedMessagePtr& message);
-  void SignAndEmit(const wire::Message& message);
-};
+void GossipService::Start() {
+  discovery_.Start();
+  identity_exchange_.Start();
+  membership_changes_ = discovery_.OnChange([this] {
+    for (const auto& [name, joined] : channels_) joined.channel->MembershipChanged();
+  });
+  liveness_intake_ = std::make_unique<gossip::Intake>(
+      environment_.metrics, comm_.Accept("membership", IsLiveness, kIntakeCapacity), config_.membership.intake,
+      [&discovery = discovery_](const ReceivedMessagePtr& message, const Ticket& ticket) {
+        discovery.Handle(message, ticket);
+      });
+  intake_ = std::make_unique<gossip::Intake>(
+      environment_.metrics, comm_.Accept("gossip", IsOtherGossip, kIntakeCapacity), config_.intake,
+      [this](const ReceivedMessagePtr& message, const Ticket& ticket) { Handle(message, ticket); });
+}
 
 // --- receive path ----------------------------------------------------------------------------------------------------
 
-void GossipService::Impl::Refuse(const wire::Message& message, const char* reason) {
+void GossipService::Refuse(const wire::Message& message, const char* reason) {
   environment_.metrics
       .GetCounter("gossip_channel_refused", "Messages that the receive path dropped",
                   {{"type", wire::TypeName(message.content)}, {"reason", reason}})
       .Add();
 }
 
-void GossipService::Impl::Handle(const ReceivedMessagePtr& received, const Ticket& ticket) {
+void GossipService::Handle(const ReceivedMessagePtr& received, const Ticket& ticket) {
   const wire::Message& message = received->message();
   if (!wire::HasLegalTag(message)) return Refuse(message, "tag");
   if (wire::IsChannelRestricted(message.tag)) return HandleChannelMessage(received, ticket);
@@ -194,7 +126,7 @@ void GossipService::Impl::Handle(const ReceivedMessagePtr& received, const Ticke
   Refuse(message, "unexpected");
 }
 
-void GossipService::Impl::HandleChannelMessage(const ReceivedMessagePtr& received, const Ticket& ticket) {
+void GossipService::HandleChannelMessage(const ReceivedMessagePtr& received, const Ticket& ticket) {
   const wire::Message& message = received->message();
   const auto* state_info = message.As<wire::StateInfo>();
   // Copies of what was passed on are the most frequent.
@@ -206,7 +138,7 @@ void GossipService::Impl::HandleChannelMessage(const ReceivedMessagePtr& receive
   relay_.Handle(received, ticket);
 }
 
-Channel* GossipService::Impl::ChannelOf(const ReceivedMessage& received) {
+Channel* GossipService::ChannelOf(const ReceivedMessage& received) {
   const wire::Message& message = received.message();
   if (const auto* request = message.As<wire::StateInfoPullRequest>()) {
     return FindByMac(received.connection().pki_id, request->channel_mac);
@@ -217,13 +149,13 @@ Channel* GossipService::Impl::ChannelOf(const ReceivedMessage& received) {
   return Find(message.channel);
 }
 
-Channel* GossipService::Impl::FindByMac(const wire::PkiId& subject, const base::Bytes& mac) {
+Channel* GossipService::FindByMac(const wire::PkiId& subject, const base::Bytes& mac) {
   const std::string* name = macs_.Find(subject, mac);
   return name == nullptr ? nullptr : Find(*name);
 }
 
 // A local subscriber that is behind loses the message; nobody waits for it.
-void GossipService::Impl::Deliver(const ReceivedMessagePtr& message) {
+void GossipService::Deliver(const ReceivedMessagePtr& message) {
   if (message->message().As<wire::LeadershipMessage>() != nullptr) {
     environment_.executor.Post(lifetime_.Guard([this, message] { dispatcher_.Dispatch(message); }));
   }
@@ -239,8 +171,8 @@ void GossipService::Impl::Deliver(const ReceivedMessagePtr& message) {
 
 // --- channels --------------------------------------------------------------------------------------------------------
 
-bool GossipService::Impl::Join(const std::string& name, const JoinMessage& join, BlockExchange::OnBlock on_block,
-                               ledger::BlockSink* blocks) {
+bool GossipService::Join(const std::string& name, const JoinMessage& join, BlockExchange::OnBlock on_block,
+                         ledger::BlockSink* blocks) {
   auto found = channels_.find(name);
   if (found != channels_.end() && found->second.channel->left()) {
     channels_.erase(found);  // joined anew: a new incarnation, which outranks what was published on leaving
@@ -274,7 +206,7 @@ bool GossipService::Impl::Join(const std::string& name, const JoinMessage& join,
   return accepted;
 }
 
-void GossipService::Impl::Leave(const std::string& name) {
+void GossipService::LeaveChannel(const std::string& name) {
   const auto found = channels_.find(name);
   if (found == channels_.end() || found->second.channel->left()) return;
   found->second.channel->Leave();
@@ -291,7 +223,7 @@ void GossipService::Impl::Leave(const std::string& name) {
 
 // --- sending ---------------------------------------------------------------------------------------------------------
 
-void GossipService::Impl::SignAndEmit(const wire::Message& message) {
+void GossipService::SignAndEmit(const wire::Message& message) {
   const base::Bytes payload = wire::EncodeMessage(message);
   auto signed_now = [this, payload, channel = message.channel](base::Result<base::Bytes> signature) {
     if (!signature) {
@@ -306,8 +238,7 @@ void GossipService::Impl::SignAndEmit(const wire::Message& message) {
   crypto_.Sign(payload, lifetime_.Guard(std::move(signed_now))).Detach();
 }
 
-base::Result<void> GossipService::Impl::PublishBlock(const std::string& name, std::uint64_t number,
-                                                     const msp::Block& block) {
+base::Result<void> GossipService::GossipBlock(const std::string& name, std::uint64_t number, const msp::Block& block) {
   Channel* channel = Find(name);
   if (channel == nullptr || channel->left()) {
     return base::Fail(ErrorCode::kNotFound, "channel '{}' is not joined", name);
@@ -316,13 +247,13 @@ base::Result<void> GossipService::Impl::PublishBlock(const std::string& name, st
   return {};
 }
 
-base::Result<void> GossipService::Impl::Gossip(const wire::Message& message) {
+base::Result<void> GossipService::Gossip(const wire::Message& message) {
   if (!wire::HasLegalTag(message)) {
     return base::Fail(ErrorCode::kInvalid, "a {} must not have tag {}", wire::TypeName(message.content),
                       static_cast<int>(message.tag));
   }
   if (const auto* data = message.As<wire::DataMessage>()) {
-    return PublishBlock(message.channel, data->payload.number, data->payload.block);
+    return GossipBlock(message.channel, data->payload.number, data->payload.block);
   }
   if (const Channel* channel = Find(message.channel); channel == nullptr || channel->left()) {
     return base::Fail(ErrorCode::kNotFound, "channel '{}' is not joined", message.channel);
@@ -335,7 +266,7 @@ base::Result<void> GossipService::Impl::Gossip(const wire::Message& message) {
   return {};
 }
 
-base::Handle GossipService::Impl::SendByCriteria(
+base::Handle GossipService::SendByCriteria(
     const wire::Message& message, SendCriteria criteria,
     std::move_only_function<void(base::Result<std::vector<comm::AckResult>>)> done) {
   using Outcome = base::Result<std::vector<comm::AckResult>>;
@@ -373,61 +304,46 @@ base::Handle GossipService::Impl::SendByCriteria(
   return comm_.SendWithAck(message, criteria.timeout, criteria.min_ack, peers, std::move(answered));
 }
 
-// --- public face -----------------------------------------------------------------------------------------------------
+// --- what is known ---------------------------------------------------------------------------------------------------
 
-GossipService::GossipService(base::Environment environment, GossipParts parts, base::Bytes identity,
-                             GossipConfig config)
-    : impl_(std::make_unique<Impl>(std::move(environment), parts, std::move(identity), std::move(config))) {}
-GossipService::~GossipService() = default;
-
-void GossipService::Start() { impl_->Start(); }
-
-bool GossipService::JoinChannel(const std::string& channel, const JoinMessage& join, BlockExchange::OnBlock on_block) {
-  return impl_->Join(channel, join, std::move(on_block), nullptr);
+Channel* GossipService::Find(const std::string& name) const {
+  const auto found = channels_.find(name);
+  return found == channels_.end() ? nullptr : found->second.channel.get();
 }
-bool GossipService::JoinChannel(const std::string& channel, const JoinMessage& join, ledger::BlockSink& blocks) {
-  return impl_->Join(channel, join, {}, &blocks);
+
+bool GossipService::IsOrgInChannel(const std::string& name, const std::string& organization) const {
+  const Channel* channel = Find(name);
+  return channel != nullptr && channel->IsOrgInChannel(organization);
 }
-void GossipService::LeaveChannel(const std::string& channel) { impl_->Leave(channel); }
-Channel* GossipService::FindChannel(const std::string& channel) { return impl_->Find(channel); }
+
+bool GossipService::IsEligible(const std::string& name, const wire::PkiId& pki_id) const {
+  const Channel* channel = Find(name);
+  return channel != nullptr && channel->IsEligible(pki_id);
+}
+
 std::vector<std::string> GossipService::Channels() const {
   std::vector<std::string> names;
-  for (const auto& [name, joined] : impl_->channels_) names.push_back(name);
+  for (const auto& [name, joined] : channels_) names.push_back(name);
   return names;
 }
 
-base::Result<void> GossipService::Gossip(const wire::Message& message) { return impl_->Gossip(message); }
-base::Result<void> GossipService::GossipBlock(const std::string& channel, std::uint64_t number,
-                                              const msp::Block& block) {
-  return impl_->PublishBlock(channel, number, block);
-}
 void GossipService::Send(const wire::Message& message, const std::vector<comm::RemotePeer>& peers) {
-  impl_->comm_.Send(wire::UnsignedEnvelope(message), peers);
-}
-base::Handle GossipService::SendByCriteria(
-    const wire::Message& message, SendCriteria criteria,
-    std::move_only_function<void(base::Result<std::vector<comm::AckResult>>)> done) {
-  return impl_->SendByCriteria(message, std::move(criteria), std::move(done));
+  comm_.Send(wire::UnsignedEnvelope(message), peers);
 }
 
-const gossip::Peer& GossipService::Self() const { return impl_->discovery_.Self(); }
-const std::vector<gossip::Peer>& GossipService::Peers() const { return impl_->discovery_.Alive(); }
 std::vector<ChannelMember> GossipService::PeersOfChannel(const std::string& channel) const {
-  const Channel* found = impl_->Find(channel);
+  const Channel* found = Find(channel);
   return found == nullptr ? std::vector<ChannelMember>() : found->Members();
 }
-membership::Member GossipService::SelfMembershipInfo() const {
-  return *impl_->discovery_.Lookup(impl_->mapper_.own_pki_id());
-}
+membership::Member GossipService::SelfMembershipInfo() const { return *discovery_.Lookup(mapper_.own_pki_id()); }
 std::optional<wire::Envelope> GossipService::SelfChannelInfo(const std::string& channel) const {
-  Channel* found = impl_->Find(channel);
+  Channel* found = Find(channel);
   return found == nullptr ? std::nullopt : found->state_infos().own_state_info();
 }
-bool GossipService::IsInMyOrg(const gossip::Peer& peer) const { return peer.organization == impl_->organization(); }
 
 AcceptedMessages GossipService::Accept(std::string name, std::function<bool(const ReceivedMessage&)> predicate,
                                        std::size_t capacity) {
-  return impl_->accepted_.Subscribe(
+  return accepted_.Subscribe(
       std::move(name),
       [predicate = std::move(predicate)](const ReceivedMessagePtr& message) {
         return predicate == nullptr || predicate(*message);
@@ -437,28 +353,20 @@ AcceptedMessages GossipService::Accept(std::string name, std::function<bool(cons
 AcceptedMessages GossipService::AcceptUnvalidated(std::string name,
                                                   std::function<bool(const ReceivedMessage&)> predicate,
                                                   std::size_t capacity) {
-  return impl_->comm_.Accept(std::move(name), std::move(predicate), capacity);
+  return comm_.Accept(std::move(name), std::move(predicate), capacity);
 }
 
-void GossipService::UpdateMetadata(base::Bytes metadata) { impl_->discovery_.UpdateMetadata(std::move(metadata)); }
 void GossipService::UpdateLedgerHeight(const std::string& channel, std::uint64_t height, std::uint64_t advertised) {
-  if (Channel* found = impl_->Find(channel)) {
+  if (Channel* found = Find(channel)) {
     found->state_infos().SetLedgerHeight(advertised);
     found->blocks().SetLedgerHeight(height);
   }
 }
 void GossipService::UpdateChaincodes(const std::string& channel, std::vector<wire::Chaincode> chaincodes) {
-  if (Channel* found = impl_->Find(channel)) found->state_infos().SetChaincodes(std::move(chaincodes));
+  if (Channel* found = Find(channel)) found->state_infos().SetChaincodes(std::move(chaincodes));
 }
 void GossipService::SuspectPeers(std::move_only_function<void()> done) {
-  impl_->mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, std::move(done));
+  mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, std::move(done));
 }
-
-const std::string& GossipService::organization() const { return impl_->organization(); }
-comm::Comm& GossipService::comm() { return impl_->comm_; }
-gossip::Dispatcher& GossipService::dispatcher() { return impl_->dispatcher_; }
-msp::IdentityMapper& GossipService::identities() { return impl_->mapper_; }
-membership::Discovery& GossipService::membership() { return impl_->discovery_; }
-const membership::IdentityExchange& GossipService::identity_exchange() const { return impl_->identity_exchange_; }
 
 }  // namespace grapevine::channel

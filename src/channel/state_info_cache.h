@@ -6,7 +6,7 @@
 #include <string_view>
 #include <unordered_set>
 
-#include "channel/state_info_exchange.h"
+#include "channel/channel_member.h"
 #include "wire/pki_id_map.h"
 
 namespace grapevine::channel {

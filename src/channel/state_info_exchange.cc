@@ -1,13 +1,7 @@
 #include "channel/state_info_exchange.h"
 
 #include <algorithm>
-#include <array>
-#include <deque>
-#include <utility>
 
-#include "channel/own_state_info.h"
-#include "channel/refusal.h"
-#include "channel/state_info_cache.h"
 #include "gossip/select_peers.h"
 #include "msp/channel_mac.h"
 
@@ -35,105 +29,8 @@ const char* ReasonOf(const base::Error& error) {
 
 }  // namespace
 
-class StateInfoExchange::Impl {
- public:
-  Impl(base::Environment environment, ChannelParts parts, std::string channel, ChannelConfig config);
-
-  void Start();
-  void SetOrganizations(std::set<std::string> organizations);
-  void HandleStateInfo(const ReceivedMessagePtr& message, const Ticket& ticket);
-  void HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket);
-  void HandlePullRequest(const ReceivedMessagePtr& message);
-  void ForgetUnknownPeers();
-  const ChannelMember* Find(const wire::PkiId& peer);
-  std::optional<std::uint64_t> HeightOf(const wire::PkiId& peer);
-  std::vector<ChannelMember> Members();
-
-  void SetObservers(Observers observers) { observers_ = std::move(observers); }
-  OwnStateInfo& own() { return own_; }
-  const StateInfoCache& cache() const { return cache_; }
-
- private:
-  // A snapshot whose elements are being looked at, some at a time.
-  struct Snapshot {
-    ReceivedMessagePtr message;
-    Ticket ticket;
-    std::size_t next = 0;       // element
-    std::size_t verifying = 0;  // elements whose signatures are being checked
-    std::size_t bad_signatures = 0;
-    bool posted = false;  // an event that goes on is under way
-  };
-  // A state info whose signature is being checked.
-  struct Candidate {
-    wire::Envelope envelope;
-    wire::StateInfo info;
-    ReceivedMessagePtr pushed;           // null: from a snapshot
-    std::shared_ptr<Snapshot> snapshot;  // null: pushed
-    Ticket ticket;
-    std::uint64_t configuration = 0;  // under which it is being checked
-  };
-  using CandidatePtr = std::shared_ptr<Candidate>;
-  // An encoded answer to pull requests.
-  struct Answer {
-    wire::Envelope envelope;
-    std::uint64_t version = 0;  // the cache's version
-    base::SteadyTime made{};
-    bool valid = false;
-  };
-
-  const std::string& own_organization() const { return parts_.peers.Self().organization; }
-  bool InChannel() const { return organizations_.contains(own_organization()); }
-  bool HasAudience() const { return InChannel() && !parts_.peers.Alive().empty(); }
-  void Refuse(const char* type, const char* reason) { CountRefusal(environment_.metrics, type, reason); }
-
-  const char* Objection(const wire::StateInfo& info, const wire::Envelope& envelope) const;
-  bool Acceptable(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope);
-  void HearOwn(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope, const Ticket& ticket);
-  void OwnVerified(const wire::PeerTime& timestamp, const char* type, const base::Result<void>& verdict);
-  void Verify(const CandidatePtr& candidate);
-  void Verified(const CandidatePtr& candidate, const base::Result<void>& verdict);
-  void Add(const wire::StateInfo& info, const wire::Envelope& envelope);
-  void Forward(const CandidatePtr& candidate);
-  void Publish(const wire::StateInfo& info, const wire::Envelope& envelope);
-  void GoOn(const std::shared_ptr<Snapshot>& snapshot);
-  bool LookAt(const std::shared_ptr<Snapshot>& snapshot, const wire::Envelope& element);
-
-  bool MayTellForeigners(const wire::PkiId& originator) const;
-  const wire::Envelope& AnswerFor(bool own_organization);
-  void Request(base::Random& random, bool quiet);
-
-  void VerifyAgain();
-  void Remove(const wire::PkiId& peer, const char* reason);
-
-  base::Environment environment_;
-  ChannelParts parts_;
-  std::string channel_;
-  ChannelConfig config_;
-  wire::PkiId self_;
-  wire::Envelope request_;
-
-  base::Counter& duplicates_;
-  base::LogLimit log_limit_;
-  Observers observers_;
-  StateInfoCache cache_;
-  std::uint64_t cache_version_ = 0;  // when others were last asked
-  bool answered_ = false;            // since then
-  OwnStateInfo own_;
-  std::set<std::string> organizations_;
-  std::uint64_t configuration_ = 0;           // counts SetOrganizations
-  std::set<wire::PkiId> snapshots_;           // peers one of whose snapshots is being looked at
-  std::map<wire::PkiId, std::size_t> asked_;  // pull requests of each peer since the last request tick
-  std::array<Answer, 2> answers_;             // to peers of other organisations, to those of the own one
-  std::deque<wire::PkiId> to_verify_again_;
-  std::size_t verifying_again_ = 0;
-  bool verifying_own_ = false;  // one state info at a time that claims to be this node's
-  base::Handle requests_;       // in the node's rounds
-  base::Handle purges_;
-  base::Lifetime lifetime_;
-};
-
-StateInfoExchange::Impl::Impl(base::Environment environment, ChannelParts parts, std::string channel,
-                              ChannelConfig config)
+StateInfoExchange::StateInfoExchange(base::Environment environment, ChannelParts parts, std::string channel,
+                                     ChannelConfig config)
     : environment_(std::move(environment)),
       parts_(parts),
       channel_(std::move(channel)),
@@ -152,7 +49,7 @@ StateInfoExchange::Impl::Impl(base::Environment environment, ChannelParts parts,
       purges_(parts_.mapper.OnPurge(
           [this](const msp::IdentityMapper::Entry& entry, const std::string&) { Remove(entry.pki_id, "identity"); })) {}
 
-void StateInfoExchange::Impl::Start() {
+void StateInfoExchange::Start() {
   own_.Start();
   requests_ = parts_.rounds.Join(config_.request_state_info_interval,
                                  [this](base::Random& random, bool quiet) { Request(random, quiet); });
@@ -161,7 +58,7 @@ void StateInfoExchange::Impl::Start() {
 // --- accepting state infos -------------------------------------------------------------------------------------------
 
 // Returns why a state info that is newer than the cached one is refused; null if it is not.
-const char* StateInfoExchange::Impl::Objection(const wire::StateInfo& info, const wire::Envelope& envelope) const {
+const char* StateInfoExchange::Objection(const wire::StateInfo& info, const wire::Envelope& envelope) const {
   if (info.timestamp.incarnation == 0) return "no_timestamp";
   if (envelope.encoded().size() > config_.max_state_info_bytes) return "too_large";
   if (info.properties && info.properties->chaincodes.size() > config_.max_chaincodes) return "too_many_chaincodes";
@@ -172,8 +69,7 @@ const char* StateInfoExchange::Impl::Objection(const wire::StateInfo& info, cons
   return is_new && cache_.size() >= config_.max_members ? "full" : nullptr;
 }
 
-bool StateInfoExchange::Impl::Acceptable(const char* type, const wire::StateInfo& info,
-                                         const wire::Envelope& envelope) {
+bool StateInfoExchange::Acceptable(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope) {
   if (!cache_.WouldAccept(info.pki_id, info.timestamp)) {
     duplicates_.Add();
     return false;
@@ -183,7 +79,7 @@ bool StateInfoExchange::Impl::Acceptable(const char* type, const wire::StateInfo
   return objection == nullptr;
 }
 
-void StateInfoExchange::Impl::HandleStateInfo(const ReceivedMessagePtr& message, const Ticket& ticket) {
+void StateInfoExchange::HandleStateInfo(const ReceivedMessagePtr& message, const Ticket& ticket) {
   const auto& info = *message->message().As<wire::StateInfo>();
   if (info.pki_id == self_) return HearOwn(kStateInfo, info, message->envelope(), ticket);
   if (!Acceptable(kStateInfo, info, message->envelope())) return;
@@ -193,8 +89,8 @@ void StateInfoExchange::Impl::HandleStateInfo(const ReceivedMessagePtr& message,
 
 // What this node said of itself comes back all the time. Of interest is only what would outrank it: a state info of
 // before its clock was set back, which must not silence it.
-void StateInfoExchange::Impl::HearOwn(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope,
-                                      const Ticket& ticket) {
+void StateInfoExchange::HearOwn(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope,
+                                const Ticket& ticket) {
   if (!own_.IsOutrankedBy(info.timestamp)) {
     if (type != kSnapshot) Refuse(type, "own");  // it is in everybody's snapshot
     return;
@@ -208,8 +104,8 @@ void StateInfoExchange::Impl::HearOwn(const char* type, const wire::StateInfo& i
   parts_.verifier.Verify(self_, envelope, lifetime_.Guard(std::move(verified)));
 }
 
-void StateInfoExchange::Impl::OwnVerified(const wire::PeerTime& timestamp, const char* type,
-                                          const base::Result<void>& verdict) {
+void StateInfoExchange::OwnVerified(const wire::PeerTime& timestamp, const char* type,
+                                    const base::Result<void>& verdict) {
   if (!verdict) return Refuse(type, ReasonOf(verdict.error()));
   const bool outranked = own_.Outrank(timestamp);
   if (!log_limit_.Allow()) return;
@@ -226,14 +122,14 @@ void StateInfoExchange::Impl::OwnVerified(const wire::PeerTime& timestamp, const
   }
 }
 
-void StateInfoExchange::Impl::Verify(const CandidatePtr& candidate) {
+void StateInfoExchange::Verify(const CandidatePtr& candidate) {
   candidate->configuration = configuration_;
   parts_.verifier.VerifyByChannel(
       channel_, configuration_, candidate->info.pki_id, candidate->envelope,
       lifetime_.Guard([this, candidate](const base::Result<void>& verdict) { Verified(candidate, verdict); }));
 }
 
-void StateInfoExchange::Impl::Verified(const CandidatePtr& candidate, const base::Result<void>& verdict) {
+void StateInfoExchange::Verified(const CandidatePtr& candidate, const base::Result<void>& verdict) {
   const char* type = candidate->pushed != nullptr ? kStateInfo : kSnapshot;
   const auto snapshot = candidate->snapshot;
   const bool acceptable = Acceptable(type, candidate->info, candidate->envelope);
@@ -252,7 +148,7 @@ void StateInfoExchange::Impl::Verified(const CandidatePtr& candidate, const base
   }
 }
 
-void StateInfoExchange::Impl::Add(const wire::StateInfo& info, const wire::Envelope& envelope) {
+void StateInfoExchange::Add(const wire::StateInfo& info, const wire::Envelope& envelope) {
   ChannelMember record{.peer = {.pki_id = info.pki_id,
                                 .endpoint = {},
                                 .external_endpoint = {},
@@ -273,7 +169,7 @@ void StateInfoExchange::Impl::Add(const wire::StateInfo& info, const wire::Envel
   if (higher && observers_.height) observers_.height(info.pki_id, height);
 }
 
-void StateInfoExchange::Impl::Forward(const CandidatePtr& candidate) {
+void StateInfoExchange::Forward(const CandidatePtr& candidate) {
   parts_.emitter.Add({.kind = gossip::EmissionKind::kStateInfo,
                       .envelope = candidate->envelope,
                       .channel = channel_,
@@ -282,7 +178,7 @@ void StateInfoExchange::Impl::Forward(const CandidatePtr& candidate) {
   if (observers_.added) observers_.added(candidate->pushed);
 }
 
-void StateInfoExchange::Impl::Publish(const wire::StateInfo& info, const wire::Envelope& envelope) {
+void StateInfoExchange::Publish(const wire::StateInfo& info, const wire::Envelope& envelope) {
   if (!InChannel()) return;
   Add(info, envelope);
   parts_.emitter.Add(
@@ -291,7 +187,7 @@ void StateInfoExchange::Impl::Publish(const wire::StateInfo& info, const wire::E
 
 // --- snapshots -------------------------------------------------------------------------------------------------------
 
-void StateInfoExchange::Impl::HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket) {
+void StateInfoExchange::HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket) {
   answered_ = true;
   // All peers send the same snapshot while the ledger is idle, and Grapevine peers send it byte for byte as this node
   // does.
@@ -307,7 +203,7 @@ void StateInfoExchange::Impl::HandleSnapshot(const ReceivedMessagePtr& message, 
   GoOn(snapshot);
 }
 
-void StateInfoExchange::Impl::GoOn(const std::shared_ptr<Snapshot>& snapshot) {
+void StateInfoExchange::GoOn(const std::shared_ptr<Snapshot>& snapshot) {
   const auto& elements = snapshot->message->message().As<wire::StateInfoSnapshot>()->elements;
   std::size_t looked_at = 0;
   while (snapshot->next < elements.size() && snapshot->verifying < config_.max_snapshot_verifications) {
@@ -332,7 +228,7 @@ void StateInfoExchange::Impl::GoOn(const std::shared_ptr<Snapshot>& snapshot) {
 }
 
 // False if the element is no state info: nothing behind it is looked at.
-bool StateInfoExchange::Impl::LookAt(const std::shared_ptr<Snapshot>& snapshot, const wire::Envelope& element) {
+bool StateInfoExchange::LookAt(const std::shared_ptr<Snapshot>& snapshot, const wire::Envelope& element) {
   if (cache_.Holds(element)) {
     duplicates_.Add();
     return true;
@@ -362,7 +258,7 @@ bool StateInfoExchange::Impl::LookAt(const std::shared_ptr<Snapshot>& snapshot, 
   return true;
 }
 
-void StateInfoExchange::Impl::HandlePullRequest(const ReceivedMessagePtr& message) {
+void StateInfoExchange::HandlePullRequest(const ReceivedMessagePtr& message) {
   const comm::ConnectionInfo& requester = message->connection();
   if (++asked_[requester.pki_id] > config_.max_state_info_requests) return Refuse(kPullRequest, "budget");
   if (cache_.size() == 0) return;
@@ -370,7 +266,7 @@ void StateInfoExchange::Impl::HandlePullRequest(const ReceivedMessagePtr& messag
 }
 
 // Foreign peers hear only of those whose external endpoint they may know.
-bool StateInfoExchange::Impl::MayTellForeigners(const wire::PkiId& originator) const {
+bool StateInfoExchange::MayTellForeigners(const wire::PkiId& originator) const {
   if (originator == self_) return parts_.peers.Self().has_external_endpoint();
   const std::string organization = parts_.mapper.OrganizationOf(originator);
   if (organization != own_organization()) return !organization.empty();
@@ -378,7 +274,7 @@ bool StateInfoExchange::Impl::MayTellForeigners(const wire::PkiId& originator) c
   return peer != nullptr && peer->has_external_endpoint();
 }
 
-const wire::Envelope& StateInfoExchange::Impl::AnswerFor(bool own_organization) {
+const wire::Envelope& StateInfoExchange::AnswerFor(bool own_organization) {
   Answer& answer = answers_[own_organization ? 1 : 0];
   const base::SteadyTime now = environment_.executor.Now();
   // What foreign peers may hear depends on the membership too.
@@ -395,7 +291,7 @@ const wire::Envelope& StateInfoExchange::Impl::AnswerFor(bool own_organization) 
   return answer.envelope;
 }
 
-void StateInfoExchange::Impl::Request(base::Random& random, bool quiet) {
+void StateInfoExchange::Request(base::Random& random, bool quiet) {
   // A peer that does not answer may not be in the channel.
   const bool answered = std::exchange(answered_, false);
   const std::uint64_t version_before = std::exchange(cache_version_, cache_.version());
@@ -414,7 +310,7 @@ void StateInfoExchange::Impl::Request(base::Random& random, bool quiet) {
 
 // --- forgetting ------------------------------------------------------------------------------------------------------
 
-void StateInfoExchange::Impl::Remove(const wire::PkiId& peer, const char* reason) {
+void StateInfoExchange::Remove(const wire::PkiId& peer, const char* reason) {
   if (!cache_.Erase(peer)) return;
   environment_.metrics
       .GetCounter("gossip_channel_state_infos_removed", "State infos that were forgotten", {{"reason", reason}})
@@ -422,7 +318,7 @@ void StateInfoExchange::Impl::Remove(const wire::PkiId& peer, const char* reason
   if (observers_.members) observers_.members();
 }
 
-void StateInfoExchange::Impl::ForgetUnknownPeers() {
+void StateInfoExchange::ForgetUnknownPeers() {
   std::vector<wire::PkiId> unknown;
   for (const auto& [pki_id, record] : cache_.records()) {
     if (pki_id != self_ && parts_.peers.Find(pki_id) == nullptr) unknown.push_back(pki_id);
@@ -430,7 +326,7 @@ void StateInfoExchange::Impl::ForgetUnknownPeers() {
   for (const auto& pki_id : unknown) Remove(pki_id, "unknown_peer");
 }
 
-void StateInfoExchange::Impl::SetOrganizations(std::set<std::string> organizations) {
+void StateInfoExchange::SetOrganizations(std::set<std::string> organizations) {
   organizations.erase("");
   const bool was_removed = configuration_ > 0 && !InChannel();
   organizations_ = std::move(organizations);
@@ -450,7 +346,7 @@ void StateInfoExchange::Impl::SetOrganizations(std::set<std::string> organizatio
   VerifyAgain();
 }
 
-void StateInfoExchange::Impl::VerifyAgain() {
+void StateInfoExchange::VerifyAgain() {
   while (!to_verify_again_.empty() && verifying_again_ < config_.max_snapshot_verifications) {
     const wire::PkiId peer = to_verify_again_.front();
     to_verify_again_.pop_front();
@@ -474,20 +370,20 @@ void StateInfoExchange::Impl::VerifyAgain() {
 
 // --- views -----------------------------------------------------------------------------------------------------------
 
-const ChannelMember* StateInfoExchange::Impl::Find(const wire::PkiId& peer) {
+const ChannelMember* StateInfoExchange::Find(const wire::PkiId& peer) const {
   ChannelMember* record = cache_.Find(peer);
   if (record == nullptr) return nullptr;
   if (const gossip::Peer* known = parts_.peers.Find(peer)) record->peer = *known;
   return record;
 }
 
-std::optional<std::uint64_t> StateInfoExchange::Impl::HeightOf(const wire::PkiId& peer) {
+std::optional<std::uint64_t> StateInfoExchange::HeightOf(const wire::PkiId& peer) const {
   const ChannelMember* record = cache_.Find(peer);
   if (record == nullptr || record->properties.left_channel) return std::nullopt;
   return record->properties.ledger_height;
 }
 
-std::vector<ChannelMember> StateInfoExchange::Impl::Members() {
+std::vector<ChannelMember> StateInfoExchange::Members() const {
   std::vector<ChannelMember> members;
   if (own_.left()) return members;
   for (const gossip::Peer& peer : parts_.peers.Alive()) {
@@ -498,38 +394,5 @@ std::vector<ChannelMember> StateInfoExchange::Impl::Members() {
   }
   return members;
 }
-
-StateInfoExchange::StateInfoExchange(base::Environment environment, ChannelParts parts, std::string channel,
-                                     ChannelConfig config)
-    : impl_(std::make_unique<Impl>(std::move(environment), parts, std::move(channel), config)) {}
-StateInfoExchange::~StateInfoExchange() = default;
-
-void StateInfoExchange::Start() { impl_->Start(); }
-void StateInfoExchange::SetObservers(Observers observers) { impl_->SetObservers(std::move(observers)); }
-void StateInfoExchange::SetOrganizations(std::set<std::string> organizations) {
-  impl_->SetOrganizations(std::move(organizations));
-}
-void StateInfoExchange::HandleStateInfo(const ReceivedMessagePtr& message, const Ticket& ticket) {
-  impl_->HandleStateInfo(message, ticket);
-}
-void StateInfoExchange::HandleSnapshot(const ReceivedMessagePtr& message, const Ticket& ticket) {
-  impl_->HandleSnapshot(message, ticket);
-}
-void StateInfoExchange::HandlePullRequest(const ReceivedMessagePtr& message) { impl_->HandlePullRequest(message); }
-void StateInfoExchange::SetLedgerHeight(std::uint64_t height) { impl_->own().SetLedgerHeight(height); }
-void StateInfoExchange::SetChaincodes(std::vector<wire::Chaincode> chaincodes) {
-  impl_->own().SetChaincodes(std::move(chaincodes));
-}
-void StateInfoExchange::SetLeft() { impl_->own().SetLeft(); }
-void StateInfoExchange::ForgetUnknownPeers() { impl_->ForgetUnknownPeers(); }
-bool StateInfoExchange::Holds(const wire::Envelope& state_info) const { return impl_->cache().Holds(state_info); }
-bool StateInfoExchange::IsEligible(const wire::PkiId& peer) const { return HeightOf(peer).has_value(); }
-std::optional<std::uint64_t> StateInfoExchange::HeightOf(const wire::PkiId& peer) const {
-  return impl_->HeightOf(peer);
-}
-const ChannelMember* StateInfoExchange::Find(const wire::PkiId& peer) const { return impl_->Find(peer); }
-std::vector<ChannelMember> StateInfoExchange::Members() const { return impl_->Members(); }
-std::optional<wire::Envelope> StateInfoExchange::own_state_info() const { return impl_->own().envelope(); }
-std::size_t StateInfoExchange::size() const { return impl_->cache().size(); }
 
 }  // namespace grapevine::channel

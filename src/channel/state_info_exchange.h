@@ -1,17 +1,24 @@
 // The peers of a channel, and the height of each one's ledger (docs/protocol/dissemination.md#state-info).
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/environment.h"
+#include "channel/channel_member.h"
 #include "channel/config.h"
+#include "channel/own_state_info.h"
+#include "channel/refusal.h"
+#include "channel/state_info_cache.h"
 #include "comm/comm.h"
 #include "gossip/emitter.h"
 #include "gossip/envelope_verifier.h"
@@ -22,14 +29,6 @@
 #include "msp/message_crypto.h"
 
 namespace grapevine::channel {
-
-// A peer of the channel with its newest state info. Values as signed by the peer.
-struct ChannelMember {
-  gossip::Peer peer;
-  wire::Properties properties;
-  wire::PeerTime timestamp;
-  wire::Envelope state_info;
-};
 
 // What a channel and its parts use; borrowed, and must outlive them.
 struct ChannelParts {
@@ -59,12 +58,11 @@ class StateInfoExchange {
   };
 
   StateInfoExchange(base::Environment environment, ChannelParts parts, std::string channel, ChannelConfig config);
-  ~StateInfoExchange();
   StateInfoExchange(const StateInfoExchange&) = delete;
   StateInfoExchange& operator=(const StateInfoExchange&) = delete;
 
   void Start();
-  void SetObservers(Observers observers);
+  void SetObservers(Observers observers) { observers_ = std::move(observers); }
 
   // Organisations of the configuration in force; while the own one is not among them nothing is published or asked
   // for. Everything cached is verified anew at every call: what an organisation that is no longer in the channel
@@ -78,18 +76,18 @@ class StateInfoExchange {
   void HandlePullRequest(const comm::ReceivedMessagePtr& message);
 
   // Own state. Height: blocks in the ledger. Published by the next tick if anything changed; chaincodes at once.
-  void SetLedgerHeight(std::uint64_t height);
-  void SetChaincodes(std::vector<wire::Chaincode> chaincodes);
-  void SetLeft();
+  void SetLedgerHeight(std::uint64_t height) { own_.SetLedgerHeight(height); }
+  void SetChaincodes(std::vector<wire::Chaincode> chaincodes) { own_.SetChaincodes(std::move(chaincodes)); }
+  void SetLeft() { own_.SetLeft(); }
 
   // Forgets the state infos of peers that membership no longer knows, alive or dead. To be called after the
   // membership has changed.
   void ForgetUnknownPeers();
 
   // This very envelope is cached: a duplicate, recognised without its MAC.
-  bool Holds(const wire::Envelope& state_info) const;
+  bool Holds(const wire::Envelope& state_info) const { return cache_.Holds(state_info); }
   // A state info of the peer is cached, and it does not say that the peer has left.
-  bool IsEligible(const wire::PkiId& peer) const;
+  bool IsEligible(const wire::PkiId& peer) const { return HeightOf(peer).has_value(); }
   // How many blocks such a peer has, as it last said; nothing if there is none.
   std::optional<std::uint64_t> HeightOf(const wire::PkiId& peer) const;
   // Returns the record of a peer, even one that has left; null if there is none. Valid until the end of the event.
@@ -97,13 +95,88 @@ class StateInfoExchange {
   // GetPeers: alive, eligible, not left; in order of PKI-ID. Empty once this node has left.
   std::vector<ChannelMember> Members() const;
   // Last signed own one; nothing before the first signature.
-  std::optional<wire::Envelope> own_state_info() const;
+  std::optional<wire::Envelope> own_state_info() const { return own_.envelope(); }
   // State infos cached, with the own one once it is published.
-  std::size_t size() const;
+  std::size_t size() const { return cache_.size(); }
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  // A snapshot whose elements are being looked at, some at a time.
+  struct Snapshot {
+    comm::ReceivedMessagePtr message;
+    gossip::Ticket ticket;
+    std::size_t next = 0;       // element
+    std::size_t verifying = 0;  // elements whose signatures are being checked
+    std::size_t bad_signatures = 0;
+    bool posted = false;  // an event that goes on is under way
+  };
+  // A state info whose signature is being checked.
+  struct Candidate {
+    wire::Envelope envelope;
+    wire::StateInfo info;
+    comm::ReceivedMessagePtr pushed;     // null: from a snapshot
+    std::shared_ptr<Snapshot> snapshot;  // null: pushed
+    gossip::Ticket ticket;
+    std::uint64_t configuration = 0;  // under which it is being checked
+  };
+  using CandidatePtr = std::shared_ptr<Candidate>;
+  // An encoded answer to pull requests.
+  struct Answer {
+    wire::Envelope envelope;
+    std::uint64_t version = 0;  // the cache's version
+    base::SteadyTime made{};
+    bool valid = false;
+  };
+
+  const std::string& own_organization() const { return parts_.peers.Self().organization; }
+  bool InChannel() const { return organizations_.contains(own_organization()); }
+  bool HasAudience() const { return InChannel() && !parts_.peers.Alive().empty(); }
+  void Refuse(const char* type, const char* reason) { CountRefusal(environment_.metrics, type, reason); }
+
+  const char* Objection(const wire::StateInfo& info, const wire::Envelope& envelope) const;
+  bool Acceptable(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope);
+  void HearOwn(const char* type, const wire::StateInfo& info, const wire::Envelope& envelope,
+               const gossip::Ticket& ticket);
+  void OwnVerified(const wire::PeerTime& timestamp, const char* type, const base::Result<void>& verdict);
+  void Verify(const CandidatePtr& candidate);
+  void Verified(const CandidatePtr& candidate, const base::Result<void>& verdict);
+  void Add(const wire::StateInfo& info, const wire::Envelope& envelope);
+  void Forward(const CandidatePtr& candidate);
+  void Publish(const wire::StateInfo& info, const wire::Envelope& envelope);
+  void GoOn(const std::shared_ptr<Snapshot>& snapshot);
+  bool LookAt(const std::shared_ptr<Snapshot>& snapshot, const wire::Envelope& element);
+
+  bool MayTellForeigners(const wire::PkiId& originator) const;
+  const wire::Envelope& AnswerFor(bool own_organization);
+  void Request(base::Random& random, bool quiet);
+
+  void VerifyAgain();
+  void Remove(const wire::PkiId& peer, const char* reason);
+
+  base::Environment environment_;
+  ChannelParts parts_;
+  std::string channel_;
+  ChannelConfig config_;
+  wire::PkiId self_;
+  wire::Envelope request_;
+
+  base::Counter& duplicates_;
+  base::LogLimit log_limit_;
+  Observers observers_;
+  mutable StateInfoCache cache_;     // Find refreshes what membership says of a peer
+  std::uint64_t cache_version_ = 0;  // when others were last asked
+  bool answered_ = false;            // since then
+  OwnStateInfo own_;
+  std::set<std::string> organizations_;
+  std::uint64_t configuration_ = 0;           // counts SetOrganizations
+  std::set<wire::PkiId> snapshots_;           // peers one of whose snapshots is being looked at
+  std::map<wire::PkiId, std::size_t> asked_;  // pull requests of each peer since the last request tick
+  std::array<Answer, 2> answers_;             // to peers of other organisations, to those of the own one
+  std::deque<wire::PkiId> to_verify_again_;
+  std::size_t verifying_again_ = 0;
+  bool verifying_own_ = false;  // one state info at a time that claims to be this node's
+  base::Handle requests_;       // in the node's rounds
+  base::Handle purges_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::channel

@@ -1,57 +1,14 @@
 #include "election/leader_election.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
-
-#include "election/elector.h"
 
 namespace grapevine::election {
 
 using comm::ReceivedMessagePtr;
 
-// Modes, messages and terms; the algorithm is the elector's.
-class LeaderElection::Impl final : public ElectorHost {
- public:
-  Impl(base::Environment environment, channel::GossipService& gossip, std::string channel, ElectionConfig config,
-       std::function<std::uint64_t()> own_height, Observers observers);
-  ~Impl() override { gauge_.Set(0); }
-
-  void Yield(Term term);
-  bool is_leader() const { return leads_; }
-  wire::PkiId leader() const;
-
-  // ElectorHost.
-  std::vector<Candidate> View() const override;
-  bool IsInView(const wire::PkiId& peer) const override;
-  bool OrganizationIsAlive() const override;
-  std::uint64_t OwnHeight() const override { return own_height_(); }
-  base::Handle Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) override;
-  void SendProposal() override { Send(false); }
-  void SendDeclaration() override { Send(true); }
-  void Gained() override;
-  void Lost() override;
-
- private:
-  void Handle(const ReceivedMessagePtr& received);
-  void Send(bool is_declaration);
-
-  base::Environment environment_;
-  channel::GossipService& gossip_;
-  std::string channel_;
-  std::function<std::uint64_t()> own_height_;
-  Observers observers_;
-  base::Gauge& gauge_;
-  wire::PeerTime timestamp_;  // the last own message's timestamp
-  bool leads_ = false;
-  Term term_ = 0;
-  std::optional<Elector> elector_;  // dynamic mode only
-  base::Handle messages_;
-  base::Lifetime lifetime_;
-};
-
-LeaderElection::Impl::Impl(base::Environment environment, channel::GossipService& gossip, std::string channel,
-                           ElectionConfig config, std::function<std::uint64_t()> own_height, Observers observers)
+LeaderElection::LeaderElection(base::Environment environment, channel::GossipService& gossip, std::string channel,
+                               ElectionConfig config, std::function<std::uint64_t()> own_height, Observers observers)
     : environment_(std::move(environment)),
       gossip_(gossip),
       channel_(std::move(channel)),
@@ -70,23 +27,23 @@ LeaderElection::Impl::Impl(base::Environment environment, channel::GossipService
   // this one. Nobody would listen otherwise.
   timestamp_ = {.incarnation = gossip_.membership().incarnation(),
                 .sequence = static_cast<std::uint64_t>(environment_.executor.Now().time_since_epoch().count())};
-  elector_.emplace(environment_, *this, gossip_.Self().pki_id, config);
+  elector_.emplace(environment_, static_cast<ElectorHost&>(*this), gossip_.Self().pki_id, config);
   messages_ = gossip_.dispatcher().Register<wire::LeadershipMessage>(
       channel_, [this](const ReceivedMessagePtr& received) { Handle(received); });
 }
 
-void LeaderElection::Impl::Yield(Term term) {
+void LeaderElection::Yield(Term term) {
   if (elector_ && leads_ && term == term_) elector_->Yield();
 }
 
-wire::PkiId LeaderElection::Impl::leader() const {
+wire::PkiId LeaderElection::leader() const {
   if (elector_) return elector_->leader();
   return leads_ ? gossip_.Self().pki_id : wire::PkiId();
 }
 
 // --- view ------------------------------------------------------------------------------------------------------------
 
-bool LeaderElection::Impl::IsInView(const wire::PkiId& peer) const {
+bool LeaderElection::IsInView(const wire::PkiId& peer) const {
   const auto& alive = gossip_.Peers();
   const auto found = std::ranges::lower_bound(alive, peer, {}, &gossip::Peer::pki_id);
   if (found == alive.end() || found->pki_id != peer || !gossip_.IsInMyOrg(*found)) return false;
@@ -94,7 +51,7 @@ bool LeaderElection::Impl::IsInView(const wire::PkiId& peer) const {
   return channel != nullptr && !channel->left() && channel->IsEligible(peer);
 }
 
-std::vector<Candidate> LeaderElection::Impl::View() const {
+std::vector<Candidate> LeaderElection::View() const {
   std::vector<Candidate> view;
   channel::Channel* channel = gossip_.FindChannel(channel_);
   if (channel == nullptr || channel->left()) return view;
@@ -105,11 +62,11 @@ std::vector<Candidate> LeaderElection::Impl::View() const {
   return view;
 }
 
-bool LeaderElection::Impl::OrganizationIsAlive() const {
+bool LeaderElection::OrganizationIsAlive() const {
   return std::ranges::any_of(gossip_.Peers(), [this](const gossip::Peer& peer) { return gossip_.IsInMyOrg(peer); });
 }
 
-base::Handle LeaderElection::Impl::Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) {
+base::Handle LeaderElection::Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) {
   const gossip::Peer* found = gossip_.membership().Find(peer);
   if (found == nullptr || found->endpoint.empty()) return {};  // nothing to be learnt
   return gossip_.comm().Probe(found->endpoint, [done = std::move(done)](const base::Result<void>& answer) mutable {
@@ -119,7 +76,7 @@ base::Handle LeaderElection::Impl::Reach(const wire::PkiId& peer, std::move_only
 
 // --- messages --------------------------------------------------------------------------------------------------------
 
-void LeaderElection::Impl::Handle(const ReceivedMessagePtr& received) {
+void LeaderElection::Handle(const ReceivedMessagePtr& received) {
   const auto& leadership = *received->message().As<wire::LeadershipMessage>();
   if (!IsInView(leadership.pki_id)) {
     environment_.metrics
@@ -135,7 +92,7 @@ void LeaderElection::Impl::Handle(const ReceivedMessagePtr& received) {
   }
 }
 
-void LeaderElection::Impl::Send(bool is_declaration) {
+void LeaderElection::Send(bool is_declaration) {
   timestamp_.incarnation = std::max(timestamp_.incarnation, gossip_.membership().incarnation());
   ++timestamp_.sequence;
   const auto sent = gossip_.Gossip(wire::NewMessage(
@@ -147,7 +104,7 @@ void LeaderElection::Impl::Send(bool is_declaration) {
 
 // --- leadership ------------------------------------------------------------------------------------------------------
 
-void LeaderElection::Impl::Gained() {
+void LeaderElection::Gained() {
   leads_ = true;
   ++term_;
   gauge_.Set(1);
@@ -157,7 +114,7 @@ void LeaderElection::Impl::Gained() {
   }));
 }
 
-void LeaderElection::Impl::Lost() {
+void LeaderElection::Lost() {
   leads_ = false;
   gauge_.Set(0);
   environment_.log.Info("channel {}: no longer leading the organisation, term {} is over", channel_, term_);
@@ -165,15 +122,5 @@ void LeaderElection::Impl::Lost() {
     if (observer) observer(term);
   }));
 }
-
-LeaderElection::LeaderElection(base::Environment environment, channel::GossipService& gossip, std::string channel,
-                               ElectionConfig config, std::function<std::uint64_t()> own_height, Observers observers)
-    : impl_(std::make_unique<Impl>(std::move(environment), gossip, std::move(channel), config, std::move(own_height),
-                                   std::move(observers))) {}
-LeaderElection::~LeaderElection() = default;
-
-void LeaderElection::Yield(Term term) { impl_->Yield(term); }
-bool LeaderElection::is_leader() const { return impl_->is_leader(); }
-wire::PkiId LeaderElection::leader() const { return impl_->leader(); }
 
 }  // namespace grapevine::election

@@ -3,12 +3,13 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
 #include "election/config.h"
+#include "election/elector.h"
 
 namespace grapevine::election {
 
@@ -18,7 +19,7 @@ using Term = std::uint64_t;
 // The leader election of one channel. One executor; destroying it stops it without a word, as Fabric's peers do: its
 // owner ends the delivery first. Dynamic and static leaders and peers that never lead are all modes of this one class,
 // so that the gauge leader_election_leader{channel} is right in each.
-class LeaderElection {
+class LeaderElection final : private ElectorHost {
  public:
   struct Observers {
     // This node leads from now on: start to deliver. As an event of its own; each is followed by `lost` with the same
@@ -31,7 +32,7 @@ class LeaderElection {
   // this node considers to stand: one that is far behind the members of its organisation does not.
   LeaderElection(base::Environment environment, channel::GossipService& gossip, std::string channel,
                  ElectionConfig config, std::function<std::uint64_t()> own_height, Observers observers);
-  ~LeaderElection();
+  ~LeaderElection() override { gauge_.Set(0); }
   LeaderElection(const LeaderElection&) = delete;
   LeaderElection& operator=(const LeaderElection&) = delete;
 
@@ -39,13 +40,37 @@ class LeaderElection {
   // and for static leaders, which never give up.
   void Yield(Term term);
 
-  bool is_leader() const;
+  bool is_leader() const { return leads_; }
   // PKI-ID of the leader whose declaration was heard last, or the own one; empty: unknown.
   wire::PkiId leader() const;
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  // This class has the modes, messages and terms; the elector has the algorithm, and calls these.
+  std::vector<Candidate> View() const override;
+  bool IsInView(const wire::PkiId& peer) const override;
+  bool OrganizationIsAlive() const override;
+  std::uint64_t OwnHeight() const override { return own_height_(); }
+  base::Handle Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) override;
+  void SendProposal() override { Send(false); }
+  void SendDeclaration() override { Send(true); }
+  void Gained() override;
+  void Lost() override;
+
+  void Handle(const comm::ReceivedMessagePtr& received);
+  void Send(bool is_declaration);
+
+  base::Environment environment_;
+  channel::GossipService& gossip_;
+  std::string channel_;
+  std::function<std::uint64_t()> own_height_;
+  Observers observers_;
+  base::Gauge& gauge_;
+  wire::PeerTime timestamp_;  // the last own message's timestamp
+  bool leads_ = false;
+  Term term_ = 0;
+  std::optional<Elector> elector_;  // dynamic mode only
+  base::Handle messages_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::election

@@ -1,79 +1,12 @@
 #include "membership/connector.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <deque>
-#include <optional>
-#include <set>
-#include <string_view>
 #include <utility>
 
 namespace grapevine::membership {
-namespace {
 
-enum class Phase : std::uint8_t {
-  kIdle,     // every owner's contact has been made
-  kQueued,   // waits for one of kMaxAttempts
-  kAttempt,  // handshake or introduction
-  kPause,    // after a failure
-};
-
-// What one owner wants of an endpoint.
-struct Interest {
-  std::string organization;
-  bool must_be_own = false;
-  std::optional<wire::PkiId> met{};  // with whom contact was made
-};
-
-struct Target {
-  std::map<std::string, Interest> owners;
-  Phase phase = Phase::kIdle;
-  base::Duration pause{};                 // the next one, before jitter
-  std::set<std::string_view> failures{};  // results that the log has, since nothing was under way
-  base::Handle operation{};               // the phase's work
-
-  bool AllMade() const {
-    return std::ranges::all_of(owners, [](const auto& owner) { return owner.second.met.has_value(); });
-  }
-};
-
-}  // namespace
-
-class Connector::Impl {
- public:
-  Impl(base::Environment environment, comm::Comm& comm, const MembershipConfig& config, std::string own_organization,
-       Introduce introduce);
-
-  void Want(const std::string& owner, const std::vector<Contact>& contacts);
-  bool IsWanted(const base::Endpoint& endpoint) const { return targets_.contains(endpoint); }
-  void Forgotten(const wire::PkiId& member);
-  std::size_t under_way() const;
-
- private:
-  void GiveUp(const std::string& owner, const std::map<base::Endpoint, Interest>& wanted);
-  void Leave(const base::Endpoint& endpoint, Target& target);
-  void Queue(const base::Endpoint& endpoint, Target& target);
-  base::Duration NextPause(Target& target);
-  void Pause(const base::Endpoint& endpoint, Target& target, base::Duration pause);
-  void StartAttempts();
-  void Identified(const base::Endpoint& endpoint, const base::Result<comm::ConnectionInfo>& remote);
-  void Introduced(const base::Endpoint& endpoint, const wire::PkiId& peer, bool own_organization, bool answered);
-  void Fail(const base::Endpoint& endpoint, Target& target, const char* result, const std::string& reason);
-  void Count(const char* result);
-
-  base::Environment environment_;
-  comm::Comm& comm_;
-  const base::Duration pause_min_;
-  const base::Duration pause_max_;
-  const std::string own_organization_;
-  Introduce introduce_;
-  std::size_t attempts_ = 0;  // targets in kAttempt
-  std::deque<base::Endpoint> queue_;
-  std::map<base::Endpoint, Target> targets_;
-};
-
-Connector::Impl::Impl(base::Environment environment, comm::Comm& comm, const MembershipConfig& config,
-                      std::string own_organization, Introduce introduce)
+Connector::Connector(base::Environment environment, comm::Comm& comm, const MembershipConfig& config,
+                     std::string own_organization, Introduce introduce)
     : environment_(std::move(environment)),
       comm_(comm),
       pause_min_(std::max(config.connect_pause_min, kLeastPause)),
@@ -81,19 +14,19 @@ Connector::Impl::Impl(base::Environment environment, comm::Comm& comm, const Mem
       own_organization_(std::move(own_organization)),
       introduce_(std::move(introduce)) {}
 
-std::size_t Connector::Impl::under_way() const {
+std::size_t Connector::under_way() const {
   return static_cast<std::size_t>(
       std::ranges::count_if(targets_, [](const auto& entry) { return !entry.second.AllMade(); }));
 }
 
-void Connector::Impl::Count(const char* result) {
+void Connector::Count(const char* result) {
   environment_.metrics
       .GetCounter("gossip_membership_connects", "Attempts at bootstrap and anchor peers, by result.",
                   {{"result", result}})
       .Add();
 }
 
-void Connector::Impl::Want(const std::string& owner, const std::vector<Contact>& contacts) {
+void Connector::Want(const std::string& owner, const std::vector<Contact>& contacts) {
   std::map<base::Endpoint, Interest> wanted;
   for (const Contact& contact : contacts) {
     const auto [found, added] =
@@ -119,7 +52,7 @@ void Connector::Impl::Want(const std::string& owner, const std::vector<Contact>&
 }
 
 // Forgets the owner's interest in everything but `wanted`.
-void Connector::Impl::GiveUp(const std::string& owner, const std::map<base::Endpoint, Interest>& wanted) {
+void Connector::GiveUp(const std::string& owner, const std::map<base::Endpoint, Interest>& wanted) {
   for (auto it = targets_.begin(); it != targets_.end();) {
     auto& [endpoint, target] = *it;
     const bool given_up = !wanted.contains(endpoint) && target.owners.erase(owner) > 0;
@@ -129,28 +62,28 @@ void Connector::Impl::GiveUp(const std::string& owner, const std::map<base::Endp
 }
 
 // Ends what is under way.
-void Connector::Impl::Leave(const base::Endpoint& endpoint, Target& target) {
+void Connector::Leave(const base::Endpoint& endpoint, Target& target) {
   target.operation.Reset();
   if (target.phase == Phase::kAttempt) --attempts_;
   if (target.phase == Phase::kQueued) std::erase(queue_, endpoint);
   target.phase = Phase::kIdle;
 }
 
-void Connector::Impl::Queue(const base::Endpoint& endpoint, Target& target) {
+void Connector::Queue(const base::Endpoint& endpoint, Target& target) {
   target.operation.Reset();
   target.phase = Phase::kQueued;
   queue_.push_back(endpoint);
 }
 
 // The one after it will be longer.
-base::Duration Connector::Impl::NextPause(Target& target) {
+base::Duration Connector::NextPause(Target& target) {
   const base::Duration pause = environment_.random.Between(target.pause * 4 / 5, target.pause * 6 / 5);
   target.pause = std::min(target.pause + target.pause / 2, pause_max_);
   return pause;
 }
 
 // Pauses until the next attempt.
-void Connector::Impl::Pause(const base::Endpoint& endpoint, Target& target, base::Duration pause) {
+void Connector::Pause(const base::Endpoint& endpoint, Target& target, base::Duration pause) {
   Leave(endpoint, target);
   target.phase = Phase::kPause;
   target.operation = environment_.executor.After(pause, [this, endpoint] {
@@ -161,7 +94,7 @@ void Connector::Impl::Pause(const base::Endpoint& endpoint, Target& target, base
   });
 }
 
-void Connector::Impl::Forgotten(const wire::PkiId& member) {
+void Connector::Forgotten(const wire::PkiId& member) {
   for (auto& [endpoint, target] : targets_) {
     for (auto& [owner, interest] : target.owners) {
       if (interest.met == member) interest.met.reset();
@@ -173,7 +106,7 @@ void Connector::Impl::Forgotten(const wire::PkiId& member) {
   }
 }
 
-void Connector::Impl::StartAttempts() {
+void Connector::StartAttempts() {
   while (attempts_ < kMaxAttempts && !queue_.empty()) {
     const base::Endpoint endpoint = std::move(queue_.front());
     queue_.pop_front();
@@ -187,7 +120,7 @@ void Connector::Impl::StartAttempts() {
   }
 }
 
-void Connector::Impl::Identified(const base::Endpoint& endpoint, const base::Result<comm::ConnectionInfo>& remote) {
+void Connector::Identified(const base::Endpoint& endpoint, const base::Result<comm::ConnectionInfo>& remote) {
   Target& target = targets_.at(endpoint);
   if (!remote) return Fail(endpoint, target, "unreachable", remote.error().message);
   const bool own = !own_organization_.empty() && remote->organization == own_organization_;
@@ -203,8 +136,8 @@ void Connector::Impl::Identified(const base::Endpoint& endpoint, const base::Res
   });
 }
 
-void Connector::Impl::Introduced(const base::Endpoint& endpoint, const wire::PkiId& peer, bool own_organization,
-                                 bool answered) {
+void Connector::Introduced(const base::Endpoint& endpoint, const wire::PkiId& peer, bool own_organization,
+                           bool answered) {
   Target& target = targets_.at(endpoint);
   if (!answered) return Fail(endpoint, target, "no_response", "it did not answer the membership request");
   for (auto& [owner, interest] : target.owners) {
@@ -222,8 +155,7 @@ void Connector::Impl::Introduced(const base::Endpoint& endpoint, const wire::Pki
 }
 
 // Every failure pauses, of whatever kind. A peer that is gone for good is told of once, not at each attempt.
-void Connector::Impl::Fail(const base::Endpoint& endpoint, Target& target, const char* result,
-                           const std::string& reason) {
+void Connector::Fail(const base::Endpoint& endpoint, Target& target, const char* result, const std::string& reason) {
   Count(result);
   const base::Duration pause = NextPause(target);
   const std::string& organization = target.owners.begin()->second.organization;
@@ -238,17 +170,5 @@ void Connector::Impl::Fail(const base::Endpoint& endpoint, Target& target, const
   Pause(endpoint, target, pause);
   StartAttempts();
 }
-
-Connector::Connector(base::Environment environment, comm::Comm& comm, const MembershipConfig& config,
-                     std::string own_organization, Introduce introduce)
-    : impl_(std::make_unique<Impl>(std::move(environment), comm, config, std::move(own_organization),
-                                   std::move(introduce))) {}
-
-Connector::~Connector() = default;
-
-void Connector::Want(const std::string& owner, const std::vector<Contact>& contacts) { impl_->Want(owner, contacts); }
-bool Connector::IsWanted(const base::Endpoint& endpoint) const { return impl_->IsWanted(endpoint); }
-void Connector::Forgotten(const wire::PkiId& member) { impl_->Forgotten(member); }
-std::size_t Connector::under_way() const { return impl_->under_way(); }
 
 }  // namespace grapevine::membership

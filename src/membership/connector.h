@@ -1,12 +1,16 @@
 // Contact with bootstrap and anchor peers (docs/protocol/membership.md#first-contact). Internal to the room.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
-#include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/environment.h"
@@ -43,7 +47,6 @@ class Connector {
 
   Connector(base::Environment environment, comm::Comm& comm, const MembershipConfig& config,
             std::string own_organization, Introduce introduce);
-  ~Connector();
   Connector(const Connector&) = delete;
   Connector& operator=(const Connector&) = delete;
 
@@ -53,7 +56,7 @@ class Connector {
   // several contacts with one endpoint the least demanding counts.
   void Want(const std::string& owner, const std::vector<Contact>& contacts);
   // Whether the endpoint is wanted, contacted or not: such members are never forgotten.
-  bool IsWanted(const base::Endpoint& endpoint) const;
+  bool IsWanted(const base::Endpoint& endpoint) const { return targets_.contains(endpoint); }
   // A member was forgotten: where contact has been made with it, it is made anew, with the peer that answers then.
   // Starts with the least pause.
   void Forgotten(const wire::PkiId& member);
@@ -61,8 +64,52 @@ class Connector {
   std::size_t under_way() const;
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  enum class Phase : std::uint8_t {
+    kIdle,     // every owner's contact has been made
+    kQueued,   // waits for one of kMaxAttempts
+    kAttempt,  // handshake or introduction
+    kPause,    // after a failure
+  };
+
+  // What one owner wants of an endpoint.
+  struct Interest {
+    std::string organization;
+    bool must_be_own = false;
+    std::optional<wire::PkiId> met{};  // with whom contact was made
+  };
+
+  struct Target {
+    std::map<std::string, Interest> owners;
+    Phase phase = Phase::kIdle;
+    base::Duration pause{};                 // the next one, before jitter
+    std::set<std::string_view> failures{};  // results that the log has, since nothing was under way
+    base::Handle operation{};               // the phase's work
+
+    bool AllMade() const {
+      return std::ranges::all_of(owners, [](const auto& owner) { return owner.second.met.has_value(); });
+    }
+  };
+
+  void GiveUp(const std::string& owner, const std::map<base::Endpoint, Interest>& wanted);
+  void Leave(const base::Endpoint& endpoint, Target& target);
+  void Queue(const base::Endpoint& endpoint, Target& target);
+  base::Duration NextPause(Target& target);
+  void Pause(const base::Endpoint& endpoint, Target& target, base::Duration pause);
+  void StartAttempts();
+  void Identified(const base::Endpoint& endpoint, const base::Result<comm::ConnectionInfo>& remote);
+  void Introduced(const base::Endpoint& endpoint, const wire::PkiId& peer, bool own_organization, bool answered);
+  void Fail(const base::Endpoint& endpoint, Target& target, const char* result, const std::string& reason);
+  void Count(const char* result);
+
+  base::Environment environment_;
+  comm::Comm& comm_;
+  const base::Duration pause_min_;
+  const base::Duration pause_max_;
+  const std::string own_organization_;
+  Introduce introduce_;
+  std::size_t attempts_ = 0;  // targets in kAttempt
+  std::deque<base::Endpoint> queue_;
+  std::map<base::Endpoint, Target> targets_;
 };
 
 }  // namespace grapevine::membership

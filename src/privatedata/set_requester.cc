@@ -1,11 +1,7 @@
 #include "privatedata/set_requester.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <utility>
-
-#include "privatedata/givers.h"
 
 namespace grapevine::privatedata {
 
@@ -21,81 +17,8 @@ wire::PrivateDataDigest DigestOfMissing(const MissingSet& set) {
 
 }  // namespace
 
-class SetRequester::Impl {
- public:
-  Impl(base::Environment environment, channel::GossipService& gossip, std::string channel, PrivateDataLimits limits,
-       Observers observers);
-
-  void Ask(std::vector<MissingSet> sets);
-  std::size_t size() const { return wanted_.size(); }
-
- private:
-  struct Wanted {
-    MissingSet set;
-    base::SteadyTime since;
-    PeersAsked asked{};
-    std::size_t pending = 0;        // requests and verdicts that it waits for; 0: it is in waiting_, or ends
-    base::SteadyTime late_until{};  // a silent peer may still answer
-    bool over = false;              // found or not found
-    base::Handle end{};             // the event that tells that it is not found
-  };
-  using WantedPtr = std::shared_ptr<Wanted>;  // never null
-  struct InChainOrder {
-    bool operator()(const WantedPtr& a, const WantedPtr& b) const { return a->set.place < b->set.place; }
-  };
-  struct Request {
-    std::uint64_t nonce = 0;
-    base::SteadyTime sent;
-    std::vector<WantedPtr> sets;
-    base::Handle timeout;
-  };
-  // What waits for a verdict of the user.
-  struct Answer {
-    wire::PkiId sender;
-    std::size_t bytes = 0;
-    std::vector<WantedPtr> sets{};  // one for each that the user sees
-  };
-
-  void StepSoon();
-  void Step();
-  void Send(const wire::PkiId& peer, std::vector<WantedPtr> sets);
-  void NotFound(const SetPlace& place);
-  void Remove(const WantedPtr& wanted);
-  void Release(const WantedPtr& wanted);
-
-  void Received(const comm::ReceivedMessage& message);
-  void Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<ReceivedSet>& received);
-  void Answered(const wire::PkiId& peer, std::size_t bytes);
-  void Unanswered(const wire::PkiId& peer);
-  void Release(const Request& request, const wire::PkiId& peer, bool too_large);
-  void Tell(Answer answer, std::vector<ReceivedSet> received);
-  void Judged(std::uint64_t id, const std::vector<bool>& right);
-
-  base::Environment environment_;
-  channel::GossipService& gossip_;
-  std::string channel_;
-  PrivateDataLimits limits_;
-  Observers observers_;
-  base::Counter& received_;
-  base::Counter& wrong_;
-  base::Histogram& durations_;
-  base::LogLimit log_limit_;
-
-  Givers givers_;
-  std::map<SetPlace, WantedPtr> wanted_;
-  std::set<WantedPtr, InChainOrder> waiting_;  // the sets still to be asked for
-  std::map<wire::PkiId, Request> requests_;
-  std::map<std::uint64_t, Answer> unjudged_;
-  std::size_t unjudged_bytes_ = 0;  // their total size
-  std::uint64_t next_answer_ = 1;
-  bool step_soon_ = false;
-  base::Handle late_step_;
-  base::Handle answers_;
-  base::Lifetime lifetime_;
-};
-
-SetRequester::Impl::Impl(base::Environment environment, channel::GossipService& gossip, std::string channel,
-                         PrivateDataLimits limits, Observers observers)
+SetRequester::SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,
+                           PrivateDataLimits limits, Observers observers)
     : environment_(std::move(environment)),
       gossip_(gossip),
       channel_(std::move(channel)),
@@ -116,7 +39,7 @@ SetRequester::Impl::Impl(base::Environment environment, channel::GossipService& 
 
 // ---- What is wanted
 
-void SetRequester::Impl::Ask(std::vector<MissingSet> sets) {
+void SetRequester::Ask(std::vector<MissingSet> sets) {
   for (MissingSet& set : sets) {
     const auto [entry, added] = wanted_.try_emplace(set.place);
     if (!added) continue;
@@ -126,18 +49,18 @@ void SetRequester::Impl::Ask(std::vector<MissingSet> sets) {
   StepSoon();
 }
 
-void SetRequester::Impl::Remove(const WantedPtr& wanted) {
+void SetRequester::Remove(const WantedPtr& wanted) {
   wanted->over = true;
   wanted->end.Reset();
   waiting_.erase(wanted);
   wanted_.erase(wanted->set.place);
 }
 
-void SetRequester::Impl::Release(const WantedPtr& wanted) {
+void SetRequester::Release(const WantedPtr& wanted) {
   if (--wanted->pending == 0 && !wanted->over) waiting_.insert(wanted);
 }
 
-void SetRequester::Impl::NotFound(const SetPlace& place) {
+void SetRequester::NotFound(const SetPlace& place) {
   const WantedPtr wanted = wanted_.at(place);
   Remove(wanted);
   const auto tell = observers_.not_found;  // may destroy this object
@@ -146,7 +69,7 @@ void SetRequester::Impl::NotFound(const SetPlace& place) {
 
 // ---- Asking
 
-void SetRequester::Impl::StepSoon() {
+void SetRequester::StepSoon() {
   if (waiting_.empty() || std::exchange(step_soon_, true)) return;
   environment_.executor.Post(lifetime_.Guard([this] {
     step_soon_ = false;
@@ -154,7 +77,7 @@ void SetRequester::Impl::StepSoon() {
   }));
 }
 
-void SetRequester::Impl::Step() {
+void SetRequester::Step() {
   if (unjudged_bytes_ >= limits_.max_unjudged_bytes) return;  // a verdict goes on
   const base::SteadyTime now = environment_.executor.Now();
   givers_.Update(gossip_.PeersOfChannel(channel_));
@@ -182,7 +105,7 @@ void SetRequester::Impl::Step() {
       late == base::SteadyTime::max() ? base::Handle() : environment_.executor.After(late - now, [this] { Step(); });
 }
 
-void SetRequester::Impl::Send(const wire::PkiId& peer, std::vector<WantedPtr> sets) {
+void SetRequester::Send(const wire::PkiId& peer, std::vector<WantedPtr> sets) {
   wire::PrivateDataRequest content;
   for (const WantedPtr& wanted : sets) {
     content.digests.push_back(DigestOfMissing(wanted->set));
@@ -201,7 +124,7 @@ void SetRequester::Impl::Send(const wire::PkiId& peer, std::vector<WantedPtr> se
 
 // ---- Answers
 
-void SetRequester::Impl::Received(const comm::ReceivedMessage& message) {
+void SetRequester::Received(const comm::ReceivedMessage& message) {
   const wire::PkiId& sender = message.connection().pki_id;
   Answer answer{.sender = sender, .bytes = message.envelope().encoded().size()};
   std::vector<ReceivedSet> received;
@@ -217,8 +140,7 @@ void SetRequester::Impl::Received(const comm::ReceivedMessage& message) {
 }
 
 // What this peer was asked for, once.
-void SetRequester::Impl::Take(const wire::PrivateDataElement& element, Answer& answer,
-                              std::vector<ReceivedSet>& received) {
+void SetRequester::Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<ReceivedSet>& received) {
   const auto found = wanted_.find(PlaceOf(element.digest));
   if (found == wanted_.end() || found->second->set.tx_id != element.digest.tx_id) return;
   const WantedPtr& wanted = found->second;
@@ -237,7 +159,7 @@ void SetRequester::Impl::Take(const wire::PrivateDataElement& element, Answer& a
   wanted->end.Reset();
 }
 
-void SetRequester::Impl::Answered(const wire::PkiId& peer, std::size_t bytes) {
+void SetRequester::Answered(const wire::PkiId& peer, std::size_t bytes) {
   const Request request = std::move(requests_.extract(peer).mapped());
   givers_.Answered(peer, request.sets.size(), bytes, environment_.executor.Now() - request.sent);
   const bool gave_any =
@@ -246,7 +168,7 @@ void SetRequester::Impl::Answered(const wire::PkiId& peer, std::size_t bytes) {
 }
 
 // Silent, or gone.
-void SetRequester::Impl::Unanswered(const wire::PkiId& peer) {
+void SetRequester::Unanswered(const wire::PkiId& peer) {
   const auto found = requests_.extract(peer);
   if (found.empty()) return;
   const Request& request = found.mapped();
@@ -260,7 +182,7 @@ void SetRequester::Impl::Unanswered(const wire::PkiId& peer) {
 }
 
 // `too_large`: what was not given may be for want of room in the answer.
-void SetRequester::Impl::Release(const Request& request, const wire::PkiId& peer, bool too_large) {
+void SetRequester::Release(const Request& request, const wire::PkiId& peer, bool too_large) {
   for (const WantedPtr& wanted : request.sets) {
     AskedPeer& asked = *wanted->asked.Find(peer);
     asked.again = too_large && !asked.gave ? request.sets.size() / 2 : 0;
@@ -270,7 +192,7 @@ void SetRequester::Impl::Release(const Request& request, const wire::PkiId& peer
 
 // ---- Verdicts
 
-void SetRequester::Impl::Tell(Answer answer, std::vector<ReceivedSet> received) {
+void SetRequester::Tell(Answer answer, std::vector<ReceivedSet> received) {
   const std::uint64_t id = next_answer_++;
   unjudged_bytes_ += answer.bytes;
   unjudged_.emplace(id, std::move(answer));
@@ -285,7 +207,7 @@ void SetRequester::Impl::Tell(Answer answer, std::vector<ReceivedSet> received) 
 }
 
 // Takes the verdicts on an answer. A second call for the same answer does nothing.
-void SetRequester::Impl::Judged(std::uint64_t id, const std::vector<bool>& right) {
+void SetRequester::Judged(std::uint64_t id, const std::vector<bool>& right) {
   const auto judged = unjudged_.extract(id);
   if (judged.empty()) return;
   const Answer& answer = judged.mapped();
@@ -312,13 +234,5 @@ void SetRequester::Impl::Judged(std::uint64_t id, const std::vector<bool>& right
   }
   StepSoon();
 }
-
-SetRequester::SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,
-                           PrivateDataLimits limits, Observers observers)
-    : impl_(std::make_unique<Impl>(std::move(environment), gossip, std::move(channel), limits, std::move(observers))) {}
-SetRequester::~SetRequester() = default;
-
-void SetRequester::Ask(std::vector<MissingSet> sets) { impl_->Ask(std::move(sets)); }
-std::size_t SetRequester::size() const { return impl_->size(); }
 
 }  // namespace grapevine::privatedata

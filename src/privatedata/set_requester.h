@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,6 +14,7 @@
 #include "base/environment.h"
 #include "channel/gossip_service.h"
 #include "privatedata/config.h"
+#include "privatedata/givers.h"
 #include "privatedata/missing_set.h"
 
 namespace grapevine::privatedata {
@@ -43,18 +46,77 @@ class SetRequester {
 
   SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,
                PrivateDataLimits limits, Observers observers);
-  ~SetRequester();
   SetRequester(const SetRequester&) = delete;
   SetRequester& operator=(const SetRequester&) = delete;
 
   // Each set ends with success or with `not_found`. One that is being asked for already is ignored.
   void Ask(std::vector<MissingSet> sets);
   // The number of sets that are being asked for; the caller of Ask keeps it below PrivateDataLimits::max_wanted.
-  std::size_t size() const;
+  std::size_t size() const { return wanted_.size(); }
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  struct Wanted {
+    MissingSet set;
+    base::SteadyTime since;
+    PeersAsked asked{};
+    std::size_t pending = 0;        // requests and verdicts that it waits for; 0: it is in waiting_, or ends
+    base::SteadyTime late_until{};  // a silent peer may still answer
+    bool over = false;              // found or not found
+    base::Handle end{};             // the event that tells that it is not found
+  };
+  using WantedPtr = std::shared_ptr<Wanted>;  // never null
+  struct InChainOrder {
+    bool operator()(const WantedPtr& a, const WantedPtr& b) const { return a->set.place < b->set.place; }
+  };
+  struct Request {
+    std::uint64_t nonce = 0;
+    base::SteadyTime sent;
+    std::vector<WantedPtr> sets;
+    base::Handle timeout;
+  };
+  // What waits for a verdict of the user.
+  struct Answer {
+    wire::PkiId sender;
+    std::size_t bytes = 0;
+    std::vector<WantedPtr> sets{};  // one for each that the user sees
+  };
+
+  void StepSoon();
+  void Step();
+  void Send(const wire::PkiId& peer, std::vector<WantedPtr> sets);
+  void NotFound(const SetPlace& place);
+  void Remove(const WantedPtr& wanted);
+  void Release(const WantedPtr& wanted);
+
+  void Received(const comm::ReceivedMessage& message);
+  void Take(const wire::PrivateDataElement& element, Answer& answer, std::vector<ReceivedSet>& received);
+  void Answered(const wire::PkiId& peer, std::size_t bytes);
+  void Unanswered(const wire::PkiId& peer);
+  void Release(const Request& request, const wire::PkiId& peer, bool too_large);
+  void Tell(Answer answer, std::vector<ReceivedSet> received);
+  void Judged(std::uint64_t id, const std::vector<bool>& right);
+
+  base::Environment environment_;
+  channel::GossipService& gossip_;
+  std::string channel_;
+  PrivateDataLimits limits_;
+  Observers observers_;
+  base::Counter& received_;
+  base::Counter& wrong_;
+  base::Histogram& durations_;
+  base::LogLimit log_limit_;
+
+  Givers givers_;
+  std::map<SetPlace, WantedPtr> wanted_;
+  std::set<WantedPtr, InChainOrder> waiting_;  // the sets still to be asked for
+  std::map<wire::PkiId, Request> requests_;
+  std::map<std::uint64_t, Answer> unjudged_;
+  std::size_t unjudged_bytes_ = 0;  // their total size
+  std::uint64_t next_answer_ = 1;
+  bool step_soon_ = false;
+  base::Handle late_step_;
+  base::Handle answers_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::privatedata

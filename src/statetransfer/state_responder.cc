@@ -1,11 +1,9 @@
 #include "statetransfer/state_responder.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 #include <vector>
 
-#include "statetransfer/answer_turns.h"
 #include "statetransfer/refusal.h"
 
 namespace grapevine::statetransfer {
@@ -14,39 +12,8 @@ using base::ErrorCode;
 using base::Result;
 using comm::ReceivedMessagePtr;
 
-class StateResponder::Impl {
- public:
-  Impl(base::Environment environment, StateResponderParts parts, std::string channel, StateTransferConfig config,
-       StateTransferLimits limits);
-
- private:
-  using Id = AnswerTurns::Id;
-
-  void Received(const ReceivedMessagePtr& message);
-  void Work();
-  void Begin(Id id);
-  void Checked(Id id, const Result<void>& verdict);
-  void Read(Id id);
-  void AddPrivateData(Id id, std::uint64_t first, std::vector<base::Bytes> blocks, std::size_t max_bytes);
-  void Respond(Id id, std::uint64_t first, std::vector<base::Bytes> blocks,
-               StateResponderParts::PrivatePayloads private_data = {});
-  void Refuse(const char* reason) { CountRefusal(environment_.metrics, kStateRequest, reason); }
-
-  base::Environment environment_;
-  StateResponderParts parts_;
-  std::string channel_;
-  StateTransferConfig config_;
-  base::Counter& answers_;
-  base::Counter& blocks_sent_;
-  base::LogLimit log_limit_;
-
-  AnswerTurns turns_;
-  std::map<Id, base::Handle> steps_;  // each turn's step: checking the requester, then reading
-  base::Handle requests_;
-};
-
-StateResponder::Impl::Impl(base::Environment environment, StateResponderParts parts, std::string channel,
-                           StateTransferConfig config, StateTransferLimits limits)
+StateResponder::StateResponder(base::Environment environment, StateResponderParts parts, std::string channel,
+                               StateTransferConfig config, StateTransferLimits limits)
     : environment_(std::move(environment)),
       parts_(std::move(parts)),
       channel_(std::move(channel)),
@@ -68,26 +35,28 @@ StateResponder::Impl::Impl(base::Environment environment, StateResponderParts pa
       channel_, [this](const ReceivedMessagePtr& message) { Received(message); });
 }
 
-void StateResponder::Impl::Received(const ReceivedMessagePtr& message) {
+void StateResponder::Received(const ReceivedMessagePtr& message) {
   if (!message->message().As<wire::StateRequest>()->IsServable(config_.batch_blocks)) return Refuse("range");
   if (!turns_.Push(message)) Refuse("queue_full");
   Work();
 }
 
-void StateResponder::Impl::Work() {
+void StateResponder::Refuse(const char* reason) { CountRefusal(environment_.metrics, kStateRequest, reason); }
+
+void StateResponder::Work() {
   while (const auto id = turns_.Next()) Begin(*id);
 }
 
 // A peer is authorised by how it has authenticated. Under the configuration of this moment, therefore asked
 // anew each time; the crypto remembers the signature.
-void StateResponder::Impl::Begin(Id id) {
+void StateResponder::Begin(Id id) {
   const comm::ConnectionInfo& requester = turns_.request(id).connection();
   steps_[id] = parts_.crypto.VerifyByChannel(channel_, requester.identity, requester.evidence_signature,
                                              requester.evidence_payload,
                                              [this, id](const Result<void>& verdict) { Checked(id, verdict); });
 }
 
-void StateResponder::Impl::Checked(Id id, const Result<void>& verdict) {
+void StateResponder::Checked(Id id, const Result<void>& verdict) {
   if (verdict) return Read(id);
   Refuse(verdict.error().code == ErrorCode::kExhausted ? "busy" : "not_reader");
   if (log_limit_.Allow()) {
@@ -99,7 +68,7 @@ void StateResponder::Impl::Checked(Id id, const Result<void>& verdict) {
   Work();
 }
 
-void StateResponder::Impl::Read(Id id) {
+void StateResponder::Read(Id id) {
   const auto range = *turns_.request(id).message().As<wire::StateRequest>();
   const std::uint64_t first = std::max(range.start, parts_.ledger.first_block());
   if (first > range.end || first >= parts_.ledger.height()) return Respond(id, first, {});
@@ -115,8 +84,8 @@ void StateResponder::Impl::Read(Id id) {
                                      : parts_.ledger.ReadBlocks(first, range.end, max_bytes, std::move(done));
 }
 
-void StateResponder::Impl::AddPrivateData(Id id, std::uint64_t first, std::vector<base::Bytes> blocks,
-                                          std::size_t max_bytes) {
+void StateResponder::AddPrivateData(Id id, std::uint64_t first, std::vector<base::Bytes> blocks,
+                                    std::size_t max_bytes) {
   if (!parts_.find_private_data || blocks.empty()) return Respond(id, first, std::move(blocks));
   std::size_t bytes = 0;
   for (const base::Bytes& block : blocks) bytes += block.size();
@@ -128,8 +97,8 @@ void StateResponder::Impl::AddPrivateData(Id id, std::uint64_t first, std::vecto
       });
 }
 
-void StateResponder::Impl::Respond(Id id, std::uint64_t first, std::vector<base::Bytes> blocks,
-                                   StateResponderParts::PrivatePayloads private_data) {
+void StateResponder::Respond(Id id, std::uint64_t first, std::vector<base::Bytes> blocks,
+                             StateResponderParts::PrivatePayloads private_data) {
   const auto ended = steps_.extract(id);
   wire::StateResponse response;
   response.payloads.reserve(blocks.size());
@@ -144,10 +113,5 @@ void StateResponder::Impl::Respond(Id id, std::uint64_t first, std::vector<base:
   turns_.Respond(id, wire::UnsignedEnvelope(wire::NewMessage(std::move(response), channel_, nonce)));
   Work();
 }
-
-StateResponder::StateResponder(base::Environment environment, StateResponderParts parts, std::string channel,
-                               StateTransferConfig config, StateTransferLimits limits)
-    : impl_(std::make_unique<Impl>(std::move(environment), std::move(parts), std::move(channel), config, limits)) {}
-StateResponder::~StateResponder() = default;
 
 }  // namespace grapevine::statetransfer

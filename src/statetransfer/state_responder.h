@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -13,6 +12,7 @@
 #include "channel/gossip_service.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
+#include "statetransfer/answer_turns.h"
 #include "statetransfer/config.h"
 
 namespace grapevine::statetransfer {
@@ -42,13 +42,33 @@ class StateResponder {
  public:
   StateResponder(base::Environment environment, StateResponderParts parts, std::string channel,
                  StateTransferConfig config, StateTransferLimits limits = {});
-  ~StateResponder();
   StateResponder(const StateResponder&) = delete;
   StateResponder& operator=(const StateResponder&) = delete;
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  using Id = AnswerTurns::Id;
+
+  void Received(const comm::ReceivedMessagePtr& message);
+  void Work();
+  void Begin(Id id);
+  void Checked(Id id, const base::Result<void>& verdict);
+  void Read(Id id);
+  void AddPrivateData(Id id, std::uint64_t first, std::vector<base::Bytes> blocks, std::size_t max_bytes);
+  void Respond(Id id, std::uint64_t first, std::vector<base::Bytes> blocks,
+               StateResponderParts::PrivatePayloads private_data = {});
+  void Refuse(const char* reason);
+
+  base::Environment environment_;
+  StateResponderParts parts_;
+  std::string channel_;
+  StateTransferConfig config_;
+  base::Counter& answers_;
+  base::Counter& blocks_sent_;
+  base::LogLimit log_limit_;
+
+  AnswerTurns turns_;
+  std::map<Id, base::Handle> steps_;  // each turn's step: checking the requester, then reading
+  base::Handle requests_;
 };
 
 }  // namespace grapevine::statetransfer

@@ -1,15 +1,9 @@
 #include "statetransfer/state_transfer.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <utility>
-#include <vector>
 
-#include "statetransfer/block_plan.h"
 #include "statetransfer/nonces.h"
-#include "statetransfer/refusal.h"
-#include "statetransfer/sources.h"
 
 namespace grapevine::statetransfer {
 
@@ -32,101 +26,8 @@ constexpr int kMemoryIntervals = 10;
 
 }  // namespace
 
-class StateTransfer::Impl {
- public:
-  Impl(base::Environment environment, StateTransferParts parts, std::string channel, StateTransferConfig config,
-       StateTransferLimits limits);
-
-  StateTransferProgress progress() const {
-    return {.target = sources_.highest(), .requests = requests_.size(), .active = active()};
-  }
-
- private:
-  // One range in flight; by its nonce.
-  struct Request {
-    BlockRange range;
-    wire::PkiId peer;
-    base::SteadyTime sent;
-    bool answered = false;  // and the answerer is being checked
-    base::Handle step;      // the timeout, then the check
-  };
-  // A block that waits for the sink's verdict.
-  struct Offered {
-    wire::PkiId source;
-    base::Bytes block;
-    base::Handle verdict;
-  };
-  // What went wrong with a number.
-  struct Trouble {
-    std::uint64_t attempts = 0;
-    std::set<wire::PkiId> sources;
-  };
-
-  bool active() const { return goal_ > parts_.blocks.next(); }
-  void LookSoon();
-  void Look();
-  void LookRegularly();
-  void WaitForGossip();
-  void Begin();
-  void GiveUp(std::uint64_t number);
-
-  void Step();
-  bool AskForMore();
-  bool HasRoomFor(const BlockRange& range) const;
-  std::uint64_t MaxRangeBlocks() const;
-  void Ask(const BlockRange& range, const comm::RemotePeer& peer);
-  void StepLater(base::Duration delay);
-
-  void Answered(const ReceivedMessagePtr& message);
-  void Checked(std::uint64_t nonce, const ReceivedMessagePtr& message, const Result<void>& verdict);
-  void TakeBlocks(const Request& request, const wire::StateResponse& response);
-  void ReturnMissing(const Request& request, const std::set<std::uint64_t>& received);
-  void NoAnswer(std::uint64_t nonce, const char* reason);
-  void Forsake(const wire::PkiId& peer);
-  void AskElsewhere(std::uint64_t number, const wire::PkiId& source);
-  void ReplaceTimeout(std::uint64_t nonce, Request& request);
-
-  void Offer(std::uint64_t number);
-  void Judged(std::uint64_t number, const Result<void>& verdict);
-  void Distrust(const wire::PkiId& source);
-  void Refuse(const char* reason) { CountRefusal(environment_.metrics, kStateResponse, reason); }
-
-  base::Environment environment_;
-  StateTransferParts parts_;
-  std::string channel_;
-  StateTransferConfig config_;
-  StateTransferLimits limits_;
-  base::Counter& sent_;
-  base::Counter& empty_;
-  base::Counter& received_;
-  base::Counter& received_bytes_;
-  base::LogLimit log_limit_;
-
-  Sources sources_;
-  BlockPlan plan_;
-  std::uint64_t goal_ = 0;         // the height that is being fetched; 0: none
-  std::uint64_t block_bytes_ = 0;  // a block's likely size, from what has come; 0: nothing has
-  std::map<std::uint64_t, Request> requests_;
-  std::map<std::uint64_t, Offered> offered_;  // by number
-  std::set<std::uint64_t> put_off_;           // blocks for which the sink had no room
-  std::map<std::uint64_t, Trouble> troubles_;
-
-  bool look_armed_ = false;
-  base::SteadyTime last_look_;
-  base::Handle look_;
-  base::Handle regular_look_;
-  base::Handle gossip_wait_;  // while gossip may close a small gap by itself
-  bool waiting_for_gossip_ = false;
-  bool resting_ = false;  // after giving up, until the next regular look
-  base::Handle step_;
-  base::SteadyTime step_at_ = base::SteadyTime::max();
-  base::Handle answers_;
-  std::vector<base::Handle> observers_;
-  base::Lifetime lifetime_;
-};
-
-StateTransfer::Impl::Impl(base::Environment environment, StateTransferParts parts, std::string channel,
-                          StateTransferConfig config, StateTransferLimits limits)
+StateTransfer::StateTransfer(base::Environment environment, StateTransferParts parts, std::string channel,
+                             StateTransferConfig config, StateTransferLimits limits)
     : environment_(std::move(environment)),
       parts_(parts),
       channel_(std::move(channel)),
@@ -163,14 +64,14 @@ StateTransfer::Impl::Impl(base::Environment environment, StateTransferParts part
 
 // ---- Knowing that this node is behind
 
-void StateTransfer::Impl::LookSoon() {
+void StateTransfer::LookSoon() {
   if (std::exchange(look_armed_, true)) return;
   const base::Duration since = environment_.executor.Now() - last_look_;
   look_ = environment_.executor.After(last_look_ == base::SteadyTime() ? base::Duration() : kLookInterval - since,
                                       [this] { Look(); });
 }
 
-void StateTransfer::Impl::LookRegularly() {
+void StateTransfer::LookRegularly() {
   regular_look_ = environment_.executor.After(config_.check_interval, [this] {
     LookRegularly();
     resting_ = false;
@@ -178,7 +79,7 @@ void StateTransfer::Impl::LookRegularly() {
   });
 }
 
-void StateTransfer::Impl::Look() {
+void StateTransfer::Look() {
   look_armed_ = false;
   look_.Reset();
   last_look_ = environment_.executor.Now();
@@ -201,7 +102,7 @@ void StateTransfer::Impl::Look() {
 }
 
 // Blocks that are on their way by gossip need not be asked for, as long as there is progress.
-void StateTransfer::Impl::WaitForGossip() {
+void StateTransfer::WaitForGossip() {
   if (std::exchange(waiting_for_gossip_, true)) return;
   gossip_wait_ = environment_.executor.After(limits_.small_gap_wait, [this, before = parts_.blocks.next()] {
     waiting_for_gossip_ = false;
@@ -213,7 +114,7 @@ void StateTransfer::Impl::WaitForGossip() {
   });
 }
 
-void StateTransfer::Impl::Begin() {
+void StateTransfer::Begin() {
   const std::uint64_t next = parts_.blocks.next();
   if (!active()) {
     environment_.log.Info("channel {}: at height {}, others at {}: asking for blocks", channel_, next,
@@ -227,7 +128,7 @@ void StateTransfer::Impl::Begin() {
 }
 
 // Gives up until the next regular look: asking again now would get no better answer.
-void StateTransfer::Impl::GiveUp(std::uint64_t number) {
+void StateTransfer::GiveUp(std::uint64_t number) {
   if (log_limit_.Allow()) {
     environment_.log.Warn("channel {}: no valid block {} came in {} attempts; trying again within {} s", channel_,
                           number, config_.max_retries + 1,
@@ -241,7 +142,7 @@ void StateTransfer::Impl::GiveUp(std::uint64_t number) {
 
 // ---- Asking
 
-void StateTransfer::Impl::Step() {
+void StateTransfer::Step() {
   const std::uint64_t next = parts_.blocks.next();
   plan_.Advance(next);
   troubles_.erase(troubles_.begin(), troubles_.lower_bound(next));
@@ -256,21 +157,21 @@ void StateTransfer::Impl::Step() {
   }
 }
 
-void StateTransfer::Impl::StepLater(base::Duration delay) {
+void StateTransfer::StepLater(base::Duration delay) {
   const base::SteadyTime at = environment_.executor.Now() + delay;
   if (at >= step_at_) return;
   step_at_ = at;
   step_ = environment_.executor.After(delay, [this] { Step(); });
 }
 
-std::uint64_t StateTransfer::Impl::MaxRangeBlocks() const {
+std::uint64_t StateTransfer::MaxRangeBlocks() const {
   const std::uint64_t most = std::min(config_.batch_blocks + 1, kMaxRangeBlocks);
   if (block_bytes_ == 0) return most;
   return std::clamp<std::uint64_t>(limits_.max_pending_bytes / limits_.max_requests / block_bytes_, 1, most);
 }
 
 // Blocks may be larger than was expected, and what waits for the next one makes no room before it has come.
-bool StateTransfer::Impl::HasRoomFor(const BlockRange& range) const {
+bool StateTransfer::HasRoomFor(const BlockRange& range) const {
   std::uint64_t blocks = range.size();
   for (const auto& [nonce, request] : requests_) blocks += request.range.size();
   const std::size_t pending = parts_.blocks.pending_bytes();
@@ -279,7 +180,7 @@ bool StateTransfer::Impl::HasRoomFor(const BlockRange& range) const {
 }
 
 // Sends one request, if there is something to ask for, room for the answer, and a peer to ask.
-bool StateTransfer::Impl::AskForMore() {
+bool StateTransfer::AskForMore() {
   // How large blocks are must be known before several answers may come at once.
   if (requests_.size() >= (block_bytes_ == 0 ? 1 : limits_.max_requests)) return false;
   const auto range = plan_.Next(std::min(goal_, parts_.blocks.limit()), MaxRangeBlocks());
@@ -303,7 +204,7 @@ bool StateTransfer::Impl::AskForMore() {
   return true;
 }
 
-void StateTransfer::Impl::Ask(const BlockRange& range, const comm::RemotePeer& peer) {
+void StateTransfer::Ask(const BlockRange& range, const comm::RemotePeer& peer) {
   const std::uint64_t nonce = TransferNonce(environment_.random);
   const auto [request, added] = requests_.emplace(
       nonce, Request{.range = range, .peer = *peer.pki_id, .sent = environment_.executor.Now(), .step = {}});
@@ -318,7 +219,7 @@ void StateTransfer::Impl::Ask(const BlockRange& range, const comm::RemotePeer& p
                      {peer});
 }
 
-void StateTransfer::Impl::ReplaceTimeout(std::uint64_t nonce, Request& request) {
+void StateTransfer::ReplaceTimeout(std::uint64_t nonce, Request& request) {
   request.step = environment_.executor.After(sources_.Timeout(request.peer), [this, nonce] {
     if (const auto late = requests_.find(nonce); late != requests_.end()) {
       sources_.TimedOut(late->second.peer, late->second.range.size());
@@ -330,7 +231,7 @@ void StateTransfer::Impl::ReplaceTimeout(std::uint64_t nonce, Request& request) 
 
 // ---- Answers
 
-void StateTransfer::Impl::Answered(const ReceivedMessagePtr& message) {
+void StateTransfer::Answered(const ReceivedMessagePtr& message) {
   const comm::ConnectionInfo& sender = message->connection();
   const std::uint64_t nonce = message->message().nonce;
   const auto found = requests_.find(nonce);
@@ -351,7 +252,7 @@ void StateTransfer::Impl::Answered(const ReceivedMessagePtr& message) {
   }
 }
 
-void StateTransfer::Impl::Checked(std::uint64_t nonce, const ReceivedMessagePtr& message, const Result<void>& verdict) {
+void StateTransfer::Checked(std::uint64_t nonce, const ReceivedMessagePtr& message, const Result<void>& verdict) {
   if (!verdict && verdict.error().code != ErrorCode::kExhausted) {
     Refuse("not_reader");
     return NoAnswer(nonce, "not_reader");
@@ -369,7 +270,7 @@ void StateTransfer::Impl::Checked(std::uint64_t nonce, const ReceivedMessagePtr&
   TakeBlocks(request, *message->message().As<wire::StateResponse>());
 }
 
-void StateTransfer::Impl::TakeBlocks(const Request& request, const wire::StateResponse& response) {
+void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse& response) {
   const auto [first, last] = request.range;
   std::set<std::uint64_t> received;
   std::uint64_t bytes = 0;
@@ -405,7 +306,7 @@ void StateTransfer::Impl::TakeBlocks(const Request& request, const wire::StateRe
 
 // What is left out at the end is legal, answers are shortened. What is left out at the beginning the peer does not
 // have: its chain began with a snapshot. A hole between is its fault.
-void StateTransfer::Impl::ReturnMissing(const Request& request, const std::set<std::uint64_t>& received) {
+void StateTransfer::ReturnMissing(const Request& request, const std::set<std::uint64_t>& received) {
   const auto [first, last] = request.range;
   const std::uint64_t lowest = received.empty() ? last + 1 : *received.begin();
   const std::uint64_t highest = received.empty() ? last : *received.rbegin();
@@ -423,7 +324,7 @@ void StateTransfer::Impl::ReturnMissing(const Request& request, const std::set<s
   }
 }
 
-void StateTransfer::Impl::NoAnswer(std::uint64_t nonce, const char* reason) {
+void StateTransfer::NoAnswer(std::uint64_t nonce, const char* reason) {
   const auto given_up = requests_.extract(nonce);
   if (given_up.empty()) return;
   const Request& request = given_up.mapped();
@@ -440,7 +341,7 @@ void StateTransfer::Impl::NoAnswer(std::uint64_t nonce, const char* reason) {
 }
 
 // The peer is gone: its answers are not waited for.
-void StateTransfer::Impl::Forsake(const wire::PkiId& peer) {
+void StateTransfer::Forsake(const wire::PkiId& peer) {
   std::vector<std::uint64_t> nonces;
   for (const auto& [nonce, request] : requests_) {
     if (request.peer == peer && !request.answered) nonces.push_back(nonce);
@@ -448,7 +349,7 @@ void StateTransfer::Impl::Forsake(const wire::PkiId& peer) {
   for (const std::uint64_t nonce : nonces) NoAnswer(nonce, "gone");
 }
 
-void StateTransfer::Impl::AskElsewhere(std::uint64_t number, const wire::PkiId& source) {
+void StateTransfer::AskElsewhere(std::uint64_t number, const wire::PkiId& source) {
   sources_.Failed(source, environment_.executor.Now());
   if (number < parts_.blocks.next()) return;
   Trouble& trouble = troubles_[number];
@@ -459,7 +360,7 @@ void StateTransfer::Impl::AskElsewhere(std::uint64_t number, const wire::PkiId& 
 
 // ---- Verdicts
 
-void StateTransfer::Impl::Offer(std::uint64_t number) {
+void StateTransfer::Offer(std::uint64_t number) {
   const auto offered = offered_.find(number);
   if (offered == offered_.end()) return;
   offered->second.verdict =
@@ -467,7 +368,7 @@ void StateTransfer::Impl::Offer(std::uint64_t number) {
                           [this, number](const Result<void>& verdict) { Judged(number, verdict); });
 }
 
-void StateTransfer::Impl::Judged(std::uint64_t number, const Result<void>& verdict) {
+void StateTransfer::Judged(std::uint64_t number, const Result<void>& verdict) {
   const bool postponed = !verdict && verdict.error().code != ErrorCode::kInvalid;
   if (postponed) {  // no room, or trouble of the own disk: not the peer's fault
     put_off_.insert(number);
@@ -490,7 +391,7 @@ void StateTransfer::Impl::Judged(std::uint64_t number, const Result<void>& verdi
 }
 
 // What else came from there is not waited for: others are asked at once. The sink may take it nevertheless.
-void StateTransfer::Impl::Distrust(const wire::PkiId& source) {
+void StateTransfer::Distrust(const wire::PkiId& source) {
   for (auto offered = offered_.begin(); offered != offered_.end();) {
     if (offered->second.source != source) {
       ++offered;
@@ -500,12 +401,5 @@ void StateTransfer::Impl::Distrust(const wire::PkiId& source) {
     offered = offered_.erase(offered);
   }
 }
-
-StateTransfer::StateTransfer(base::Environment environment, StateTransferParts parts, std::string channel,
-                             StateTransferConfig config, StateTransferLimits limits)
-    : impl_(std::make_unique<Impl>(std::move(environment), parts, std::move(channel), config, limits)) {}
-StateTransfer::~StateTransfer() = default;
-
-StateTransferProgress StateTransfer::progress() const { return impl_->progress(); }
 
 }  // namespace grapevine::statetransfer

@@ -2,14 +2,19 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
+#include <map>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
 #include "ledger/block_sink.h"
 #include "msp/message_crypto.h"
+#include "statetransfer/block_plan.h"
 #include "statetransfer/config.h"
+#include "statetransfer/refusal.h"
+#include "statetransfer/sources.h"
 
 namespace grapevine::statetransfer {
 
@@ -36,15 +41,95 @@ class StateTransfer {
  public:
   StateTransfer(base::Environment environment, StateTransferParts parts, std::string channel,
                 StateTransferConfig config, StateTransferLimits limits = {});
-  ~StateTransfer();
   StateTransfer(const StateTransfer&) = delete;
   StateTransfer& operator=(const StateTransfer&) = delete;
 
-  StateTransferProgress progress() const;
+  StateTransferProgress progress() const {
+    return {.target = sources_.highest(), .requests = requests_.size(), .active = active()};
+  }
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  // One range in flight; by its nonce.
+  struct Request {
+    BlockRange range;
+    wire::PkiId peer;
+    base::SteadyTime sent;
+    bool answered = false;  // and the answerer is being checked
+    base::Handle step;      // the timeout, then the check
+  };
+  // A block that waits for the sink's verdict.
+  struct Offered {
+    wire::PkiId source;
+    base::Bytes block;
+    base::Handle verdict;
+  };
+  // What went wrong with a number.
+  struct Trouble {
+    std::uint64_t attempts = 0;
+    std::set<wire::PkiId> sources;
+  };
+
+  bool active() const { return goal_ > parts_.blocks.next(); }
+  void LookSoon();
+  void Look();
+  void LookRegularly();
+  void WaitForGossip();
+  void Begin();
+  void GiveUp(std::uint64_t number);
+
+  void Step();
+  bool AskForMore();
+  bool HasRoomFor(const BlockRange& range) const;
+  std::uint64_t MaxRangeBlocks() const;
+  void Ask(const BlockRange& range, const comm::RemotePeer& peer);
+  void StepLater(base::Duration delay);
+
+  void Answered(const comm::ReceivedMessagePtr& message);
+  void Checked(std::uint64_t nonce, const comm::ReceivedMessagePtr& message, const base::Result<void>& verdict);
+  void TakeBlocks(const Request& request, const wire::StateResponse& response);
+  void ReturnMissing(const Request& request, const std::set<std::uint64_t>& received);
+  void NoAnswer(std::uint64_t nonce, const char* reason);
+  void Forsake(const wire::PkiId& peer);
+  void AskElsewhere(std::uint64_t number, const wire::PkiId& source);
+  void ReplaceTimeout(std::uint64_t nonce, Request& request);
+
+  void Offer(std::uint64_t number);
+  void Judged(std::uint64_t number, const base::Result<void>& verdict);
+  void Distrust(const wire::PkiId& source);
+  void Refuse(const char* reason) { CountRefusal(environment_.metrics, kStateResponse, reason); }
+
+  base::Environment environment_;
+  StateTransferParts parts_;
+  std::string channel_;
+  StateTransferConfig config_;
+  StateTransferLimits limits_;
+  base::Counter& sent_;
+  base::Counter& empty_;
+  base::Counter& received_;
+  base::Counter& received_bytes_;
+  base::LogLimit log_limit_;
+
+  Sources sources_;
+  BlockPlan plan_;
+  std::uint64_t goal_ = 0;         // the height that is being fetched; 0: none
+  std::uint64_t block_bytes_ = 0;  // a block's likely size, from what has come; 0: nothing has
+  std::map<std::uint64_t, Request> requests_;
+  std::map<std::uint64_t, Offered> offered_;  // by number
+  std::set<std::uint64_t> put_off_;           // blocks for which the sink had no room
+  std::map<std::uint64_t, Trouble> troubles_;
+
+  bool look_armed_ = false;
+  base::SteadyTime last_look_;
+  base::Handle look_;
+  base::Handle regular_look_;
+  base::Handle gossip_wait_;  // while gossip may close a small gap by itself
+  bool waiting_for_gossip_ = false;
+  bool resting_ = false;  // after giving up, until the next regular look
+  base::Handle step_;
+  base::SteadyTime step_at_ = base::SteadyTime::max();
+  base::Handle answers_;
+  std::vector<base::Handle> observers_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::statetransfer

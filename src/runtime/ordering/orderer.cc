@@ -4,13 +4,7 @@
 #include <utility>
 
 #include "msp/signer.h"
-#include "ordering/ordering_service.h"
-#include "ordering/participation.h"
-#include "rpc/server.h"
 #include "rpc/socket.h"
-#include "runtime/platform/http_server.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/tracked_workers.h"
 
 namespace grapevine::runtime {
 
@@ -40,150 +34,117 @@ void AnswerHealthCheck(std::unique_ptr<base::UnaryCall> call) {
 
 }  // namespace
 
-// The order of the members matters: jobs end before the index and the folder are given back.
-class Orderer::Parts {
- public:
-  Parts(PeerHost host, OrdererOptions options) : host_(host), options_(std::move(options)) {}
-
-  Result<void> Open() {
-    const auto local = msp::LoadLocalMsp(options_.msp, options_.msp_id, kLocalMspVersion, host_.loop.WallNow());
-    if (!local) return base::Wrap(local.error(), "the orderer's MSP");
-    for (const std::string& warning : local->warnings) log_.Warn("{}", warning);
-    if (!options_.tls_certificate.empty() || !options_.tls_key.empty()) {
-      auto identity = rpc::TlsIdentity::FromPem(options_.tls_certificate, options_.tls_key);
-      if (!identity) return base::Wrap(identity.error(), "the orderer's TLS certificate and key");
-      tls_ = std::move(*identity);
-    }
-    auto opened = Listen();
-    if (opened) opened = ListenForAdmins();
-    if (opened) opened = OpenFolder();
-    return opened ? Serve(*local) : opened;
-  }
-
-  ordering::OrderingService& service() const { return *service_; }
-  const base::Endpoint& endpoint() const { return server_->address(); }
-  const base::Endpoint& admin_endpoint() const { return admin_ ? admin_->address() : options_.admin_listen_address; }
-  base::Metrics& metrics() { return metrics_; }
-
- private:
-  Result<void> Listen() {
-    rpc::ServerOptions options;
-    options.listen_address = options_.listen_address;
-    if (tls_) {
-      options.tls = rpc::TlsServerConfig{.identity = [this] { return tls_; },
-                                         .client_trust = [nobody = *rpc::TlsTrust::FromPem({})] { return nobody; }};
-    }
-    options.refused = [this](const std::string& client, const base::Error& reason) {
-      log_.Warn("client {} did not get through TLS: {}", client, reason.message);
-    };
-    auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
-    if (!server) return base::Wrap(server.error(), "the orderer's port");
-    server_ = std::move(*server);
-    health_ = server_->ServeUnary("/grpc.health.v1.Health/Check", AnswerHealthCheck);
-    return {};
-  }
-
-  Result<void> ListenForAdmins() {
-    const base::Endpoint& address = options_.admin_listen_address;
-    if (address.empty()) return {};
-    const bool is_secure = !options_.admin_client_authorities.empty();
-    if (is_secure && !tls_) {
-      return Fail(ErrorCode::kInvalid, "the orderer's admin port has client CAs, but no TLS certificate and key");
-    }
-    if (const auto trust = rpc::TlsTrust::FromPem(options_.admin_client_authorities); !trust) {
-      return base::Wrap(trust.error(), "the client CAs of the orderer's admin port");
-    }
-    if (!is_secure && !IsOnLoopback(address)) {
-      return Fail(ErrorCode::kInvalid,
-                  "the orderer's admin port at '{}' would let anybody remove channels; give it client CAs for mutual "
-                  "TLS, or listen on 127.0.0.1",
-                  address);
-    }
-    auto admin = HttpServer::Listen(host_.loop,
-                                    {.listen_address = address,
-                                     .identity = is_secure ? tls_ : nullptr,
-                                     .client_authorities = options_.admin_client_authorities,
-                                     .require_client_certificate = is_secure,
-                                     .connection_time = kAdminConnectionTime,
-                                     .max_body_bytes = kMaxAdminRequestBytes},
-                                    [this](const base::HttpRequest& request, HttpServer::Respond respond) {
-                                      return participation_->Serve(request, std::move(respond));
-                                    });
-    if (!admin) return base::Wrap(admin.error(), "the orderer's admin port");
-    admin_ = std::move(*admin);
-    return {};
-  }
-
-  Result<void> OpenFolder() {
-    const std::string& folder = options_.data_folder;
-    if (folder.empty()) return Fail(ErrorCode::kInvalid, "the orderer needs a data folder");
-    if (auto made = host_.files.MakeFolder(folder); !made) return base::Wrap(made.error(), "the orderer's data folder");
-    auto lock = host_.files.LockFolder(folder);
-    if (!lock) return base::Wrap(lock.error(), "the orderer's data folder");
-    lock_ = std::move(*lock);
-    auto index = LevelDbIndex::Open(folder + "/index");
-    if (!index) return base::Wrap(index.error(), "the orderer's data folder");
-    index_ = std::move(*index);
-    if (!index_->discarded().empty()) log_.Warn("the block index is built again: {}", index_->discarded());
-    return {};
-  }
-
-  Result<void> Serve(const msp::LocalMsp& local) {
-    const base::Environment environment{
-        .executor = host_.loop, .workers = workers_, .random = random_, .metrics = metrics_, .log = log_};
-    auto service = ordering::OrderingService::Open(
-        environment, *server_, ordering::LedgerFolder(host_.files, *index_, options_.data_folder),
-        {.identity = {.serialized = local.serialized_identity, .sign = msp::SignerOf(local)},
-         .tls_certificate = options_.tls_certificate,
-         .chain = {.block_time = options_.block_time, .is_hurried = options_.is_hurried}});
-    if (!service) return base::Wrap(service.error(), "the orderer's data folder '{}'", options_.data_folder);
-    service_ = std::move(*service);
-    participation_.emplace(host_.loop, *service_);
-    return {};
-  }
-
-  PeerHost host_;
-  const OrdererOptions options_;
-  base::Metrics metrics_;
-  base::Random random_{SeedForNonces()};
-  base::Logger log_{&host_.log, "orderer"};
-  std::shared_ptr<const rpc::TlsIdentity> tls_;  // null: plaintext
-  std::unique_ptr<base::FolderLock> lock_;
-  std::unique_ptr<LevelDbIndex> index_;
-  TrackedWorkers workers_{host_.workers};
-  std::unique_ptr<rpc::GrpcServer> server_;
-  base::Handle health_;
-  std::unique_ptr<ordering::OrderingService> service_;
-  std::optional<ordering::Participation> participation_;
-  std::unique_ptr<HttpServer> admin_;
-};
+Orderer::Orderer(PeerHost host, OrdererOptions options)
+    : host_(host), options_(std::move(options)), random_(SeedForNonces()) {}
 
 Result<std::unique_ptr<Orderer>> Orderer::Open(PeerHost host, OrdererOptions options) {
-  auto parts = std::make_unique<Parts>(host, std::move(options));
-  if (const auto opened = parts->Open(); !opened) return std::unexpected(opened.error());
-  return std::unique_ptr<Orderer>(new Orderer(std::move(parts)));
+  std::unique_ptr<Orderer> orderer(new Orderer(host, std::move(options)));
+  if (const auto started = orderer->Start(); !started) return std::unexpected(started.error());
+  return orderer;
 }
 
-Orderer::Orderer(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
-Orderer::~Orderer() = default;
+Result<void> Orderer::Start() {
+  const auto local = msp::LoadLocalMsp(options_.msp, options_.msp_id, kLocalMspVersion, host_.loop.WallNow());
+  if (!local) return base::Wrap(local.error(), "the orderer's MSP");
+  for (const std::string& warning : local->warnings) log_.Warn("{}", warning);
+  if (!options_.tls_certificate.empty() || !options_.tls_key.empty()) {
+    auto identity = rpc::TlsIdentity::FromPem(options_.tls_certificate, options_.tls_key);
+    if (!identity) return base::Wrap(identity.error(), "the orderer's TLS certificate and key");
+    tls_ = std::move(*identity);
+  }
+  auto opened = Listen();
+  if (opened) opened = ListenForAdmins();
+  if (opened) opened = OpenFolder();
+  return opened ? Serve(*local) : opened;
+}
+
+Result<void> Orderer::Listen() {
+  rpc::ServerOptions options;
+  options.listen_address = options_.listen_address;
+  if (tls_) {
+    options.tls = rpc::TlsServerConfig{.identity = [this] { return tls_; },
+                                       .client_trust = [nobody = *rpc::TlsTrust::FromPem({})] { return nobody; }};
+  }
+  options.refused = [this](const std::string& client, const base::Error& reason) {
+    log_.Warn("client {} did not get through TLS: {}", client, reason.message);
+  };
+  auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
+  if (!server) return base::Wrap(server.error(), "the orderer's port");
+  server_ = std::move(*server);
+  health_ = server_->ServeUnary("/grpc.health.v1.Health/Check", AnswerHealthCheck);
+  return {};
+}
+
+Result<void> Orderer::ListenForAdmins() {
+  const base::Endpoint& address = options_.admin_listen_address;
+  if (address.empty()) return {};
+  const bool is_secure = !options_.admin_client_authorities.empty();
+  if (is_secure && !tls_) {
+    return Fail(ErrorCode::kInvalid, "the orderer's admin port has client CAs, but no TLS certificate and key");
+  }
+  if (const auto trust = rpc::TlsTrust::FromPem(options_.admin_client_authorities); !trust) {
+    return base::Wrap(trust.error(), "the client CAs of the orderer's admin port");
+  }
+  if (!is_secure && !IsOnLoopback(address)) {
+    return Fail(ErrorCode::kInvalid,
+                "the orderer's admin port at '{}' would let anybody remove channels; give it client CAs for mutual "
+                "TLS, or listen on 127.0.0.1",
+                address);
+  }
+  auto admin = HttpServer::Listen(host_.loop,
+                                  {.listen_address = address,
+                                   .identity = is_secure ? tls_ : nullptr,
+                                   .client_authorities = options_.admin_client_authorities,
+                                   .require_client_certificate = is_secure,
+                                   .connection_time = kAdminConnectionTime,
+                                   .max_body_bytes = kMaxAdminRequestBytes},
+                                  [this](const base::HttpRequest& request, HttpServer::Respond respond) {
+                                    return participation_->Serve(request, std::move(respond));
+                                  });
+  if (!admin) return base::Wrap(admin.error(), "the orderer's admin port");
+  admin_ = std::move(*admin);
+  return {};
+}
+
+Result<void> Orderer::OpenFolder() {
+  const std::string& folder = options_.data_folder;
+  if (folder.empty()) return Fail(ErrorCode::kInvalid, "the orderer needs a data folder");
+  if (auto made = host_.files.MakeFolder(folder); !made) return base::Wrap(made.error(), "the orderer's data folder");
+  auto lock = host_.files.LockFolder(folder);
+  if (!lock) return base::Wrap(lock.error(), "the orderer's data folder");
+  lock_ = std::move(*lock);
+  auto index = LevelDbIndex::Open(folder + "/index");
+  if (!index) return base::Wrap(index.error(), "the orderer's data folder");
+  index_ = std::move(*index);
+  if (!index_->discarded().empty()) log_.Warn("the block index is built again: {}", index_->discarded());
+  return {};
+}
+
+Result<void> Orderer::Serve(const msp::LocalMsp& local) {
+  const base::Environment environment{
+      .executor = host_.loop, .workers = workers_, .random = random_, .metrics = metrics_, .log = log_};
+  auto service = ordering::OrderingService::Open(
+      environment, *server_, ordering::LedgerFolder(host_.files, *index_, options_.data_folder),
+      {.identity = {.serialized = local.serialized_identity, .sign = msp::SignerOf(local)},
+       .tls_certificate = options_.tls_certificate,
+       .chain = {.block_time = options_.block_time, .is_hurried = options_.is_hurried}});
+  if (!service) return base::Wrap(service.error(), "the orderer's data folder '{}'", options_.data_folder);
+  service_ = std::move(*service);
+  participation_.emplace(host_.loop, *service_);
+  return {};
+}
 
 void Orderer::JoinChannel(base::Bytes block, std::move_only_function<void(Result<std::string> channel)> done) {
-  parts_->service().Join(std::move(block), [done = std::move(done)](const auto& channel) mutable {
+  service_->Join(std::move(block), [done = std::move(done)](const auto& channel) mutable {
     if (channel) return done(*channel);
     const bool is_disk = channel.error().kind == ordering::ChannelRefusal::Kind::kDisk;
     done(Fail(is_disk ? ErrorCode::kIo : ErrorCode::kInvalid, "{}", channel.error().message));
   });
 }
 
-std::vector<std::string> Orderer::Channels() const { return parts_->service().Channels(); }
-
 std::uint64_t Orderer::height(const std::string& channel) const {
-  const ordering::Chain* chain = parts_->service().Find(channel);
+  const ordering::Chain* chain = service_->Find(channel);
   return chain == nullptr ? 0 : chain->height();
 }
-
-const base::Endpoint& Orderer::endpoint() const { return parts_->endpoint(); }
-const base::Endpoint& Orderer::admin_endpoint() const { return parts_->admin_endpoint(); }
-base::Metrics& Orderer::metrics() { return parts_->metrics(); }
 
 }  // namespace grapevine::runtime

@@ -12,7 +12,13 @@
 #include "base/metrics.h"
 #include "base/transport.h"
 #include "msp/msp_folder.h"
+#include "ordering/ordering_service.h"
+#include "ordering/participation.h"
+#include "rpc/server.h"
 #include "runtime/peer.h"
+#include "runtime/platform/http_server.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/tracked_workers.h"
 
 namespace grapevine::runtime {
 
@@ -41,7 +47,6 @@ class Orderer {
   // Opens the data folder and the ports, and serves as soon as the loop runs. It blocks on the disk. Errors name the
   // folder, address or certificate that is wrong.
   static base::Result<std::unique_ptr<Orderer>> Open(PeerHost host, OrdererOptions options);
-  ~Orderer();
   Orderer(const Orderer&) = delete;
   Orderer& operator=(const Orderer&) = delete;
 
@@ -50,19 +55,38 @@ class Orderer {
   // runs once, as an event of its own. The error is kInvalid, also if the channel is served already, or kIo.
   void JoinChannel(base::Bytes block, std::move_only_function<void(base::Result<std::string> channel)> done);
   // Returns the channels that are served, in order of name.
-  std::vector<std::string> Channels() const;
+  std::vector<std::string> Channels() const { return service_->Channels(); }
   // Returns 0 if the channel is not served.
   std::uint64_t height(const std::string& channel) const;
 
   // Both have the real port. The second is empty if there is no admin port.
-  const base::Endpoint& endpoint() const;
-  const base::Endpoint& admin_endpoint() const;
-  base::Metrics& metrics();
+  const base::Endpoint& endpoint() const { return server_->address(); }
+  const base::Endpoint& admin_endpoint() const { return admin_ ? admin_->address() : options_.admin_listen_address; }
+  base::Metrics& metrics() { return metrics_; }
 
  private:
-  class Parts;
-  explicit Orderer(std::unique_ptr<Parts> parts);
-  std::unique_ptr<Parts> parts_;
+  Orderer(PeerHost host, OrdererOptions options);
+  base::Result<void> Start();
+  base::Result<void> Listen();
+  base::Result<void> ListenForAdmins();
+  base::Result<void> OpenFolder();
+  base::Result<void> Serve(const msp::LocalMsp& local);
+
+  // The order of the members matters: jobs end before the index and the folder are given back.
+  PeerHost host_;
+  const OrdererOptions options_;
+  base::Metrics metrics_;
+  base::Random random_;
+  base::Logger log_{&host_.log, "orderer"};
+  std::shared_ptr<const rpc::TlsIdentity> tls_;  // null: plaintext
+  std::unique_ptr<base::FolderLock> lock_;
+  std::unique_ptr<LevelDbIndex> index_;
+  TrackedWorkers workers_{host_.workers};
+  std::unique_ptr<rpc::GrpcServer> server_;
+  base::Handle health_;
+  std::unique_ptr<ordering::OrderingService> service_;
+  std::optional<ordering::Participation> participation_;
+  std::unique_ptr<HttpServer> admin_;
 };
 
 }  // namespace grapevine::runtime

@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "common/common.pb.h"
@@ -12,7 +10,6 @@
 #include "orderer/ab.pb.h"
 #include "services/access.h"
 #include "services/relay/submission.h"
-#include "services/shared_limit.h"
 
 namespace grapevine::services {
 
@@ -46,43 +43,10 @@ Result<OrderedEnvelope> ParseOrdered(base::ByteView message) {
 
 }  // namespace
 
-class OrdererBroadcast::Impl {
- public:
-  Impl(const base::Environment& environment, base::Server& server, delivery::Dialer& dialer,
-       const OrdererBroadcastConfig& config)
-      : environment_(environment), config_(config), links_(environment, dialer, config.links) {
-    environment_.log = environment.log.Named("broadcast");
-    serving_ = server.ServeStream(kServedBroadcast,
-                                  [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
-  }
-
-  void AddChannel(const std::string& name, const OrderedChannel& channel) { channels_[name] = &channel; }
-  void RemoveChannel(const std::string& name) {
-    channels_.erase(name);
-    unreached_.erase(name);
-  }
-
- private:
-  class Client;
-
-  void Accept(std::unique_ptr<base::Stream> stream);
-
-  base::Environment environment_;
-  OrdererBroadcastConfig config_;
-  OrdererLinks links_;
-  std::map<std::string, const OrderedChannel*> channels_;
-  std::set<std::string> unreached_;  // channels whose orderers did not answer the last envelope
-  std::size_t pending_bytes_ = 0;
-  SharedLimit streams_{config_.max_streams};
-  std::uint64_t next_id_ = 0;
-  std::map<std::uint64_t, std::unique_ptr<Client>> clients_;
-  base::Handle serving_;
-};
-
 // One stream: the next envelope is read when the last one has its answer.
-class OrdererBroadcast::Impl::Client final : public base::StreamHandler {
+class OrdererBroadcast::Client final : public base::StreamHandler {
  public:
-  Client(Impl& service, std::uint64_t id, base::Handle place, std::unique_ptr<base::Stream> stream)
+  Client(OrdererBroadcast& service, std::uint64_t id, base::Handle place, std::unique_ptr<base::Stream> stream)
       : service_(service), id_(id), place_(std::move(place)), stream_(std::move(stream)) {
     stream_->SetHandler(*this);
     stream_->Read(1);
@@ -164,7 +128,7 @@ class OrdererBroadcast::Impl::Client final : public base::StreamHandler {
     if (!std::exchange(finished_, true)) stream_->Finish({});
   }
 
-  Impl& service_;
+  OrdererBroadcast& service_;
   std::uint64_t id_;
   base::Handle place_;
   std::unique_ptr<base::Stream> stream_;
@@ -175,7 +139,7 @@ class OrdererBroadcast::Impl::Client final : public base::StreamHandler {
   bool finished_ = false;
 };
 
-void OrdererBroadcast::Impl::Accept(std::unique_ptr<base::Stream> stream) {
+void OrdererBroadcast::Accept(std::unique_ptr<base::Stream> stream) {
   auto place = streams_.Take(delivery::ClientOf(stream->peer(), config_.mutual_tls), stream->peer().root_authority);
   if (!place) {
     return stream->Finish({.code = base::StatusCode::kResourceExhausted,
@@ -188,12 +152,17 @@ void OrdererBroadcast::Impl::Accept(std::unique_ptr<base::Stream> stream) {
 
 OrdererBroadcast::OrdererBroadcast(const base::Environment& environment, base::Server& server, delivery::Dialer& dialer,
                                    OrdererBroadcastConfig config)
-    : impl_(std::make_unique<Impl>(environment, server, dialer, config)) {}
+    : environment_(environment), config_(config), links_(environment, dialer, config.links) {
+  environment_.log = environment.log.Named("broadcast");
+  serving_ =
+      server.ServeStream(kServedBroadcast, [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
+}
+
 OrdererBroadcast::~OrdererBroadcast() = default;
 
-void OrdererBroadcast::AddChannel(const std::string& name, const OrderedChannel& channel) {
-  impl_->AddChannel(name, channel);
+void OrdererBroadcast::RemoveChannel(const std::string& name) {
+  channels_.erase(name);
+  unreached_.erase(name);
 }
-void OrdererBroadcast::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
 
 }  // namespace grapevine::services

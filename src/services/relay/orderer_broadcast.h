@@ -3,13 +3,16 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "base/environment.h"
 #include "base/transport.h"
 #include "services/relay/ordered_channel.h"
 #include "services/relay/orderer_links.h"
+#include "services/shared_limit.h"
 
 namespace grapevine::services {
 
@@ -38,12 +41,24 @@ class OrdererBroadcast {
   OrdererBroadcast& operator=(const OrdererBroadcast&) = delete;
 
   // Starts serving a channel, which is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, const OrderedChannel& channel);
+  void AddChannel(const std::string& name, const OrderedChannel& channel) { channels_[name] = &channel; }
   void RemoveChannel(const std::string& name);
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  class Client;
+
+  void Accept(std::unique_ptr<base::Stream> stream);
+
+  base::Environment environment_;
+  OrdererBroadcastConfig config_;
+  OrdererLinks links_;
+  std::map<std::string, const OrderedChannel*> channels_;
+  std::set<std::string> unreached_;  // channels whose orderers did not answer the last envelope
+  std::size_t pending_bytes_ = 0;
+  SharedLimit streams_{config_.max_streams};
+  std::uint64_t next_id_ = 0;
+  std::map<std::uint64_t, std::unique_ptr<Client>> clients_;
+  base::Handle serving_;
 };
 
 }  // namespace grapevine::services
