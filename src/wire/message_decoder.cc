@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "wire/field_reader.h"
 #include "wire/message.h"
 
@@ -5,9 +7,9 @@ namespace grapevine::wire {
 
 namespace {
 
-// Decodes one message. Each Read merges an encoding into a value, so that a message field that occurs twice means what
-// protocol buffers say; each Finish checks the required parts once everything is read. Read returns false and sets
-// error_ for what is malformed.
+// Decodes one message. Read merges an encoding into a value, so that a message field that occurs twice means what
+// protocol buffers say; each ReadField takes one field of its type; each Finish checks the required parts once
+// everything is read. All return false and set error_ for what is malformed.
 class Decoder {
  public:
   // `message` must be new.
@@ -43,6 +45,7 @@ class Decoder {
     bool timestamp = false;
     bool payload = false;
     bool self_information = false;
+    bool digest = false;  // in the element that is being read
     base::ByteView pki_id;
   };
 
@@ -50,7 +53,14 @@ class Decoder {
     error_ = error;
     return false;
   }
-  bool Wellformed(const FieldReader& reader) { return !reader.malformed() || Refuse(DecodeError::kMalformedMessage); }
+  template <typename T>
+  bool Read(base::ByteView encoded, T& value) {
+    FieldReader reader(encoded);
+    while (reader.Next()) {
+      if (!ReadField(reader.field(), value)) return false;
+    }
+    return !reader.malformed() || Refuse(DecodeError::kMalformedMessage);
+  }
 
   // Fields 5 to 25 are the alternatives of Content, in order; others are unknown.
   template <std::size_t kIndex = 0>
@@ -101,296 +111,190 @@ class Decoder {
     return CountElement() && Read(element, list.emplace_back());
   }
 
-  bool Read(base::ByteView encoded, PeerTime& time) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsVarint(1)) time.incarnation = reader.field().integer;
-      if (reader.field().IsVarint(2)) time.sequence = reader.field().integer;
-    }
-    seen_.timestamp = true;
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, Member& member) {
-    seen_.membership = true;
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1) && !Text(field.bytes, member.endpoint)) return false;
-      if (field.IsBytes(2)) member.metadata = Slice(field.bytes);
-      if (field.IsBytes(3)) seen_.pki_id = field.bytes;
-    }
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, AliveMessage& alive) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1) && !Read(field.bytes, alive.membership)) return false;
-      if (field.IsBytes(2) && !Read(field.bytes, alive.timestamp)) return false;
-      if (field.IsBytes(4)) alive.identity = Slice(field.bytes);
-    }
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, MembershipRequest& request) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (!reader.field().IsBytes(1)) continue;
-      request.self_information = Envelope();  // not merged: the last one counts
-      if (!ReadEnvelope(reader.field().bytes, request.self_information)) return false;
-      seen_.self_information = true;
-    }
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, MembershipResponse& response) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !AddEnvelope(reader.field().bytes, response.alive)) return false;
-      if (reader.field().IsBytes(2) && !AddEnvelope(reader.field().bytes, response.dead)) return false;
-    }
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, BlockPayload& payload) {
-    seen_.payload = true;
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsVarint(1)) payload.number = field.integer;
-      if (field.IsBytes(2)) payload.block = Slice(field.bytes);
-      if (field.IsBytes(3) && !AddBytes(field.bytes, payload.private_data)) return false;
-    }
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, DataMessage& data) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !Read(reader.field().bytes, data.payload)) return false;
-    }
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, PullHello& hello) {
-    FieldReader reader(encoded);
-    while (reader.Next()) ReadPullField(reader.field(), hello);
-    return Wellformed(reader);
-  }
-
-  bool Read(base::ByteView encoded, PullDigest& digest) { return ReadDigests(encoded, digest); }
-  bool Read(base::ByteView encoded, PullRequest& request) { return ReadDigests(encoded, request); }
-
+  // Reads a message that Finish requires, and notes that it is there, even if it has no field.
   template <typename T>
-  bool ReadDigests(base::ByteView encoded, T& pull) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(2) && !AddBytes(reader.field().bytes, pull.digests)) return false;
-      ReadPullField(reader.field(), pull);
-    }
-    return Wellformed(reader);
+  bool ReadRequired(base::ByteView encoded, T& value, bool& seen) {
+    seen = true;
+    return Read(encoded, value);
   }
 
-  bool Read(base::ByteView encoded, PullUpdate& update) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(2) && !AddEnvelope(reader.field().bytes, update.data)) return false;
-      ReadPullField(reader.field(), update);
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, PeerTime& time) {
+    if (field.IsVarint(1)) time.incarnation = field.integer;
+    if (field.IsVarint(2)) time.sequence = field.integer;
+    return true;
   }
 
+  bool ReadField(const Field& field, Member& member) {
+    if (field.IsBytes(1)) return Text(field.bytes, member.endpoint);
+    if (field.IsBytes(2)) member.metadata = Slice(field.bytes);
+    if (field.IsBytes(3)) seen_.pki_id = field.bytes;
+    return true;
+  }
+
+  bool ReadField(const Field& field, AliveMessage& alive) {
+    if (field.IsBytes(1)) return ReadRequired(field.bytes, alive.membership, seen_.membership);
+    if (field.IsBytes(2)) return ReadRequired(field.bytes, alive.timestamp, seen_.timestamp);
+    if (field.IsBytes(4)) alive.identity = Slice(field.bytes);
+    return true;
+  }
+
+  bool ReadField(const Field& field, MembershipRequest& request) {
+    if (!field.IsBytes(1)) return true;
+    seen_.self_information = true;
+    request.self_information = Envelope();  // not merged: the last one counts
+    return ReadEnvelope(field.bytes, request.self_information);
+  }
+
+  bool ReadField(const Field& field, MembershipResponse& response) {
+    if (field.IsBytes(1)) return AddEnvelope(field.bytes, response.alive);
+    if (field.IsBytes(2)) return AddEnvelope(field.bytes, response.dead);
+    return true;
+  }
+
+  bool ReadField(const Field& field, BlockPayload& payload) {
+    if (field.IsVarint(1)) payload.number = field.integer;
+    if (field.IsBytes(2)) payload.block = Slice(field.bytes);
+    if (field.IsBytes(3)) return AddBytes(field.bytes, payload.private_data);
+    return true;
+  }
+
+  bool ReadField(const Field& field, DataMessage& data) {
+    return !field.IsBytes(1) || ReadRequired(field.bytes, data.payload, seen_.payload);
+  }
+
+  // Reads the fields that all four pull messages have.
   template <typename T>
-  void ReadPullField(const Field& field, T& pull) {
+  static bool ReadPullField(const Field& field, T& pull) {
     if (field.IsVarint(1)) pull.nonce = field.integer;
     if (field.IsVarint(3)) pull.type = static_cast<PullType>(static_cast<std::int32_t>(field.integer));
+    return true;
   }
 
-  bool Read(base::ByteView encoded, Empty&) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-    }
-    return Wellformed(reader);
+  static bool ReadField(const Field& field, PullHello& hello) { return ReadPullField(field, hello); }
+
+  bool ReadField(const Field& field, PullDigest& digest) {
+    return field.IsBytes(2) ? AddBytes(field.bytes, digest.digests) : ReadPullField(field, digest);
   }
 
-  bool Read(base::ByteView encoded, ConnEstablish& conn) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1)) seen_.pki_id = field.bytes;
-      if (field.IsBytes(2)) conn.identity = Slice(field.bytes);
-      if (field.IsBytes(3)) conn.tls_cert_hash = Slice(field.bytes);
-      if (field.IsVarint(4)) conn.probe = field.integer != 0;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, PullRequest& request) {
+    return field.IsBytes(2) ? AddBytes(field.bytes, request.digests) : ReadPullField(field, request);
   }
 
-  bool Read(base::ByteView encoded, Chaincode& chaincode) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1) && !Text(field.bytes, chaincode.name)) return false;
-      if (field.IsBytes(2) && !Text(field.bytes, chaincode.version)) return false;
-      if (field.IsBytes(3)) chaincode.metadata = Slice(field.bytes);
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, PullUpdate& update) {
+    return field.IsBytes(2) ? AddEnvelope(field.bytes, update.data) : ReadPullField(field, update);
   }
 
-  bool Read(base::ByteView encoded, Properties& properties) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsVarint(1)) properties.ledger_height = field.integer;
-      if (field.IsVarint(2)) properties.left_channel = field.integer != 0;
-      if (field.IsBytes(3) && !Add(field.bytes, properties.chaincodes)) return false;
-    }
-    return Wellformed(reader);
+  static bool ReadField(const Field&, Empty&) { return true; }
+
+  bool ReadField(const Field& field, ConnEstablish& conn) {
+    if (field.IsBytes(1)) seen_.pki_id = field.bytes;
+    if (field.IsBytes(2)) conn.identity = Slice(field.bytes);
+    if (field.IsBytes(3)) conn.tls_cert_hash = Slice(field.bytes);
+    if (field.IsVarint(4)) conn.probe = field.integer != 0;
+    return true;
   }
 
-  bool Read(base::ByteView encoded, StateInfo& info) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(2) && !Read(field.bytes, info.timestamp)) return false;
-      if (field.IsBytes(3)) seen_.pki_id = field.bytes;
-      if (field.IsBytes(4)) info.channel_mac = Slice(field.bytes);
-      if (field.IsBytes(5)) {
-        if (!info.properties) info.properties.emplace();
-        if (!Read(field.bytes, *info.properties)) return false;
-      }
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, Chaincode& chaincode) {
+    if (field.IsBytes(1)) return Text(field.bytes, chaincode.name);
+    if (field.IsBytes(2)) return Text(field.bytes, chaincode.version);
+    if (field.IsBytes(3)) chaincode.metadata = Slice(field.bytes);
+    return true;
   }
 
-  bool Read(base::ByteView encoded, StateInfoSnapshot& snapshot) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !AddEnvelope(reader.field().bytes, snapshot.elements)) return false;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, Properties& properties) {
+    if (field.IsVarint(1)) properties.ledger_height = field.integer;
+    if (field.IsVarint(2)) properties.left_channel = field.integer != 0;
+    if (field.IsBytes(3)) return Add(field.bytes, properties.chaincodes);
+    return true;
   }
 
-  bool Read(base::ByteView encoded, StateInfoPullRequest& request) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1)) request.channel_mac = Slice(reader.field().bytes);
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, StateInfo& info) {
+    if (field.IsBytes(2)) return ReadRequired(field.bytes, info.timestamp, seen_.timestamp);
+    if (field.IsBytes(3)) seen_.pki_id = field.bytes;
+    if (field.IsBytes(4)) info.channel_mac = Slice(field.bytes);
+    if (field.IsBytes(5)) return Read(field.bytes, info.properties ? *info.properties : info.properties.emplace());
+    return true;
   }
 
-  bool Read(base::ByteView encoded, StateRequest& request) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsVarint(1)) request.start = reader.field().integer;
-      if (reader.field().IsVarint(2)) request.end = reader.field().integer;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, StateInfoSnapshot& snapshot) {
+    return !field.IsBytes(1) || AddEnvelope(field.bytes, snapshot.elements);
   }
 
-  bool Read(base::ByteView encoded, StateResponse& response) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !Add(reader.field().bytes, response.payloads)) return false;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, StateInfoPullRequest& request) {
+    if (field.IsBytes(1)) request.channel_mac = Slice(field.bytes);
+    return true;
   }
 
-  bool Read(base::ByteView encoded, LeadershipMessage& leadership) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1)) seen_.pki_id = field.bytes;
-      if (field.IsBytes(2) && !Read(field.bytes, leadership.timestamp)) return false;
-      if (field.IsVarint(3)) leadership.is_declaration = field.integer != 0;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, StateRequest& request) {
+    if (field.IsVarint(1)) request.start = field.integer;
+    if (field.IsVarint(2)) request.end = field.integer;
+    return true;
   }
 
-  bool Read(base::ByteView encoded, PeerIdentity& identity) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1)) seen_.pki_id = field.bytes;
-      if (field.IsBytes(2)) identity.identity = Slice(field.bytes);
-      if (field.IsBytes(3)) identity.metadata = Slice(field.bytes);
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, StateResponse& response) {
+    return !field.IsBytes(1) || Add(field.bytes, response.payloads);
   }
 
-  bool Read(base::ByteView encoded, Acknowledgement& ack) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !Text(reader.field().bytes, ack.error)) return false;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, LeadershipMessage& leadership) {
+    if (field.IsBytes(1)) seen_.pki_id = field.bytes;
+    if (field.IsBytes(2)) return ReadRequired(field.bytes, leadership.timestamp, seen_.timestamp);
+    if (field.IsVarint(3)) leadership.is_declaration = field.integer != 0;
+    return true;
   }
 
-  bool Read(base::ByteView encoded, PrivateDataDigest& digest) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1) && !Text(field.bytes, digest.tx_id)) return false;
-      if (field.IsBytes(2) && !Text(field.bytes, digest.chaincode)) return false;
-      if (field.IsBytes(3) && !Text(field.bytes, digest.collection)) return false;
-      if (field.IsVarint(4)) digest.block = field.integer;
-      if (field.IsVarint(5)) digest.tx_in_block = field.integer;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, PeerIdentity& identity) {
+    if (field.IsBytes(1)) seen_.pki_id = field.bytes;
+    if (field.IsBytes(2)) identity.identity = Slice(field.bytes);
+    if (field.IsBytes(3)) identity.metadata = Slice(field.bytes);
+    return true;
   }
 
-  bool Read(base::ByteView encoded, PrivateDataRequest& request) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !Add(reader.field().bytes, request.digests)) return false;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, Acknowledgement& ack) { return !field.IsBytes(1) || Text(field.bytes, ack.error); }
+
+  bool ReadField(const Field& field, PrivateDataDigest& digest) {
+    if (field.IsBytes(1)) return Text(field.bytes, digest.tx_id);
+    if (field.IsBytes(2)) return Text(field.bytes, digest.chaincode);
+    if (field.IsBytes(3)) return Text(field.bytes, digest.collection);
+    if (field.IsVarint(4)) digest.block = field.integer;
+    if (field.IsVarint(5)) digest.tx_in_block = field.integer;
+    return true;
   }
 
-  bool Read(base::ByteView encoded, PrivateDataElement& element) {
-    bool has_digest = false;
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1)) {
-        if (!Read(field.bytes, element.digest)) return false;
-        has_digest = true;
-      }
-      if (field.IsBytes(2) && !AddBytes(field.bytes, element.rwsets)) return false;
-    }
-    every_element_has_digest_ = every_element_has_digest_ && has_digest;
-    return Wellformed(reader);
+  bool ReadField(const Field& field, PrivateDataRequest& request) {
+    return !field.IsBytes(1) || Add(field.bytes, request.digests);
   }
 
-  bool Read(base::ByteView encoded, PrivateDataResponse& response) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !Add(reader.field().bytes, response.elements)) return false;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, PrivateDataElement& element) {
+    if (field.IsBytes(1)) return ReadRequired(field.bytes, element.digest, seen_.digest);
+    if (field.IsBytes(2)) return AddBytes(field.bytes, element.rwsets);
+    return true;
   }
 
-  bool Read(base::ByteView encoded, PrivateDataMessage& message) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      if (reader.field().IsBytes(1) && !ReadPrivatePayload(reader.field().bytes, message)) return false;
-    }
-    return Wellformed(reader);
+  bool ReadField(const Field& field, PrivateDataResponse& response) {
+    if (!field.IsBytes(1)) return true;
+    if (!Add(field.bytes, response.elements)) return false;
+    if (!std::exchange(seen_.digest, false)) every_element_has_digest_ = false;
+    return true;
   }
 
-  bool ReadPrivatePayload(base::ByteView encoded, PrivateDataMessage& message) {
-    FieldReader reader(encoded);
-    while (reader.Next()) {
-      const Field& field = reader.field();
-      if (field.IsBytes(1) && !Text(field.bytes, message.collection)) return false;
-      if (field.IsBytes(2) && !Text(field.bytes, message.chaincode)) return false;
-      if (field.IsBytes(3) && !Text(field.bytes, message.tx_id)) return false;
-      if (field.IsBytes(4)) message.rwset = Slice(field.bytes);
-      if (field.IsVarint(5)) message.simulation_height = field.integer;
-      if (field.IsBytes(6)) message.collection_configs = Slice(field.bytes);
-    }
-    return Wellformed(reader);
+  // The fields of a PrivateDataMessage stand one level deeper on the wire.
+  struct PrivatePayload {
+    PrivateDataMessage& message;
+  };
+
+  bool ReadField(const Field& field, PrivateDataMessage& message) {
+    PrivatePayload payload{message};
+    return !field.IsBytes(1) || Read(field.bytes, payload);
+  }
+
+  bool ReadField(const Field& field, PrivatePayload& payload) {
+    if (field.IsBytes(1)) return Text(field.bytes, payload.message.collection);
+    if (field.IsBytes(2)) return Text(field.bytes, payload.message.chaincode);
+    if (field.IsBytes(3)) return Text(field.bytes, payload.message.tx_id);
+    if (field.IsBytes(4)) payload.message.rwset = Slice(field.bytes);
+    if (field.IsVarint(5)) payload.message.simulation_height = field.integer;
+    if (field.IsBytes(6)) payload.message.collection_configs = Slice(field.bytes);
+    return true;
   }
 
   bool FinishPkiId(PkiId& out) {
