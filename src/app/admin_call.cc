@@ -1,7 +1,9 @@
 #include "app/admin_call.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "app/admin_protocol.h"
 #include "app/printable.h"
 
 namespace grapevine::app {
@@ -12,28 +14,10 @@ using nlohmann::json;
 namespace {
 
 base::StatusCode ToStatusCode(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::kInvalid:
-      return base::StatusCode::kInvalidArgument;
-    case ErrorCode::kNotFound:
-      return base::StatusCode::kNotFound;
-    case ErrorCode::kDenied:
-      return base::StatusCode::kPermissionDenied;
-    case ErrorCode::kUnavailable:
-      return base::StatusCode::kUnavailable;
-    case ErrorCode::kTimeout:
-      return base::StatusCode::kDeadlineExceeded;
-    case ErrorCode::kExhausted:
-      return base::StatusCode::kResourceExhausted;
-    case ErrorCode::kCancelled:
-      return base::StatusCode::kCancelled;
-    case ErrorCode::kCorrupt:
-      return base::StatusCode::kDataLoss;
-    case ErrorCode::kIo:
-    case ErrorCode::kInternal:
-      break;
-  }
-  return base::StatusCode::kInternal;
+  if (code == ErrorCode::kCancelled) return base::StatusCode::kCancelled;
+  if (code == ErrorCode::kCorrupt) return base::StatusCode::kDataLoss;
+  const auto* const known = std::ranges::find(kAdminErrors, code, &AdminError::error);
+  return known == kAdminErrors.end() ? base::StatusCode::kInternal : known->status;
 }
 
 }  // namespace

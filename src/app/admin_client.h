@@ -4,10 +4,12 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
-#include "base/bytes.h"
-#include "base/executor.h"
 #include "base/result.h"
+#include "rpc/client.h"
+#include "runtime/platform/event_loop.h"
+#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::app {
 
@@ -17,7 +19,6 @@ class AdminClient {
   // `socket`: path. kUnavailable if no node listens there; the message says how to start one.
   // A node that is just starting is waited for as long as `patience`.
   static base::Result<std::unique_ptr<AdminClient>> Connect(const std::string& socket, base::Duration patience = {});
-  ~AdminClient();
   AdminClient(const AdminClient&) = delete;
   AdminClient& operator=(const AdminClient&) = delete;
 
@@ -33,10 +34,15 @@ class AdminClient {
   void EndWith(int stop, int output);
 
  private:
-  struct Parts;
-  static base::Result<std::unique_ptr<AdminClient>> ConnectOnce(const std::string& socket);
-  explicit AdminClient(std::unique_ptr<Parts> parts);
-  std::unique_ptr<Parts> parts_;
+  AdminClient();
+  base::Result<void> Dial(const std::string& socket);
+
+  runtime::EventLoop loop_;
+  runtime::WorkerPool workers_{loop_, 1};
+  rpc::GrpcTransport transport_;
+  std::unique_ptr<base::Connection> connection_;
+  std::vector<std::unique_ptr<base::IoWatch>> ends_;
+  bool is_ended_ = false;
 };
 
 }  // namespace grapevine::app

@@ -3,7 +3,11 @@
 // and Transactions gives a line of JSON for each. Errors are gRPC statuses whose message is for people.
 #pragma once
 
+#include <array>
 #include <cstddef>
+
+#include "base/result.h"
+#include "base/status.h"
 
 namespace grapevine::app {
 
@@ -77,6 +81,20 @@ inline constexpr const char* kAdminSnapshot = "/grapevine.Admin/Snapshot";
 //                blocks come, "orderers": [as the channel has them]}],
 //  "overrides": [{"from", "to", "caCertsFile"}], for peer.deliveryclient.addressOverrides of Fabric's peers}
 inline constexpr const char* kAdminRelay = "/grapevine.Admin/Relay";
+
+// The errors that a client can tell apart, and their statuses. It takes any other status for kInternal.
+struct AdminError {
+  base::ErrorCode error;
+  base::StatusCode status;
+};
+inline constexpr std::array<AdminError, 6> kAdminErrors = {{
+    {base::ErrorCode::kInvalid, base::StatusCode::kInvalidArgument},
+    {base::ErrorCode::kNotFound, base::StatusCode::kNotFound},
+    {base::ErrorCode::kDenied, base::StatusCode::kPermissionDenied},
+    {base::ErrorCode::kUnavailable, base::StatusCode::kUnavailable},
+    {base::ErrorCode::kTimeout, base::StatusCode::kDeadlineExceeded},
+    {base::ErrorCode::kExhausted, base::StatusCode::kResourceExhausted},
+}};
 
 // The largest answer, in bytes: more than the largest transaction takes as JSON.
 inline constexpr std::size_t kMaxAdminAnswer = 1UL << 30;

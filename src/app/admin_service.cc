@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ranges>
@@ -18,6 +17,7 @@
 #include "app/relay_report.h"
 #include "app/state_report.h"
 #include "app/transaction_report.h"
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "msp/block.h"
 #include "node/config_channel.h"
@@ -46,16 +46,14 @@ Result<std::uint64_t> FindPosition(const ledger::Ledger& ledger, const std::stri
     if (ledger.config_block()) return ledger.config_block()->number;
     return Fail(ErrorCode::kNotFound, "the ledger has no configuration block");
   }
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(position.data(), position.data() + position.size(), number);
-  if (error != std::errc() || end != position.data() + position.size()) {
+  const auto number = base::ParseNumber<std::uint64_t>(position);
+  if (!number)
     return Fail(ErrorCode::kInvalid, "'{}' is no block: oldest, newest, config or a number is wanted", position);
-  }
-  if (number < ledger.first_block() || number >= ledger.height()) {
-    return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger has blocks {} to {}", number,
+  if (*number < ledger.first_block() || *number >= ledger.height()) {
+    return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger has blocks {} to {}", *number,
                 ledger.first_block(), ledger.height() - 1);
   }
-  return number;
+  return *number;
 }
 
 // What to know after joining by a block that does not have the own organisation; else empty.
@@ -116,7 +114,7 @@ AdminService::AdminService(base::IoLoop& loop, runtime::Peer& peer, std::string 
   Serve(kAdminFetch, &AdminService::Fetch);
   Serve(kAdminPeers, &AdminService::Peers);
   Serve(kAdminTransaction, &AdminService::Transaction);
-  Serve(kAdminTransactions, &AdminService::Transactions);
+  served_.push_back(server_->ServeUnary(kAdminTransactions, [this](auto call) { feed_.Serve(std::move(call)); }));
   Serve(kAdminState, &AdminService::State);
   Serve(kAdminPrivateData, &AdminService::PrivateData);
   Serve(kAdminSnapshot, &AdminService::Snapshot);
@@ -265,8 +263,6 @@ void AdminService::Transaction(const CallPtr& call) {
     return DescribeTransaction(blocks, channel, id);
   });
 }
-
-void AdminService::Transactions(const CallPtr& call) { feed_.Serve(call); }
 
 void AdminService::State(const CallPtr& call) {
   StateQuestion question{.channel = TextOf(*call, "channel"),

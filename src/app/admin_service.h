@@ -50,7 +50,6 @@ class AdminService {
   void Fetch(const CallPtr& call);
   void Peers(const CallPtr& call);
   void Transaction(const CallPtr& call);
-  void Transactions(const CallPtr& call);
   void State(const CallPtr& call);
   void PrivateData(const CallPtr& call);
   void Snapshot(const CallPtr& call);

@@ -1,5 +1,4 @@
-#include "app/chaincode_command.h"
-
+// `grapevine chaincode invoke`, `query` and `status`: calls chaincodes at any peer, as a user.
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
 
@@ -11,6 +10,7 @@
 #include "app/client/chaincode_status.h"
 #include "app/client/client_choice.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 #include "peer/endorser.pb.h"
 #include "runtime/platform/read_file.h"
 #include "runtime/platform/worker_pool.h"

@@ -1,5 +1,4 @@
-#include "app/channel_command.h"
-
+// `grapevine channel join | list | getinfo | fetch | leave`, as `peer channel` of Fabric.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -13,7 +12,7 @@
 #include "app/admin_protocol.h"
 #include "app/admin_report.h"
 #include "app/printable.h"
-#include "app/tail_command.h"
+#include "app/subcommands.h"
 #include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
@@ -40,9 +39,7 @@ Result<json> OrderJoin(ChannelOptions options) {
   if (!options.snapshot.empty()) {
     // The node may work in another folder.
     const std::string folder = std::filesystem::absolute(options.snapshot).lexically_normal();
-    const auto client = ConnectTo(options.target);
-    if (!client) return std::unexpected(client.error());
-    return CallNode(**client, kAdminJoinBySnapshot, CompactJson({{"folder", folder}}), AdminClient::kLongTimeout);
+    return CallNode(options.target, kAdminJoinBySnapshot, CompactJson({{"folder", folder}}), AdminClient::kLongTimeout);
   }
   if (options.block.empty()) {
     return base::Fail(base::ErrorCode::kInvalid,
@@ -133,9 +130,7 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
   const auto add = [&](const char* name, const char* description, auto run) {
     CLI::App* command = channel->add_subcommand(name, description);
     AddTargetOptions(*command, options->target);
-    command->callback([&context, options, run] {
-      if (auto done = run(*options, context.out); !done) context.Fail(done.error());
-    });
+    context.OnRun(*command, [&context, options, run] { return run(*options, context.out); });
     return command;
   };
   const auto add_channel = [&](CLI::App* command) {

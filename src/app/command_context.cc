@@ -19,6 +19,12 @@ void CommandContext::Fail(const base::Error& error) {
   status = 1;
 }
 
+void CommandContext::OnRun(CLI::App& command, std::function<Result<void>()> run) {
+  command.callback([this, run = std::move(run)] {
+    if (const auto done = run(); !done) Fail(done.error());
+  });
+}
+
 void AddTargetOptions(CLI::App& command, NodeTarget& target) {
   command.add_option("--socket", target.socket, "Admin socket of the node")->type_name("PATH");
   command
@@ -60,10 +66,11 @@ Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::st
   return parsed;
 }
 
-Result<nlohmann::json> CallNode(const NodeTarget& target, const char* method, std::string request) {
+Result<nlohmann::json> CallNode(const NodeTarget& target, const char* method, std::string request,
+                                base::Duration timeout) {
   const auto client = ConnectTo(target);
   if (!client) return std::unexpected(client.error());
-  return CallNode(**client, method, std::move(request));
+  return CallNode(**client, method, std::move(request), timeout);
 }
 
 }  // namespace grapevine::app

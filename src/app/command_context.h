@@ -1,6 +1,7 @@
 // What every command of the command line gets, and how it finds the running node.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
@@ -26,6 +27,15 @@ struct CommandContext {
 
   // Says why the command failed.
   void Fail(const base::Error& error);
+  // Makes `command` call `run`, and fail with its error.
+  void OnRun(CLI::App& command, std::function<base::Result<void>()> run);
+  // Makes `command` call `run` with the options that are returned, and `out`. They live as long as the command.
+  template <typename Options>
+  Options& OnRun(CLI::App& command, base::Result<void> (*run)(const Options&, std::ostream&)) {
+    const auto options = std::make_shared<Options>();
+    OnRun(command, [this, options, run] { return run(*options, out); });
+    return *options;
+  }
 };
 
 // The node that a command talks to.
@@ -44,6 +54,7 @@ base::Result<std::unique_ptr<AdminClient>> ConnectTo(const NodeTarget& target);
 // A call whose answer is a JSON object.
 base::Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::string request,
                                       base::Duration timeout = AdminClient::kTimeout);
-base::Result<nlohmann::json> CallNode(const NodeTarget& target, const char* method, std::string request);
+base::Result<nlohmann::json> CallNode(const NodeTarget& target, const char* method, std::string request,
+                                      base::Duration timeout = AdminClient::kTimeout);
 
 }  // namespace grapevine::app

@@ -4,27 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "app/chaincode_command.h"
-#include "app/channel_command.h"
 #include "app/command_context.h"
-#include "app/demo/demo_command.h"
-#include "app/demo/replay_orderer_command.h"
-#include "app/dev_command.h"
-#include "app/ledger_command.h"
-#include "app/manual_command.h"
-#include "app/node_command.h"
-#include "app/orderer/orderer_command.h"
 #include "app/peer/peer_program.h"
-#include "app/peers_command.h"
-#include "app/private_data_command.h"
-#include "app/relay_command.h"
-#include "app/simulate_command.h"
-#include "app/snapshot_command.h"
-#include "app/state_command.h"
-#include "app/testnet_command.h"
-#include "app/transaction_command.h"
+#include "app/subcommands.h"
 #include "app/unknown_command.h"
-#include "app/version_command.h"
 
 namespace grapevine::app {
 

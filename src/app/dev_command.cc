@@ -1,5 +1,4 @@
-#include "app/dev_command.h"
-
+// `grapevine dev`, and its commands for a network that runs: env, save and restore.
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
@@ -8,6 +7,7 @@
 #include "app/dev/dev_protocol.h"
 #include "app/dev/dev_run.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 #include "base/duration.h"
 
 namespace grapevine::app {
@@ -141,9 +141,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   env->add_option("ORGANISATION", arguments->organization, "Org1, Org2, ... or an MSP id")->capture_default_str();
   env->add_flag("--json", arguments->json, "Print JSON");
   env->footer("Example:\n  eval \"$(grapevine dev env Org2)\"");
-  env->callback([&context, arguments] {
-    if (auto done = PrintDevVariables(*arguments, context.out); !done) context.Fail(done.error());
-  });
+  context.OnRun(*env, [&context, arguments] { return PrintDevVariables(*arguments, context.out); });
   for (const bool is_save : {true, false}) {
     CLI::App* const command =
         is_save
@@ -151,8 +149,8 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
             : AddDevSubcommand(*dev, *arguments, "restore", "Bring back what was saved; applications stay connected");
     command->add_option("NAME", arguments->state, "Name of the state")->required();
     command->footer(fmt::format("Example:\n  grapevine dev {} before-each-test", command->get_name()));
-    command->callback([&context, arguments, method = is_save ? kDevSave : kDevRestore] {
-      if (auto done = CallDevNetwork(*arguments, method, context.out); !done) context.Fail(done.error());
+    context.OnRun(*command, [&context, arguments, method = is_save ? kDevSave : kDevRestore] {
+      return CallDevNetwork(*arguments, method, context.out);
     });
   }
 }

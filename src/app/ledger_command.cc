@@ -11,6 +11,7 @@
 #include "app/block_folders.h"
 #include "app/ledger_audit.h"
 #include "app/output_end.h"
+#include "app/subcommands.h"
 #include "base/bytes.h"
 #include "ledger/chain_verifier.h"
 #include "runtime/platform/posix_files.h"
@@ -19,7 +20,14 @@
 namespace grapevine::app {
 namespace {
 
-nlohmann::json ToJson(const std::string& folder, const ledger::ChainReport& report, bool verified) {
+struct CheckedChain : ledger::ChainReport {
+  bool verified = false;  // hashes and signatures were checked, too
+};
+
+bool IsWrong(const CheckedChain& report) { return !report.problems.empty(); }
+bool IsWrong(const AuditReport& report) { return !report.difference.empty(); }
+
+nlohmann::json ToJson(const std::string& folder, const CheckedChain& report) {
   nlohmann::json json = {{"folder", folder},
                          {"channel", report.channel},
                          {"files", report.files},
@@ -31,7 +39,7 @@ nlohmann::json ToJson(const std::string& folder, const ledger::ChainReport& repo
                          {"incomplete_bytes", report.incomplete_bytes},
                          {"unvalidated", report.unvalidated},
                          {"problems", nlohmann::json::array()}};
-  if (verified) {
+  if (report.verified) {
     json["config_blocks"] = report.config_blocks;
     json["verified_signatures"] = report.verified_signatures;
   }
@@ -41,7 +49,7 @@ nlohmann::json ToJson(const std::string& folder, const ledger::ChainReport& repo
   return json;
 }
 
-void Print(std::ostream& out, const std::string& folder, const ledger::ChainReport& report, bool verified) {
+void Print(std::ostream& out, const std::string& folder, const CheckedChain& report) {
   out << fmt::format("channel {} in {}\n", report.channel.empty() ? "(unknown)" : report.channel, folder)
       << fmt::format("  height {}, {} blocks from {}, {} transactions, {} bytes in {} files\n", report.height,
                      report.blocks, report.first_block, report.transactions, report.bytes, report.files)
@@ -56,46 +64,10 @@ void Print(std::ostream& out, const std::string& folder, const ledger::ChainRepo
   for (const auto& problem : report.problems) {
     out << fmt::format("  WRONG: {}, offset {}: {}\n", problem.file, problem.offset, problem.message);
   }
-  if (verified && report.problems.empty()) {
+  if (report.verified && report.problems.empty()) {
     out << fmt::format("  verified: numbers, hashes, and the orderer signatures of {} blocks under {} configurations\n",
                        report.verified_signatures, report.config_blocks.size());
   }
-}
-
-// Empty if there are none; then `err` says so.
-std::vector<std::string> FindChannels(base::FileSystem& files, const std::string& folder, std::ostream& err) {
-  std::vector<std::string> folders = FindBlockFolders(files, folder);
-  if (folders.empty()) {
-    err << fmt::format(
-        "Error: no block files in '{}': name a channel's folder, a peer's ledgersData or an orderer's folder\n",
-        folder);
-  }
-  return folders;
-}
-
-int Run(const LedgerOptions& options, bool verify, std::ostream& out, std::ostream& err) {
-  runtime::PosixFileSystem files;
-  const std::vector<std::string> folders = FindChannels(files, options.folder, err);
-  if (folders.empty()) return 1;
-  int status = 0;
-  nlohmann::json reports = nlohmann::json::array();
-  for (const std::string& folder : folders) {
-    const auto report = ledger::VerifyChain(files, folder, {.verify = verify, .max_problems = 100, .limits = {}});
-    if (!report) {
-      err << "Error: " << report.error().message << "\n";
-      status = 1;
-      continue;
-    }
-    if (!report->problems.empty()) status = 1;
-    if (options.json) {
-      reports.push_back(ToJson(folder, *report, verify));
-    } else {
-      Print(out, folder, *report, verify);
-    }
-  }
-  // Names of files and channels may be any bytes.
-  if (options.json) out << reports.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) << "\n";
-  return status;
 }
 
 nlohmann::json ToJson(const std::string& folder, const AuditReport& report) {
@@ -153,9 +125,48 @@ class Progress {
   Clock::time_point told_ = start_;
 };
 
+// Prints what `examine` finds in each channel, and returns the exit status. kCancelled ends it.
+template <typename Examine>
+int ExamineChannels(const LedgerOptions& options, std::ostream& out, std::ostream& err, Examine examine) {
+  runtime::PosixFileSystem files;
+  const std::vector<std::string> folders = FindBlockFolders(files, options.folder);
+  if (folders.empty()) {
+    err << fmt::format(
+        "Error: no block files in '{}': name a channel's folder, a peer's ledgersData or an orderer's folder\n",
+        options.folder);
+    return 1;
+  }
+  int status = 0;
+  nlohmann::json reports = nlohmann::json::array();
+  for (const std::string& folder : folders) {
+    const auto report = examine(files, folder);
+    if (!report || IsWrong(*report)) status = 1;
+    if (!report) {
+      err << "Error: " << report.error().message << "\n";
+      if (report.error().code == base::ErrorCode::kCancelled) break;
+    } else if (options.json) {
+      reports.push_back(ToJson(folder, *report));
+    } else {
+      Print(out, folder, *report);
+    }
+  }
+  // Names of files and channels may be any bytes.
+  if (options.json) out << reports.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) << "\n";
+  return status;
+}
+
+// Checks every record; with `verify` also each hash and orderer signature, from block 0 as trust anchor.
+int CheckLedger(const LedgerOptions& options, bool verify, std::ostream& out, std::ostream& err) {
+  return ExamineChannels(options, out, err, [&](auto& files, const std::string& folder) -> base::Result<CheckedChain> {
+    auto report = ledger::VerifyChain(files, folder, {.verify = verify, .max_problems = 100, .limits = {}});
+    if (!report) return std::unexpected(report.error());
+    return CheckedChain{std::move(*report), verify};
+  });
+}
+
 }  // namespace
 
-int RunLedgerAudit(const LedgerAuditOptions& options, std::ostream& out, std::ostream& err) {
+int RunLedgerAudit(const LedgerOptions& options, std::ostream& out, std::ostream& err) {
   AuditOptions audit;
   audit.database = options.couchdb ? state::StateDatabase::kCouchDb : state::StateDatabase::kLevelDb;
   if (!options.genesis.empty()) {
@@ -167,47 +178,19 @@ int RunLedgerAudit(const LedgerAuditOptions& options, std::ostream& out, std::os
     audit.genesis = base::Bytes(std::move(*genesis));
   }
   const OutputEnd end(out);  // the world state in the temporary folder must not stay behind
-  runtime::PosixFileSystem files;
-  const std::vector<std::string> folders = FindChannels(files, options.folder, err);
-  int status = folders.empty() ? 1 : 0;
-  nlohmann::json reports = nlohmann::json::array();
-  for (const std::string& folder : folders) {
+  return ExamineChannels(options, out, err, [&](auto& files, const std::string& folder) {
     audit.progress = [&end, progress = Progress(err)](std::uint64_t height, double part) mutable {
       progress(height, part);
       return !end.Await({});
     };
-    const auto report = AuditLedger(files, folder, audit);
-    if (!report) {
-      err << "Error: " << report.error().message << "\n";
-      status = 1;
-      if (report.error().code == base::ErrorCode::kCancelled) break;
-      continue;
-    }
-    if (!report->difference.empty()) status = 1;
-    if (options.json) {
-      reports.push_back(ToJson(folder, *report));
-    } else {
-      Print(out, folder, *report);
-    }
-  }
-  if (options.json && !folders.empty()) {
-    out << reports.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) << "\n";
-  }
-  return status;
-}
-
-int RunLedgerVerify(const LedgerOptions& options, std::ostream& out, std::ostream& err) {
-  return Run(options, true, out, err);
-}
-
-int RunLedgerInfo(const LedgerOptions& options, std::ostream& out, std::ostream& err) {
-  return Run(options, false, out, err);
+    return AuditLedger(files, folder, audit);
+  });
 }
 
 namespace {
 
 void AddAudit(CLI::App& ledger, CommandContext& context) {
-  const auto options = std::make_shared<LedgerAuditOptions>();
+  const auto options = std::make_shared<LedgerOptions>();
   CLI::App* audit =
       ledger.add_subcommand("audit", "Judge every transaction anew and compare with what the peer stored");
   audit->add_option("DIR", options->folder, "A channel's block folder, or the ledgersData of a stopped peer")
@@ -224,15 +207,16 @@ void AddLedgerCommand(CLI::App& app, CommandContext& context) {
   const auto options = std::make_shared<LedgerOptions>();
   CLI::App* ledger = app.add_subcommand("ledger", "Look at block files of Grapevine, Fabric peers and orderers");
   ledger->require_subcommand(1);
-  const auto add = [&](const char* name, const char* description, auto run) {
+  const auto add = [&](const char* name, const char* description, bool verify) {
     CLI::App* command = ledger->add_subcommand(name, description);
     command->add_option("DIR", options->folder, "A channel's block folder, a peer's ledgersData or an orderer's folder")
         ->required();
     command->add_flag("--json", options->json, "Print JSON, one object per channel");
-    command->callback([&context, options, run] { context.status = run(*options, context.out, context.err); });
+    command->callback(
+        [&context, options, verify] { context.status = CheckLedger(*options, verify, context.out, context.err); });
   };
-  add("verify", "Check every record, hash and orderer signature, from block 0 on", RunLedgerVerify);
-  add("info", "Show height, sizes and configuration blocks", RunLedgerInfo);
+  add("verify", "Check every record, hash and orderer signature, from block 0 on", /*verify=*/true);
+  add("info", "Show height, sizes and configuration blocks", /*verify=*/false);
   AddAudit(*ledger, context);
   ledger->footer(
       "Examples:\n"

@@ -1,5 +1,5 @@
-#include "app/manual_command.h"
-
+// `grapevine manual` and `grapevine completion`: the man page and the shell's completion, from the definition of the
+// command line itself.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "app/subcommands.h"
 #include "scenario/library.h"
 
 namespace grapevine::app {

@@ -11,26 +11,19 @@
 
 namespace grapevine::app {
 
-struct PeerFiles {
-  std::string name;    // "peer0.org1"
-  std::string folder;  // the peer's folder with msp/ and tls/, for messages
-  msp::MspFolder msp;
-  std::string tls_certificate;  // PEM, as TLS server and client
-  std::string tls_key;          // PEM
+struct NodeFiles {
+  std::string name{};  // "peer0.org1"
+  std::string folder;  // the node's folder with msp/ and tls/, for messages
+  msp::MspFolder msp{};
+  std::string tls_certificate{};  // PEM, as TLS server and client
+  std::string tls_key{};          // PEM
 };
 
 // Peers 0 to count - 1 of organisation `number` (from 1) below `network`/crypto/peerOrganizations. kNotFound, saying
 // how many there are, if there are fewer.
-base::Result<std::vector<PeerFiles>> ReadPeers(const std::string& network, std::size_t organization, std::size_t count);
+base::Result<std::vector<NodeFiles>> ReadPeers(const std::string& network, std::size_t organization, std::size_t count);
 
-// The TLS files of an ordering service node.
-struct OrdererFiles {
-  std::string folder;           // named in messages
-  std::string tls_certificate;  // PEM
-  std::string tls_key;          // PEM
-};
-
-// The first orderer below `network`/crypto/ordererOrganizations.
-base::Result<OrdererFiles> ReadOrderer(const std::string& network);
+// Reads the TLS files of the first orderer below `network`/crypto/ordererOrganizations.
+base::Result<NodeFiles> ReadOrderer(const std::string& network);
 
 }  // namespace grapevine::app

@@ -1,5 +1,4 @@
-#include "app/node_command.h"
-
+// `grapevine node start | check | import | status`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
@@ -11,10 +10,9 @@
 #include "app/admin_protocol.h"
 #include "app/admin_report.h"
 #include "app/check_command.h"
-#include "app/node_import.h"
 #include "app/node_start.h"
-#include "app/offline_command.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {
@@ -189,10 +187,10 @@ void AddStart(CLI::App& node, CommandContext& context) {
                   "Development mode: chaincodes are started by their developer, as with chaincode.mode: dev");
   start->add_option("--ready-fd", options->ready_fd, "Descriptor that gets a line when the node takes part")
       ->type_name("N");
-  start->callback([&context, options] {
+  context.OnRun(*start, [&context, options] {
     options->version = context.version;
     options->commit = context.commit;
-    context.status = RunNodeStart(*options, context.out, context.err);
+    return RunNodeStart(*options, context.out);
   });
   start->footer(
       "Examples:\n"
@@ -212,24 +210,6 @@ void AddCheck(CLI::App& node, CommandContext& context) {
   check->footer("Example:\n  grapevine node check --config /etc/hyperledger/fabric/core.yaml");
 }
 
-void AddImport(CLI::App& node, CommandContext& context) {
-  CLI::App* import = node.add_subcommand("import", "Take over the channels and data of a stopped Fabric peer");
-  const auto options = std::make_shared<ImportOptions>();
-  import->add_option("folder", options->folder, "Its data folder (peer.fileSystemPath), which stays as it is")
-      ->required()
-      ->type_name("FOLDER");
-  import->add_option("--config", options->config, "core.yaml of the node (default: as of node start)")
-      ->type_name("FILE");
-  import->add_flag("--json", options->json, "Print JSON");
-  import->callback([&context, options] {
-    options->environment = runtime::ReadProcessEnvironment();
-    context.status = RunNodeImport(*options, context.out, context.err);
-  });
-  import->footer(
-      "Example:\n"
-      "  CORE_PEER_FILESYSTEMPATH=/var/lib/grapevine grapevine node import /var/hyperledger/production");
-}
-
 }  // namespace
 
 void AddNodeCommand(CLI::App& app, CommandContext& context) {
@@ -238,13 +218,9 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
   AddStart(*node, context);
   AddCheck(*node, context);
   AddOfflineCommands(*node, context);
-  AddImport(*node, context);
+  AddImportCommand(*node, context);
   CLI::App* status = node->add_subcommand("status", "Show what a running node is, whom it sees and its channels");
-  const auto target = std::make_shared<NodeTarget>();
-  AddTargetOptions(*status, *target);
-  status->callback([&context, target] {
-    if (auto done = Status(*target, context.out); !done) context.Fail(done.error());
-  });
+  AddTargetOptions(*status, context.OnRun(*status, Status));
   status->footer(
       "Examples:\n"
       "  grapevine node status --config core.yaml\n"

@@ -359,14 +359,12 @@ void RaiseDescriptorLimit() {
 
 }  // namespace
 
-int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostream& err) {
+Result<void> RunNodeStart(const NodeStartOptions& options, std::ostream& out) {
   std::signal(SIGPIPE, SIG_IGN);  // the reader of the log may exit first
   RaiseDescriptorLimit();
   auto log = ReadLogOptions(runtime::ReadProcessEnvironment());
-  const auto run = log ? NodeProcess(options, std::move(*log), out).Run() : std::unexpected(log.error());
-  if (run) return 0;
-  fmt::print(err, "Error: {}\n", run.error().message);
-  return 1;
+  if (!log) return std::unexpected(log.error());
+  return NodeProcess(options, std::move(*log), out).Run();
 }
 
 }  // namespace grapevine::app

@@ -4,6 +4,8 @@
 #include <ostream>
 #include <string>
 
+#include "base/result.h"
+
 namespace grapevine::app {
 
 struct NodeStartOptions {
@@ -14,9 +16,9 @@ struct NodeStartOptions {
   std::string commit;  // the commit of the program's sources
 };
 
-// Returns the exit status: 0 after SIGTERM or SIGINT, 1 if the node cannot start; `err` says why. A second such signal
-// ends the process at once. SIGHUP, and a change of their files, takes up renewed certificates and keys. SIGUSR1 writes
-// the node's state to the log.
-int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostream& err);
+// Returns after SIGTERM or SIGINT, or with the reason why the node cannot start. A second such signal ends the process
+// at once. SIGHUP, and a change of their files, takes up renewed certificates and keys. SIGUSR1 writes the node's state
+// to the log.
+base::Result<void> RunNodeStart(const NodeStartOptions& options, std::ostream& out);
 
 }  // namespace grapevine::app

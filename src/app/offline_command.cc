@@ -1,5 +1,5 @@
-#include "app/offline_command.h"
-
+// Commands that change the data folder of a node that does not run, with the names and arguments of Fabric's
+// `peer node ...`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/subcommands.h"
 #include "runtime/configuration_file.h"
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"

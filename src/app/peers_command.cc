@@ -1,5 +1,4 @@
-#include "app/peers_command.h"
-
+// `grapevine peers`: whom a running node sees.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -8,6 +7,7 @@
 
 #include "app/admin_protocol.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 #include "app/text_table.h"
 
 namespace grapevine::app {
@@ -83,13 +83,10 @@ Result<void> Peers(const PeersOptions& options, std::ostream& out) {
 
 void AddPeersCommand(CLI::App& app, CommandContext& context) {
   CLI::App* peers = app.add_subcommand("peers", "Show whom a running node sees, alive and dead");
-  const auto options = std::make_shared<PeersOptions>();
-  AddTargetOptions(*peers, options->target);
-  peers->add_option("-c,--channelID", options->channel, "Only members of this channel")->type_name("CHANNEL");
-  peers->add_flag("--watch", options->watch, "Show it again every two seconds, until the node ends; JSON: a line each");
-  peers->callback([&context, options] {
-    if (auto done = Peers(*options, context.out); !done) context.Fail(done.error());
-  });
+  PeersOptions& options = context.OnRun(*peers, Peers);
+  AddTargetOptions(*peers, options.target);
+  peers->add_option("-c,--channelID", options.channel, "Only members of this channel")->type_name("CHANNEL");
+  peers->add_flag("--watch", options.watch, "Show it again every two seconds, until the node ends; JSON: a line each");
   peers->footer(
       "Examples:\n"
       "  grapevine peers\n"

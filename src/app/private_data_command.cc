@@ -1,5 +1,4 @@
-#include "app/private_data_command.h"
-
+// `grapevine privatedata status`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -10,6 +9,7 @@
 
 #include "app/admin_protocol.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 #include "app/text_table.h"
 
 namespace grapevine::app {

@@ -1,5 +1,4 @@
-#include "app/relay_command.h"
-
+// `grapevine relay`: other peers that get their blocks from a running node.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -9,6 +8,7 @@
 
 #include "app/admin_protocol.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 
 namespace grapevine::app {
 

@@ -1,11 +1,9 @@
-#include "app/simulate_command.h"
-
+// `grapevine simulate`: a network of whole nodes in this process, on virtual time.
 #include <fmt/ostream.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 #include <functional>
 #include <iterator>
@@ -18,7 +16,9 @@
 #include "app/printable.h"
 #include "app/seed_sweep.h"
 #include "app/simulate_report.h"
+#include "app/subcommands.h"
 #include "app/text_table.h"
+#include "base/ascii.h"
 #include "scenario/event_kinds.h"
 #include "scenario/library.h"
 #include "scenario/machines.h"
@@ -50,20 +50,13 @@ struct SimulateOptions {
 // "17" or "1..1000".
 Result<SeedSweep::Seeds> ParseSeeds(const std::string& text) {
   const std::size_t dots = text.find("..");
-  const auto parse = [](std::string_view part, std::uint64_t& seed) {
-    const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), seed);
-    return error == std::errc() && end == part.data() + part.size();
-  };
-  SeedSweep::Seeds seeds;
-  const std::string_view whole = text;
-  bool good = parse(whole.substr(0, dots), seeds.first);
-  seeds.last = seeds.first;
-  if (dots != std::string::npos) good = good && parse(whole.substr(dots + 2), seeds.last);
-  if (!good || seeds.last < seeds.first || seeds.last - seeds.first >= kMostSeeds) {
+  const auto first = base::ParseNumber<std::uint64_t>(text.substr(0, dots));
+  const auto last = dots == std::string::npos ? first : base::ParseNumber<std::uint64_t>(text.substr(dots + 2));
+  if (!first || !last || *last < *first || *last - *first >= kMostSeeds) {
     return Fail(ErrorCode::kInvalid, "'{}' is neither a seed nor a range such as 1..1000, of {} at most", text,
                 kMostSeeds);
   }
-  return seeds;
+  return SeedSweep::Seeds{.first = *first, .last = *last};
 }
 
 using ScenarioText = std::function<std::string(std::uint64_t seed)>;
@@ -72,12 +65,14 @@ using ScenarioText = std::function<std::string(std::uint64_t seed)>;
 Result<ScenarioText> FindText(const std::string& name) {
   if (name == scenario::kSwarm) return scenario::DrawSwarm;
   const auto always = [](std::string text) { return [text = std::move(text)](std::uint64_t) { return text; }; };
-  if (const auto* known = scenario::FindInLibrary(name)) return always(std::string(known->text));
+  std::vector<std::string> names = {std::string(scenario::kSwarm)};
+  for (const auto& known : scenario::Library()) {
+    if (known.name == name) return always(std::string(known.text));
+    names.emplace_back(known.name);
+  }
   std::ifstream file(name, std::ios::binary);
   std::string text{std::istreambuf_iterator<char>(file), {}};
   if (file.good() || (file.eof() && !text.empty())) return always(std::move(text));
-  std::vector<std::string> names = {std::string(scenario::kSwarm)};
-  for (const auto& known : scenario::Library()) names.emplace_back(known.name);
   const std::string nearest = scenario::Nearest(name, names);
   return Fail(ErrorCode::kNotFound, "'{}' is neither a file that can be read nor a known scenario; {}see --list", name,
               nearest.empty() ? "" : fmt::format("did you mean {}? ", nearest));
@@ -234,9 +229,7 @@ void AddSimulateCommand(CLI::App& app, CommandContext& context) {
   simulate->add_flag("--list", options->list, "Show the scenarios that come with the program");
   simulate->add_flag("--print", options->print, "Print the scenario, to make another one of it");
   simulate->add_flag("--json", options->json, "Print JSON");
-  simulate->callback([&context, options] {
-    if (auto done = Simulate(*options, context); !done) context.Fail(done.error());
-  });
+  context.OnRun(*simulate, [&context, options] { return Simulate(*options, context); });
   simulate->footer(
       "Exit status 1: an expectation of the scenario was not met. docs/simulation.md has the format.\n"
       "Examples:\n"

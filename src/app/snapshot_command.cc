@@ -1,5 +1,4 @@
-#include "app/snapshot_command.h"
-
+// `grapevine snapshot`.
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
@@ -8,6 +7,7 @@
 
 #include "app/admin_protocol.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 
 namespace grapevine::app {
 
@@ -25,10 +25,9 @@ struct SnapshotOptions {
 Result<void> OrderSnapshot(const SnapshotOptions& options, std::ostream& out) {
   // The node may work in another folder.
   const std::string folder = options.folder.empty() ? "" : std::filesystem::absolute(options.folder).lexically_normal();
-  const auto client = ConnectTo(options.target);
-  if (!client) return std::unexpected(client.error());
-  const auto made = CallNode(**client, kAdminSnapshot, CompactJson({{"channel", options.channel}, {"folder", folder}}),
-                             AdminClient::kLongTimeout);
+  const auto made =
+      CallNode(options.target, kAdminSnapshot, CompactJson({{"channel", options.channel}, {"folder", folder}}),
+               AdminClient::kLongTimeout);
   if (!made) return std::unexpected(made.error());
   if (options.target.json) {
     fmt::print(out, "{}\n", made->dump(2));
@@ -44,16 +43,13 @@ Result<void> OrderSnapshot(const SnapshotOptions& options, std::ostream& out) {
 
 void AddSnapshotCommand(CLI::App& app, CommandContext& context) {
   CLI::App* snapshot = app.add_subcommand("snapshot", "Write a channel's state to files by which a peer can join");
-  const auto options = std::make_shared<SnapshotOptions>();
-  AddTargetOptions(*snapshot, options->target);
-  snapshot->add_option("-c,--channelID", options->channel, "Name of the channel")->required()->type_name("CHANNEL");
+  SnapshotOptions& options = context.OnRun(*snapshot, OrderSnapshot);
+  AddTargetOptions(*snapshot, options.target);
+  snapshot->add_option("-c,--channelID", options.channel, "Name of the channel")->required()->type_name("CHANNEL");
   snapshot
-      ->add_option("--out", options->folder,
+      ->add_option("--out", options.folder,
                    "Folder to make (default: snapshots/completed/CHANNEL/BLOCK in ledger.snapshots.rootDir)")
       ->type_name("DIR");
-  snapshot->callback([&context, options] {
-    if (auto done = OrderSnapshot(*options, context.out); !done) context.Fail(done.error());
-  });
   snapshot->footer(
       "The node writes it, as the user who runs it, while it goes on. Fabric's peers write the same files for the "
       "same\n"

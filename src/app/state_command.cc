@@ -1,5 +1,4 @@
-#include "app/state_command.h"
-
+// `grapevine state get`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -8,6 +7,7 @@
 
 #include "app/admin_protocol.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {
@@ -98,15 +98,12 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
   CLI::App* state = app.add_subcommand("state", "Look into the world state of a running node");
   state->require_subcommand(1);
   CLI::App* get = state->add_subcommand("get", "Show the value of a key, and who changed it");
-  const auto options = std::make_shared<StateOptions>();
-  AddTargetOptions(*get, options->target);
-  get->add_option("-c,--channelID", options->channel, "Name of the channel")->required()->type_name("CHANNEL");
-  get->add_option("CHAINCODE", options->chaincode, "Name of the chaincode")->required();
-  get->add_option("KEY", options->key, "Key; \\0 in it stands for a zero byte, and \\\\ for a backslash")->required();
-  get->add_flag("--history", options->history, "All values that it had, with their transactions");
-  get->callback([&context, options] {
-    if (auto done = Get(*options, context.out); !done) context.Fail(done.error());
-  });
+  StateOptions& options = context.OnRun(*get, Get);
+  AddTargetOptions(*get, options.target);
+  get->add_option("-c,--channelID", options.channel, "Name of the channel")->required()->type_name("CHANNEL");
+  get->add_option("CHAINCODE", options.chaincode, "Name of the chaincode")->required();
+  get->add_option("KEY", options.key, "Key; \\0 in it stands for a zero byte, and \\\\ for a backslash")->required();
+  get->add_flag("--history", options.history, "All values that it had, with their transactions");
   get->footer(
       "A composite key begins with \\0, and \\0 ends its type and each of its parts.\n"
       "A value that is no text is shown in base64. Private data is not shown.\n"

@@ -1,5 +1,4 @@
-#include "app/tail_command.h"
-
+// `grapevine channel tail`.
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
@@ -13,6 +12,7 @@
 #include "app/feed_position.h"
 #include "app/output_end.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 
 namespace grapevine::app {
 
@@ -189,9 +189,7 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
   tail->add_option("--chaincode", options->chaincode, "Only transactions that call it or touch its data")
       ->type_name("NAME");
   tail->add_flag("--no-wait", options->no_wait, "End when everything is printed that is there");
-  tail->callback([&context, options] {
-    if (auto done = Tail(*options, context).Run(); !done) context.Fail(done.error());
-  });
+  context.OnRun(*tail, [&context, options] { return Tail(*options, context).Run(); });
   tail->footer(
       "Lines have the position of their transaction: whoever stores both together can go on exactly behind the\n"
       "last one (docs/off-chain.md). It waits for a node that is restarted.\n"

@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "app/subcommands.h"
 #include "app/testnet_nodes.h"
 #include "base/result.h"
 #include "ledger/block.h"

@@ -6,7 +6,6 @@
 #include <ostream>
 #include <string>
 
-#include "app/command_context.h"
 #include "base/result.h"
 
 namespace grapevine::app {
@@ -38,7 +37,5 @@ struct TestnetOptions {
 base::Result<void> MakeTestnet(const TestnetOptions& options);
 // Calls MakeTestnet and reports the result. Returns the exit status: 0, or 1 after a message on `err`.
 int RunTestnet(const TestnetOptions& options, std::ostream& out, std::ostream& err);
-
-void AddTestnetCommand(CLI::App& app, CommandContext& context);
 
 }  // namespace grapevine::app

@@ -1,5 +1,4 @@
-#include "app/transaction_command.h"
-
+// `grapevine tx`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -9,6 +8,7 @@
 
 #include "app/admin_protocol.h"
 #include "app/printable.h"
+#include "app/subcommands.h"
 
 namespace grapevine::app {
 
@@ -91,14 +91,11 @@ Result<void> Show(const TransactionOptions& options, std::ostream& out) {
 
 void AddTransactionCommand(CLI::App& app, CommandContext& context) {
   CLI::App* transaction = app.add_subcommand("tx", "Show what became of a transaction, and why");
-  const auto options = std::make_shared<TransactionOptions>();
-  AddTargetOptions(*transaction, options->target);
-  transaction->add_option("ID", options->id, "Id of the transaction")->required();
-  transaction->add_option("-c,--channelID", options->channel, "Its channel (default: all of the node)")
+  TransactionOptions& options = context.OnRun(*transaction, Show);
+  AddTargetOptions(*transaction, options.target);
+  transaction->add_option("ID", options.id, "Id of the transaction")->required();
+  transaction->add_option("-c,--channelID", options.channel, "Its channel (default: all of the node)")
       ->type_name("CHANNEL");
-  transaction->callback([&context, options] {
-    if (auto done = Show(*options, context.out); !done) context.Fail(done.error());
-  });
   transaction->footer(
       "Of several transactions with one id the first one counts, and is shown.\n"
       "Examples:\n"

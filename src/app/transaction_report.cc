@@ -23,11 +23,6 @@ using nlohmann::json;
 
 namespace {
 
-template <typename Message>
-bool Decode(ByteView serialized, Message& message) {
-  return message.ParseFromArray(serialized.data(), static_cast<int>(serialized.size()));
-}
-
 void AddInvocation(const validation::Transaction& transaction, json& description) {
   description["endorsers"] = json::array();
   for (const validation::Endorsement& endorsement : transaction.endorsements) {
@@ -44,7 +39,8 @@ void AddInvocation(const validation::Transaction& transaction, json& description
 std::vector<std::string> ArgumentsOf(const validation::Transaction& transaction) {
   protos::ChaincodeProposalPayload payload;
   protos::ChaincodeInvocationSpec invocation;
-  if (!Decode(transaction.proposal, payload) || !Decode(payload.input(), invocation)) return {};
+  if (!payload.ParseFromString(std::string(transaction.proposal)) || !invocation.ParseFromString(payload.input()))
+    return {};
   const auto& arguments = invocation.chaincode_spec().input().args();
   return {arguments.begin(), arguments.end()};
 }
@@ -63,7 +59,7 @@ json DescribeIdentity(ByteView serialized) {
 
 std::string TimeOf(const validation::Transaction& transaction) {
   ::common::ChannelHeader header;
-  if (!Decode(transaction.channel_header, header) || !header.has_timestamp()) return {};
+  if (!header.ParseFromString(std::string(transaction.channel_header)) || !header.has_timestamp()) return {};
   return base::FormatRfc3339(header.timestamp().seconds());
 }
 

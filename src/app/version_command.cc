@@ -1,9 +1,10 @@
-#include "app/version_command.h"
-
+// `grapevine version`.
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
+
+#include "app/subcommands.h"
 
 namespace grapevine::app {
 

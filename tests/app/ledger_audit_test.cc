@@ -41,7 +41,7 @@ class LedgerAuditTest : public ::testing::Test {
     std::ofstream(folder_ / "blockfile_000000", std::ios::binary) << records;
   }
 
-  Outcome Audit(LedgerAuditOptions options = {}) {
+  Outcome Audit(LedgerOptions options = {}) {
     options.folder = scratch_.path().string();
     options.couchdb = true;
     std::ostringstream out;
@@ -57,7 +57,7 @@ class LedgerAuditTest : public ::testing::Test {
 
 TEST_F(LedgerAuditTest, ConfirmsWhatPeersHaveStored) {
   Store();
-  LedgerAuditOptions options;
+  LedgerOptions options;
   options.genesis = (kChain / "genesis.block").string();
   const Outcome outcome = Audit(options);
   EXPECT_EQ(outcome.status, 0) << outcome.out << outcome.err;
@@ -101,7 +101,7 @@ TEST_F(LedgerAuditTest, NamesAnotherCommitHash) {
 
 TEST_F(LedgerAuditTest, JudgesWhatNobodyHasJudged) {
   Store([](ledger::BlockView& block) { block.metadata.resize(kCodesSlot); });
-  LedgerAuditOptions options;
+  LedgerOptions options;
   options.json = true;
   const Outcome outcome = Audit(options);
   EXPECT_EQ(outcome.status, 0) << outcome.out << outcome.err;
@@ -114,7 +114,7 @@ TEST_F(LedgerAuditTest, JudgesWhatNobodyHasJudged) {
 
 TEST_F(LedgerAuditTest, TrustsNothingButTheGenesisBlock) {
   Store();
-  LedgerAuditOptions options;
+  LedgerOptions options;
   options.genesis = (testing::TestData() / "validation" / "state" / "genesis.block").string();
   EXPECT_THAT(Audit(options).out, HasSubstr("block 0 is not the genesis block that was given"));
 

@@ -58,7 +58,7 @@ class ReplayOrdererTest : public ::testing::Test {
 
   // With mutual TLS, unless changed.
   ReplayOrdererOptions Options() {
-    const OrdererFiles orderer = ReadOrderer(kRecordedNetwork).value();
+    const NodeFiles orderer = ReadOrderer(kRecordedNetwork).value();
     ReplayOrdererOptions options;
     options.chain.path = kBlockFile;
     options.listen = "127.0.0.1:0";
@@ -79,7 +79,7 @@ class ReplayOrdererTest : public ::testing::Test {
 
   // Pulls as peer0 of Org1, or as somebody who says so.
   void Pull(const ReplayOrderer& orderer, msp::LocalMsp local, bool tls = true, bool shows_certificate = true) {
-    const PeerFiles peer = ReadPeers(kRecordedNetwork, 1, 1).value().front();
+    const NodeFiles peer = ReadPeers(kRecordedNetwork, 1, 1).value().front();
     runtime::OrdererDialerOptions dialing;
     dialing.tls = tls;
     if (shows_certificate) {
@@ -104,7 +104,7 @@ class ReplayOrdererTest : public ::testing::Test {
         std::move(sources), [](const base::Error&) {});
   }
   msp::LocalMsp Member() {
-    const PeerFiles peer = ReadPeers(kRecordedNetwork, 1, 1).value().front();
+    const NodeFiles peer = ReadPeers(kRecordedNetwork, 1, 1).value().front();
     return msp::LoadLocalMsp(peer.msp, "Org1MSP", msp::MspVersion::kV1_4_3, loop.WallNow()).value();
   }
   bool Wait(const std::function<bool()>& done) { return loop.RunUntil(done, 60s); }

@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "app/demo/demo_peer.h"
-#include "app/demo/demo_table.h"
 #include "app/demo/replay_orderer.h"
 #include "app/network_folder.h"
 #include "app/temporary_folder.h"
@@ -58,7 +57,7 @@ std::string FirstExisting(const std::string& folder, const std::vector<std::stri
 class Demo {
  public:
   Demo(const DemoOptions& options, std::ostream& out)
-      : options_(options), log_({.spec = runtime::LogSpec(options.log_level)}), table_(out, options.live), out_(out) {}
+      : options_(options), log_({.spec = runtime::LogSpec(options.log_level)}), out_(out) {}
   Demo(const Demo&) = delete;
   Demo& operator=(const Demo&) = delete;
 
@@ -81,7 +80,6 @@ class Demo {
   void Draw();
   bool IsReady() const;
   bool IsLate(const DemoPeer& peer) const { return late_.contains(&peer); }
-  void Released();
   void Committed(DemoPeer& peer, std::uint64_t number);
   bool Finished() const;
   void Fail(base::Error error);
@@ -103,7 +101,6 @@ class Demo {
                    .genesis_config = {},
                    .anchors = {},
                    .orderer = {}};
-  DemoTable table_;
   std::ostream& out_;
   std::unique_ptr<TemporaryFolder> temporary_;
   std::string network_;
@@ -121,6 +118,7 @@ class Demo {
   std::size_t faults_to_come_ = 0;  // ends of kills and cuts, and late starts
   base::SteadyTime start_{};
   base::SteadyTime drawn_{};
+  std::size_t drawn_lines_ = 0;
   std::optional<base::Error> failure_;
 };
 
@@ -356,27 +354,24 @@ void Demo::BeginToFlow() {
   flowing_ = true;
   ScheduleFaults();
   released_.resize(1);  // the genesis block comes from the administrator
-  releases_ = orderer_->chain().OnGrowth([this] { Released(); });
+  releases_ = orderer_->chain().OnGrowth([this] { released_.resize(orderer_->chain().height(), loop_.Now()); });
   orderer_->chain().Grow(options_.rate);
 }
 
-void Demo::Released() { released_.resize(orderer_->chain().height(), loop_.Now()); }
-
+// A terminal gets the table drawn in place.
 void Demo::Draw() {
-  std::vector<DemoRow> rows;
   const auto elapsed = loop_.Now() - drawn_;
   drawn_ = loop_.Now();
-  for (const auto& peer : peers_) {
-    DemoRow row = peer->Row(elapsed);
-    if (IsLate(*peer) && !peer->running()) row.state = "late";
-    rows.push_back(std::move(row));
-  }
   const auto seconds = std::chrono::duration<double>(loop_.Now() - start_).count();
   const ReplayChain& chain = orderer_->chain();
-  table_.Draw(flowing_ ? fmt::format("{:.1f} s: the ordering service has given out {} of {} blocks", seconds,
-                                     chain.height(), chain.recorded().height())
-                       : fmt::format("{:.1f} s: the nodes find each other and elect their leaders", seconds),
-              rows);
+  std::string text = options_.live && drawn_lines_ > 0 ? fmt::format("\x1b[{}A\x1b[J", drawn_lines_) : "";
+  text += flowing_ ? fmt::format("{:.1f} s: the ordering service has given out {} of {} blocks", seconds,
+                                 chain.height(), chain.recorded().height())
+                   : fmt::format("{:.1f} s: the nodes find each other and elect their leaders", seconds);
+  text += "\n" + DemoPeer::Heading();
+  for (const auto& peer : peers_) text += peer->Row(elapsed, IsLate(*peer) ? "late" : "down");
+  drawn_lines_ = peers_.size() + 2;
+  out_ << text << std::flush;
 }
 
 void Demo::Committed(DemoPeer& peer, std::uint64_t number) {

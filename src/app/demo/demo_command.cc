@@ -1,5 +1,4 @@
-#include "app/demo/demo_command.h"
-
+// `grapevine demo` on the command line.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "app/demo/demo.h"
+#include "app/subcommands.h"
 
 namespace grapevine::app {
 namespace {

@@ -1,4 +1,3 @@
-#include <charconv>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -35,11 +34,10 @@ base::Result<DemoFault> ParseDemoFault(const std::string& text) {
   const std::string_view view = text;
   DemoFault fault;
   const bool names_leader = view.starts_with(kLeader);
-  std::size_t& number = names_leader ? fault.leader_of : fault.peer;
-  const char* const begin = view.data() + (names_leader ? kLeader.size() : 0);
-  const auto [end, error] = std::from_chars(begin, view.data() + at, number);
-  if (error != std::errc() || end != view.data() + at) return wrong("the peer is not a number");
-  if (names_leader && number == 0) return wrong("organisations are numbered from 1");
+  const auto number = base::ParseNumber<std::size_t>(view.substr(0, at).substr(names_leader ? kLeader.size() : 0));
+  if (!number) return wrong("the peer is not a number");
+  if (names_leader && *number == 0) return wrong("organisations are numbered from 1");
+  (names_leader ? fault.leader_of : fault.peer) = *number;
   const std::size_t plus = view.find('+', at);
   const auto begins = ParseSeconds(view.substr(at + 1, plus == std::string_view::npos ? plus : plus - at - 1));
   if (!begins) return wrong("the time is not a number of seconds");

@@ -12,6 +12,8 @@ using namespace std::chrono_literals;  // NOLINT
 
 namespace {
 
+constexpr char kColumns[] = "{:<14} {:<8} {:>10} {:>7} {:>9} {:>11} {:>11}\n";
+
 // Upper bounds of latencies in microseconds: 100 us to about 100 s in steps of a tenth.
 std::vector<std::uint64_t> LatencyBounds() {
   std::vector<std::uint64_t> bounds;
@@ -30,7 +32,7 @@ std::string FindOrganization(const msp::ChannelConfig& config, const msp::MspFol
 }
 
 // Configures a peer as operators would, but on loopback and with short intervals, so that a viewer need not wait.
-base::Result<config::Configuration> MakeConfiguration(const DemoWorld& world, const PeerFiles& files,
+base::Result<config::Configuration> MakeConfiguration(const DemoWorld& world, const NodeFiles& files,
                                                       const std::string& folder, const base::Endpoint& bootstrap) {
   config::Configuration configuration;
   configuration.id = files.name;
@@ -61,7 +63,7 @@ base::Result<config::Configuration> MakeConfiguration(const DemoWorld& world, co
   return configuration;
 }
 
-base::Result<runtime::PeerFiles> MakeFiles(const PeerFiles& files) {
+base::Result<runtime::PeerFiles> MakeFiles(const NodeFiles& files) {
   auto identity = rpc::TlsIdentity::FromPem(files.tls_certificate, files.tls_key);
   if (!identity) return base::Wrap(identity.error(), "'{}/tls', server.crt and server.key", files.folder);
   return runtime::PeerFiles{
@@ -77,7 +79,7 @@ base::Result<runtime::PeerFiles> MakeFiles(const PeerFiles& files) {
 DemoPeer::DemoPeer(const DemoWorld& world, std::string name)
     : world_(world), name_(std::move(name)), latency_(LatencyBounds()) {}
 
-base::Result<std::unique_ptr<DemoPeer>> DemoPeer::Create(const DemoWorld& world, const PeerFiles& files,
+base::Result<std::unique_ptr<DemoPeer>> DemoPeer::Create(const DemoWorld& world, const NodeFiles& files,
                                                          const std::string& folder, const base::Endpoint& bootstrap,
                                                          std::uint64_t seed, OnCommitted committed) {
   std::unique_ptr<DemoPeer> peer(new DemoPeer(world, files.name));
@@ -190,22 +192,24 @@ void DemoPeer::ObserveLatency(base::Duration latency) {
   latency_.Observe(static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(latency).count()));
 }
 
-DemoRow DemoPeer::Row(base::Duration elapsed) {
+std::string DemoPeer::Heading() {
+  return fmt::format(kColumns, "node", "", "sees alive", "height", "blocks/s", "delay 50 %", "99 %");
+}
+
+std::string DemoPeer::Row(base::Duration elapsed, const char* absence) {
   const std::uint64_t now = height();
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(elapsed).count();
   const std::uint64_t rate =
       milliseconds > 0 ? (now - last_height_) * 1000 / static_cast<std::uint64_t>(milliseconds) : 0;
   last_height_ = now;
-  return {.peer = name_,
-          .state = !running() ? "down"
-                   : cut()    ? "cut off"
-                   : leads()  ? "leader"
-                              : "",
-          .alive = alive(),
-          .height = now,
-          .blocks_per_second = rate,
-          .latency_p50 = std::chrono::microseconds(latency_.Quantile(500)),
-          .latency_p99 = std::chrono::microseconds(latency_.Quantile(990))};
+  const auto delay = [this](unsigned per_mille) {
+    return latency_.Quantile(990) == 0
+               ? ""
+               : fmt::format("{:.1f} ms", static_cast<double>(latency_.Quantile(per_mille)) / 1e3);
+  };
+  const char* const role = leads() ? "leader" : "";
+  const char* const state = cut() ? "cut off" : role;
+  return fmt::format(kColumns, name_, running() ? state : absence, alive(), now, rate, delay(500), delay(990));
 }
 
 }  // namespace grapevine::app

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "app/demo/cable.h"
-#include "app/demo/demo_table.h"
 #include "app/network_folder.h"
 #include "base/metrics.h"
 #include "follower/follower.h"
@@ -38,7 +37,7 @@ class DemoPeer {
 
   // Loads the identity, opens the ledger in `folder` and listens. `bootstrap`: of its own organisation; empty: it is
   // the first. Errors name the file or key that is wrong.
-  static base::Result<std::unique_ptr<DemoPeer>> Create(const DemoWorld& world, const PeerFiles& files,
+  static base::Result<std::unique_ptr<DemoPeer>> Create(const DemoWorld& world, const NodeFiles& files,
                                                         const std::string& folder, const base::Endpoint& bootstrap,
                                                         std::uint64_t seed, OnCommitted committed);
   DemoPeer(const DemoPeer&) = delete;
@@ -73,8 +72,10 @@ class DemoPeer {
 
   // How long the block was under way.
   void ObserveLatency(base::Duration latency);
-  // Returns the peer's figures since the last call, which was `elapsed` ago.
-  DemoRow Row(base::Duration elapsed);
+  // Returns the peer's line of the table, with its rate since the last call, which was `elapsed` ago. `absence` is the
+  // state that it has unless it runs.
+  std::string Row(base::Duration elapsed, const char* absence);
+  static std::string Heading();
 
  private:
   DemoPeer(const DemoWorld& world, std::string name);

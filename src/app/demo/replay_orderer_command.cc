@@ -1,15 +1,14 @@
-#include "app/demo/replay_orderer_command.h"
-
+// `grapevine replay-orderer`: an ordering service that serves a recorded chain, for demos and tests.
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
 #include <csignal>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "app/demo/replay_orderer.h"
+#include "app/subcommands.h"
 #include "base/metrics.h"
 #include "base/random.h"
 #include "base/text.h"
@@ -45,28 +44,19 @@ Result<ReplayOrdererOptions> ReadFiles(const Options& options) {
   if (options.tls_certificate.empty() && !options.tls_client_authorities.empty()) {
     return base::Fail(base::ErrorCode::kInvalid, "--tls-client-ca needs --tls-cert and --tls-key");
   }
-  const auto read = [](const std::string& path, const char* purpose, auto take) -> Result<void> {
-    if (path.empty()) return {};
-    auto content = runtime::ReadFile(path, purpose);
-    if (!content) return std::unexpected(content.error());
-    take(std::move(*content));
-    return {};
+  std::optional<base::Error> failure;  // the first one
+  const auto read = [&](const std::string& path, const char* purpose) {
+    auto content = path.empty() ? std::string() : runtime::ReadFile(path, purpose);
+    if (!content && !failure) failure = content.error();
+    return std::move(content).value_or("");
   };
-  std::vector<Result<void>> results = {
-      read(options.genesis, "the genesis block",
-           [&](std::string content) { orderer.chain.genesis = base::Bytes(std::move(content)); }),
-      read(options.tls_certificate, "the TLS certificate",
-           [&](std::string content) { orderer.tls_certificate = base::DecodeText(std::move(content)); }),
-      read(options.tls_key, "the TLS key",
-           [&](std::string content) { orderer.tls_key = base::DecodeText(std::move(content)); })};
+  orderer.chain.genesis = base::Bytes(read(options.genesis, "the genesis block"));
+  orderer.tls_certificate = base::DecodeText(read(options.tls_certificate, "the TLS certificate"));
+  orderer.tls_key = base::DecodeText(read(options.tls_key, "the TLS key"));
   for (const std::string& path : options.tls_client_authorities) {
-    results.push_back(read(path, "the TLS client CA", [&](std::string content) {
-      orderer.tls_client_authorities.push_back(base::DecodeText(std::move(content)));
-    }));
+    if (!path.empty()) orderer.tls_client_authorities.push_back(base::DecodeText(read(path, "the TLS client CA")));
   }
-  for (const auto& result : results) {
-    if (!result) return std::unexpected(result.error());
-  }
+  if (failure) return std::unexpected(*failure);
   return orderer;
 }
 
@@ -99,17 +89,14 @@ Result<void> Run(const Options& options, std::ostream& out) {
   const runtime::SignalWatch interrupt(loop, SIGINT, [&] { loop.Stop(); });
   base::Metrics metrics;
   base::Random random(1);
-  std::unique_ptr<ReplayOrderer> orderer;
   runtime::WorkerPool workers(loop, kOrdererWorkers);
   const base::Environment environment{
       .executor = loop, .workers = workers, .random = random, .metrics = metrics, .log = base::Logger(&log, "orderer")};
-  auto started = ReplayOrderer::Start(environment, loop, files, *orderer_options);
-  if (!started) return std::unexpected(started.error());
-  orderer = std::move(*started);
-  Announce(*orderer, options, out);
-  orderer->chain().Grow(options.rate);
+  const auto orderer = ReplayOrderer::Start(environment, loop, files, *orderer_options);
+  if (!orderer) return std::unexpected(orderer.error());
+  Announce(**orderer, options, out);
+  (*orderer)->chain().Grow(options.rate);
   loop.Run();
-  orderer.reset();
   return {};
 }
 
@@ -118,8 +105,7 @@ Result<void> Run(const Options& options, std::ostream& out) {
 void AddReplayOrdererCommand(CLI::App& app, CommandContext& context) {
   CLI::App* command =
       app.add_subcommand("replay-orderer", "Serve a recorded chain as an ordering service does, for demos and tests");
-  const auto shared = std::make_shared<Options>();
-  Options& options = *shared;
+  Options& options = context.OnRun(*command, Run);
   command
       ->add_option("--blocks", options.orderer.chain.path,
                    "First block file of a chain, a channel's folder, a peer's ledgersData or an orderer's folder")
@@ -145,9 +131,6 @@ void AddReplayOrdererCommand(CLI::App& app, CommandContext& context) {
       "    --tls-cert tls/server.crt --tls-key tls/server.key\n"
       "  grapevine replay-orderer --blocks net/chain/blockfile_000000 --rate 10 \\\n"
       "    --tls-cert tls/server.crt --tls-key tls/server.key --tls-client-ca org1-tlsca.pem");
-  command->callback([&context, shared] {
-    if (auto done = Run(*shared, context.out); !done) context.Fail(done.error());
-  });
 }
 
 }  // namespace grapevine::app

@@ -8,10 +8,9 @@
 
 #include "app/dev/dev_files.h"
 #include "common/common.pb.h"
-#include "crypto/der.h"
-#include "crypto/hash.h"
 #include "follower/snapshot_reader.h"
 #include "follower/snapshot_state_writer.h"
+#include "msp/block.h"
 #include "state/block_step.h"
 #include "state/state_keys.h"
 #include "testnet/block_maker.h"
@@ -38,13 +37,6 @@ common::Block FollowingBlock(const std::string& genesis, const SnapshotInfo& inf
   metadata.set_value(value.SerializeAsString());
   block.mutable_metadata()->set_metadata(0, metadata.SerializeAsString());
   return block;
-}
-
-std::string HashOfHeader(const common::BlockHeader& header) {
-  return crypto::Sha256(crypto::DerSequence(crypto::DerInteger(header.number()) +
-                                            crypto::DerOctetString(header.previous_hash()) +
-                                            crypto::DerOctetString(header.data_hash())))
-      .ToString();
 }
 
 // Says whether a value stays, and may change it.
@@ -119,13 +111,15 @@ Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& fr
   if (done) done = follower::CopySnapshot(original, *info, files, to, {});
   if (done) done = RewriteState(original, copy, follower::kPublicStatePair, with_configuration, *info);
   if (done) done = RewriteState(original, copy, follower::kHashedStatePair, without_approvals, *info);
+  std::string serialized = block.SerializeAsString();
   info->channel = channel.name;
   info->last_block = block.header().number();
-  info->previous_block_hash = std::exchange(info->last_block_hash, HashOfHeader(block.header()));
+  info->previous_block_hash =
+      std::exchange(info->last_block_hash, msp::ParseBlock(serialized)->header.Hash().ToString());
   if (done) done = PutFile(to + "/" + follower::kSignableFile, follower::SignableText(*info));
   if (done) done = PutFile(to + "/" + follower::kAdditionalFile, follower::AdditionalText(*info));
   if (!done) return base::Wrap(done.error(), "--state");
-  return block.SerializeAsString();
+  return serialized;
 }
 
 }  // namespace grapevine::app

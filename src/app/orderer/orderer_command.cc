@@ -1,9 +1,9 @@
-#include "app/orderer/orderer_command.h"
-
+// `grapevine orderer start`: an ordering service of one node, for development.
 #include <CLI/CLI.hpp>
 #include <memory>
 
 #include "app/orderer/orderer_start.h"
+#include "app/subcommands.h"
 
 namespace grapevine::app {
 
@@ -38,9 +38,7 @@ void AddOrdererCommand(CLI::App& app, CommandContext& context) {
       "  grapevine orderer start --msp-id OrdererMSP --msp msp --data ledgers \\\n"
       "    --tls --tls-cert tls/server.crt --tls-key tls/server.key\n"
       "  osnadmin channel join -o 127.0.0.1:9443 -c mychannel -b mychannel.block");
-  start->callback([&context, settings] {
-    if (auto done = RunOrderer(*settings, context.version, context.out); !done) context.Fail(done.error());
-  });
+  context.OnRun(*start, [&context, settings] { return RunOrderer(*settings, context.version, context.out); });
 }
 
 }  // namespace grapevine::app

@@ -1,9 +1,10 @@
-#include "app/node_import.h"
-
+// `grapevine node import`: a node goes on where a Fabric peer has stopped.
 #include <fmt/format.h>
 
+#include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "app/subcommands.h"
 #include "runtime/configuration_file.h"
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
@@ -11,6 +12,12 @@
 
 namespace grapevine::app {
 namespace {
+
+struct ImportOptions {
+  std::string folder;  // the Fabric peer's
+  std::string config;  // a file, or its folder; empty: as runtime::LoadConfiguration finds it
+  bool json = false;
+};
 
 void PrintImport(const runtime::FabricImport& done, const std::string& to, std::ostream& out) {
   for (const runtime::ImportedLedger& ledger : done.ledgers) {
@@ -41,32 +48,38 @@ void PrintImportJson(const runtime::FabricImport& done, const std::string& to, s
   out << object.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) << "\n";
 }
 
-}  // namespace
-
-int RunNodeImport(const ImportOptions& options, std::ostream& out, std::ostream& err) {
-  const auto loaded = runtime::LoadConfiguration(options.config, options.environment);
-  if (!loaded) {
-    err << "Error: " << loaded.error().message << "\n";
-    return 1;
-  }
+// Says what was taken over and what not.
+base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
+  const auto loaded = runtime::LoadConfiguration(options.config, runtime::ReadProcessEnvironment());
+  if (!loaded) return std::unexpected(loaded.error());
   const auto& configuration = loaded->reading.configuration;
   runtime::ActingUser user;
   if (const auto owner = runtime::FindOtherOwner(configuration.data_folder)) {
-    if (const auto changed = user.Become(*owner); !changed) {
-      err << "Error: " << changed.error().message << "\n";
-      return 1;
-    }
+    if (auto changed = user.Become(*owner); !changed) return changed;
     runtime::ActingUser::KeepReading();  // the Fabric peer's folder is often root's
   }
   runtime::PosixFileSystem files;
   const auto done =
       runtime::ImportFabricFolder(files, options.folder, configuration.data_folder, configuration.organization);
-  if (!done) {
-    err << "Error: " << done.error().message << "\n";
-    return 1;
-  }
+  if (!done) return std::unexpected(done.error());
   (options.json ? PrintImportJson : PrintImport)(*done, configuration.data_folder, out);
-  return 0;
+  return {};
+}
+
+}  // namespace
+
+void AddImportCommand(CLI::App& node, CommandContext& context) {
+  CLI::App* import = node.add_subcommand("import", "Take over the channels and data of a stopped Fabric peer");
+  ImportOptions& options = context.OnRun(*import, Import);
+  import->add_option("folder", options.folder, "Its data folder (peer.fileSystemPath), which stays as it is")
+      ->required()
+      ->type_name("FOLDER");
+  import->add_option("--config", options.config, "core.yaml of the node (default: as of node start)")
+      ->type_name("FILE");
+  import->add_flag("--json", options.json, "Print JSON");
+  import->footer(
+      "Example:\n"
+      "  CORE_PEER_FILESYSTEMPATH=/var/lib/grapevine grapevine node import /var/hyperledger/production");
 }
 
 }  // namespace grapevine::app

@@ -1,0 +1,32 @@
+// The commands of `grapevine`. Each function adds its command, which is in a file of its name, to the given one.
+#pragma once
+
+#include "app/command_context.h"
+
+namespace grapevine::app {
+
+void AddChaincodeCommand(CLI::App& app, CommandContext& context);
+void AddChannelCommand(CLI::App& app, CommandContext& context);
+void AddDemoCommand(CLI::App& app, CommandContext& context);
+void AddDevCommand(CLI::App& app, CommandContext& context);
+void AddLedgerCommand(CLI::App& app, CommandContext& context);
+void AddNodeCommand(CLI::App& app, CommandContext& context);
+void AddOrdererCommand(CLI::App& app, CommandContext& context);
+void AddPeersCommand(CLI::App& app, CommandContext& context);
+void AddPrivateDataCommand(CLI::App& app, CommandContext& context);
+void AddRelayCommand(CLI::App& app, CommandContext& context);
+void AddReplayOrdererCommand(CLI::App& app, CommandContext& context);
+void AddSimulateCommand(CLI::App& app, CommandContext& context);
+void AddSnapshotCommand(CLI::App& app, CommandContext& context);
+void AddStateCommand(CLI::App& app, CommandContext& context);
+void AddTestnetCommand(CLI::App& app, CommandContext& context);
+void AddTransactionCommand(CLI::App& app, CommandContext& context);
+void AddVersionCommand(CLI::App& app, CommandContext& context);
+// The man page and the completion describe all commands of `app`, those that are added later, too.
+void AddManualCommands(CLI::App& app, CommandContext& context);
+
+void AddTailCommand(CLI::App& channel, CommandContext& context);
+void AddImportCommand(CLI::App& node, CommandContext& context);
+void AddOfflineCommands(CLI::App& node, CommandContext& context);
+
+}  // namespace grapevine::app
