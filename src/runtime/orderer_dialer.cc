@@ -3,9 +3,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdlib>
-#include <fstream>
-#include <iterator>
 #include <utility>
+
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::runtime {
 
@@ -26,9 +26,7 @@ Result<std::string> ReadSystemRoots() {
   std::vector<std::string> paths(kSystemRoots.begin(), kSystemRoots.end());
   if (const char* named = std::getenv("SSL_CERT_FILE"); named != nullptr) paths = {named};
   for (const std::string& path : paths) {
-    std::ifstream file(path, std::ios::binary);
-    std::string content((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-    if (!content.empty()) return content;
+    if (auto content = ReadFile(path, "the roots"); content && !content->empty()) return content;
   }
   return Fail(ErrorCode::kNotFound,
               "the channel's configuration names no TLS CA of its orderers, and this system has none either: '{}' "

@@ -4,15 +4,14 @@
 #include <utility>
 
 #include "ledger/block.h"
+#include "scenario/machines.h"
 
 namespace grapevine::scenario {
 
-BlockMeter::BlockMeter(const Stage& stage) : stage_(stage) {
+BlockMeter::BlockMeter(const Stage& stage) : Meter(stage) {
   for (const auto& [name, state] : stage_.chains()) {
-    const auto& members = state.description->organizations;
     for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
-      const std::string& organization = stage_.machines()[i].organization;
-      if (std::ranges::find(members, organization) != members.end()) followers_[{name, i}] = {};
+      if (Has(state.description->organizations, stage_.machines()[i].organization)) followers_[{name, i}] = {};
     }
   }
 }

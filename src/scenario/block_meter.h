@@ -15,7 +15,6 @@ namespace grapevine::scenario {
 
 class BlockMeter final : public Meter {
  public:
-  // `stage` must outlive it.
   explicit BlockMeter(const Stage& stage);
 
   // Every peer that runs and reaches the others has every block.
@@ -54,7 +53,6 @@ class BlockMeter final : public Meter {
   void CheckChain(const std::string& channel, MachineIndex peer);
   void AddDelays(Figures& figures) const;
 
-  const Stage& stage_;
   bool has_begun_ = false;
   std::map<std::string, std::uint64_t> first_;  // number of the first of blocks_
   std::map<std::string, std::vector<Block>> blocks_;

@@ -4,19 +4,13 @@
 
 namespace grapevine::scenario {
 
-ClaimMeter::ClaimMeter(const Stage& stage) : stage_(stage) {
-  for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
-    if (const auto& peer = stage_.machines()[i].peer) peers_[peer->pki_id()] = i;
-  }
-}
-
 void ClaimMeter::Committed(MachineIndex peer, const std::string& channel, std::uint64_t number) {
   std::uint64_t& height = heights_[{channel, peer}];
   height = std::max(height, number + 1);
 }
 
 // A peer that is stopped while it writes has the blocks when it is back, and nobody was told.
-void ClaimMeter::TakeHeights() {
+void ClaimMeter::Look() {
   for (const auto& [channel, state] : stage_.chains()) {
     for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
       const Stage::Machine& machine = stage_.machines()[i];
@@ -27,9 +21,7 @@ void ClaimMeter::TakeHeights() {
   }
 }
 
-void ClaimMeter::Look() {
-  TakeHeights();
-  if (looks_++ % kLooksApart != 0) return;
+void ClaimMeter::LookClosely() {
   const std::size_t machines = stage_.machines().size();
   for (std::size_t i = 0; i < std::min(machines, 1 + kMostClaims / machines); ++i) {
     LookAt(next_listener_);
@@ -43,8 +35,8 @@ void ClaimMeter::LookAt(MachineIndex listener) {
   for (const auto& [channel, state] : stage_.chains()) {
     if (machine.peer->Find(channel) == nullptr) continue;
     for (const channel::ChannelMember& member : machine.peer->gossip().PeersOfChannel(channel)) {
-      const auto known = peers_.find(member.peer.pki_id);
-      if (known == peers_.end()) continue;  // a hostile one
+      const auto known = stage_.peers().find(member.peer.pki_id);
+      if (known == stage_.peers().end()) continue;  // a hostile one
       const auto height = heights_.find({channel, known->second});
       const std::uint64_t durable = height == heights_.end() ? 1 : std::max<std::uint64_t>(1, height->second);
       if (member.properties.ledger_height > durable) wrong_.emplace(known->second, listener);

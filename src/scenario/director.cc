@@ -113,10 +113,10 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
       stage_.Stop(index);
       return starts;
     case Action::kCrash:
-      stage_.Crash(index, CrashKind::kProcess);
+      stage_.Stop(index, CrashKind::kProcess);
       return starts;
     case Action::kPowerLoss:
-      stage_.Crash(index, CrashKind::kMachine);
+      stage_.Stop(index, CrashKind::kMachine);
       return starts;
     case Action::kFreeze:
       stage_.Freeze(index, true);

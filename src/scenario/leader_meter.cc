@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
+#include "scenario/machines.h"
+
 namespace grapevine::scenario {
 
-LeaderMeter::LeaderMeter(const Stage& stage) : stage_(stage) {
+LeaderMeter::LeaderMeter(const Stage& stage) : Meter(stage) {
   for (const auto& [name, state] : stage_.chains()) {
     for (const Organization& organization : stage_.scenario().organizations) {
-      const auto& members = state.description->organizations;
-      if (organization.supply != Supply::kLeader) continue;
-      if (std::ranges::find(members, organization.name) == members.end()) continue;
+      if (organization.supply != Supply::kLeader || !Has(state.description->organizations, organization.name)) continue;
       electorates_.push_back({.chain = state, .channel = name, .organization = organization.name});
     }
   }

@@ -12,7 +12,6 @@ namespace grapevine::scenario {
 
 class LeaderMeter final : public Meter {
  public:
-  // `stage` must outlive it.
   explicit LeaderMeter(const Stage& stage);
 
   // Whether each organisation that has a running, reachable peer has exactly one leader now.
@@ -35,7 +34,6 @@ class LeaderMeter final : public Meter {
   // How many lead; nothing if nobody could.
   std::optional<std::size_t> CountLeaders(const Electorate& electorate) const;
 
-  const Stage& stage_;
   std::vector<Electorate> electorates_;
   Longest leaderless_;
   Longest rivals_;

@@ -13,7 +13,5 @@ struct LibraryScenario {
 
 // Returns the scenarios in order of name.
 std::span<const LibraryScenario> Library();
-// Null: there is none of that name.
-const LibraryScenario* FindInLibrary(std::string_view name);
 
 }  // namespace grapevine::scenario

@@ -4,11 +4,9 @@
 
 namespace grapevine::scenario {
 
-LifeMeter::LifeMeter(const Stage& stage) : stage_(stage) {
+LifeMeter::LifeMeter(const Stage& stage) : Meter(stage) {
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
-    const Stage::Machine& machine = stage_.machines()[i];
-    if (machine.peer) peers_[machine.peer->pki_id()] = i;
-    if (machine.joins_later) came_back_[i] = {};
+    if (stage_.machines()[i].joins_later) came_back_[i] = {};
   }
 }
 
@@ -37,15 +35,14 @@ bool LifeMeter::MustBeKnown(MachineIndex peer) const {
   return stage_.IsReachable(peer) && (back == came_back_.end() || stage_.Now() - back->second > kLongEnough);
 }
 
-void LifeMeter::Look() {
-  if (looks_++ % kLooksApart != 0) return;
-  for (const auto& [id, index] : peers_) {
+void LifeMeter::LookClosely() {
+  for (const auto& [id, index] : stage_.peers()) {
     if (!MustBeKnown(index)) continue;
     const auto& membership = stage_.machines()[index].peer->gossip().membership();
     if (membership.sizes().dead == 0) continue;
     for (const membership::Member& member : membership.DeadMembers()) {
-      const auto dead = peers_.find(member.peer.pki_id);
-      if (dead == peers_.end() || !MustBeKnown(dead->second)) continue;
+      const auto dead = stage_.peers().find(member.peer.pki_id);
+      if (dead == stage_.peers().end() || !MustBeKnown(dead->second)) continue;
       if (wrongly_dead_.empty()) mistaken_ = index;
       wrongly_dead_.insert(dead->second);
     }

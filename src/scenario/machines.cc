@@ -41,10 +41,6 @@ std::optional<Meaning> AsShare(std::string_view word) {
   return Meaning{.kind = Meaning::Kind::kShare, .count = *count, .percent = percent};
 }
 
-bool Has(const std::vector<std::string>& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 }  // namespace
 
 std::string PeerName(const Organization& organization, std::size_t index) {

@@ -1,6 +1,7 @@
 // The machines of a scenario by name, and the words that stand for several of them. Pure functions.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -10,6 +11,11 @@
 #include "scenario/scenario.h"
 
 namespace grapevine::scenario {
+
+template <typename Range, typename Element>
+bool Has(const Range& range, const Element& element) {
+  return std::ranges::find(range, element) != range.end();
+}
 
 std::string PeerName(const Organization& organization, std::size_t index);  // peer0.org1
 std::string OrdererName(std::size_t index);                                 // orderer0

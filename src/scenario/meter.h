@@ -8,13 +8,22 @@ namespace grapevine::scenario {
 
 class Meter : public StageObserver {
  public:
+  // `stage` must outlive it.
+  explicit Meter(const Stage& stage) : stage_(stage) {}
+
   // Figures count from here.
   virtual void Begin() {}
   // Every kLook of virtual time since.
   static constexpr base::Duration kLook = 100ms;
   virtual void Look() {}
+  // The first look, and every tenth after it, is followed by this one, which may take more time.
+  static constexpr std::size_t kLooksApart = 10;
+  virtual void LookClosely() {}
   // Adds the figures as they are now.
   virtual void AddTo(Figures& figures) const = 0;
+
+ protected:
+  const Stage& stage_;
 };
 
 // The longest of several spans.

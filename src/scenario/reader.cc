@@ -16,7 +16,6 @@
 #include "config/source.h"
 #include "scenario/event_reader.h"
 #include "scenario/figures.h"
-#include "scenario/link_reader.h"
 #include "scenario/machines.h"
 #include "scenario/yaml_value.h"
 
@@ -202,7 +201,7 @@ class ScenarioReader {
       if (entry.key().empty()) entry.Fail("a channel needs a name");
       Channel channel{.name = entry.key(), .organizations = entry.Words()};
       for (const std::string& name : channel.organizations) {
-        if (std::ranges::find(known, name) == known.end()) {
+        if (!Has(known, name)) {
           entry.Fail(fmt::format("'{}' is no organisation; there are {}", name, fmt::join(known, ", ")));
         }
         members.insert(name);
@@ -220,7 +219,7 @@ class ScenarioReader {
         value.Fail(
             fmt::format("'{}' is no organisation; the first one is {}", name, scenario_.organizations.front().name));
       }
-      if (std::ranges::find(scenario_.private_data, name) != scenario_.private_data.end()) {
+      if (Has(scenario_.private_data, name)) {
         value.Fail(fmt::format("{} stands twice; remove one of them", name));
       }
       scenario_.private_data.push_back(name);

@@ -6,19 +6,13 @@
 #include "wire/message.h"
 
 namespace grapevine::scenario {
-namespace {
 
-constexpr std::size_t kRecorderPause = 10;
-
-}  // namespace
-
-Recorder::Recorder(const Stage& stage, view::Record& record) : stage_(stage), record_(record) {
+Recorder::Recorder(const Stage& stage, view::Record& record) : Meter(stage), record_(record) {
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
     const Stage::Machine& machine = stage_.machines()[i];
     view::Peer peer{.name = machine.name, .organization = machine.organization, .endpoint = machine.host->endpoint()};
     if (machine.peer) {
       peer.id = machine.peer->pki_id().Short();
-      by_id_[machine.peer->pki_id()] = i;
     } else {
       peer.kind = view::PeerKind::kOrderer;
     }
@@ -46,7 +40,7 @@ void Recorder::Reachable(MachineIndex machine, bool) {
 }
 
 void Recorder::Look() {
-  if (looks_++ % kRecorderPause != 0) return;
+  if (looks_++ % kLooksApart != 0) return;
   for (const auto& [type, total] : traffic_) record_.SetTraffic(Time(), type, total);
   Streams streams;
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
@@ -54,8 +48,8 @@ void Recorder::Look() {
     if (!machine.peer || !machine.running) continue;
     for (const auto& [name, state] : stage_.chains()) LookAtChannel(i, name, streams);
     for (const comm::PeerState& other : machine.peer->gossip().comm().Peers()) {
-      const auto found = by_id_.find(other.pki_id);
-      if (found != by_id_.end() && (other.outgoing || other.incoming > 0)) {
+      const auto found = stage_.peers().find(other.pki_id);
+      if (found != stage_.peers().end() && (other.outgoing || other.incoming > 0)) {
         streams.insert(std::minmax(i, MachineIndex(found->second)));
       }
     }

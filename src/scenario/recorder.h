@@ -44,13 +44,11 @@ class Recorder final : public Meter {
   // Returns the orderer from which a peer with this status pulls the channel's blocks; nothing if it does not pull.
   std::optional<MachineIndex> OrdererOf(const node::ChannelStatus& status) const;
 
-  const Stage& stage_;
   view::Record& record_;
   bool has_begun_ = false;
   base::SteadyTime begun_{};
   std::size_t looks_ = 0;
   std::map<std::string, MachineIndex> by_endpoint_;
-  std::map<wire::PkiId, MachineIndex> by_id_;
   std::map<std::string, view::Traffic> traffic_;  // by type
   Streams streams_;                               // open ones
   // The peer that first sent each block to each machine.

@@ -52,9 +52,12 @@ class OneRun {
     begun_ = last_change_ = stage_.Now();
     for (Meter* meter : meters_) meter->Begin();
     director_.Begin();
-    while (!outcome_.interrupted && !IsOver()) {
+    for (std::size_t looks = 0; !outcome_.interrupted && !IsOver(); ++looks) {
       Advance();
-      for (Meter* meter : meters_) meter->Look();
+      for (Meter* meter : meters_) {
+        meter->Look();
+        if (looks % Meter::kLooksApart == 0) meter->LookClosely();
+      }
     }
     for (const Meter* meter : meters_) meter->AddTo(outcome_.figures);
     outcome_.figures["recovery"] = {.value = (well_since_.value_or(stage_.Now()) - last_change_).count(),

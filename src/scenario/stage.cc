@@ -51,6 +51,7 @@ Stage::Stage(const Scenario& scenario, std::uint64_t seed)
   for (MachineIndex i = 0; i < machines_.size(); ++i) {
     by_name_[machines_[i].name] = i;
     by_host_[machines_[i].host->id()] = i;
+    if (machines_[i].peer) by_id_[machines_[i].peer->pki_id()] = i;
   }
   for (const Link& link : scenario_.links) SetLink(link);
   world_.network().Observe([this](const simulation::Host& from, const simulation::Host& to, const base::Bytes& message,
@@ -93,7 +94,7 @@ void Stage::AddChannels(const std::set<std::string>& late) {
       orderers.organizations[kOrdererOrganization].addresses.push_back(EndpointOf(OrdererName(i)));
     }
     for (const Organization& organization : scenario_.organizations) {
-      if (std::ranges::find(channel.organizations, organization.name) == channel.organizations.end()) continue;
+      if (!Has(channel.organizations, organization.name)) continue;
       bool is_there = false;
       for (std::size_t i = 0; i < organization.peers; ++i) is_there |= !late.contains(PeerName(organization, i));
       if (is_there) AddMember(state, organization);
@@ -107,9 +108,8 @@ void Stage::AddChain(ChainState& state) {
       scenario_.organizations.end()) {
     state.configuration.config = ConfigOf(channel.name);
   }
-  std::ranges::copy_if(scenario_.private_data, std::back_inserter(state.private_members), [&](const std::string& name) {
-    return std::ranges::find(channel.organizations, name) != channel.organizations.end();
-  });
+  std::ranges::copy_if(scenario_.private_data, std::back_inserter(state.private_members),
+                       [&](const std::string& name) { return Has(channel.organizations, name); });
   if (state.private_members.empty()) {
     state.chain = std::make_unique<simulation::OrderedChain>(authority_, channel.name);
     return;
@@ -124,8 +124,7 @@ void Stage::AddChain(ChainState& state) {
 std::vector<EndorsingPeer*> Stage::EndorsersOf(const ChainState& state) {
   std::vector<EndorsingPeer*> endorsers;
   for (MachineIndex i = 0; i < machines_.size(); ++i) {
-    const auto& members = state.private_members;
-    if (!IsReachable(i) || std::ranges::find(members, machines_[i].organization) == members.end()) continue;
+    if (!IsReachable(i) || !Has(state.private_members, machines_[i].organization)) continue;
     endorsers.push_back(machines_[i].endorser.get());
   }
   return endorsers;
@@ -148,7 +147,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
     machine.joins_later = late.contains(machine.name);
     machine.peer->OnBlock(
         [this, index = machines_.size()](simulation::NodePeer&, const std::string& channel, std::uint64_t number) {
-          Committed(index, channel, number);
+          for (StageObserver* observer : observers_) observer->Committed(index, channel, number);
         });
     machines_.push_back(std::move(machine));
   }
@@ -190,7 +189,8 @@ void Stage::Start(MachineIndex index) {
   const bool was_started = std::exchange(machine.was_started, true);
   if (!machine.peer) {
     if (was_started) machine.host->Restart();
-    Serve(machine);
+    machine.orderer = std::make_unique<Orderer>(*machine.host, machine.withheld);
+    for (const auto& [name, state] : chains_) machine.orderer->AddChannel(*state.chain);
     return SetRunning(index, true);
   }
   const auto started = was_started ? machine.peer->Restart() : machine.peer->Start();
@@ -199,21 +199,14 @@ void Stage::Start(MachineIndex index) {
     return;
   }
   if (!was_started) JoinChannels(machine);
-  const auto& with_private_data = scenario_.private_data;
-  if (std::ranges::find(with_private_data, machine.organization) != with_private_data.end()) {
+  if (Has(scenario_.private_data, machine.organization)) {
     machine.endorser = std::make_unique<EndorsingPeer>(*machine.peer);
   }
   SetRunning(index, true);
 }
 
-void Stage::Serve(Machine& orderer) {
-  orderer.orderer = std::make_unique<Orderer>(*orderer.host, orderer.withheld);
-  for (const auto& [name, state] : chains_) orderer.orderer->AddChannel(*state.chain);
-}
-
 bool Stage::HasMember(const ChainState& state, const std::string& organization) {
-  const auto& members = state.configuration.join.organizations;
-  return std::ranges::find(members, organization) != members.end();
+  return Has(state.configuration.join.organizations, organization);
 }
 
 void Stage::JoinChannels(Machine& machine) {
@@ -234,10 +227,8 @@ void Stage::Join(MachineIndex index) {
   const Machine& machine = machines_[index];
   const auto organization = std::ranges::find(scenario_.organizations, machine.organization, &Organization::name);
   for (auto& [name, state] : chains_) {
-    const auto& members = state.description->organizations;
-    if (HasMember(state, machine.organization) || std::ranges::find(members, machine.organization) == members.end()) {
+    if (HasMember(state, machine.organization) || !Has(state.description->organizations, machine.organization))
       continue;
-    }
     AddMember(state, *organization);
     Configure(name);
   }
@@ -272,35 +263,19 @@ void Stage::Announce(const std::string& channel) {
   }
 }
 
-void Stage::Committed(MachineIndex index, const std::string& channel, std::uint64_t number) {
-  for (StageObserver* observer : observers_) observer->Committed(index, channel, number);
-}
-
 void Stage::EndServices(Machine& machine) {
   machine.orderer.reset();
   machine.endorser.reset();
 }
 
-void Stage::Stop(MachineIndex index) {
+void Stage::Stop(MachineIndex index, std::optional<simulation::CrashKind> crash) {
   Machine& machine = machines_[index];
   if (!machine.running) return;
   EndServices(machine);
   if (machine.peer) {
-    machine.peer->Stop();
+    crash ? machine.peer->Crash(*crash) : machine.peer->Stop();
   } else {
-    machine.host->Crash(simulation::CrashKind::kProcess);
-  }
-  SetRunning(index, false);
-}
-
-void Stage::Crash(MachineIndex index, simulation::CrashKind kind) {
-  Machine& machine = machines_[index];
-  if (!machine.running) return;
-  EndServices(machine);
-  if (machine.peer) {
-    machine.peer->Crash(kind);
-  } else {
-    machine.host->Crash(kind);
+    machine.host->Crash(crash.value_or(simulation::CrashKind::kProcess));
   }
   SetRunning(index, false);
 }
@@ -342,12 +317,9 @@ void Stage::Freeze(MachineIndex index, bool frozen) {
 }
 
 void Stage::Cut(const std::vector<MachineIndex>& side, const std::vector<MachineIndex>& from, bool cut) {
-  const auto has = [](const std::vector<MachineIndex>& group, MachineIndex one) {
-    return std::ranges::find(group, one) != group.end();
-  };
   for (const MachineIndex one : side) {
     for (MachineIndex other = 0; other < machines_.size(); ++other) {
-      if (has(side, other) || (!from.empty() && !has(from, other))) continue;
+      if (Has(side, other) || (!from.empty() && !Has(from, other))) continue;
       int& cuts = cuts_[std::minmax(one, other)];
       const bool was_cut = cuts > 0;
       cuts += cut ? 1 : -1;
@@ -383,7 +355,7 @@ std::vector<MachineIndex> Stage::Find(const Group& group, base::Random& random) 
   constexpr std::size_t kHundred = 100;
   std::vector<MachineIndex> found;
   const auto add = [&](MachineIndex index) {
-    if (std::ranges::find(found, index) == found.end()) found.push_back(index);
+    if (!Has(found, index)) found.push_back(index);
   };
   for (const std::string& word : group) {
     const auto meaning = Understand(scenario_, word);

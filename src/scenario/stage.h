@@ -107,6 +107,7 @@ class Stage {
   simulation::World& world() { return world_; }
   simulation::Authority& authority() { return authority_; }
   const std::vector<Machine>& machines() const { return machines_; }
+  const std::map<wire::PkiId, MachineIndex>& peers() const { return by_id_; }
   const std::map<std::string, ChainState>& chains() const { return chains_; }
   // Blocks that exist.
   std::uint64_t HeightOf(const std::string& channel) const { return chains_.at(channel).chain->height(); }
@@ -123,8 +124,8 @@ class Stage {
   // Starts a peer that joins later. The first one of an organisation brings it into its channels.
   void Join(MachineIndex index);
 
-  void Stop(MachineIndex index);
-  void Crash(MachineIndex index, simulation::CrashKind kind);
+  // Ends the process of a machine: by a crash of this kind, or else in good order.
+  void Stop(MachineIndex index, std::optional<simulation::CrashKind> crash = std::nullopt);
   void Start(MachineIndex index);  // unless it runs
   void Freeze(MachineIndex index, bool frozen);
   // Nothing passes between the two sides, until it is taken back as often.
@@ -153,11 +154,9 @@ class Stage {
   std::vector<EndorsingPeer*> EndorsersOf(const ChainState& state);
   simulation::NodePeerOptions PeerOptions(const Organization& organization, std::size_t index,
                                           base::LogSink& log) const;
-  void Serve(Machine& orderer);
   static void EndServices(Machine& machine);
   void JoinChannels(Machine& machine);
   void Announce(const std::string& channel);
-  void Committed(MachineIndex index, const std::string& channel, std::uint64_t number);
   void Obstruct(MachineIndex index, bool obstructed);
   void SetRunning(MachineIndex index, bool running);
   std::unique_ptr<MachineLog> MakeLog(MachineIndex index);
@@ -174,6 +173,7 @@ class Stage {
   std::vector<Machine> machines_;
   std::map<std::string, MachineIndex> by_name_;
   std::map<std::uint32_t, MachineIndex> by_host_;
+  std::map<wire::PkiId, MachineIndex> by_id_;
   std::map<std::uint64_t, LinkChange> link_changes_;  // in force
   std::uint64_t next_link_change_ = 0;
   std::vector<bool> own_links_;  // by both ends: not the network's default

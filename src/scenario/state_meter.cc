@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "scenario/machines.h"
+
 namespace grapevine::scenario {
 
 template <typename Visit>
@@ -14,10 +16,6 @@ void StateMeter::ForEach(Visit visit) const {
       if (node::ChannelPeer* peer = machine.peer->Find(name)) visit(name, state, i, *peer);
     }
   }
-}
-
-bool StateMeter::IsMember(const Stage::ChainState& state, const Stage::Machine& machine) {
-  return std::ranges::find(state.private_members, machine.organization) != state.private_members.end();
 }
 
 StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node::ChannelPeer& peer, bool is_member) {
@@ -33,16 +31,17 @@ bool StateMeter::AllIsJudged() const {
   bool all = true;
   ForEach([&](const std::string&, const Stage::ChainState& state, MachineIndex index, node::ChannelPeer& peer) {
     if (!all || !stage_.IsReachable(index)) return;
-    const Standing standing = StandingOf(state, peer, IsMember(state, stage_.machines()[index]));
+    const Standing standing =
+        StandingOf(state, peer, Has(state.private_members, stage_.machines()[index].organization));
     all = standing.unjudged == 0 && standing.missing == 0;
   });
   return all;
 }
 
-void StateMeter::Look() {
-  if (looks_++ % kLooksApart != 0) return;
+void StateMeter::LookClosely() {
   ForEach([&](const std::string& name, const Stage::ChainState& state, MachineIndex index, node::ChannelPeer& peer) {
-    if (!IsMember(state, stage_.machines()[index]) && !peer.private_data()->collections().empty()) {
+    if (!Has(state.private_members, stage_.machines()[index].organization) &&
+        !peer.private_data()->collections().empty()) {
       strangers_.insert(index);
     }
     const follower::JudgedBlocks blocks = peer.follower()->blocks();
@@ -62,7 +61,7 @@ void StateMeter::AddTo(Figures& figures) const {
     is_judged = true;
     const Stage::Machine& machine = stage_.machines()[index];
     if (!stage_.IsReachable(index)) return;
-    const Standing standing = StandingOf(state, peer, IsMember(state, machine));
+    const Standing standing = StandingOf(state, peer, Has(state.private_members, machine.organization));
     unjudged.value += static_cast<std::int64_t>(standing.unjudged);
     missing.value += static_cast<std::int64_t>(standing.missing);
     if (standing.unjudged > 0) unjudged.where = machine.name;

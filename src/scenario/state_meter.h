@@ -15,30 +15,24 @@ namespace grapevine::scenario {
 
 class StateMeter final : public Meter {
  public:
-  // `stage` must outlive it.
-  explicit StateMeter(const Stage& stage) : stage_(stage) {}
+  using Meter::Meter;
 
   // Every peer that runs and reaches the others has judged every block, and has the private data that it should have.
   bool AllIsJudged() const;
 
-  void Look() override;
+  void LookClosely() override;
   void AddTo(Figures& figures) const override;
 
  private:
-  static constexpr std::size_t kLooksApart = 10;
-
   struct Standing {
     std::uint64_t unjudged = 0;  // blocks
     std::uint64_t missing = 0;   // private sets
   };
-  static bool IsMember(const Stage::ChainState& state, const Stage::Machine& machine);
   static Standing StandingOf(const Stage::ChainState& state, node::ChannelPeer& peer, bool is_member);
   // Visits each peer in each channel whose transactions are judged.
   template <typename Visit>
   void ForEach(Visit visit) const;
 
-  const Stage& stage_;
-  std::size_t looks_ = 0;
   std::map<std::pair<std::string, std::uint64_t>, std::string> commit_hashes_;  // by block: as the first peer had it
   std::set<MachineIndex> other_states_;
   std::set<MachineIndex> strangers_;  // had private data of others

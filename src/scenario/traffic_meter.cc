@@ -7,12 +7,12 @@
 namespace grapevine::scenario {
 
 TrafficMeter::TrafficMeter(const Stage& stage)
-    : stage_(stage), regions_(stage.machines().size()), sent_(stage.machines().size()) {
+    : Meter(stage), regions_(stage.machines().size()), sent_(stage.machines().size()) {
   const auto& regions = stage_.scenario().regions;
   for (std::size_t region = 0; region < regions.size(); ++region) {
     const std::vector<std::string> names = Named(stage_.scenario(), regions[region].members);
     for (MachineIndex i = 0; i < regions_.size(); ++i) {
-      if (std::ranges::find(names, stage_.machines()[i].name) != names.end()) regions_[i] = region + 1;
+      if (Has(names, stage_.machines()[i].name)) regions_[i] = region + 1;
     }
   }
 }

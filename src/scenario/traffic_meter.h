@@ -11,7 +11,6 @@ namespace grapevine::scenario {
 
 class TrafficMeter final : public Meter {
  public:
-  // `stage` must outlive it.
   explicit TrafficMeter(const Stage& stage);
 
   void Begin() override;
@@ -20,7 +19,6 @@ class TrafficMeter final : public Meter {
   void Sent(MachineIndex from, MachineIndex to, const base::Bytes& message) override;
 
  private:
-  const Stage& stage_;
   bool has_begun_ = false;
   std::vector<std::size_t> regions_;  // each machine's region; 0: none
   std::vector<std::uint64_t> sent_;   // bytes of each machine

@@ -6,12 +6,10 @@
 #include <utility>
 
 #include "chaincode/definition.h"
-#include "common/policies.pb.h"
 #include "crypto/hash.h"
 #include "ledger/block.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
 #include "ledger/rwset/rwset.pb.h"
-#include "msp/msp_principal.pb.h"
 #include "peer/collection.pb.h"
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
@@ -19,7 +17,9 @@
 #include "scenario/shop.h"
 #include "testnet/chaincode_definition.h"
 #include "testnet/encoding.h"
+#include "testnet/results.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/policy_resolver.h"
 
 namespace grapevine::scenario {
 
@@ -39,33 +39,14 @@ testnet::ChannelOptions OptionsOf(const std::string& channel) {
   return options;
 }
 
-// One member of any of the organisations.
-::common::SignaturePolicyEnvelope AnyOf(const std::vector<std::string>& organizations) {
-  ::common::SignaturePolicyEnvelope policy;
-  auto& any = *policy.mutable_rule()->mutable_n_out_of();
-  any.set_n(1);
-  for (const std::string& organization : organizations) {
-    any.add_rules()->set_signed_by(policy.identities_size());
-    ::common::MSPRole member;
-    member.set_msp_identifier(organization);
-    policy.add_identities()->set_principal(member.SerializeAsString());
-  }
-  return policy;
-}
-
 std::string CollectionOf(const std::vector<std::string>& members) {
   protos::CollectionConfigPackage package;
   auto& collection = *package.add_config()->mutable_static_collection_config();
   collection.set_name(Shop::kCollection);
   collection.set_maximum_peer_count(1);
-  *collection.mutable_member_orgs_policy()->mutable_signature_policy() = AnyOf(members);
+  collection.mutable_member_orgs_policy()->mutable_signature_policy()->ParseFromString(
+      validation::MembersPolicy(1, members));
   return package.SerializeAsString();
-}
-
-void Write(kvrwset::KVRWSet& set, const std::string& key, std::string value) {
-  kvrwset::KVWrite& write = *set.add_writes();
-  write.set_key(key);
-  write.set_value(std::move(value));
 }
 
 // What a transaction writes to public keys.
@@ -96,7 +77,9 @@ testnet::Invocation Approve(const testnet::Invocation& definition) {
   (void)chaincode::WriteApproval(  // neither reading nor writing fails
       [](const std::string&) { return base::Result<std::optional<std::string>>(); },
       [&](const std::string& key, const std::string& value) {
-        Write(approval, key, value);
+        kvrwset::KVWrite& write = *approval.add_writes();
+        write.set_key(key);
+        write.set_value(value);
         kvrwset::KVWriteHash& hash = *hashes.add_hashed_writes();
         hash.set_key_hash(crypto::Sha256(key).ToString());
         hash.set_value_hash(crypto::Sha256(value).ToString());
@@ -147,13 +130,9 @@ std::vector<std::string> TransactionMaker::Definition() {
 
 std::string TransactionMaker::Public(std::size_t bytes) {
   ++made_;
-  kvrwset::KVRWSet writes;
-  Write(writes, fmt::format("order{}", made_), std::string(bytes, 'x'));
-  rwset::TxReadWriteSet results;
-  rwset::NsReadWriteSet& set = *results.add_ns_rwset();
-  set.set_namespace_(Shop::kName);
-  set.set_rwset(writes.SerializeAsString());
-  return Make({.chaincode = Shop::kName, .arguments = {Shop::kOrder}, .results = results.SerializeAsString()});
+  testnet::Results results;
+  results[Shop::kName].writes[fmt::format("order{}", made_)] = std::string(bytes, 'x');
+  return Make({.chaincode = Shop::kName, .arguments = {Shop::kOrder}, .results = Encode(results)});
 }
 
 TransactionMaker::Proposal TransactionMaker::Propose(std::size_t bytes) {

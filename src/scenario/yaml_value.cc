@@ -9,6 +9,7 @@
 #include <set>
 #include <span>
 
+#include "base/ascii.h"
 #include "config/value.h"
 #include "scenario/figures.h"
 #include "scenario/machines.h"
@@ -59,12 +60,11 @@ bool YamlValue::YesOrNo() const {
 
 std::uint64_t YamlValue::Count(std::uint64_t least, std::uint64_t most) const {
   const std::string text = Text();
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number < least || number > most) {
+  const auto number = base::ParseNumber<std::uint64_t>(text);
+  if (!number || *number < least || *number > most) {
     Fail(fmt::format("'{}' must be a whole number from {} to {}", text, least, most));
   }
-  return number;
+  return *number;
 }
 
 base::Duration YamlValue::Time(base::Duration least, base::Duration most) const {

@@ -48,12 +48,12 @@ Invocation WriteOwnKey(std::uint64_t block, std::size_t index, std::size_t value
 struct BlockMaker::State {
   Network network;
   ChannelOptions options;
-  common::Config config;
-  std::string genesis;
-  std::string previous_hash;
+  common::Config config{};
+  std::string genesis{};
+  std::string previous_hash{};
   std::uint64_t height = 0;
   std::uint64_t last_config = 0;
-  std::string last_update;
+  std::string last_update{};
 
   base::WallTime TimeOf(std::uint64_t number) const {
     return network.config().not_before + std::chrono::hours(24) + kBlockInterval * number;
@@ -192,14 +192,7 @@ std::string BlockMaker::State::MakeUpdate(const std::vector<ConfigChange>& chang
 }
 
 BlockMaker::BlockMaker(const Network& network, const ChannelOptions& options)
-    : state_(new State{.network = network,
-                       .options = options,
-                       .config = {},
-                       .genesis = {},
-                       .previous_hash = {},
-                       .height = 0,
-                       .last_config = 0,
-                       .last_update = {}}) {
+    : state_(new State{.network = network, .options = options}) {
   state_->MakeGenesis();
 }
 

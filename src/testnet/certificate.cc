@@ -6,6 +6,7 @@
 #include <chrono>
 #include <string_view>
 
+#include "base/utc_time.h"
 #include "crypto/der.h"
 #include "testnet/der.h"
 
@@ -37,15 +38,9 @@ std::string Name(const DistinguishedName& name) {
 
 // UTCTime until 2049, GeneralizedTime after (RFC 5280, 4.1.2.5).
 std::string Time(base::WallTime time) {
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss clock(std::chrono::floor<std::chrono::seconds>(time - day));
-  const int year = static_cast<int>(date.year());
-  const std::string rest =
-      fmt::format("{:02}{:02}{:02}{:02}{:02}Z", static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                  clock.hours().count(), clock.minutes().count(), clock.seconds().count());
-  return year < 2050 ? Der(0x17, fmt::format("{:02}{}", year % 100, rest))
-                     : Der(0x18, fmt::format("{:04}{}", year, rest));
+  std::string text = base::FormatRfc3339(time);
+  std::erase_if(text, [](char c) { return "-:T"sv.contains(c); });
+  return text < "2050" ? Der(0x17, text.substr(2)) : Der(0x18, text);
 }
 
 // Extension 2.5.29.n.

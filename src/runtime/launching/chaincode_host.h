@@ -29,7 +29,7 @@ struct ChaincodeHostParts {
 };
 
 // Where chaincodes connect that builders start, or in development mode their developer. Empty if there can be none.
-// For chaincodes in containers the port is opened only when the first of them is started.
+// The port is opened for chaincodes in containers only when the first of them is started.
 base::Endpoint ChaincodeListenAddress(const config::Configuration& configuration);
 
 // One executor, the loop's.

@@ -29,20 +29,7 @@ void WriteToStandardError(std::string_view line) {
 
 WallTime SystemNow() { return std::chrono::system_clock::now(); }
 
-const char* LowerName(LogLevel level) {
-  switch (level) {
-    case LogLevel::kDebug:
-      return "debug";
-    case LogLevel::kInfo:
-      return "info";
-    case LogLevel::kWarn:
-      return "warn";
-    case LogLevel::kError:
-    case LogLevel::kOff:
-      break;
-  }
-  return "error";
-}
+const char* LowerName(LogLevel level) { return NameOf(std::min(level, LogLevel::kError)); }
 
 // Neither line feeds nor terminal sequences of a text reach the reader of the log. JSON's escapes, for both formats.
 void AppendEscaped(std::string& output, std::string_view text, bool json) {

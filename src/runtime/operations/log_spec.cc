@@ -1,6 +1,7 @@
 #include "runtime/operations/log_spec.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -29,22 +30,6 @@ bool IsNameCharacter(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '#' || c == '-';
 }
 
-const char* NameOf(LogLevel level) {
-  switch (level) {
-    case LogLevel::kDebug:
-      return "debug";
-    case LogLevel::kInfo:
-      return "info";
-    case LogLevel::kWarn:
-      return "warn";
-    case LogLevel::kError:
-      return "error";
-    case LogLevel::kOff:
-      break;
-  }
-  return "fatal";
-}
-
 // Names between periods; one period may follow.
 bool IsLoggerName(std::string_view name) {
   if (name.ends_with('.')) name.remove_suffix(1);
@@ -54,6 +39,11 @@ bool IsLoggerName(std::string_view name) {
 }
 
 }  // namespace
+
+const char* NameOf(LogLevel level) {
+  constexpr std::array kNames = {"debug", "info", "warn", "error", "fatal"};
+  return kNames.at(static_cast<std::size_t>(level));
+}
 
 LogSpec::LogSpec(LogLevel level) : default_level_{.name = NameOf(level), .threshold = level} {}
 

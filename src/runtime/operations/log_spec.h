@@ -18,6 +18,9 @@
 
 namespace grapevine::runtime {
 
+// Returns the name that specifications and log lines have for the level.
+const char* NameOf(base::LogLevel level);
+
 // A value; the level of a logger is that of the longest name that covers it.
 class LogSpec {
  public:

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "runtime/platform/http_server.h"
-
 namespace grapevine::runtime {
 
 using base::ErrorCode;
@@ -36,77 +34,56 @@ bool IsOwnMachine(const std::string& client, const std::string& server) {
 
 }  // namespace
 
-class OperationsServer::Impl {
- public:
-  Impl(base::IoLoop& loop, OperationsOptions options, OperationsSources sources)
-      : loop_(loop), options_(std::move(options)), handler_(loop, std::move(sources)) {}
-
-  Result<void> Start() {
-    if (options_.tls) {
-      if (auto usable = CheckTls(*options_.tls); !usable) return usable;
-    }
-    const OperationsTls tls = options_.tls.value_or(OperationsTls{});
-    const OperationsLimits& limits = options_.limits;
-    auto server = HttpServer::Listen(loop_,
-                                     {.listen_address = options_.listen_address,
-                                      .identity = tls.identity,
-                                      .client_authorities = tls.client_cas,
-                                      .require_client_certificate = tls.require_client_certificate,
-                                      .max_connections = limits.max_connections,
-                                      .max_connections_per_host = limits.max_connections_per_host,
-                                      .connection_time = limits.connection_time,
-                                      .max_body_bytes = limits.max_body_bytes,
-                                      .connection_bytes = limits.connection_bytes,
-                                      .refused = [this](const std::string& reason) { handler_.CountRefused(reason); }},
-                                     [this](const base::HttpRequest& request, HttpServer::Respond respond) {
-                                       respond(Answer(request));
-                                       return base::Handle();
-                                     });
-    if (!server) return Wrap(server.error(), "operations.listenAddress");
-    server_ = std::move(*server);
-    return {};
-  }
-
-  const base::Endpoint& address() const { return server_->address(); }
-  std::size_t connections() const { return server_->connections(); }
-
- private:
-  base::HttpResponse Answer(const base::HttpRequest& request) {
-    const auto host = request.headers.find("host");
-    const auto since = request.arguments.find("since");
-    OperationsResponse answer = handler_.Handle(
-        {.method = request.method,
-         .path = request.path,
-         .body = request.body,
-         .trusted = !options_.tls || request.has_trusted_certificate,
-         .since = since == request.arguments.end() ? std::string_view() : since->second,
-         .is_remote = !options_.tls && !options_.trust_all_hosts && !IsOwnMachine(request.client, request.server),
-         .client = request.client,
-         .host = host == request.headers.end() ? std::string_view() : host->second});
-    base::HttpResponse response{.status = answer.status, .body = std::move(answer.body)};
-    if (answer.status != 204) response.headers.emplace_back("Content-Type", answer.content_type);
-    if (!answer.allow.empty()) response.headers.emplace_back("Allow", answer.allow);
-    response.headers.insert(response.headers.end(), answer.headers.begin(), answer.headers.end());
-    return response;
-  }
-
-  base::IoLoop& loop_;
-  OperationsOptions options_;
-  OperationsHandler handler_;
-  std::unique_ptr<HttpServer> server_;
-};
-
-OperationsServer::OperationsServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-OperationsServer::~OperationsServer() = default;
-
 Result<std::unique_ptr<OperationsServer>> OperationsServer::Listen(base::IoLoop& loop, OperationsOptions options,
                                                                    OperationsSources sources) {
-  auto impl = std::make_unique<Impl>(loop, std::move(options), std::move(sources));
-  if (const auto started = impl->Start(); !started) return std::unexpected(started.error());
-  return std::unique_ptr<OperationsServer>(new OperationsServer(std::move(impl)));
+  std::unique_ptr<OperationsServer> server(new OperationsServer(loop, std::move(options), std::move(sources)));
+  if (const auto started = server->Start(loop); !started) return std::unexpected(started.error());
+  return server;
 }
 
-const base::Endpoint& OperationsServer::address() const { return impl_->address(); }
-std::size_t OperationsServer::connections() const { return impl_->connections(); }
+Result<void> OperationsServer::Start(base::IoLoop& loop) {
+  if (options_.tls) {
+    if (auto usable = CheckTls(*options_.tls); !usable) return usable;
+  }
+  const OperationsTls tls = options_.tls.value_or(OperationsTls{});
+  const OperationsLimits& limits = options_.limits;
+  auto server = HttpServer::Listen(loop,
+                                   {.listen_address = options_.listen_address,
+                                    .identity = tls.identity,
+                                    .client_authorities = tls.client_cas,
+                                    .require_client_certificate = tls.require_client_certificate,
+                                    .max_connections = limits.max_connections,
+                                    .max_connections_per_host = limits.max_connections_per_host,
+                                    .connection_time = limits.connection_time,
+                                    .max_body_bytes = limits.max_body_bytes,
+                                    .connection_bytes = limits.connection_bytes,
+                                    .refused = [this](const std::string& reason) { handler_.CountRefused(reason); }},
+                                   [this](const base::HttpRequest& request, HttpServer::Respond respond) {
+                                     respond(Answer(request));
+                                     return base::Handle();
+                                   });
+  if (!server) return Wrap(server.error(), "operations.listenAddress");
+  server_ = std::move(*server);
+  return {};
+}
+
+base::HttpResponse OperationsServer::Answer(const base::HttpRequest& request) {
+  const auto host = request.headers.find("host");
+  const auto since = request.arguments.find("since");
+  OperationsResponse answer = handler_.Handle(
+      {.method = request.method,
+       .path = request.path,
+       .body = request.body,
+       .trusted = !options_.tls || request.has_trusted_certificate,
+       .since = since == request.arguments.end() ? std::string_view() : since->second,
+       .is_remote = !options_.tls && !options_.trust_all_hosts && !IsOwnMachine(request.client, request.server),
+       .client = request.client,
+       .host = host == request.headers.end() ? std::string_view() : host->second});
+  base::HttpResponse response{.status = answer.status, .body = std::move(answer.body)};
+  if (answer.status != 204) response.headers.emplace_back("Content-Type", answer.content_type);
+  if (!answer.allow.empty()) response.headers.emplace_back("Allow", answer.allow);
+  response.headers.insert(response.headers.end(), answer.headers.begin(), answer.headers.end());
+  return response;
+}
 
 }  // namespace grapevine::runtime

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/io_loop.h"
@@ -13,6 +14,7 @@
 #include "base/transport.h"
 #include "rpc/tls.h"
 #include "runtime/operations/operations_handler.h"
+#include "runtime/platform/http_server.h"
 
 namespace grapevine::runtime {
 
@@ -50,16 +52,23 @@ class OperationsServer {
   // key, CAs), kUnavailable (address in use), kIo.
   static base::Result<std::unique_ptr<OperationsServer>> Listen(base::IoLoop& loop, OperationsOptions options,
                                                                 OperationsSources sources);
-  ~OperationsServer();
+
+  OperationsServer(const OperationsServer&) = delete;
+  OperationsServer& operator=(const OperationsServer&) = delete;
 
   // host:port with the real port.
-  const base::Endpoint& address() const;
-  std::size_t connections() const;
+  const base::Endpoint& address() const { return server_->address(); }
+  std::size_t connections() const { return server_->connections(); }
 
  private:
-  class Impl;
-  explicit OperationsServer(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  OperationsServer(base::IoLoop& loop, OperationsOptions options, OperationsSources sources)
+      : options_(std::move(options)), handler_(loop, std::move(sources)) {}
+  base::Result<void> Start(base::IoLoop& loop);
+  base::HttpResponse Answer(const base::HttpRequest& request);
+
+  OperationsOptions options_;
+  OperationsHandler handler_;
+  std::unique_ptr<HttpServer> server_;
 };
 
 }  // namespace grapevine::runtime

@@ -70,14 +70,6 @@ Result<std::optional<std::string>> OnDemandIndex::Get(base::ByteView key) const 
   return (*index)->Get(key);
 }
 
-Result<void> OnDemandIndex::Scan(base::ByteView prefix,
-                                 const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
-  const auto index = Open(false);
-  if (!index) return std::unexpected(index.error());
-  if (*index == nullptr) return {};
-  return (*index)->Scan(prefix, visit);
-}
-
 Result<void> OnDemandIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                      const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
   const auto index = Open(false);

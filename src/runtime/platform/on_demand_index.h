@@ -34,7 +34,9 @@ class OnDemandIndex final : public base::KeyValueIndex {
   bool IsOpen() const override { return is_open_; }
   base::Result<std::optional<std::string>> Get(base::ByteView key) const override;
   base::Result<void> Scan(base::ByteView prefix,
-                          const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
+                          const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
+    return ScanFrom(prefix, prefix, visit);
+  }
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
   base::Result<void> ScanFrom(
       base::ByteView prefix, base::ByteView start,

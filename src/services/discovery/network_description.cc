@@ -1,13 +1,13 @@
 #include "services/discovery/network_description.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/ascii.h"
 #include "common/configtx.pb.h"
 #include "common/configuration.pb.h"
 #include "discovery/protocol.pb.h"
@@ -51,13 +51,11 @@ void AddEndpoint(const std::string& address, discovery::Endpoints& endpoints) {
   if (colon == std::string::npos) return;
   std::string host = address.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  std::uint32_t port = 0;
-  const char* const end = address.data() + address.size();
-  const auto parsed = std::from_chars(address.data() + colon + 1, end, port);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return;
+  const auto port = base::ParseNumber<std::uint32_t>(address.substr(colon + 1));
+  if (!port) return;
   discovery::Endpoint& endpoint = *endpoints.add_endpoint();
   endpoint.set_host(std::move(host));
-  endpoint.set_port(port);
+  endpoint.set_port(*port);
 }
 
 }  // namespace

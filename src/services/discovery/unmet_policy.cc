@@ -8,6 +8,7 @@
 #include <ranges>
 #include <set>
 
+#include "base/ascii.h"
 #include "msp/msp_principal.pb.h"
 #include "msp/signature_rules.h"
 
@@ -29,8 +30,7 @@ struct UnmetPrincipals {
     } else if (manager.Find(role.msp_identifier()) == nullptr) {
       strangers.insert("'" + role.msp_identifier() + "'");
     } else {
-      std::string name = common::MSPRole::MSPRoleType_Name(role.role());
-      std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+      const std::string name = base::ToLower(common::MSPRole::MSPRoleType_Name(role.role()));
       absent.insert(fmt::format("'{}.{}'", role.msp_identifier(), name));
     }
   }

@@ -8,13 +8,13 @@
 #include "ledger/transaction_codes.h"
 #include "peer/events.pb.h"
 #include "services/nested_fields.h"
-#include "wire/field_reader.h"
+#include "validation/read_fields.h"
 
 namespace grapevine::services {
 
 namespace {
 
-using wire::FieldReader;
+using validation::ReadFields;
 
 bool SetText(const wire::Field& field, std::uint32_t number, std::string& text) {
   if (!field.IsBytes(number)) return true;
@@ -27,15 +27,11 @@ bool AddEvent(base::ByteView action, protos::FilteredTransactionActions& events)
   const auto serialized = EventOfAction(action);
   if (!serialized) return false;
   protos::ChaincodeEvent event;
-  FieldReader reader(*serialized);
-  while (reader.Next()) {
-    const wire::Field& field = reader.field();
-    if (!SetText(field, 1, *event.mutable_chaincode_id()) || !SetText(field, 2, *event.mutable_tx_id()) ||
-        !SetText(field, 3, *event.mutable_event_name())) {
-      return false;
-    }
-  }
-  if (reader.malformed()) return false;
+  const bool is_read = ReadFields(*serialized, [&](const wire::Field& field) {
+    return SetText(field, 1, *event.mutable_chaincode_id()) && SetText(field, 2, *event.mutable_tx_id()) &&
+           SetText(field, 3, *event.mutable_event_name());
+  });
+  if (!is_read) return false;
   if (event.chaincode_id().empty()) return true;
   *events.add_chaincode_actions()->mutable_chaincode_event() = std::move(event);
   return true;
@@ -44,33 +40,24 @@ bool AddEvent(base::ByteView action, protos::FilteredTransactionActions& events)
 // Returns the events of a protos.Transaction; none if it is malformed.
 protos::FilteredTransactionActions EventsOf(base::ByteView transaction) {
   protos::FilteredTransactionActions events;
-  FieldReader reader(transaction);
-  while (reader.Next()) {
-    if (reader.field().IsBytes(1) && !AddEvent(reader.field().bytes, events)) return {};
-  }
-  return reader.malformed() ? protos::FilteredTransactionActions() : events;
+  const auto add = [&](const wire::Field& field) { return !field.IsBytes(1) || AddEvent(field.bytes, events); };
+  return ReadFields(transaction, add) ? events : protos::FilteredTransactionActions();
 }
 
 // False if the common.ChannelHeader is malformed.
 bool ReadHeader(base::ByteView header, protos::FilteredTransaction& filtered) {
   protos::FilteredTransaction read;
-  FieldReader reader(header);
-  while (reader.Next()) {
-    const wire::Field& field = reader.field();
+  const bool is_read = ReadFields(header, [&](const wire::Field& field) {
     if (field.IsVarint(1)) read.set_type(static_cast<common::HeaderType>(static_cast<std::int32_t>(field.integer)));
-    if (!SetText(field, 5, *read.mutable_txid())) return false;
-  }
-  if (reader.malformed()) return false;
-  filtered.MergeFrom(read);
-  return true;
+    return SetText(field, 5, *read.mutable_txid());
+  });
+  if (is_read) filtered.MergeFrom(read);
+  return is_read;
 }
 
+// A payload that is malformed counts, too.
 bool HasHeader(base::ByteView payload) {
-  FieldReader reader(payload);
-  while (reader.Next()) {
-    if (reader.field().IsBytes(1)) return true;
-  }
-  return reader.malformed();
+  return !ReadFields(payload, [](const wire::Field& field) { return !field.IsBytes(1); });
 }
 
 std::optional<protos::FilteredTransaction> FilterTransaction(base::ByteView envelope, char code) {

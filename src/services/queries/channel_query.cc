@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <utility>
 
+#include "base/ascii.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "wire/field_reader.h"
@@ -32,12 +32,9 @@ Result<std::string> BlockOrReason(const Result<base::Bytes>& block, const std::s
 }
 
 Result<base::Bytes> ReadByNumber(const follower::JudgedState& state, const std::string& argument) {
-  std::uint64_t number = 0;
-  const char* end = argument.data() + argument.size();
-  const auto parsed = std::from_chars(argument.data(), end, number);
-  if (parsed.ec != std::errc() || parsed.ptr != end)
-    return Fail(ErrorCode::kInvalid, "Failed to parse the block number");
-  if (number == std::numeric_limits<std::uint64_t>::max()) number = state.height() - 1;
+  const auto parsed = base::ParseNumber<std::uint64_t>(argument);
+  if (!parsed) return Fail(ErrorCode::kInvalid, "Failed to parse the block number");
+  const std::uint64_t number = *parsed == std::numeric_limits<std::uint64_t>::max() ? state.height() - 1 : *parsed;
   if (number >= state.first_block()) return state.Read(number);
   return Fail(ErrorCode::kInvalid,
               "cannot serve block [{}]. The ledger is bootstrapped from a snapshot. First available block = [{}]",

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "endorsement/invocable.h"
 #include "follower/key_history.h"
@@ -48,10 +48,8 @@ Result<std::string> GetValue(const StateQuestion& question) {
 }
 
 Result<std::size_t> ParseLimit(const std::string& argument) {
-  std::size_t limit = 0;
-  const char* end = argument.data() + argument.size();
-  const auto parsed = std::from_chars(argument.data(), end, limit);
-  if (parsed.ec == std::errc() && parsed.ptr == end && limit > 0) return std::min(limit, kMaxEntries);
+  const std::size_t limit = base::ParseNumber<std::size_t>(argument).value_or(0);
+  if (limit > 0) return std::min(limit, kMaxEntries);
   return Fail(ErrorCode::kInvalid, "the limit '{}' is no number above 0", argument);
 }
 
