@@ -6,13 +6,12 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "base/executor.h"
 #include "base/handle.h"
-#include "comm/comm.h"
+#include "comm/remote_peer.h"
 
 namespace grapevine::comm {
 

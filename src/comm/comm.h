@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,30 +12,25 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
+#include "comm/acceptor.h"
+#include "comm/acked_sends.h"
 #include "comm/config.h"
+#include "comm/context.h"
 #include "comm/demultiplexer.h"
+#include "comm/event_set.h"
+#include "comm/peer_dialer.h"
+#include "comm/peer_link.h"
+#include "comm/probes.h"
 #include "comm/received_message.h"
+#include "comm/remote_peer.h"
 #include "msp/identity_mapper.h"
 #include "msp/message_crypto.h"
 #include "wire/envelope.h"
 #include "wire/message.h"
 #include "wire/pki_id.h"
+#include "wire/pki_id_map.h"
 
 namespace grapevine::comm {
-
-// Where to send: the endpoint to dial if no stream is open, and the peer expected there. Without a PKI-ID any peer is
-// accepted, for bootstrap and anchor peers. An empty endpoint cannot be dialled: only open streams are used.
-struct RemotePeer {
-  base::Endpoint endpoint;
-  std::optional<wire::PkiId> pki_id;
-};
-
-// What became of one peer of an acknowledged send. Errors: kDenied with the text of a negative acknowledgement,
-// kTimeout, kUnavailable at once when no connection could be had, kExhausted when its queue stayed full.
-struct AckResult {
-  RemotePeer peer;
-  base::Result<void> outcome;
-};
 
 // State of one peer's connection record, for tables and invariants.
 struct PeerState {
@@ -51,12 +47,12 @@ using AcceptedMessages = Subscription<ReceivedMessagePtr>;
 // One per node; one executor, that of `environment`. No method blocks; every callback is an event of its own.
 // References are borrowed and must outlive it. Destroying it stops it: streams are closed, dials and verifications are
 // cancelled, subscriptions reach their end, no callback runs afterwards.
-class Comm {
+class Comm : private PeerLinkHost {
  public:
   // Serves GossipStream and Ping on `server` from now on.
   Comm(base::Environment environment, base::Transport& transport, base::Server& server, msp::IdentityMapper& mapper,
        msp::MessageCrypto& crypto, CommConfig config = {});
-  ~Comm();
+  ~Comm() override;
   Comm(const Comm&) = delete;
   Comm& operator=(const Comm&) = delete;
 
@@ -87,9 +83,13 @@ class Comm {
 
   // Called once per PKI-ID and event, however often it happened meanwhile; any number of observers. Presumed dead: no
   // connection could be had.
-  base::Handle OnPresumedDead(std::function<void(const wire::PkiId&)> observer);
+  base::Handle OnPresumedDead(std::function<void(const wire::PkiId&)> observer) {
+    return presumed_dead_.Observe(std::move(observer));
+  }
   // The peer goes by another PKI-ID now, or its identity was purged.
-  base::Handle OnIdentitySwitch(std::function<void(const wire::PkiId&)> observer);
+  base::Handle OnIdentitySwitch(std::function<void(const wire::PkiId&)> observer) {
+    return identity_switch_.Observe(std::move(observer));
+  }
 
   // Closes every stream of the peer and gives up the dial in progress; what is queued is dropped.
   void CloseConn(const wire::PkiId& pki_id);
@@ -104,8 +104,56 @@ class Comm {
   std::optional<PeerState> Peer(const wire::PkiId& pki_id) const;
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  // Messages for an endpoint whose peer is not known yet.
+  struct PendingEndpoint {
+    SendQueue queue;
+    base::Handle dial;
+  };
+
+  base::Handle DialFor(const wire::PkiId& pki_id, const base::Endpoint& endpoint) override;
+  void Start(const wire::PkiId& pki_id, PeerStream& stream) override;
+  void LeaveToDrain(std::unique_ptr<PeerStream> stream) override;
+  void Acknowledged(const wire::PkiId& pki_id, const wire::Message& acknowledgement) override;
+  void PresumeDead(const wire::PkiId& pki_id) override;
+  void Retire(const wire::PkiId& pki_id) override;
+  std::uint64_t NextStreamId() override { return next_id_++; }
+
+  PeerLink* LinkFor(const wire::PkiId& pki_id);  // null: the bound is reached
+  PeerLink* FindLink(const wire::PkiId& pki_id);
+  OutgoingMessage MakeOutgoing(const wire::Envelope& envelope, MessageKind kind);
+  void SendTo(const RemotePeer& peer, OutgoingMessage&& message);
+  void SendToPeer(const wire::PkiId& pki_id, const base::Endpoint& endpoint, OutgoingMessage&& message);
+  void SendToEndpoint(const base::Endpoint& endpoint, OutgoingMessage&& message);
+  void DropUnsent(OutgoingMessage message, const char* reason, const base::Error& error);
+  base::Handle FailSoon(base::Task fail);
+  void Answer(const wire::PkiId& pki_id, std::uint64_t stream_id, const wire::Envelope& envelope,
+              base::Handle on_its_way);
+  void Dialled(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint,
+               base::Result<std::unique_ptr<comm::Handshake>> handshake);
+  base::Result<void> CheckExpected(const wire::PkiId& expected, const wire::PkiId& found);
+  std::vector<OutgoingMessage> TakeHeld(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint);
+  void DialEnded(const std::optional<wire::PkiId>& expected, const base::Endpoint& endpoint, const base::Error& error);
+  void Incoming(std::unique_ptr<OwnedStream> stream, const std::shared_ptr<const ConnectionInfo>& info);
+  void IdentitySwitched(const wire::PkiId& pki_id);
+
+  base::Environment environment_;
+  const CommConfig config_;
+  CommMetrics metrics_;
+  const Context context_;
+  bool stopped_ = false;
+  std::uint64_t next_id_ = 1;
+  Demultiplexer<ReceivedMessagePtr> demultiplexer_;
+  EventSet presumed_dead_;
+  EventSet identity_switch_;
+  AckedSends acked_sends_;
+  PeerDialer dialer_;
+  std::map<std::uint64_t, std::unique_ptr<PeerStream>> draining_;
+  Probes probes_;
+  std::map<base::Endpoint, PendingEndpoint> endpoints_;
+  wire::PkiIdMap<std::unique_ptr<PeerLink>> links_;
+  Acceptor acceptor_;
+  base::Handle purges_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::comm

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -22,6 +24,9 @@
 #include "state/block_step.h"
 
 namespace grapevine::endorsement {
+
+struct EndorserContext;
+class ProposalRun;
 
 struct EndorserConfig {
   base::Duration time_window = std::chrono::minutes(15);  // around now, for the timestamps of proposals; zero: any
@@ -83,8 +88,12 @@ class Endorser {
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
  private:
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  void Leave(const std::string& channel);
+
+  std::unique_ptr<EndorserContext> context_;
+  std::uint64_t next_id_ = 0;
+  std::map<std::uint64_t, std::unique_ptr<ProposalRun>> runs_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::endorsement

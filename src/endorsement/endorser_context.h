@@ -38,13 +38,14 @@ struct EndorserContext {
   base::Environment environment;
   Parts parts;
   EndorserConfig config;
-  EndorserMetrics metrics;
-  KnownCreators& creators;
-  KnownChaincodes& chaincodes;
-  KnownIndexes& indexes;
-  ValueCache& values;
-  Searches& searches;
-  std::set<std::string>& told_of_index;  // the chaincodes whose missing index the log has named
+  EndorserMetrics metrics{environment.metrics};
+  // Endorsements change these, and only read the rest.
+  mutable KnownCreators creators{};
+  mutable KnownChaincodes chaincodes{};
+  mutable KnownIndexes indexes{};
+  mutable ValueCache values{config.database == state::StateDatabase::kCouchDb ? config.cache_bytes : 0};
+  mutable Searches searches{};
+  mutable std::set<std::string> told_of_index{};  // the chaincodes whose missing index the log has named
   std::map<std::string, Channel*> channels{};
   std::map<std::string, Channel*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};

@@ -8,8 +8,6 @@
 #include <unordered_set>
 #include <utility>
 
-#include "wire/tag.h"
-
 namespace grapevine::gossip {
 namespace {
 
@@ -40,8 +38,10 @@ struct Session {
   std::uint64_t fetch = 0;  // kUpdate: the fetch that waits for it; 0: a round's
 };
 
+}  // namespace
+
 // Sessions of both roles with their deadlines.
-class SessionTable {
+class PullEngine::SessionTable {
  public:
   Session* Find(const SessionKey& key) {
     const auto found = sessions_.find(key);
@@ -85,7 +85,7 @@ class SessionTable {
 };
 
 // A round in which digests are being collected.
-struct Round {
+struct PullEngine::Round {
   struct Partner {
     comm::RemotePeer remote;
     SessionKey session;
@@ -95,86 +95,38 @@ struct Round {
   std::map<base::Bytes, std::vector<std::size_t>> owners;  // wanted id -> partners that announced it
 };
 
-}  // namespace
+PullEngine::PullEngine(base::Environment environment, comm::Comm& comm, Rounds& rounds, PullItems& items,
+                       wire::PullType type, std::string channel, PullConfig config)
+    : environment_(std::move(environment)),
+      comm_(comm),
+      rounds_(rounds),
+      items_(items),
+      type_(type),
+      channel_(std::move(channel)),
+      config_(config),
+      sessions_(std::make_unique<SessionTable>()) {}
 
-class PullEngine::Impl {
- public:
-  Impl(base::Environment environment, comm::Comm& comm, Rounds& rounds, PullItems& items, wire::PullType type,
-       std::string channel, PullConfig config)
-      : environment_(std::move(environment)),
-        comm_(comm),
-        rounds_(rounds),
-        items_(items),
-        type_(type),
-        channel_(std::move(channel)),
-        config_(config) {}
+PullEngine::~PullEngine() = default;
 
-  void Start();
-  void Stop();
-  void Handle(const comm::ReceivedMessagePtr& message, const Ticket& ticket);
-  base::Handle Fetch(const comm::RemotePeer& peer, std::vector<base::Bytes> ids,
-                     std::move_only_function<void(bool)> done);
-  std::size_t sessions() const { return sessions_.size(); }
+std::size_t PullEngine::sessions() const { return sessions_->size(); }
 
- private:
-  using FetchDone = std::move_only_function<void(bool)>;
-
-  // Initiator.
-  void BeginRound(base::Random& random, bool quiet);
-  void EndDigestWait();
-  void HandleDigest(const comm::ReceivedMessage& message, const wire::PullDigest& digest);
-  void HandleUpdate(const comm::ReceivedMessagePtr& message, const wire::PullUpdate& update, const Ticket& ticket);
-  void FinishFetch(std::uint64_t fetch, bool answered);
-  void SendHello(const comm::RemotePeer& peer, std::uint64_t nonce);
-  void SendRequest(const comm::RemotePeer& peer, std::uint64_t nonce, std::vector<base::Bytes> ids);
-  // Responder.
-  void HandleHello(const comm::ReceivedMessage& message, const wire::PullHello& hello);
-  void HandleRequest(const comm::ReceivedMessage& message, const wire::PullRequest& request);
-
-  wire::Envelope Encode(wire::Content content) const {
-    return wire::UnsignedEnvelope(wire::NewMessage(std::move(content), channel_));
-  }
-  // How many of `ids` are looked at.
-  std::size_t Limit(const comm::ReceivedMessage& message, const std::vector<base::Bytes>& ids);
-  void Refuse(const comm::ReceivedMessage& message, const char* reason);
-  void ArmExpiry();
-  void Expire();
-
-  base::Environment environment_;
-  comm::Comm& comm_;
-  Rounds& rounds_;
-  PullItems& items_;
-  wire::PullType type_;
-  std::string channel_;
-  PullConfig config_;
-  bool stopped_ = false;
-  SessionTable sessions_;
-  std::optional<Round> round_;
-  std::map<std::uint64_t, FetchDone> fetches_;
-  std::uint64_t last_fetch_ = 0;
-  std::optional<base::Handle> joined_;  // the rounds
-  base::Handle expiry_timer_;
-  std::optional<base::SteadyTime> expiry_at_;
-  base::Lifetime lifetime_;
-};
-
-void PullEngine::Impl::Start() {
+void PullEngine::Start() {
   stopped_ = false;
   if (joined_.has_value()) return;
   joined_ =
       rounds_.Join(config_.pull_interval, [this](base::Random& random, bool quiet) { BeginRound(random, quiet); });
 }
 
-void PullEngine::Impl::Stop() {
+void PullEngine::Stop() {
   stopped_ = true;
   joined_.reset();
   round_.reset();
-  sessions_.Clear();
+  sessions_->Clear();
   ArmExpiry();
   for (const auto& [fetch, done] : fetches_) FinishFetch(fetch, false);
 }
 
-void PullEngine::Impl::Handle(const comm::ReceivedMessagePtr& received, const Ticket& ticket) {
+void PullEngine::Handle(const comm::ReceivedMessagePtr& received, const Ticket& ticket) {
   if (stopped_) return;
   const wire::Message& message = received->message();
   if (wire::PullTypeOf(message) != type_ || message.channel != channel_) return Refuse(*received, "wrong_type");
@@ -186,8 +138,8 @@ void PullEngine::Impl::Handle(const comm::ReceivedMessagePtr& received, const Ti
 
 // ---- Initiator
 
-void PullEngine::Impl::BeginRound(base::Random& random, bool quiet) {
-  if (round_.has_value()) EndDigestWait();  // an interval shorter than the digest wait
+void PullEngine::BeginRound(base::Random& random, bool quiet) {
+  if (round_ != nullptr) EndDigestWait();  // an interval shorter than the digest wait
   const bool may_lack = items_.MayLack();
   const std::size_t count = quiet && !may_lack ? std::min<std::size_t>(1, config_.peers) : config_.peers;
   Round round;
@@ -196,10 +148,10 @@ void PullEngine::Impl::BeginRound(base::Random& random, bool quiet) {
   }
   if (round.partners.empty()) return;
   round.unanswered = round.partners.size();
-  round_ = std::move(round);
+  round_ = std::make_unique<Round>(std::move(round));
   for (std::size_t i = 0; i < round_->partners.size(); ++i) {
     const Round::Partner& partner = round_->partners[i];
-    sessions_.Put(
+    sessions_->Put(
         partner.session,
         {.phase = Phase::kDigest, .deadline = environment_.executor.Now() + config_.digest_wait, .partner = i});
     SendHello(partner.remote, partner.session.nonce);
@@ -207,8 +159,8 @@ void PullEngine::Impl::BeginRound(base::Random& random, bool quiet) {
   ArmExpiry();
 }
 
-void PullEngine::Impl::HandleDigest(const comm::ReceivedMessage& message, const wire::PullDigest& digest) {
-  Session* session = sessions_.Find({Role::kInitiator, message.connection().pki_id, digest.nonce});
+void PullEngine::HandleDigest(const comm::ReceivedMessage& message, const wire::PullDigest& digest) {
+  Session* session = sessions_->Find({Role::kInitiator, message.connection().pki_id, digest.nonce});
   if (session == nullptr) return Refuse(message, "unknown_nonce");
   if (session->fetch != 0) return;  // asked for by the hello that a fetch has to send
   if (session->phase != Phase::kDigest) return Refuse(message, "repeated");
@@ -227,8 +179,8 @@ void PullEngine::Impl::HandleDigest(const comm::ReceivedMessage& message, const 
   if (--round_->unanswered == 0) EndDigestWait();
 }
 
-void PullEngine::Impl::EndDigestWait() {
-  const Round round = std::move(*std::exchange(round_, std::nullopt));
+void PullEngine::EndDigestWait() {
+  const Round round = std::move(*std::exchange(round_, nullptr));
   std::vector<std::vector<base::Bytes>> requests(round.partners.size());
   for (const auto& [id, owners] : round.owners) {
     if (!items_.Wants(id)) continue;  // it has come in the meantime
@@ -237,31 +189,31 @@ void PullEngine::Impl::EndDigestWait() {
   for (std::size_t i = 0; i < requests.size(); ++i) {
     const Round::Partner& partner = round.partners[i];
     if (requests[i].empty()) {
-      sessions_.Erase(partner.session);
+      sessions_->Erase(partner.session);
       continue;
     }
-    sessions_.Put(partner.session, {.phase = Phase::kUpdate,
-                                    .deadline = environment_.executor.Now() + config_.response_wait,
-                                    .asked = requests[i].size()});
+    sessions_->Put(partner.session, {.phase = Phase::kUpdate,
+                                     .deadline = environment_.executor.Now() + config_.response_wait,
+                                     .asked = requests[i].size()});
     SendRequest(partner.remote, partner.session.nonce, std::move(requests[i]));
   }
   ArmExpiry();
 }
 
-void PullEngine::Impl::HandleUpdate(const comm::ReceivedMessagePtr& message, const wire::PullUpdate& update,
-                                    const Ticket& ticket) {
+void PullEngine::HandleUpdate(const comm::ReceivedMessagePtr& message, const wire::PullUpdate& update,
+                              const Ticket& ticket) {
   const SessionKey key{Role::kInitiator, message->connection().pki_id, update.nonce};
-  const Session* session = sessions_.Find(key);
+  const Session* session = sessions_->Find(key);
   if (session == nullptr || session->phase != Phase::kUpdate) return Refuse(*message, "unknown_nonce");
   if (update.data.size() > session->asked) return Refuse(*message, "more_than_asked");
   const std::uint64_t fetch = session->fetch;
-  sessions_.Erase(key);
+  sessions_->Erase(key);
   ArmExpiry();
   if (fetch != 0) FinishFetch(fetch, true);
   items_.Receive(message, update.data, ticket);
 }
 
-base::Handle PullEngine::Impl::Fetch(const comm::RemotePeer& peer, std::vector<base::Bytes> ids, FetchDone done) {
+base::Handle PullEngine::Fetch(const comm::RemotePeer& peer, std::vector<base::Bytes> ids, FetchDone done) {
   const std::uint64_t fetch = ++last_fetch_;
   fetches_.emplace(fetch, std::move(done));
   base::Handle handle(lifetime_.Guard([this, fetch] { fetches_.erase(fetch); }));
@@ -270,49 +222,49 @@ base::Handle PullEngine::Impl::Fetch(const comm::RemotePeer& peer, std::vector<b
     return handle;
   }
   const SessionKey key{Role::kInitiator, *peer.pki_id, environment_.random.Next()};
-  sessions_.Put(key, {.phase = Phase::kUpdate,
-                      .deadline = environment_.executor.Now() + 2 * config_.response_wait,
-                      .asked = ids.size(),
-                      .fetch = fetch});
+  sessions_->Put(key, {.phase = Phase::kUpdate,
+                       .deadline = environment_.executor.Now() + 2 * config_.response_wait,
+                       .asked = ids.size(),
+                       .fetch = fetch});
   ArmExpiry();
   SendHello(peer, key.nonce);
   SendRequest(peer, key.nonce, std::move(ids));
   return handle;
 }
 
-void PullEngine::Impl::FinishFetch(std::uint64_t fetch, bool answered) {
+void PullEngine::FinishFetch(std::uint64_t fetch, bool answered) {
   environment_.executor.Post(lifetime_.Guard([this, fetch, answered] {
     auto finished = fetches_.extract(fetch);
     if (!finished.empty()) finished.mapped()(answered);
   }));
 }
 
-void PullEngine::Impl::SendHello(const comm::RemotePeer& peer, std::uint64_t nonce) {
+void PullEngine::SendHello(const comm::RemotePeer& peer, std::uint64_t nonce) {
   comm_.Send(Encode(wire::PullHello{.nonce = nonce, .type = type_}), {peer});
 }
 
-void PullEngine::Impl::SendRequest(const comm::RemotePeer& peer, std::uint64_t nonce, std::vector<base::Bytes> ids) {
+void PullEngine::SendRequest(const comm::RemotePeer& peer, std::uint64_t nonce, std::vector<base::Bytes> ids) {
   comm_.Send(Encode(wire::PullRequest{.nonce = nonce, .digests = std::move(ids), .type = type_}), {peer});
 }
 
 // ---- Responder
 
-void PullEngine::Impl::HandleHello(const comm::ReceivedMessage& message, const wire::PullHello& hello) {
+void PullEngine::HandleHello(const comm::ReceivedMessage& message, const wire::PullHello& hello) {
   const SessionKey key{Role::kResponder, message.connection().pki_id, hello.nonce};
-  if (sessions_.Find(key) != nullptr) return Refuse(message, "repeated");
-  if (sessions_.CountResponding(key.peer, config_.max_sessions_per_peer) >= config_.max_sessions_per_peer) {
+  if (sessions_->Find(key) != nullptr) return Refuse(message, "repeated");
+  if (sessions_->CountResponding(key.peer, config_.max_sessions_per_peer) >= config_.max_sessions_per_peer) {
     return Refuse(message, "too_many_of_peer");
   }
-  if (sessions_.size() >= config_.max_sessions) return Refuse(message, "too_many");
-  sessions_.Put(key, {.phase = Phase::kRequest, .deadline = environment_.executor.Now() + config_.request_wait});
+  if (sessions_->size() >= config_.max_sessions) return Refuse(message, "too_many");
+  sessions_->Put(key, {.phase = Phase::kRequest, .deadline = environment_.executor.Now() + config_.request_wait});
   ArmExpiry();
   std::vector<base::Bytes> ids = items_.Digest(message.connection());
   if (ids.empty()) return;
   message.Respond(Encode(wire::PullDigest{.nonce = hello.nonce, .digests = std::move(ids), .type = type_}));
 }
 
-void PullEngine::Impl::HandleRequest(const comm::ReceivedMessage& message, const wire::PullRequest& request) {
-  Session* session = sessions_.Find({Role::kResponder, message.connection().pki_id, request.nonce});
+void PullEngine::HandleRequest(const comm::ReceivedMessage& message, const wire::PullRequest& request) {
+  Session* session = sessions_->Find({Role::kResponder, message.connection().pki_id, request.nonce});
   if (session == nullptr) return Refuse(message, "unknown_nonce");
   if (session->phase != Phase::kRequest) return Refuse(message, "repeated");
   session->phase = Phase::kServed;
@@ -329,21 +281,21 @@ void PullEngine::Impl::HandleRequest(const comm::ReceivedMessage& message, const
 
 // ---- Both
 
-std::size_t PullEngine::Impl::Limit(const comm::ReceivedMessage& message, const std::vector<base::Bytes>& ids) {
+std::size_t PullEngine::Limit(const comm::ReceivedMessage& message, const std::vector<base::Bytes>& ids) {
   if (ids.size() <= config_.max_digest_items) return ids.size();
   Refuse(message, "too_many_ids");  // the rest of them
   return config_.max_digest_items;
 }
 
-void PullEngine::Impl::Refuse(const comm::ReceivedMessage& message, const char* reason) {
+void PullEngine::Refuse(const comm::ReceivedMessage& message, const char* reason) {
   environment_.metrics
       .GetCounter("gossip_pull_refused", "Pull messages, or parts of them, that were ignored",
                   {{"type", wire::TypeName(message.message().content)}, {"reason", reason}})
       .Add();
 }
 
-void PullEngine::Impl::ArmExpiry() {
-  const auto next = sessions_.NextDeadline();
+void PullEngine::ArmExpiry() {
+  const auto next = sessions_->NextDeadline();
   if (next == expiry_at_) return;
   expiry_at_ = next;
   expiry_timer_.Reset();
@@ -351,42 +303,19 @@ void PullEngine::Impl::ArmExpiry() {
   expiry_timer_ = environment_.executor.After(*next - environment_.executor.Now(), [this] { Expire(); });
 }
 
-void PullEngine::Impl::Expire() {
+void PullEngine::Expire() {
   expiry_at_.reset();
-  while (sessions_.NextDeadline().has_value() && *sessions_.NextDeadline() <= environment_.executor.Now()) {
-    const SessionKey key = sessions_.Next();
-    const Session session = *sessions_.Find(key);
+  while (sessions_->NextDeadline().has_value() && *sessions_->NextDeadline() <= environment_.executor.Now()) {
+    const SessionKey key = sessions_->Next();
+    const Session session = *sessions_->Find(key);
     if (session.phase == Phase::kDigest || session.phase == Phase::kCollected) {
       EndDigestWait();
       continue;
     }
     if (session.fetch != 0) FinishFetch(session.fetch, false);
-    sessions_.Erase(key);
+    sessions_->Erase(key);
   }
   ArmExpiry();
 }
-
-// ---- PullEngine
-
-PullEngine::PullEngine(base::Environment environment, comm::Comm& comm, Rounds& rounds, PullItems& items,
-                       wire::PullType type, std::string channel, PullConfig config)
-    : impl_(std::make_unique<Impl>(std::move(environment), comm, rounds, items, type, std::move(channel), config)) {}
-
-PullEngine::~PullEngine() = default;
-
-void PullEngine::Start() { impl_->Start(); }
-
-void PullEngine::Stop() { impl_->Stop(); }
-
-void PullEngine::Handle(const comm::ReceivedMessagePtr& message, const Ticket& ticket) {
-  impl_->Handle(message, ticket);
-}
-
-base::Handle PullEngine::Fetch(const comm::RemotePeer& peer, std::vector<base::Bytes> ids,
-                               std::move_only_function<void(bool)> done) {
-  return impl_->Fetch(peer, std::move(ids), std::move(done));
-}
-
-std::size_t PullEngine::sessions() const { return impl_->sessions(); }
 
 }  // namespace grapevine::gossip

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +16,7 @@
 #include "gossip/peer_view.h"
 #include "gossip/rounds.h"
 #include "wire/message.h"
+#include "wire/tag.h"
 
 namespace grapevine::gossip {
 
@@ -81,8 +84,47 @@ class PullEngine {
   std::size_t sessions() const;  // counts both roles, for invariants
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  class SessionTable;
+  struct Round;
+  using FetchDone = std::move_only_function<void(bool)>;
+
+  // Initiator.
+  void BeginRound(base::Random& random, bool quiet);
+  void EndDigestWait();
+  void HandleDigest(const comm::ReceivedMessage& message, const wire::PullDigest& digest);
+  void HandleUpdate(const comm::ReceivedMessagePtr& message, const wire::PullUpdate& update, const Ticket& ticket);
+  void FinishFetch(std::uint64_t fetch, bool answered);
+  void SendHello(const comm::RemotePeer& peer, std::uint64_t nonce);
+  void SendRequest(const comm::RemotePeer& peer, std::uint64_t nonce, std::vector<base::Bytes> ids);
+  // Responder.
+  void HandleHello(const comm::ReceivedMessage& message, const wire::PullHello& hello);
+  void HandleRequest(const comm::ReceivedMessage& message, const wire::PullRequest& request);
+
+  wire::Envelope Encode(wire::Content content) const {
+    return wire::UnsignedEnvelope(wire::NewMessage(std::move(content), channel_));
+  }
+  // How many of `ids` are looked at.
+  std::size_t Limit(const comm::ReceivedMessage& message, const std::vector<base::Bytes>& ids);
+  void Refuse(const comm::ReceivedMessage& message, const char* reason);
+  void ArmExpiry();
+  void Expire();
+
+  base::Environment environment_;
+  comm::Comm& comm_;
+  Rounds& rounds_;
+  PullItems& items_;
+  wire::PullType type_;
+  std::string channel_;
+  PullConfig config_;
+  bool stopped_ = false;
+  std::unique_ptr<SessionTable> sessions_;
+  std::unique_ptr<Round> round_;
+  std::map<std::uint64_t, FetchDone> fetches_;
+  std::uint64_t last_fetch_ = 0;
+  std::optional<base::Handle> joined_;  // the rounds
+  base::Handle expiry_timer_;
+  std::optional<base::SteadyTime> expiry_at_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::gossip

@@ -1,6 +1,5 @@
 #include "gossip/router.h"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>

@@ -2,13 +2,10 @@
 
 #include <array>
 #include <list>
-#include <map>
 #include <optional>
 #include <utility>
 
-#include "delivery/deliver_streams.h"
 #include "services/access.h"
-#include "services/events/block_responses.h"
 #include "services/events/private_responses.h"
 
 namespace grapevine::services {
@@ -91,57 +88,37 @@ delivery::DeliverMethod ToDeliverMethod(const EventMethod& method) {
 
 }  // namespace
 
-class BlockEvents::Impl {
- public:
-  Impl(const base::Environment& environment, base::Server& server, const delivery::DeliverServiceConfig& config)
-      : environment_(environment), responses_(environment, kMaxKeptBytes), streams_(environment, server, config) {
-    for (const EventMethod& method : kMethods) streams_.Serve(ToDeliverMethod(method));
-  }
-
-  void AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks) {
-    Served& served = channels_.emplace(name, Served{.channel = channel}).first->second;
-    for (const EventMethod& method : kMethods) {
-      streams_.AddChannel(method.path, name, served.sources.emplace_back(environment_, responses_, channel, method));
-    }
-    if (private_blocks == nullptr) return;
-    if (!std::exchange(serves_private_data_, true)) streams_.Serve(ToDeliverMethod(kPrivateMethod));
-    streams_.AddChannel(kPrivateMethod.path, name,
-                        served.private_source.emplace(environment_, responses_, channel, *private_blocks));
-  }
-
-  void RemoveChannel(const std::string& name) {
-    const auto found = channels_.find(name);
-    if (found == channels_.end()) return;
-    streams_.RemoveChannel(name);
-    responses_.Forget(found->second.channel);
-    channels_.erase(found);
-  }
-
-  void Stop() { streams_.Stop(); }
-
- private:
-  struct Served {
-    JudgedChannel& channel;
-    std::list<EventSource> sources{};
-    std::optional<PrivateEventSource> private_source{};
-  };
-
-  base::Environment environment_;
-  BlockResponses responses_;
-  std::map<std::string, Served> channels_;
-  bool serves_private_data_ = false;
-  delivery::DeliverStreams streams_;
+struct BlockEvents::Served {
+  JudgedChannel& channel;
+  std::list<EventSource> sources{};
+  std::optional<PrivateEventSource> private_source{};
 };
 
 BlockEvents::BlockEvents(const base::Environment& environment, base::Server& server,
                          delivery::DeliverServiceConfig config)
-    : impl_(std::make_unique<Impl>(environment, server, config)) {}
+    : environment_(environment), responses_(environment, kMaxKeptBytes), streams_(environment, server, config) {
+  for (const EventMethod& method : kMethods) streams_.Serve(ToDeliverMethod(method));
+}
+
 BlockEvents::~BlockEvents() = default;
 
 void BlockEvents::AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks) {
-  impl_->AddChannel(name, channel, private_blocks);
+  Served& served = *channels_.emplace(name, std::make_unique<Served>(channel)).first->second;
+  for (const EventMethod& method : kMethods) {
+    streams_.AddChannel(method.path, name, served.sources.emplace_back(environment_, responses_, channel, method));
+  }
+  if (private_blocks == nullptr) return;
+  if (!std::exchange(serves_private_data_, true)) streams_.Serve(ToDeliverMethod(kPrivateMethod));
+  streams_.AddChannel(kPrivateMethod.path, name,
+                      served.private_source.emplace(environment_, responses_, channel, *private_blocks));
 }
-void BlockEvents::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
-void BlockEvents::Stop() { impl_->Stop(); }
+
+void BlockEvents::RemoveChannel(const std::string& name) {
+  const auto found = channels_.find(name);
+  if (found == channels_.end()) return;
+  streams_.RemoveChannel(name);
+  responses_.Forget(found->second->channel);
+  channels_.erase(found);
+}
 
 }  // namespace grapevine::services

@@ -2,12 +2,15 @@
 // /protos.Deliver/DeliverWithPrivateData.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
 #include "base/environment.h"
 #include "base/transport.h"
 #include "delivery/deliver_method.h"
+#include "delivery/deliver_streams.h"
+#include "services/events/block_responses.h"
 #include "services/events/private_blocks.h"
 #include "services/judged_channel.h"
 
@@ -32,11 +35,16 @@ class BlockEvents {
   void RemoveChannel(const std::string& name);
   // Tells all clients SERVICE_UNAVAILABLE for as long as this object and the server live. Call it before the server
   // shuts down.
-  void Stop();
+  void Stop() { streams_.Stop(); }
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  struct Served;
+
+  base::Environment environment_;
+  BlockResponses responses_;
+  std::map<std::string, std::unique_ptr<Served>> channels_;
+  bool serves_private_data_ = false;
+  delivery::DeliverStreams streams_;
 };
 
 }  // namespace grapevine::services

@@ -1,11 +1,6 @@
 #include "services/relay/orderer_blocks.h"
 
-#include <map>
 #include <utility>
-
-#include "delivery/deliver_streams.h"
-#include "services/access.h"
-#include "services/events/block_responses.h"
 
 namespace grapevine::services {
 
@@ -16,10 +11,12 @@ constexpr char kDeliver[] = "/orderer.AtomicBroadcast/Deliver";
 // The size of the responses that are kept for peers that come a little later than the first.
 constexpr std::size_t kMaxSharedBytes = 64UL << 20;
 
-class OrderedSource final : public delivery::DeliverSource {
+}  // namespace
+
+class OrdererBlocks::Source final : public delivery::DeliverSource {
  public:
-  OrderedSource(const base::Environment& environment, BlockResponses& responses, const CheckReader& check,
-                OrderedChannel& channel)
+  Source(const base::Environment& environment, BlockResponses& responses, const CheckReader& check,
+         OrderedChannel& channel)
       : environment_(environment), responses_(responses), check_(check), channel_(channel) {}
 
   const OrderedChannel& channel() const { return channel_; }
@@ -53,49 +50,28 @@ class OrderedSource final : public delivery::DeliverSource {
   OrderedChannel& channel_;
 };
 
-}  // namespace
-
-class OrdererBlocks::Impl {
- public:
-  Impl(const base::Environment& environment, base::Server& server, const delivery::DeliverServiceConfig& config,
-       CheckReader check)
-      : environment_(environment),
-        check_(std::move(check)),
-        responses_(environment, kMaxSharedBytes),
-        streams_(environment, server, config) {
-    streams_.Serve({.path = kDeliver, .data_type = "ordered_block"});
-  }
-
-  void AddChannel(const std::string& name, OrderedChannel& channel) {
-    OrderedSource& source = sources_.try_emplace(name, environment_, responses_, check_, channel).first->second;
-    streams_.AddChannel(kDeliver, name, source);
-  }
-
-  void RemoveChannel(const std::string& name) {
-    const auto found = sources_.find(name);
-    if (found == sources_.end()) return;
-    streams_.RemoveChannel(name);
-    responses_.Forget(found->second.channel());
-    sources_.erase(found);
-  }
-
-  void Stop() { streams_.Stop(); }
-
- private:
-  base::Environment environment_;
-  const CheckReader check_;
-  BlockResponses responses_;
-  std::map<std::string, OrderedSource> sources_;
-  delivery::DeliverStreams streams_;
-};
-
 OrdererBlocks::OrdererBlocks(const base::Environment& environment, base::Server& server,
                              delivery::DeliverServiceConfig config, CheckReader check)
-    : impl_(std::make_unique<Impl>(environment, server, config, std::move(check))) {}
+    : environment_(environment),
+      check_(std::move(check)),
+      responses_(environment, kMaxSharedBytes),
+      streams_(environment, server, config) {
+  streams_.Serve({.path = kDeliver, .data_type = "ordered_block"});
+}
+
 OrdererBlocks::~OrdererBlocks() = default;
 
-void OrdererBlocks::AddChannel(const std::string& name, OrderedChannel& channel) { impl_->AddChannel(name, channel); }
-void OrdererBlocks::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
-void OrdererBlocks::Stop() { impl_->Stop(); }
+void OrdererBlocks::AddChannel(const std::string& name, OrderedChannel& channel) {
+  const auto added = sources_.try_emplace(name, std::make_unique<Source>(environment_, responses_, check_, channel));
+  streams_.AddChannel(kDeliver, name, *added.first->second);
+}
+
+void OrdererBlocks::RemoveChannel(const std::string& name) {
+  const auto found = sources_.find(name);
+  if (found == sources_.end()) return;
+  streams_.RemoveChannel(name);
+  responses_.Forget(found->second->channel());
+  sources_.erase(found);
+}
 
 }  // namespace grapevine::services

@@ -2,13 +2,16 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
 #include "base/environment.h"
 #include "base/transport.h"
 #include "delivery/deliver_method.h"
+#include "delivery/deliver_streams.h"
 #include "services/access.h"
+#include "services/events/block_responses.h"
 #include "services/relay/ordered_channel.h"
 
 namespace grapevine::services {
@@ -35,11 +38,16 @@ class OrdererBlocks {
   void RemoveChannel(const std::string& name);
   // Tells all clients SERVICE_UNAVAILABLE for as long as this object and the server live. Call it before the server
   // shuts down.
-  void Stop();
+  void Stop() { streams_.Stop(); }
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  class Source;
+
+  base::Environment environment_;
+  const CheckReader check_;
+  BlockResponses responses_;
+  std::map<std::string, std::unique_ptr<Source>> sources_;
+  delivery::DeliverStreams streams_;
 };
 
 }  // namespace grapevine::services
