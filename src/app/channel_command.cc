@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
-#include <utility>
 #include <vector>
 
 #include "app/admin_protocol.h"
@@ -51,43 +50,29 @@ Result<json> OrderJoin(ChannelOptions options) {
 }
 
 Result<void> Join(const ChannelOptions& options, std::ostream& out) {
-  const auto joined = OrderJoin(options);
-  if (!joined) return std::unexpected(joined.error());
-  if (options.target.json) {
-    fmt::print(out, "{}\n", joined->dump(2));
-  } else {
-    fmt::print(out, "joined channel {}: height {}\n", joined->value("channel", ""), joined->value("height", 0));
-    if (joined->contains("notice")) fmt::print(out, "note: {}\n", Printable(joined->value("notice", "")));
-  }
-  return {};
+  return PrintAnswer(options.target, OrderJoin(options), out, [&](const json& joined) {
+    fmt::print(out, "joined channel {}: height {}\n", joined.value("channel", ""), joined.value("height", 0));
+    if (joined.contains("notice")) fmt::print(out, "note: {}\n", Printable(joined.value("notice", "")));
+  });
 }
 
 Result<void> List(const ChannelOptions& options, std::ostream& out) {
-  const auto channels = CallNode(options.target, kAdminChannels, "{}");
-  if (!channels) return std::unexpected(channels.error());
-  if (options.target.json) {
-    fmt::print(out, "{}\n", channels->dump(2));
-    return {};
-  }
-  fmt::print(out, "Channels peers has joined:\n");
-  for (const json& name : (*channels)["channels"]) fmt::print(out, "{}\n", name.get<std::string>());
-  for (const std::string& name : channels->value("paused", std::vector<std::string>())) {
-    fmt::print(out, "{} is paused: {}\n", name, DescribeResuming(name));
-  }
-  return {};
+  return PrintAnswer(options.target, CallNode(options.target, kAdminChannels, "{}"), out, [&](const json& channels) {
+    fmt::print(out, "Channels peers has joined:\n");
+    for (const json& name : channels["channels"]) fmt::print(out, "{}\n", name.get<std::string>());
+    for (const std::string& name : channels.value("paused", std::vector<std::string>())) {
+      fmt::print(out, "{} is paused: {}\n", name, DescribeResuming(name));
+    }
+  });
 }
 
 Result<void> GetInfo(const ChannelOptions& options, std::ostream& out) {
-  auto info = CallNode(options.target, kAdminGetInfo, ForChannel(options));
-  if (!info) return std::unexpected(info.error());
-  if (options.target.json) {
-    fmt::print(out, "{}\n", info->dump(2));
-    return {};
-  }
-  // The line of Fabric's command, for scripts that read it.
-  fmt::print(out, "Blockchain info: {{\"height\":{},\"currentBlockHash\":\"{}\",\"previousBlockHash\":\"{}\"}}\n",
-             info->value("height", 0), info->value("currentBlockHash", ""), info->value("previousBlockHash", ""));
-  return {};
+  return PrintAnswer(
+      options.target, CallNode(options.target, kAdminGetInfo, ForChannel(options)), out, [&](const json& info) {
+        // The line of Fabric's command, for scripts that read it.
+        fmt::print(out, "Blockchain info: {{\"height\":{},\"currentBlockHash\":\"{}\",\"previousBlockHash\":\"{}\"}}\n",
+                   info.value("height", 0), info.value("currentBlockHash", ""), info.value("previousBlockHash", ""));
+      });
 }
 
 Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
@@ -111,14 +96,9 @@ Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
 }
 
 Result<void> Leave(const ChannelOptions& options, std::ostream& out) {
-  const auto left = CallNode(options.target, kAdminLeave, ForChannel(options));
-  if (!left) return std::unexpected(left.error());
-  if (options.target.json) {
-    fmt::print(out, "{}\n", left->dump(2));
-  } else {
+  return PrintAnswer(options.target, CallNode(options.target, kAdminLeave, ForChannel(options)), out, [&](const json&) {
     fmt::print(out, "left channel {}; its ledger stays on the disk\n", options.channel);
-  }
-  return {};
+  });
 }
 
 }  // namespace

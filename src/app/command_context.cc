@@ -73,4 +73,12 @@ Result<nlohmann::json> CallNode(const NodeTarget& target, const char* method, st
   return CallNode(**client, method, std::move(request), timeout);
 }
 
+Result<void> PrintAnswer(const NodeTarget& target, const Result<nlohmann::json>& answer, std::ostream& out,
+                         const std::function<void(const nlohmann::json&)>& print,
+                         std::string (*to_json)(const nlohmann::json&)) {
+  if (!answer) return std::unexpected(answer.error());
+  target.json ? fmt::print(out, "{}\n", to_json(*answer)) : print(*answer);
+  return {};
+}
+
 }  // namespace grapevine::app

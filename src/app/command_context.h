@@ -9,6 +9,7 @@
 #include <string>
 
 #include "app/admin_client.h"
+#include "app/printable.h"
 #include "base/result.h"
 
 namespace CLI {  // NOLINT: CLI11's name
@@ -56,5 +57,10 @@ base::Result<nlohmann::json> CallNode(AdminClient& client, const char* method, s
                                       base::Duration timeout = AdminClient::kTimeout);
 base::Result<nlohmann::json> CallNode(const NodeTarget& target, const char* method, std::string request,
                                       base::Duration timeout = AdminClient::kTimeout);
+
+// Prints an answer by `print`, or by `to_json` if the user has asked for JSON. An error is passed on.
+base::Result<void> PrintAnswer(const NodeTarget& target, const base::Result<nlohmann::json>& answer, std::ostream& out,
+                               const std::function<void(const nlohmann::json&)>& print,
+                               std::string (*to_json)(const nlohmann::json&) = IndentedJson);
 
 }  // namespace grapevine::app

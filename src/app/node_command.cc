@@ -164,14 +164,8 @@ void PrintStatus(const json& status, std::ostream& out) {
 }
 
 Result<void> Status(const NodeTarget& target, std::ostream& out) {
-  const auto status = CallNode(target, kAdminStatus, "{}");
-  if (!status) return std::unexpected(status.error());
-  if (target.json) {
-    fmt::print(out, "{}\n", status->dump(2));
-  } else {
-    PrintStatus(*status, out);
-  }
-  return {};
+  return PrintAnswer(target, CallNode(target, kAdminStatus, "{}"), out,
+                     [&](const json& status) { PrintStatus(status, out); });
 }
 
 void AddStart(CLI::App& node, CommandContext& context) {

@@ -68,6 +68,8 @@ std::string PrintableJson(const nlohmann::json& value) {
   return value.dump(2, ' ', true, nlohmann::json::error_handler_t::replace);
 }
 
+std::string IndentedJson(const nlohmann::json& value) { return value.dump(2); }
+
 std::string CompactJson(const nlohmann::json& value) {
   return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }

@@ -24,5 +24,7 @@ std::string TypedKey(base::ByteView key);
 std::string PrintableJson(const nlohmann::json& value);
 // Formats JSON on one line, for programs.
 std::string CompactJson(const nlohmann::json& value);
+// Returns a JSON text with a member in each line. Precondition: its texts are UTF-8, as in answers of a node.
+std::string IndentedJson(const nlohmann::json& value);
 
 }  // namespace grapevine::app

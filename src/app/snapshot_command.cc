@@ -25,18 +25,14 @@ struct SnapshotOptions {
 Result<void> OrderSnapshot(const SnapshotOptions& options, std::ostream& out) {
   // The node may work in another folder.
   const std::string folder = options.folder.empty() ? "" : std::filesystem::absolute(options.folder).lexically_normal();
-  const auto made =
+  const auto answer =
       CallNode(options.target, kAdminSnapshot, CompactJson({{"channel", options.channel}, {"folder", folder}}),
                AdminClient::kLongTimeout);
-  if (!made) return std::unexpected(made.error());
-  if (options.target.json) {
-    fmt::print(out, "{}\n", made->dump(2));
-    return {};
-  }
-  fmt::print(out, "channel {} after block {}: {}\nsnapshot hash  {}\ncommit hash    {}\n", options.channel,
-             made->value("lastBlock", std::uint64_t{0}), made->value("folder", ""), made->value("snapshotHash", ""),
-             made->value("commitHash", ""));
-  return {};
+  return PrintAnswer(options.target, answer, out, [&](const json& made) {
+    fmt::print(out, "channel {} after block {}: {}\nsnapshot hash  {}\ncommit hash    {}\n", options.channel,
+               made.value("lastBlock", std::uint64_t{0}), made.value("folder", ""), made.value("snapshotHash", ""),
+               made.value("commitHash", ""));
+  });
 }
 
 }  // namespace

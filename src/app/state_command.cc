@@ -82,14 +82,9 @@ Result<void> Get(const StateOptions& options, std::ostream& out) {
   if (!key) return std::unexpected(key.error());
   const json request = {
       {"channel", options.channel}, {"chaincode", options.chaincode}, {"key", *key}, {"history", options.history}};
-  const auto state = CallNode(options.target, kAdminState, CompactJson(request));
-  if (!state) return std::unexpected(state.error());
-  if (options.target.json) {
-    fmt::print(out, "{}\n", PrintableJson(*state));
-  } else {
-    PrintKey(*state, out);
-  }
-  return {};
+  const auto print = [&](const json& state) { PrintKey(state, out); };
+  return PrintAnswer(options.target, CallNode(options.target, kAdminState, CompactJson(request)), out, print,
+                     PrintableJson);
 }
 
 }  // namespace

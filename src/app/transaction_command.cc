@@ -77,14 +77,8 @@ Result<json> Find(AdminClient& client, const TransactionOptions& options) {
 Result<void> Show(const TransactionOptions& options, std::ostream& out) {
   const auto client = ConnectTo(options.target);
   if (!client) return std::unexpected(client.error());
-  const auto found = Find(**client, options);
-  if (!found) return std::unexpected(found.error());
-  if (options.target.json) {
-    fmt::print(out, "{}\n", PrintableJson(*found));
-  } else {
-    PrintTransaction(*found, out);
-  }
-  return {};
+  const auto print = [&](const json& found) { PrintTransaction(found, out); };
+  return PrintAnswer(options.target, Find(**client, options), out, print, PrintableJson);
 }
 
 }  // namespace

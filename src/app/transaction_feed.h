@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <string>
 
 #include "app/transaction_lines.h"
 #include "base/executor.h"

@@ -1,7 +1,5 @@
 #include "app/transaction_report.h"
 
-#include <fmt/format.h>
-
 #include <cstdint>
 #include <nlohmann/json.hpp>
 

@@ -1,7 +1,6 @@
 // What became of a transaction, as a running node's follower knows it: for the admin socket.
 #pragma once
 
-#include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>

@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <utility>
-
+#include "base/ascii.h"
 #include "base/duration.h"
 #include "chaincode/json_members.h"
 
@@ -21,12 +20,6 @@ constexpr ByteView kOpen = "{{";
 constexpr ByteView kClose = "}}";
 // A number without unit counts nanoseconds. Below this it was meant as seconds or milliseconds.
 constexpr base::Duration kShortestBareTime = std::chrono::milliseconds(1);
-
-ByteView Trim(ByteView text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
 
 Result<ordered_json> ParseObject(ByteView text, ByteView what) {
   ordered_json parsed = ordered_json::parse(DecodeJson(text), nullptr, false);
@@ -72,7 +65,7 @@ Result<std::string> Fill(ByteView text, const Result<ordered_json>& values) {
     const std::size_t close = text.find(kClose);
     if (close == ByteView::npos) return Fail(ErrorCode::kInvalid, "connection.json has a template that does not end");
     if (!values) return std::unexpected(values.error());
-    const auto value = Look(*values, Trim(text.substr(0, close)));
+    const auto value = Look(*values, base::Trim(text.substr(0, close), " "));
     if (!value) return value;
     filled += *value;
     text.remove_prefix(close + kClose.size());

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -11,8 +10,6 @@
 
 namespace grapevine::chaincode {
 
-using base::ErrorCode;
-using base::Fail;
 using base::Result;
 
 namespace {
@@ -115,15 +112,10 @@ Result<void> ReadMessage(const ReadKey& get, const std::string& name, const char
 
 Result<Parameters> ReadParameters(const ReadKey& get, const std::string& name) {
   Parameters parameters;
-  if (auto done = ReadMessage(get, name, kEndorsementInfo, parameters.endorsement); !done) {
-    return std::unexpected(done.error());
-  }
-  if (auto done = ReadMessage(get, name, kValidationInfo, parameters.validation); !done) {
-    return std::unexpected(done.error());
-  }
-  if (auto done = ReadMessage(get, name, kCollections, parameters.collections); !done) {
-    return std::unexpected(done.error());
-  }
+  auto done = ReadMessage(get, name, kEndorsementInfo, parameters.endorsement);
+  if (done) done = ReadMessage(get, name, kValidationInfo, parameters.validation);
+  if (done) done = ReadMessage(get, name, kCollections, parameters.collections);
+  if (!done) return std::unexpected(done.error());
   return parameters;
 }
 

@@ -1,7 +1,6 @@
 #include "channel/block_exchange.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 

@@ -1,7 +1,5 @@
 #include "channel/gossip_service.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "comm/ack_summary.h"

@@ -1,8 +1,6 @@
 // Remote input that a channel ignores, counted by reason. Internal to the room.
 #pragma once
 
-#include <string>
-
 #include "base/metrics.h"
 
 namespace grapevine::channel {

@@ -95,12 +95,7 @@ class Checker {
   }
 
   void CheckZeros() {
-    for (const NeverZero& row : kNeverZero) {
-      const std::string value = ValueOf(row.key);
-      if (value != "0" && value != "0s") continue;
-      Error(row.key, fmt::format("must be positive, otherwise {}", row.consequence),
-            fmt::format("the default is {}", FormatDefault(*FindConfigKey(row.key))));
-    }
+    for (const NeverZero& row : kNeverZero) NotZero(row.key, row.consequence);
   }
 
   void CheckEndpoints() {
@@ -246,8 +241,8 @@ class Checker {
     const StateTransferConfig& state = configuration_.state;
     if (state.enabled) {
       // Zero can be configured, and is of no consequence unless state transfer is on.
-      NotZero("peer.gossip.state.checkInterval", state.check_interval, "the peer does nothing else");
-      NotZero("peer.gossip.state.responseTimeout", state.response_timeout, "no response is ever in time");
+      NotZero("peer.gossip.state.checkInterval", "the peer does nothing else");
+      NotZero("peer.gossip.state.responseTimeout", "no response is ever in time");
       return;
     }
     const bool depends_on_others = election.use_leader_election || !election.org_leader;
@@ -314,8 +309,8 @@ class Checker {
     return checked.has_value();
   }
 
-  void NotZero(std::string_view key, Duration value, std::string_view consequence) {
-    if (value != Duration::zero()) return;
+  void NotZero(std::string_view key, std::string_view consequence) {
+    if (const std::string value = ValueOf(key); value != "0" && value != "0s") return;
     Error(key, fmt::format("must be positive, otherwise {}", consequence),
           fmt::format("the default is {}", FormatDefault(*FindConfigKey(key))));
   }

@@ -4,10 +4,8 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <functional>
 #include <iterator>
-#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>

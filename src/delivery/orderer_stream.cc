@@ -1,6 +1,5 @@
 #include "delivery/orderer_stream.h"
 
-#include <chrono>
 #include <utility>
 
 #include "base/utc_time.h"

@@ -1,7 +1,5 @@
 #include "endorsement/chaincode_call.h"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <utility>
 

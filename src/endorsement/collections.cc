@@ -2,7 +2,6 @@
 
 #include <array>
 #include <memory>
-#include <utility>
 
 #include "chaincode/definition.h"
 #include "common/policies.pb.h"

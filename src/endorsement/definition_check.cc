@@ -1,7 +1,6 @@
 #include "endorsement/definition_check.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include "common/policies.pb.h"

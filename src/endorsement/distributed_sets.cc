@@ -1,6 +1,5 @@
 #include "endorsement/distributed_sets.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "chaincode/definition.h"

@@ -1,6 +1,5 @@
 #include "endorsement/invocable.h"
 
-#include <optional>
 #include <utility>
 #include <vector>
 

@@ -1,7 +1,6 @@
 // One chaincode at work in a transaction, and through it those that it calls. Internal to the room.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>

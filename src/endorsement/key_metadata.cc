@@ -1,6 +1,5 @@
 #include "endorsement/key_metadata.h"
 
-#include <algorithm>
 #include <map>
 
 #include "wire/field_reader.h"

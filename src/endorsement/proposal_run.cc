@@ -13,7 +13,6 @@
 
 namespace grapevine::endorsement {
 
-using base::ErrorCode;
 using base::Result;
 using base::StatusCode;
 using chaincode::Message;

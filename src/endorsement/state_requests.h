@@ -1,7 +1,6 @@
 // What a running chaincode asks about the state, answered within a simulation. Internal to the room.
 #pragma once
 
-#include <cstddef>
 #include <memory>
 #include <span>
 #include <string>

@@ -1,7 +1,6 @@
 #include "membership/alive_admission.h"
 
 #include <limits>
-#include <memory>
 #include <utility>
 
 namespace grapevine::membership {

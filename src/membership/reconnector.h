@@ -1,7 +1,6 @@
 // Contact with the dead (docs/protocol/membership.md#dead-members). Internal to the room.
 #pragma once
 
-#include <cstdint>
 #include <deque>
 #include <map>
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/observers.h"
 #include "wire/pki_id_map.h"
 
 namespace grapevine::msp {
@@ -46,7 +47,6 @@ struct IdentityMapper::State : std::enable_shared_from_this<State> {
     std::map<wire::PkiId, base::Handle> running;
     std::move_only_function<void()> done;
   };
-  using Hook = std::function<void(const Entry&, const std::string& reason)>;
 
   State(base::Environment environment_in, MessageCrypto& crypto_in, base::Bytes own_in, IdentityMapperConfig config_in)
       : environment(std::move(environment_in)), crypto(crypto_in), config(config_in), own(std::move(own_in)) {}
@@ -85,8 +85,7 @@ struct IdentityMapper::State : std::enable_shared_from_this<State> {
   std::map<std::pair<wire::PkiId, base::Bytes>, Insertion> insertions;
   std::map<std::uint64_t, Sweep> sweeps;
   std::uint64_t next_sweep = 0;
-  std::map<std::uint64_t, Hook> hooks;
-  std::uint64_t next_hook = 0;
+  base::Observers<const Entry&, const std::string&> hooks;
   base::Handle own_insertion;
   base::Handle period;
   base::Handle expiry;  // one timer for all
@@ -246,16 +245,7 @@ void IdentityMapper::State::Remove(const wire::PkiId& pki_id, const std::string&
   known.Set(static_cast<std::int64_t>(records.size()));
   environment.log.Info("forgot identity {} of {}: {}", pki_id.Short(), record->second.organization, reason);
   environment.executor.Post([self = weak_from_this(), entry = EntryOf(*record), reason] {
-    const auto alive = self.lock();
-    if (alive == nullptr) return;
-    std::vector<std::uint64_t> ids;
-    for (const auto& [id, hook] : alive->hooks) ids.push_back(id);
-    for (const std::uint64_t id : ids) {
-      const auto it = alive->hooks.find(id);
-      if (it == alive->hooks.end()) continue;  // unsubscribed by an earlier hook
-      const Hook hook = it->second;
-      hook(entry, reason);
-    }
+    if (const auto alive = self.lock()) alive->hooks.Tell(entry, reason);
   });
 }
 
@@ -365,11 +355,7 @@ void IdentityMapper::Purge(const wire::PkiId& pki_id) {
 }
 
 base::Handle IdentityMapper::OnPurge(std::function<void(const Entry&, const std::string& reason)> hook) {
-  const std::uint64_t id = state_->next_hook++;
-  state_->hooks.emplace(id, std::move(hook));
-  return base::Handle([self = std::weak_ptr(state_), id] {
-    if (const auto alive = self.lock()) alive->hooks.erase(id);
-  });
+  return state_->hooks.Add(std::move(hook));
 }
 
 }  // namespace grapevine::msp

@@ -1,7 +1,6 @@
 #include "msp/msp_message_crypto.h"
 
 #include <map>
-#include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -21,17 +20,13 @@ using base::Result;
 
 constexpr const char* kReaders = "/Channel/Application/Readers";
 
-// One call of the service; the handle that the caller got empties `done`.
+// The callback of one call of the service; the handle that the caller got empties it.
 template <typename T>
-struct Operation {
-  Done<T> done;
-};
-template <typename T>
-using OperationPtr = std::shared_ptr<Operation<T>>;
+using OperationPtr = std::shared_ptr<Done<T>>;
 
 template <typename T>
 base::Handle CancelOf(const OperationPtr<T>& operation) {
-  return base::Handle([operation] { operation->done = nullptr; });
+  return base::Handle([operation] { *operation = nullptr; });
 }
 
 // Verdicts on identities, the longest unused are forgotten. The key names the identity and who was asked: one channel's
@@ -145,9 +140,9 @@ struct MspMessageCrypto::State {
   // The answer comes as an event of its own, wherever the result was found.
   template <typename T>
   void Finish(const OperationPtr<T>& operation, Result<T> result) {
-    if (!operation->done) return;
+    if (!*operation) return;
     environment.executor.Post([operation, result = std::move(result)]() mutable {
-      if (operation->done) std::exchange(operation->done, nullptr)(std::move(result));
+      if (*operation) std::exchange(*operation, nullptr)(std::move(result));
     });
   }
 
@@ -263,7 +258,7 @@ const base::Bytes& MspMessageCrypto::own_identity() const { return state_->local
 Result<wire::PkiId> MspMessageCrypto::PkiIdOf(base::ByteView identity) const { return ComputePkiId(identity); }
 
 base::Handle MspMessageCrypto::Validate(base::Bytes identity, Done<IdentityInfo> done) {
-  const auto operation = std::make_shared<Operation<IdentityInfo>>(std::move(done));
+  const auto operation = std::make_shared<Done<IdentityInfo>>(std::move(done));
   state_->Judge(identity, [state = state_.get(), operation](const VerdictPtr& verdict) {
     const auto& identity_result = verdict->identity;
     if (!identity_result) return state->Finish<IdentityInfo>(operation, std::unexpected(identity_result.error()));
@@ -273,7 +268,7 @@ base::Handle MspMessageCrypto::Validate(base::Bytes identity, Done<IdentityInfo>
 }
 
 base::Handle MspMessageCrypto::OrganizationOf(base::Bytes identity, Done<std::string> done) {
-  const auto operation = std::make_shared<Operation<std::string>>(std::move(done));
+  const auto operation = std::make_shared<Done<std::string>>(std::move(done));
   state_->Judge(identity, [state = state_.get(), operation](const VerdictPtr& verdict) {
     const bool busy = !verdict->identity && verdict->identity.error().code == ErrorCode::kExhausted;
     if (busy) return state->Finish<std::string>(operation, std::unexpected(verdict->identity.error()));
@@ -284,7 +279,7 @@ base::Handle MspMessageCrypto::OrganizationOf(base::Bytes identity, Done<std::st
 
 base::Handle MspMessageCrypto::Verify(base::Bytes identity, base::Bytes signature, base::Bytes message,
                                       Done<void> done) {
-  const auto operation = std::make_shared<Operation<void>>(std::move(done));
+  const auto operation = std::make_shared<Done<void>>(std::move(done));
   state_->Judge(identity, [state = state_.get(), operation, msps = state_->deserializers,
                            signature = std::move(signature), message = std::move(message)](const VerdictPtr& verdict) {
     if (!verdict->identity) return state->Finish<void>(operation, std::unexpected(verdict->identity.error()));
@@ -302,7 +297,7 @@ template <typename Judgement>
 base::Handle MspMessageCrypto::State::JudgeSigner(const std::string& channel, const base::Bytes& identity,
                                                   base::Bytes signature, base::Bytes message, Done<void> done,
                                                   Judgement judge) {
-  const auto operation = std::make_shared<Operation<void>>(std::move(done));
+  const auto operation = std::make_shared<Done<void>>(std::move(done));
   const auto joined = deserializers->channels.find(channel);
   if (identity.empty()) {
     Finish<void>(operation, Fail(ErrorCode::kInvalid, "the identity is empty"));
@@ -359,7 +354,7 @@ template <typename Judgement>
 base::Handle MspMessageCrypto::State::JudgeBlock(const std::string& channel, Done<void> done, Judgement judge) {
   const auto joined = deserializers->channels.find(channel);
   if (joined == deserializers->channels.end()) {
-    const auto operation = std::make_shared<Operation<void>>(std::move(done));
+    const auto operation = std::make_shared<Done<void>>(std::move(done));
     Finish<void>(operation, Fail(ErrorCode::kNotFound, "channel '{}' has not been joined", channel));
     return CancelOf(operation);
   }

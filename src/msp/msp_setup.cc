@@ -2,7 +2,6 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
-#include <functional>
 #include <string>
 #include <utility>
 

@@ -3,8 +3,6 @@
 #include <openssl/objects.h>
 #include <openssl/x509v3.h>
 
-#include <utility>
-
 #include "crypto/der.h"
 #include "msp/der.h"
 #include "msp/pem.h"

@@ -1,6 +1,5 @@
 #include "node/gossip_members.h"
 
-#include <utility>
 #include <variant>
 
 #include "wire/message.h"

@@ -1,7 +1,6 @@
 #include "node/held_private_blocks.h"
 
 #include <array>
-#include <memory>
 #include <utility>
 #include <vector>
 

@@ -1,7 +1,6 @@
 #include "ordering/config_update.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <map>
 #include <string>

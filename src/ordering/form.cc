@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "base/ascii.h"
+
 namespace grapevine::ordering {
 
 namespace {
@@ -17,21 +19,15 @@ std::string_view TakeUntil(std::string_view& text, std::string_view separator) {
   return taken;
 }
 
-std::string_view WithoutAround(std::string_view text, std::string_view characters) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(characters)));
-  return text.substr(0, text.find_last_not_of(characters) + 1);
-}
-
 bool IsWord(std::string_view text, std::string_view lower_case) {
-  return std::ranges::equal(WithoutAround(text, " \t"), lower_case,
-                            [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
+  return base::ToLower(base::Trim(text, " \t")) == lower_case;
 }
 
 // Finds `name=value` or `name="value"` among the parameters of a header.
 std::optional<std::string_view> ParameterOf(std::string_view parameters, std::string_view name) {
   while (!parameters.empty()) {
     std::string_view parameter = TakeUntil(parameters, ";");
-    if (IsWord(TakeUntil(parameter, "="), name)) return WithoutAround(WithoutAround(parameter, " \t"), "\"");
+    if (IsWord(TakeUntil(parameter, "="), name)) return base::Trim(base::Trim(parameter, " \t"), "\"");
   }
   return std::nullopt;
 }

@@ -1,12 +1,12 @@
 #include "ordering/participation.h"
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
+#include "base/ascii.h"
 #include "ordering/decode.h"
 #include "ordering/form.h"
 #include "ordering/names.h"
@@ -90,9 +90,7 @@ std::optional<std::uint64_t> NumberOfBlock(const Chain& chain, std::string_view 
   if (which == "newest") return chain.height() - 1;
   if (which == "oldest") return chain.first_block();
   if (which == "config") return chain.last_config();
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(which.data(), which.data() + which.size(), number);
-  return error == std::errc() && end == which.data() + which.size() ? std::optional(number) : std::nullopt;
+  return base::ParseNumber<std::uint64_t>(which);
 }
 
 }  // namespace

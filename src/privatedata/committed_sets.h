@@ -1,7 +1,6 @@
 // What a committed transaction says of its private data. Internal to the room. Pure functions, any thread.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <utility>
-#include <vector>
 
 #include "crypto/hash.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"

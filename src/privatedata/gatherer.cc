@@ -16,7 +16,6 @@ namespace grapevine::privatedata {
 
 using base::ByteView;
 using base::ErrorCode;
-using base::Fail;
 using base::Result;
 
 namespace {

@@ -1,7 +1,6 @@
 // Sees to it that missing private data is asked for until it is here. Internal to the room.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>

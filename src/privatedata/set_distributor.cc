@@ -1,7 +1,5 @@
 #include "privatedata/set_distributor.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>

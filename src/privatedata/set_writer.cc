@@ -7,8 +7,6 @@
 
 namespace grapevine::privatedata {
 
-using base::Result;
-
 namespace {
 
 // Old sets are looked for each time that the ledger has grown by this part of the retention.

@@ -60,6 +60,14 @@ std::string AgeKey(const std::string& prefix, std::uint64_t height) {
   return key;
 }
 
+std::uint64_t HeightIn(ByteView config_record) {
+  std::uint64_t height = 0;
+  for (wire::FieldReader reader(config_record); reader.Next();) {
+    if (reader.field().IsVarint(3)) height = reader.field().integer;
+  }
+  return height;
+}
+
 std::optional<TransientStore::AgeRecord> ParseAgeRecord(ByteView key_after_kind, ByteView value) {
   TransientStore::AgeRecord record;
   const auto height = ledger::TakeOrderPreserving(key_after_kind);
@@ -308,12 +316,7 @@ Result<std::vector<TransientStore::AgeRecord>> TransientStore::RecordsOf(const S
   const std::string kind = prefix_ + kConfigKind;
   std::vector<std::string> age_keys;
   auto scanned = index_.Scan(kind + NamePart(name), [&](ByteView key, ByteView value) {
-    std::uint64_t height = 0;
-    wire::FieldReader reader(value);
-    while (reader.Next()) {
-      if (reader.field().IsVarint(3)) height = reader.field().integer;
-    }
-    age_keys.push_back(AgeKey(prefix_, height) + std::string(key.substr(kind.size())));
+    age_keys.push_back(AgeKey(prefix_, HeightIn(value)) + std::string(key.substr(kind.size())));
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
@@ -382,12 +385,7 @@ Result<void> TransientStore::Mend() {
     const auto found = index_.Get(prefix_ + kConfigKind + id);
     if (!found) return std::unexpected(found.error());
     const std::string config = found->value_or("");
-    std::uint64_t height = 0;
-    wire::FieldReader reader(config);
-    while (reader.Next()) {
-      if (reader.field().IsVarint(3)) height = reader.field().integer;
-    }
-    const std::string age_key = AgeKey(prefix_, height) + id;
+    const std::string age_key = AgeKey(prefix_, HeightIn(config)) + id;
     const auto content = index_.Get(prefix_ + kContentKind + id);
     if (!content) return std::unexpected(content.error());
     if (!*content) {

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <span>
-#include <utility>
 
 #include "base/ascii.h"
 #include "query/refusal.h"

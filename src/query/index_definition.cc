@@ -1,9 +1,7 @@
 // Reads the definitions of indexes as CouchDB's request _index does.
 #include <openssl/evp.h>
 
-#include <algorithm>
 #include <array>
-#include <initializer_list>
 #include <utility>
 
 #include "query/index.h"

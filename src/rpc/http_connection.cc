@@ -9,7 +9,6 @@ namespace grapevine::rpc {
 using base::ByteView;
 using base::Error;
 using base::ErrorCode;
-using base::Status;
 using base::StatusCode;
 
 namespace {

@@ -11,56 +11,38 @@ using base::ByteView;
 using base::Status;
 using base::StatusCode;
 
+namespace {
+
+StatusCode CodeOfReset(std::uint32_t http2_error) {
+  if (http2_error == NGHTTP2_REFUSED_STREAM) return StatusCode::kUnavailable;
+  if (http2_error == NGHTTP2_CANCEL) return StatusCode::kCancelled;
+  if (http2_error == NGHTTP2_ENHANCE_YOUR_CALM) return StatusCode::kResourceExhausted;
+  if (http2_error == NGHTTP2_INADEQUATE_SECURITY) return StatusCode::kPermissionDenied;
+  return StatusCode::kInternal;
+}
+
+StatusCode CodeOfHttp(int status) {
+  if (status == 400) return StatusCode::kInternal;
+  if (status == 401) return StatusCode::kUnauthenticated;
+  if (status == 403) return StatusCode::kPermissionDenied;
+  if (status == 404) return StatusCode::kUnimplemented;
+  if (status == 429 || status == 502 || status == 503 || status == 504) return StatusCode::kUnavailable;
+  return StatusCode::kUnknown;
+}
+
+}  // namespace
+
 Status StatusOfReset(std::uint32_t http2_error) {
-  StatusCode code = StatusCode::kInternal;
-  switch (http2_error) {
-    case NGHTTP2_REFUSED_STREAM:
-      code = StatusCode::kUnavailable;
-      break;
-    case NGHTTP2_CANCEL:
-      code = StatusCode::kCancelled;
-      break;
-    case NGHTTP2_ENHANCE_YOUR_CALM:
-      code = StatusCode::kResourceExhausted;
-      break;
-    case NGHTTP2_INADEQUATE_SECURITY:
-      code = StatusCode::kPermissionDenied;
-      break;
-    default:
-      break;
-  }
   return {
-      .code = code,
+      .code = CodeOfReset(http2_error),
       .message = fmt::format("stream ended by RST_STREAM with HTTP/2 error {}", nghttp2_http2_strerror(http2_error)),
       .details = {}};
 }
 
 Status StatusOfHttp(int http_status) {
-  StatusCode code = StatusCode::kUnknown;
-  switch (http_status) {
-    case 400:
-      code = StatusCode::kInternal;
-      break;
-    case 401:
-      code = StatusCode::kUnauthenticated;
-      break;
-    case 403:
-      code = StatusCode::kPermissionDenied;
-      break;
-    case 404:
-      code = StatusCode::kUnimplemented;
-      break;
-    case 429:
-    case 502:
-    case 503:
-    case 504:
-      code = StatusCode::kUnavailable;
-      break;
-    default:
-      break;
-  }
-  return {
-      .code = code, .message = fmt::format("answer without grpc-status, HTTP status {}", http_status), .details = {}};
+  return {.code = CodeOfHttp(http_status),
+          .message = fmt::format("answer without grpc-status, HTTP status {}", http_status),
+          .details = {}};
 }
 
 Status StatusOfTrailers(ByteView code, ByteView message, ByteView details) {

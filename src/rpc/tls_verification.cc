@@ -3,9 +3,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <cstring>
 #include <string_view>
-#include <utility>
 
 #include "rpc/socket.h"
 #include "rpc/tls_native.h"

@@ -1,11 +1,8 @@
 // Whether living peers are taken for dead.
 #pragma once
 
-#include <cstddef>
 #include <map>
 #include <set>
-#include <utility>
-#include <vector>
 
 #include "scenario/meter.h"
 

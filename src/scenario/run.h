@@ -1,7 +1,6 @@
 // One run of a scenario, from its seed to what came of it.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <limits>
 
 #include "node/config_channel.h"
 #include "node/config_gossip.h"

@@ -2,7 +2,6 @@
 // nowhere else.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <set>

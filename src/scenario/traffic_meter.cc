@@ -1,7 +1,5 @@
 #include "scenario/traffic_meter.h"
 
-#include <algorithm>
-
 #include "scenario/machines.h"
 
 namespace grapevine::scenario {

@@ -12,10 +12,6 @@ base::Handle OrdererDialer::Dial(const delivery::OrdererAddress& address, base::
   return host_.dialling().DialOnce(address.endpoint, timeout, std::move(done));
 }
 
-base::Bytes OrdererDialer::client_certificate() const {
-  const HostTls& tls = host_.options().tls;
-  if (!tls.enabled || !tls.presents_client_certificate) return {};
-  return base::Bytes(tls.client_certificate.empty() ? "client certificate of " + host_.name() : tls.client_certificate);
-}
+base::Bytes OrdererDialer::client_certificate() const { return host_.client_certificate(); }
 
 }  // namespace grapevine::simulation

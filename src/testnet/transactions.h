@@ -1,8 +1,6 @@
 // Endorser transactions of a test network, in the form of Fabric's.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <string>
 #include <vector>
 

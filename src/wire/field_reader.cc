@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "base/characters.h"
+
 namespace grapevine::wire {
 
 namespace {
@@ -112,23 +114,8 @@ std::size_t VarintSize(std::uint64_t value) {
 }
 
 bool IsUtf8(base::ByteView text) {
-  for (std::size_t i = 0; i < text.size();) {
-    const auto lead = static_cast<unsigned char>(text[i]);
-    if (lead < 0x80) {
-      ++i;
-      continue;
-    }
-    const std::size_t length = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-    if (lead < 0xc2 || lead > 0xf4 || text.size() - i < length) return false;
-    const auto second = static_cast<unsigned char>(text[i + 1]);
-    // Overlong forms, surrogates and values above U+10FFFF show in the second byte.
-    const unsigned char lowest = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
-    const unsigned char highest = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
-    if (second < lowest || second > highest) return false;
-    for (std::size_t k = 2; k < length; ++k) {
-      if ((static_cast<unsigned char>(text[i + k]) & 0xc0) != 0x80) return false;
-    }
-    i += length;
+  while (!text.empty()) {
+    if (!base::TakeCharacter(text)) return false;
   }
   return true;
 }

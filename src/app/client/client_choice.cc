@@ -2,7 +2,6 @@
 
 #include <array>
 #include <filesystem>
-#include <utility>
 
 #include "app/dev/running_networks.h"
 

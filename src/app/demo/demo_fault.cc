@@ -1,6 +1,5 @@
 #include <optional>
 #include <string_view>
-#include <system_error>
 
 #include "app/demo/demo.h"
 #include "base/ascii.h"

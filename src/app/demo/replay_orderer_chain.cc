@@ -7,8 +7,6 @@
 
 namespace grapevine::app {
 
-using base::ErrorCode;
-
 namespace {
 
 constexpr char kReaders[] = "/Channel/Readers";

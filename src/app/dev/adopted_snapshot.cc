@@ -1,9 +1,6 @@
 #include "app/dev/adopted_snapshot.h"
 
-#include <algorithm>
-#include <cstdint>
 #include <functional>
-#include <optional>
 #include <utility>
 
 #include "app/dev/dev_files.h"
@@ -12,7 +9,6 @@
 #include "follower/snapshot_state_writer.h"
 #include "msp/block.h"
 #include "state/block_step.h"
-#include "state/state_keys.h"
 #include "testnet/block_maker.h"
 
 namespace grapevine::app {

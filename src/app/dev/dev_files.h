@@ -1,7 +1,6 @@
 // Writes the files of a development network. All functions block on the disk; kIo names the file.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
 #include <string>
 

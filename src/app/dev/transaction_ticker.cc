@@ -1,7 +1,5 @@
 #include "app/dev/transaction_ticker.h"
 
-#include <fmt/ostream.h>
-
 #include <string>
 #include <utility>
 

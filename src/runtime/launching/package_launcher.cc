@@ -1,6 +1,5 @@
 #include "runtime/launching/package_launcher.h"
 
-#include <optional>
 #include <utility>
 
 #include "chaincode/package.h"

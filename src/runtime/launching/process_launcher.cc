@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <nlohmann/json.hpp>
-#include <string_view>
 #include <utility>
 
 #include "rpc/tls.h"

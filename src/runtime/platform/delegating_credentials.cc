@@ -5,7 +5,6 @@
 
 #include <array>
 #include <cstring>
-#include <utility>
 
 namespace grapevine::runtime {
 namespace {

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "ordering/names.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/remove_folder.h"
 #include "runtime/storage/snapshot_ledger.h"
@@ -32,7 +33,6 @@ constexpr std::size_t kMaxIncarnationBytes = 32;
 constexpr const char* kRulesFile = "judged_by";
 constexpr const char* kStaleEnd = "_stale";
 constexpr std::size_t kMaxRulesBytes = 100;
-constexpr std::size_t kMaxChannelName = 249;
 constexpr std::size_t kMaxDeletions = 10'000;  // index entries deleted at a time
 
 Result<bool> Contains(base::FileSystem& files, const std::string& folder, std::string_view name) {
@@ -44,12 +44,7 @@ Result<bool> Contains(base::FileSystem& files, const std::string& folder, std::s
 
 }  // namespace
 
-bool IsChannelName(std::string_view name) {
-  const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
-  return !name.empty() && name.size() <= kMaxChannelName && is_letter(name.front()) &&
-         std::ranges::all_of(name,
-                             [&](char c) { return is_letter(c) || (c >= '0' && c <= '9') || c == '.' || c == '-'; });
-}
+bool IsChannelName(std::string_view name) { return ordering::CheckChannelName(name).has_value(); }
 
 Result<std::unique_ptr<DataFolder>> DataFolder::Open(base::FileSystem& files, const std::string& folder) {
   if (folder.empty()) return Fail(ErrorCode::kInvalid, "peer.fileSystemPath is not set: name a folder for the ledgers");
@@ -180,17 +175,19 @@ Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& fo
 }
 
 // What the index knows of blocks whose folder an administrator has removed, to begin anew.
-Result<void> DataFolder::ForgetIndex(const std::string& channel) {
+Result<void> DataFolder::ForgetIndex(const std::string& channel) { return DeleteKeys(*index_, channel); }
+
+Result<void> DataFolder::DeleteKeys(base::KeyValueIndex& index, const std::string& channel) {
   const std::string prefix = channel + '\0';
   for (;;) {
     base::IndexBatch batch;
-    const auto scanned = index_->Scan(prefix, [&](base::ByteView key, base::ByteView) {
+    const auto scanned = index.Scan(prefix, [&](base::ByteView key, base::ByteView) {
       batch.Delete(std::string(key));
       return batch.changes.size() < kMaxDeletions;
     });
     if (!scanned) return scanned;
     if (batch.changes.empty()) return {};
-    if (auto written = index_->Write(batch, true); !written) return written;
+    if (auto written = index.Write(batch, true); !written) return written;
   }
 }
 
@@ -201,10 +198,13 @@ Result<void> DataFolder::MarkLeft(const std::string& channel) {
 
 Result<void> DataFolder::UnmarkLeft(const std::string& channel) {
   const std::lock_guard lock(marking_);
-  auto removed = files_.Remove(LedgerFolder(channel) + "/" + kLeftMark);
+  return RemoveIfThere(LedgerFolder(channel), kLeftMark);
+}
+
+Result<void> DataFolder::RemoveIfThere(const std::string& folder, const std::string& name) {
+  auto removed = files_.Remove(folder + "/" + name);
   if (!removed && removed.error().code == ErrorCode::kNotFound) return {};
-  if (!removed) return removed;
-  return files_.SyncFolder(LedgerFolder(channel));
+  return removed ? files_.SyncFolder(folder) : removed;
 }
 
 Result<void> DataFolder::UseRules(const std::string& name) {

@@ -112,6 +112,8 @@ class DataFolder {
   base::Result<void> Prepare();
   base::Result<void> RemoveDrafts();
   base::Result<void> ForgetIndex(const std::string& channel);
+  static base::Result<void> DeleteKeys(base::KeyValueIndex& index, const std::string& channel);
+  base::Result<void> RemoveIfThere(const std::string& folder, const std::string& name);
   base::Result<std::vector<std::string>> Ledgers() const;
   base::Result<void> CutBlocks(const std::string& channel, std::uint64_t last_block);
   base::Result<void> RemovePrivateData(const std::string& channel);

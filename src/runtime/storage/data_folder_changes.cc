@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
-#include <utility>
 
 #include "base/ascii.h"
 #include "ledger/block_files.h"
@@ -27,13 +26,6 @@ constexpr const char* kPausedText =
     "The peer does not open this channel until `grapevine node resume` is called for it.\n";
 constexpr const char* kResetHeightFile = "__preResetHeight";  // Fabric's name
 constexpr std::size_t kMaxNumberBytes = 20;
-constexpr std::size_t kDeletedTogether = 10'000;  // keys
-
-Result<void> RemoveIfThere(base::FileSystem& files, const std::string& folder, const std::string& name) {
-  auto removed = files.Remove(folder + "/" + name);
-  if (!removed && removed.error().code == ErrorCode::kNotFound) return {};
-  return removed ? files.SyncFolder(folder) : removed;
-}
 
 // A file that was imported may be a Fabric peer's, too (FabricFolder::CopyBlocks), which keeps it as it is.
 Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
@@ -87,7 +79,7 @@ Result<void> DataFolder::Resume(const std::string& channel) {
   if (!IsChannelName(channel) || !HasLedger(channel)) {
     return Fail(ErrorCode::kNotFound, "cannot update ledger status, ledger [{}] does not exist", channel);
   }
-  return RemoveIfThere(files_, LedgerFolder(channel), kPausedMark);
+  return RemoveIfThere(LedgerFolder(channel), kPausedMark);
 }
 
 // ---- Blocks that are fetched again
@@ -108,7 +100,7 @@ Result<std::uint64_t> DataFolder::ResetHeight(const std::string& channel) const 
 }
 
 Result<void> DataFolder::ForgetResetHeight(const std::string& channel) {
-  return RemoveIfThere(files_, LedgerFolder(channel), kResetHeightFile);
+  return RemoveIfThere(LedgerFolder(channel), kResetHeightFile);
 }
 
 Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last_block) {
@@ -208,27 +200,16 @@ Result<void> DataFolder::FinishRemoval(const std::string& channel) {
   if (removed) removed = ForgetIndex(channel);
   if (removed) removed = RemoveFolder(LedgerFolder(channel));
   if (removed) removed = files_.SyncFolder(chains_folder());
-  if (removed) removed = RemoveIfThere(files_, SnapshotRequestsFolder(folder_), channel);
-  if (removed) removed = RemoveIfThere(files_, removals_folder(), channel);
+  if (removed) removed = RemoveIfThere(SnapshotRequestsFolder(folder_), channel);
+  if (removed) removed = RemoveIfThere(removals_folder(), channel);
   if (!removed) return base::Wrap(removed.error(), "deleting ledger [{}]", channel);
   return {};
 }
 
 Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
   if (auto opened = private_data_.OpenExisting(); !opened) return std::unexpected(opened.error());
-  const std::string prefix = channel + '\0';
-  for (bool found = true; found;) {
-    base::IndexBatch batch;
-    const auto scanned = private_data_.Scan(prefix, [&](base::ByteView key, base::ByteView) {
-      batch.Delete(std::string(key));
-      return batch.changes.size() < kDeletedTogether;
-    });
-    if (!scanned) return scanned;
-    found = !batch.changes.empty();
-    if (!found) break;
-    if (auto written = private_data_.Write(batch, true); !written) return written;
-  }
-  return private_data_.Compact(prefix, channel + '\1');
+  if (auto deleted = DeleteKeys(private_data_, channel); !deleted) return deleted;
+  return private_data_.Compact(channel + '\0', channel + '\1');
 }
 
 Result<void> DataFolder::RemoveDatabases() {

@@ -1,20 +1,18 @@
 #include "runtime/storage/fabric_import.h"
 
 #include <limits>
-#include <memory>
 #include <optional>
 #include <utility>
 
-#include "common/policies.pb.h"
 #include "ledger/block_files.h"
 #include "ledger/transaction_id.h"
-#include "msp/msp_principal.pb.h"
 #include "peer/collection.pb.h"
 #include "privatedata/committed_store.h"
 #include "privatedata/transient_store.h"
 #include "runtime/platform/folder_draft.h"
 #include "runtime/storage/data_folder.h"
 #include "runtime/storage/fabric_folder.h"
+#include "validation/policy_resolver.h"
 
 namespace grapevine::runtime {
 
@@ -103,13 +101,8 @@ base::Bytes OwnCollection(const std::string& name, const std::string& organizati
   protos::CollectionConfigPackage package;
   auto& collection = *package.add_config()->mutable_static_collection_config();
   collection.set_name(name);
-  auto& policy = *collection.mutable_member_orgs_policy()->mutable_signature_policy();
-  policy.mutable_rule()->mutable_n_out_of()->set_n(1);
-  policy.mutable_rule()->mutable_n_out_of()->add_rules()->set_signed_by(0);
-  ::common::MSPRole member;
-  member.set_msp_identifier(organization);
-  member.set_role(::common::MSPRole::MEMBER);
-  policy.add_identities()->set_principal(member.SerializeAsString());
+  collection.mutable_member_orgs_policy()->mutable_signature_policy()->ParseFromString(
+      validation::MembersPolicy(1, {organization}));
   return base::Bytes::Copy(package.SerializeAsString());
 }
 

@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <iterator>
 #include <limits>
-#include <vector>
 
 #include "follower/follower.h"
 #include "node/node.h"
