@@ -9,6 +9,21 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
+namespace {
+
+// Returns the signer of a request that satisfies the policy at this path.
+Result<msp::IdentityPtr> FindSigner(const msp::ChannelConfig& config, const std::string& policy,
+                                    const msp::SignedData& request, const msp::IdentityPtr& known) {
+  auto identity = known != nullptr ? known : config.msp_manager().Deserialize(request.identity);
+  if (!identity) return identity;
+  const auto signers = msp::AcceptedSigners([&](const base::Bytes&) { return identity; }, std::span(&request, 1));
+  const auto allowed = config.policies().Get(policy)->EvaluateSigners(signers);
+  if (!allowed) return std::unexpected(allowed.error());
+  return identity;
+}
+
+}  // namespace
+
 std::string PolicyOf(const msp::ChannelConfig& config, const std::string& resource, const std::string& policy) {
   const std::string application = "/Channel/Application/";
   const auto acl = config.acls().find(resource);
@@ -32,13 +47,16 @@ Result<void> CheckAccess(const msp::ChannelConfig& config, const std::string& re
 
 Result<base::WallTime> CheckPolicy(const msp::ChannelConfig& config, const std::string& policy,
                                    const msp::SignedData& request) {
-  const auto identity = config.msp_manager().Deserialize(request.identity);
-  if (!identity) return std::unexpected(identity.error());
-  // Reading a certificate costs several signatures: once is enough.
-  const auto signers = msp::AcceptedSigners([&](const base::Bytes&) { return identity; }, std::span(&request, 1));
-  const auto allowed = config.policies().Get(policy)->EvaluateSigners(signers);
-  if (!allowed) return std::unexpected(allowed.error());
-  return (*identity)->not_after();
+  const auto signer = FindSigner(config, policy, request, nullptr);
+  if (!signer) return std::unexpected(signer.error());
+  return (*signer)->not_after();
+}
+
+Result<msp::IdentityPtr> FindPermitted(const msp::ChannelConfig& config, const std::string& resource,
+                                       const msp::SignedData& request, const msp::IdentityPtr& known) {
+  const std::string path = PolicyOf(config, resource);
+  auto signer = FindSigner(config, path, request, known);
+  return signer ? signer : base::Wrap(signer.error(), "{} needs {}", resource, path);
 }
 
 Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const std::string& resource,

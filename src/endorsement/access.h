@@ -26,6 +26,10 @@ base::Result<base::WallTime> CheckAccess(const msp::ChannelConfig& config, const
                                          const msp::SignedData& request, const std::string& policy = "Readers");
 base::Result<base::WallTime> CheckPolicy(const msp::ChannelConfig& config, const std::string& policy,
                                          const msp::SignedData& request);
+// Verifies a request like CheckAccess, and returns its signer. A signer that an earlier call has returned for the same
+// configuration and identity may be given as `known`: reading a certificate costs as much as several signatures.
+base::Result<msp::IdentityPtr> FindPermitted(const msp::ChannelConfig& config, const std::string& resource,
+                                             const msp::SignedData& request, const msp::IdentityPtr& known);
 
 // Reads a serialised identity that names this organisation. The caller checks whether it is valid.
 base::Result<msp::IdentityPtr> FindMember(const msp::Msp& organization, base::ByteView identity);

@@ -1,6 +1,6 @@
 #include "services/permission.h"
 
-#include "services/access.h"
+#include "endorsement/access.h"
 
 namespace grapevine::services {
 
@@ -12,13 +12,17 @@ void Permission::Ask(std::function<void(base::Result<void>)> done) {
 void Permission::Check(std::function<void(base::Result<void>)> done) {
   const msp::ChannelConfigPtr config = channel_.config();
   sequence_ = config->sequence();
+  const msp::IdentityPtr known = clients_.Find(config, request_.identity).identity;
   verdict_ = environment_.workers.Run(
       base::WorkKind::kVerify,
-      [config, resource = resource_, request = request_] { return CheckAccess(*config, resource, request); },
-      [this, done = std::move(done)](const base::Result<base::WallTime>& expires) {
+      [config, resource = resource_, request = request_, known] {
+        return endorsement::FindPermitted(*config, resource, request, known);
+      },
+      [this, config, known, done = std::move(done)](const base::Result<msp::IdentityPtr>& client) {
         turn_.Reset();
-        if (!expires) return done(std::unexpected(expires.error()));
-        expires_ = *expires;
+        if (!client) return done(std::unexpected(client.error()));
+        if (known == nullptr) clients_.Remember(config, request_.identity, *client);
+        expires_ = (*client)->not_after();
         if (expires_ < environment_.executor.WallNow()) {
           return done(base::Fail(base::ErrorCode::kDenied, "the client's identity has expired"));
         }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/environment.h"
+#include "endorsement/known_creators.h"
 #include "msp/policy.h"
 #include "services/judged_channel.h"
 #include "services/turns.h"
@@ -17,12 +18,13 @@ namespace grapevine::services {
 // again under each new configuration. One executor.
 class Permission {
  public:
-  // `turns` and `channel` are borrowed and must outlive it. Thousands may ask at once, as after a new configuration:
-  // the workers have others to serve besides.
-  Permission(const base::Environment& environment, Turns& turns, const JudgedChannel& channel, std::string resource,
-             msp::SignedData request)
+  // `turns`, `clients` and `channel` are borrowed and must outlive it. Thousands may ask at once, as after a new
+  // configuration: the workers have others to serve besides.
+  Permission(const base::Environment& environment, Turns& turns, endorsement::KnownCreators& clients,
+             const JudgedChannel& channel, std::string resource, msp::SignedData request)
       : environment_(environment),
         turns_(turns),
+        clients_(clients),
         channel_(channel),
         resource_(std::move(resource)),
         request_(std::move(request)) {}
@@ -40,6 +42,7 @@ class Permission {
 
   base::Environment environment_;
   Turns& turns_;
+  endorsement::KnownCreators& clients_;
   const JudgedChannel& channel_;
   std::string resource_;
   msp::SignedData request_;

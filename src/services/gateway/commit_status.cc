@@ -26,7 +26,8 @@ void CommitStatus::Start() {
     return context_.RefuseChannel(call_,
                                   {.code = StatusCode::kPermissionDenied, .message = "access denied", .details = {}});
   }
-  permission_.emplace(context_.environment, context_.checks, channel_->judged, "gateway/CommitStatus",
+  permission_.emplace(context_.environment, context_.checks, channel_->clients, channel_->judged,
+                      "gateway/CommitStatus",
                       msp::SignedData{.data = base::Bytes(std::move(*signed_request.mutable_request())),
                                       .identity = base::Bytes(std::move(*request.mutable_identity())),
                                       .signature = base::Bytes(std::move(*signed_request.mutable_signature()))});

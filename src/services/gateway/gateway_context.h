@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/environment.h"
+#include "endorsement/known_creators.h"
 #include "services/discovery/member_identities.h"
 #include "services/gateway/commit_watch.h"
 #include "services/gateway/gateway.h"
@@ -42,6 +43,7 @@ struct GatewayChannel {
   PeerProgress progress{};
   SettledHeight settled;
   MemberIdentities identities{};
+  endorsement::KnownCreators clients{};       // clients that were allowed to wait or listen
   base::SteadyTime orderers_avoided_until{};  // others come first, since they did not answer
 };
 
