@@ -1,6 +1,7 @@
 #include "state/memory_state.h"
 
 #include "state/changed_scan.h"
+#include "state/metadata_namespaces.h"
 
 namespace grapevine::state {
 namespace {
@@ -29,6 +30,7 @@ void MemoryState::Set(KeyChanges& keys, const std::string& key, const StoredValu
 }
 
 void MemoryState::Apply(const BlockChanges& block) {
+  AddNamespacesWithMetadata(block.updates, with_metadata_);
   for (const auto& [name_space, changes] : block.updates) {
     for (const auto& [key, change] : changes.keys) Set(namespaces_[name_space], key, change);
     for (const auto& [collection, hashed] : changes.collections) {
@@ -72,6 +74,11 @@ base::Result<std::vector<ExpiringKey>> MemoryState::ExpiringAt(std::uint64_t blo
     keys.insert(keys.end(), found->second.begin(), found->second.end());
   }
   return keys;
+}
+
+base::Result<bool> MemoryState::MayHaveMetadata(base::ByteView name_space) const {
+  if (with_metadata_.contains(name_space)) return true;
+  return committed_ == nullptr ? false : committed_->MayHaveMetadata(name_space);
 }
 
 }  // namespace grapevine::state

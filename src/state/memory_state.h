@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ class MemoryState final : public StateReader {
   base::Result<void> Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
                           const std::function<bool(base::ByteView key, const StoredValue&)>& visit) const override;
   base::Result<std::vector<ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
+  base::Result<bool> MayHaveMetadata(base::ByteView name_space) const override;
 
   // What was applied, by namespace; deletions only if there is a state below.
   const std::map<std::string, KeyChanges, std::less<>>& namespaces() const { return namespaces_; }
@@ -35,6 +37,7 @@ class MemoryState final : public StateReader {
 
   const StateReader* committed_ = nullptr;
   std::map<std::string, KeyChanges, std::less<>> namespaces_;
+  std::set<std::string, std::less<>> with_metadata_;  // namespaces to which metadata was applied
   std::map<std::uint64_t, std::vector<ExpiringKey>> expiring_;
 };
 

@@ -14,4 +14,11 @@ base::Result<std::optional<StoredValue>> RememberedState::Get(base::ByteView nam
   return value;
 }
 
+base::Result<bool> RememberedState::MayHaveMetadata(base::ByteView name_space) const {
+  if (const auto known = may_have_metadata_.find(name_space); known != may_have_metadata_.end()) return known->second;
+  auto may_have = committed_.MayHaveMetadata(name_space);
+  if (may_have) may_have_metadata_.emplace(name_space, *may_have);
+  return may_have;
+}
+
 }  // namespace grapevine::state

@@ -18,7 +18,10 @@ class RememberedState final : public StateReader {
   explicit RememberedState(const StateReader& committed) : committed_(committed) {}
 
   // The state has changed.
-  void Forget() { values_.clear(); }
+  void Forget() {
+    values_.clear();
+    may_have_metadata_.clear();
+  }
 
   base::Result<std::optional<StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
   base::Result<void> Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
@@ -28,12 +31,14 @@ class RememberedState final : public StateReader {
   base::Result<std::vector<ExpiringKey>> ExpiringAt(std::uint64_t block) const override {
     return committed_.ExpiringAt(block);
   }
+  base::Result<bool> MayHaveMetadata(base::ByteView name_space) const override;
 
  private:
   using Values = std::map<std::string, std::optional<StoredValue>, std::less<>>;
 
   const StateReader& committed_;
   mutable std::map<std::string, Values, std::less<>> values_;  // by namespace
+  mutable std::map<std::string, bool, std::less<>> may_have_metadata_;
 };
 
 }  // namespace grapevine::state

@@ -17,6 +17,7 @@ namespace grapevine::state {
 
 inline constexpr base::ByteView kFormatKey = "f";     // kFormat
 inline constexpr base::ByteView kSavepointKey = "s";  // the last block, its hash and its commit hash
+inline constexpr base::ByteView kMetadataKey = "m";   // see state/metadata_namespaces.h
 
 // "d" namespace key -> value with version and metadata
 inline constexpr base::ByteView kDataKind = "d";

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -60,6 +61,19 @@ class StateReader {
                                   const std::function<bool(base::ByteView key, const StoredValue&)>& visit) const = 0;
   // The keys whose life ends with this block, unless they were written again since.
   virtual base::Result<std::vector<ExpiringKey>> ExpiringAt(std::uint64_t block) const = 0;
+  // Returns false only if no key of the namespace has metadata.
+  virtual base::Result<bool> MayHaveMetadata(base::ByteView /*name_space*/) const { return true; }
+
+  // Returns the metadata of a key, empty if it has none or does not exist. Most namespaces have no metadata at all, and
+  // then the key is not read.
+  base::Result<std::string> MetadataOf(base::ByteView name_space, base::ByteView key) const {
+    const auto may_have = MayHaveMetadata(name_space);
+    if (!may_have) return std::unexpected(may_have.error());
+    if (!*may_have) return std::string();
+    auto value = Get(name_space, key);
+    if (!value) return std::unexpected(value.error());
+    return *value ? std::move((*value)->metadata) : std::string();
+  }
 };
 
 }  // namespace grapevine::state

@@ -4,6 +4,7 @@
 
 #include "ledger/block_index.h"
 #include "ledger/varint.h"
+#include "state/metadata_namespaces.h"
 #include "state/state_keys.h"
 
 namespace grapevine::state {
@@ -94,6 +95,17 @@ void AddBlock(const BlockChanges& block, std::uint64_t savepoint, base::IndexBat
   batch.Put(BlockKey(block.number), EncodeVerdict(block));
 }
 
+// A store has the height 0 while it takes the parts of a snapshot. `height` is the one after `batch`.
+Result<void> NoteSnapshotMetadata(const base::KeyValueIndex& index, const UpdateBatch& values, std::uint64_t height,
+                                  base::IndexBatch& batch) {
+  auto namespaces = ReadNamespacesWithMetadata(index, 0);
+  if (!namespaces) return std::unexpected(namespaces.error());
+  if (!*namespaces) return {};
+  AddNamespacesWithMetadata(values, **namespaces);
+  PutNamespacesWithMetadata(**namespaces, height, batch);
+  return {};
+}
+
 }  // namespace
 
 Result<void> StateStore::Open() {
@@ -129,6 +141,8 @@ Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync) 
   const auto savepoint = ReadSavepoint();
   if (!savepoint) return std::unexpected(savepoint.error());
   std::uint64_t next = *savepoint ? (*savepoint)->block + 1 : 0;
+  auto with_metadata = ReadNamespacesWithMetadata(index_, next);
+  if (!with_metadata) return std::unexpected(with_metadata.error());
   base::IndexBatch batch;
   for (const BlockChanges& block : blocks) {
     if (block.number != next) {
@@ -136,12 +150,14 @@ Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync) 
     }
     ++next;
     AddBlock(block, blocks.back().number, batch);
+    if (*with_metadata) AddNamespacesWithMetadata(block.updates, **with_metadata);
     const auto done = index_.Scan(ExpiryPrefix(block.number), [&](ByteView key, ByteView) {
       batch.Delete(std::string(key));
       return true;
     });
     if (!done) return done;
   }
+  if (*with_metadata) PutNamespacesWithMetadata(**with_metadata, next, batch);
   batch.Put(std::string(kSavepointKey),
             EncodeSavepoint({blocks.back().number, blocks.back().block_hash, blocks.back().commit_hash}));
   return index_.Write(batch, sync);
@@ -152,6 +168,7 @@ Result<void> StateStore::AddSnapshot(const SnapshotPart& part) {
   base::IndexBatch batch;
   batch.Delete(std::string(kFormatKey));
   AddUpdates(part.values, batch);
+  if (auto noted = NoteSnapshotMetadata(index_, part.values, 0, batch); !noted) return noted;
   for (const auto& [last_block, key] : part.expiring) AddExpiring(last_block, key, batch);
   for (const std::string& id : part.transaction_ids) batch.Put(SnapshotIdKey(id), {});
   for (const CollectionPackage& package : part.collections) {
@@ -166,6 +183,7 @@ Result<void> StateStore::FinishSnapshot(const Savepoint& savepoint) {
   base::IndexBatch batch;
   batch.Put(std::string(kFormatKey), std::string(kFormat));
   batch.Put(std::string(kSavepointKey), EncodeSavepoint(savepoint));
+  if (auto noted = NoteSnapshotMetadata(index_, {}, savepoint.block + 1, batch); !noted) return noted;
   return index_.Write(batch, true);
 }
 
@@ -250,6 +268,14 @@ Result<std::vector<ExpiringKey>> StateStore::ExpiringAt(std::uint64_t block) con
   if (!scanned) return std::unexpected(scanned.error());
   if (!damaged.empty()) return Damaged(damaged);
   return keys;
+}
+
+Result<bool> StateStore::MayHaveMetadata(ByteView name_space) const {
+  const auto savepoint = ReadSavepoint();
+  if (!savepoint) return std::unexpected(savepoint.error());
+  const auto namespaces = ReadNamespacesWithMetadata(index_, *savepoint ? (*savepoint)->block + 1 : 0);
+  if (!namespaces) return std::unexpected(namespaces.error());
+  return !*namespaces || (*namespaces)->contains(name_space);
 }
 
 Result<std::optional<BlockVerdict>> StateStore::VerdictOf(std::uint64_t block) const {

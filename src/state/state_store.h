@@ -64,6 +64,7 @@ class StateStore final : public StateReader {
   base::Result<void> Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
                           const std::function<bool(base::ByteView key, const StoredValue&)>& visit) const override;
   base::Result<std::vector<ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
+  base::Result<bool> MayHaveMetadata(base::ByteView name_space) const override;
 
   // Visits the keys of all namespaces, both ascending, until `visit` returns false. They are those of one moment, even
   // if blocks are written meanwhile; returns which. kNotFound before the first block. `visit` must not use the store.

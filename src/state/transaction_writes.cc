@@ -61,6 +61,13 @@ Result<std::optional<StoredValue>> Previous(const KeyName& name, const StateRead
   return state.Get(HashedNamespace(name_space, collection), key);
 }
 
+Result<std::string> PreviousMetadata(const KeyName& name, const StateReader& state, const UpdateBatch& batch) {
+  const auto& [name_space, collection, key] = name;
+  if (const StoredValue* change = FindChange(batch, name_space, collection, key)) return change->metadata;
+  if (collection.empty()) return state.MetadataOf(name_space, key);
+  return state.MetadataOf(HashedNamespace(name_space, collection), key);
+}
+
 // What the key becomes; nothing if the transaction does not change it after all.
 Result<std::optional<StoredValue>> Outcome(const KeyName& name, const KeyOperations& operations,
                                            const StateReader& state, const UpdateBatch& batch) {
@@ -73,12 +80,14 @@ Result<std::optional<StoredValue>> Outcome(const KeyName& name, const KeyOperati
     outcome.metadata = operations.Metadata();
     return outcome;
   }
-  auto previous = Previous(name, state, batch);
-  if (!previous) return previous;
   if (operations.sum <= KeyOperations::kPut) {
+    auto metadata = PreviousMetadata(name, state, batch);
+    if (!metadata) return std::unexpected(metadata.error());
     outcome.value = operations.value;
-    if (*previous) outcome.metadata = std::move((*previous)->metadata);
+    outcome.metadata = std::move(*metadata);
   } else {
+    auto previous = Previous(name, state, batch);
+    if (!previous) return previous;
     if (!*previous) return std::nullopt;
     outcome.value = std::move((*previous)->value);
     outcome.metadata = operations.Metadata();

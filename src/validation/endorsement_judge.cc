@@ -165,10 +165,10 @@ Result<bool> EndorsementJudge::HasNewPolicy(const Question& question, ByteView c
 }
 
 Result<std::string> EndorsementJudge::PolicyOfKey(ByteView name_space, ByteView collection, ByteView key) const {
-  const auto value = collection.empty() ? state_.Get(name_space, key)
-                                        : state_.Get(state::HashedNamespace(name_space, collection), key);
-  if (!value) return std::unexpected(value.error());
-  return *value ? PolicyIn((*value)->metadata) : std::string();
+  const auto metadata = collection.empty() ? state_.MetadataOf(name_space, key)
+                                           : state_.MetadataOf(state::HashedNamespace(name_space, collection), key);
+  if (!metadata) return std::unexpected(metadata.error());
+  return PolicyIn(*metadata);
 }
 
 Result<msp::PolicyPtr> EndorsementJudge::PolicyOfCollection(const Question& question, ByteView collection) {

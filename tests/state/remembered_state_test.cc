@@ -31,5 +31,20 @@ TEST(RememberedState, KeepsWhatWasReadUntilTheStateChanges) {
   EXPECT_EQ(remembered.Get("cc", "k").value()->value, "new");
 }
 
+TEST(RememberedState, FindsTheFirstMetadataOfANamespaceOnceTheStateHasChanged) {
+  MemoryState committed = StateWith("old");
+  RememberedState remembered(committed);
+  MemoryState pending(remembered);
+  EXPECT_FALSE(pending.MayHaveMetadata("cc").value());
+
+  BlockChanges changes;
+  changes.updates["cc"].keys["k"] = {{2, 0}, "new", "policy"};
+  pending.Apply(changes);
+  EXPECT_EQ(pending.MetadataOf("cc", "k").value(), "policy");
+  committed.Apply(changes);
+  remembered.Forget();
+  EXPECT_EQ(MemoryState(remembered).MetadataOf("cc", "k").value(), "policy");
+}
+
 }  // namespace
 }  // namespace grapevine::state

@@ -7,6 +7,7 @@
 #include "simulation/simulated_disk.h"
 #include "state/golden_chain.h"
 #include "state/memory_state.h"
+#include "state/state_keys.h"
 #include "support/seeds.h"
 
 namespace grapevine::state {
@@ -282,6 +283,56 @@ TEST_F(StateStoreTest, BeginsWithASnapshot) {
   next.updates["cc"].keys["k"] = {{10, 0}, "w", ""};
   ASSERT_TRUE(store_.Write({&next, 1}, true));
   EXPECT_EQ(store_.Get("cc", "k").value()->value, "w");
+}
+
+TEST_F(StateStoreTest, KnowsTheNamespacesThatHaveNoMetadata) {
+  ASSERT_TRUE(store_.Open());
+  EXPECT_FALSE(store_.MayHaveMetadata("cc").value());
+  std::vector<BlockChanges> blocks = {Block(0), Block(1), Block(2)};
+  blocks[0].updates["plain"].keys["k"] = {{0, 0}, "v", ""};
+  blocks[0].updates["cc"].keys["k"] = {{0, 0}, "v", "policy"};
+  blocks[1].updates["plain"].collections["c"]["h"] = {{1, 0}, "v", "of a hash"};
+  ASSERT_TRUE(store_.Write(std::span(blocks).first(2), true));
+  ASSERT_TRUE(store_.Write(std::span(blocks).last(1), true));
+
+  const StateStore reopened(*index_);
+  EXPECT_FALSE(reopened.MayHaveMetadata("plain").value());
+  EXPECT_EQ(reopened.MetadataOf("cc", "k").value(), "policy");
+  EXPECT_EQ(reopened.MetadataOf("cc", "other").value(), "");
+  EXPECT_EQ(reopened.MetadataOf(HashedNamespace("plain", "c"), "h").value(), "of a hash");
+  ASSERT_TRUE(store_.Clear());
+  EXPECT_FALSE(store_.MayHaveMetadata("cc").value());
+}
+
+TEST_F(StateStoreTest, KnowsTheNamespacesWithMetadataInASnapshot) {
+  ASSERT_TRUE(store_.Open());
+  SnapshotPart first;
+  first.values["cc"].keys["k"] = {{3, 0}, "v", "policy"};
+  SnapshotPart second;
+  second.values["plain"].keys["k"] = {{4, 0}, "v", ""};
+  ASSERT_TRUE(store_.AddSnapshot(first));
+  ASSERT_TRUE(store_.AddSnapshot(second));
+  ASSERT_TRUE(store_.FinishSnapshot({.block = 9, .block_hash = "hash", .commit_hash = {}}));
+  EXPECT_EQ(store_.MetadataOf("cc", "k").value(), "policy");
+  EXPECT_FALSE(store_.MayHaveMetadata("plain").value());
+}
+
+// An earlier release writes blocks without the list: it is missing afterwards, or describes a lower state.
+TEST_F(StateStoreTest, FindsMetadataThatAnEarlierReleaseHasWritten) {
+  for (const bool is_missing : {true, false}) {
+    ASSERT_TRUE(store_.Clear());
+    std::vector<BlockChanges> blocks = {Block(0), Block(1), Block(2)};
+    blocks[1].updates["cc"].keys["k"] = {{1, 0}, "v", "policy"};
+    ASSERT_TRUE(store_.Write({blocks.data(), 1}, true));
+    base::IndexBatch undo;
+    undo.Put(std::string(kMetadataKey), index_->Get(kMetadataKey).value().value());
+    if (is_missing) undo.Delete(std::string(kMetadataKey));
+    ASSERT_TRUE(store_.Write({&blocks[1], 1}, true));
+    ASSERT_TRUE(index_->Write(undo, true));
+    EXPECT_EQ(store_.MetadataOf("cc", "k").value(), "policy");
+    ASSERT_TRUE(store_.Write({&blocks[2], 1}, true));
+    EXPECT_EQ(store_.MetadataOf("cc", "k").value(), "policy");
+  }
 }
 
 TEST_F(StateStoreTest, ShowsAllKeysOfOneMoment) {
