@@ -43,15 +43,19 @@ function memory(pid, names) {
   return children.filter(Boolean).reduce((sum, child) => sum + memory(child, names), own);
 }
 
+function submitRows(durations, cpu) {
+  row(`  submit until the commit is known, median of ${durations.length}`, median(durations), 'ms');
+  row('  the slowest of them', Math.max(...durations), 'ms');
+  row("  the client's own CPU for each", cpu / durations.length, 'ms');
+}
+
 async function measureSubmits(variables, times) {
   const { contract, close } = connect(variables);
   await contract.submitTransaction('Create', 'a', 'Tom');
   const cpu = process.cpuUsage();
   const durations = await timed(times, (i) => contract.submitTransaction('Transfer', 'a', `owner${i}`));
   const { user, system } = process.cpuUsage(cpu);
-  row(`  submit until the commit is known, median of ${times}`, median(durations), 'ms');
-  row('  the slowest of them', Math.max(...durations), 'ms');
-  row("  the client's own CPU for each", (user + system) / 1000 / times, 'ms');
+  submitRows(durations, (user + system) / 1000);
   return { contract, close };
 }
 
@@ -85,6 +89,18 @@ async function measureGrapevine() {
   await Promise.all(ten.map((each) => each.stop()));
 }
 
+async function measureGo(programs) {
+  const network = await dev('--chaincode', `assets=${programs}/assets`);
+  const variables = JSON.parse(execFileSync('grapevine', ['dev', 'env', '--json']));
+  console.log('the chaincode in Go, the client in Go');
+  const { durations, cpu } = JSON.parse(execFileSync(`${programs}/submits`, { env: variables }));
+  submitRows(durations, cpu);
+  row('  memory of nodes and chaincodes', memory(network.pid, ['grapevine', 'assets']), 'MB');
+  console.log('the chaincode in Go, the client in JavaScript');
+  (await measureSubmits(variables, 1000)).close();
+  await network.stop();
+}
+
 // The chaincode runs as a service, which spares Fabric's peers a build. That network's policy wants one endorsement.
 async function measureNano(cwd) {
   console.log('test-network-nano-bash: three orderers, four peers');
@@ -111,4 +127,5 @@ async function measureNano(cwd) {
   await Promise.all([service.stop(), network.stop()]);
 }
 
-measureGrapevine().then(() => process.env.NANO && measureNano(process.env.NANO));
+const { GO_PROGRAMS, NANO } = process.env;
+measureGrapevine().then(() => GO_PROGRAMS && measureGo(GO_PROGRAMS)).then(() => NANO && measureNano(NANO));

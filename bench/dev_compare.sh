@@ -2,6 +2,8 @@
 # dev_compare.sh GRAPEVINE: measures `grapevine dev` with the chaincode of examples/assets and the official gateway client.
 # With FABRIC_SAMPLES (a checkout of fabric-samples), FABRIC_BIN and FABRIC_CFG it measures test-network-nano-bash beside it,
 # in a copy. Both use their usual ports, one after the other.
+# GO_PROGRAMS names a folder with the programs of bench/go, which measure a chaincode and a client in Go as well. They need the
+# modules fabric-chaincode-go/v2 and fabric-gateway.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
@@ -27,6 +29,7 @@ if [ -n "${FABRIC_SAMPLES:-}" ]; then
   unset DOCKER_HOST
   export NANO=$work/samples/test-network-nano-bash
 fi
+[ -z "${GO_PROGRAMS:-}" ] || GO_PROGRAMS=$(realpath "$GO_PROGRAMS")
 cd "$work/assets"
 npm install --prefer-offline --no-audit --no-fund --loglevel=error >&2
 PATH=$work/bin:$PATH node test/dev_compare.js
