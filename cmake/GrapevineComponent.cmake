@@ -1,7 +1,7 @@
 # grapevine_sources(NAME VARIABLE): the sources of a component, in its folder and its subfolders.
 function(grapevine_sources name variable)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc)
-  list(FILTER sources EXCLUDE REGEX "/main/main\\.cc$")
+  list(FILTER sources EXCLUDE REGEX "/app/main/[^/]+$")
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 

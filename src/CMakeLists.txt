@@ -59,10 +59,10 @@ if(PROJECT_IS_TOP_LEVEL)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-  add_executable(grapevine ${CMAKE_CURRENT_SOURCE_DIR}/app/main/main.cc)
+  add_executable(grapevine app/main/main.cc app/main/heaps.cc)
   target_link_libraries(grapevine PRIVATE grapevine_app)
   target_compile_definitions(grapevine PRIVATE GRAPEVINE_VERSION="${PROJECT_VERSION}"
-    GRAPEVINE_COMMIT="${commit}")
+    GRAPEVINE_COMMIT="${commit}" $<$<BOOL:${GRAPEVINE_SANITIZE}>:GRAPEVINE_SANITIZED>)
   target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
   if(GRAPEVINE_JOIN_ROOMS)  # units of about equal length
     # Each takes 2 GB: no more at a time than there is memory for.
