@@ -19,6 +19,9 @@ function(grapevine_test name)
   endif()
   add_executable(${name}_test ${sources} ${ARG_SOURCES})
   target_compile_options(${name}_test PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)  # a fifth less to compile
+  if(GRAPEVINE_SANITIZE)
+    target_compile_options(${name}_test PRIVATE -O0)  # half as much to compile
+  endif()
   list(TRANSFORM ARG_DEPENDS REPLACE "^simulation$" testing)  # which brings simulation along
   foreach(dependency ${ARG_DEPENDS})
     target_link_libraries(${name}_test PRIVATE grapevine_${dependency})
