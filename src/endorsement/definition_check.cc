@@ -5,6 +5,7 @@
 
 #include "common/policies.pb.h"
 #include "msp/msp_principal.pb.h"
+#include "msp/policy.h"
 #include "validation/system_chaincodes.h"
 #include "wire/decode.h"
 
