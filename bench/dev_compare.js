@@ -1,8 +1,9 @@
 // The measurements of dev_compare.sh, which runs this file in a copy of examples/assets.
 'use strict';
-const { execFileSync, spawn } = require('node:child_process');
+const { execFile, execFileSync, spawn } = require('node:child_process');
 const { once } = require('node:events');
 const fs = require('node:fs');
+const { promisify } = require('node:util');
 const connect = require('./connect');
 
 const median = (values) => [...values].sort((a, b) => a - b)[values.length >> 1];
@@ -93,7 +94,7 @@ async function measureGo(programs) {
   const network = await dev('--chaincode', `assets=${programs}/assets`);
   const variables = JSON.parse(execFileSync('grapevine', ['dev', 'env', '--json']));
   console.log('the chaincode in Go, the client in Go');
-  const { durations, cpu } = JSON.parse(execFileSync(`${programs}/submits`, { env: variables }));
+  const { durations, cpu } = JSON.parse((await promisify(execFile)(`${programs}/submits`, { env: variables })).stdout);
   submitRows(durations, cpu);
   row('  memory of nodes and chaincodes', memory(network.pid, ['grapevine', 'assets']), 'MB');
   console.log('the chaincode in Go, the client in JavaScript');
