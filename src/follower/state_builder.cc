@@ -7,6 +7,7 @@
 #include "follower/snapshot_import.h"
 #include "follower/snapshot_reader.h"
 #include "ledger/block.h"
+#include "ledger/transaction_id.h"
 
 namespace grapevine::follower {
 
@@ -53,6 +54,16 @@ bool IsPublic(const NextBlock& block) {
       return set.collections.empty() && (!holds_definitions || set.writes.empty());
     });
   });
+}
+
+// The ids are those of the ledger's index, which has transactions of every kind and outcome.
+void AddIds(const NextBlock& block, TransactionIdFilter& ids) {
+  const auto view = block.prepared == nullptr ? ledger::ParseBlock(block.bytes) : block.prepared->block.view;
+  if (!view) {
+    ids = TransactionIdFilter(/*is_complete=*/false);
+    return;
+  }
+  for (const base::ByteView transaction : view->transactions) ids.Add(ledger::TransactionId(transaction));
 }
 
 // The ledger's own damage is no reason to build the state anew.
@@ -165,6 +176,7 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
 }
 
 Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t height) const {
+  if (!ids_.MayContain(id)) return false;
   const auto found = blocks_.FindTransaction(id, height);
   if (found) return true;
   if (found.error().code == ErrorCode::kNotFound) return has_snapshot_ids_ ? state_->store.HasSnapshotId(id) : false;
@@ -181,6 +193,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
       break;
     }
     pending_.Apply(*judged);
+    if (ids_.is_complete()) AddIds(block, ids_);
     if (!IsPublic(block)) state_->public_from = block.number + 1;
     Count(block, judged->codes, outcome.transactions);
     if (judge_.position().config != outcome.chain.config) outcome.chain.config_number = block.number;

@@ -13,6 +13,7 @@
 #include "follower/judged_blocks.h"
 #include "follower/read_ahead.h"
 #include "follower/state_folder.h"
+#include "follower/transaction_id_filter.h"
 #include "ledger/block_store.h"
 #include "state/memory_state.h"
 #include "state/remembered_state.h"
@@ -79,7 +80,8 @@ class StateBuilder {
   state::MemoryState pending_;  // what is not written yet, over what is
   validation::ChainJudge judge_;
   JudgedChain chain_;
-  bool has_snapshot_ids_ = false;  // most states have none, and need not be asked for each transaction
+  bool has_snapshot_ids_ = false;                // most states have none, and need not be asked for each transaction
+  TransactionIdFilter ids_{chain_.height == 0};  // only a builder that begins with block 0 sees all ids
 };
 
 }  // namespace grapevine::follower
