@@ -7,7 +7,7 @@ namespace grapevine::follower {
 
 namespace {
 
-// With these, a full part takes one new id of 170 for a known one.
+// A full part mistakes fewer than one new id in a hundred for a known one.
 constexpr std::size_t kIdsInAWord = 4;
 constexpr int kBitsOfAnId = 5;
 // The parts have 16 KiB, 128 KiB, 1 MiB and 8 MiB.
