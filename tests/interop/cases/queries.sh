@@ -1,7 +1,7 @@
 # What Fabric's own command line asks of a node, it answers as a Fabric peer does.
 
 case_queries() {
-  local node=peer2.org1
+  local node=peer2.org1 next
   # shellcheck disable=SC2086
   set_up $node $STATIC CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=false
   start_node $node
@@ -14,7 +14,8 @@ case_queries() {
   if ! have_cc; then row queries "" "not checked" "no chaincode"; return; fi
   report queries "lifecycle chaincode querycommitted" asked_alike $node lifecycle chaincode querycommitted -C $CHANNEL -O json
   report queries "lifecycle chaincode querycommitted --name: who has approved it, too" asked_alike $node lifecycle chaincode querycommitted -C $CHANNEL -n $CC -O json
-  report queries "lifecycle chaincode checkcommitreadiness" asked_alike $node lifecycle chaincode checkcommitreadiness -C $CHANNEL -n $CC -v 9 --sequence 2 -O json
+  next=$(as_admin peer0.org1 lifecycle chaincode querycommitted -C $CHANNEL -n $CC -O json | jq ".sequence + 1")  # other cases upgrade it
+  report queries "lifecycle chaincode checkcommitreadiness" asked_alike $node lifecycle chaincode checkcommitreadiness -C $CHANNEL -n $CC -v 9 --sequence "$next" -O json
   # A latecomer pulls the approval once it has met a peer that has it, which is after the blocks.
   until_true 60 asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -n $CC -O json > /dev/null
   report queries "lifecycle chaincode queryapproved: from the organisation's own private data" asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -n $CC -O json
