@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
+#include <cctype>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
@@ -186,7 +187,9 @@ CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* 
   command->callback([&context, options, action, command] {
     bool are_all_arguments = false;
     for (const std::string& argument : command->remaining()) {
-      if (!are_all_arguments && argument.starts_with("--")) {
+      const bool is_short_option =
+          argument.size() == 2 && argument[0] == '-' && std::isalpha(static_cast<unsigned char>(argument[1])) != 0;
+      if (!are_all_arguments && (is_short_option || argument.starts_with("--"))) {
         are_all_arguments = argument == "--";
         if (are_all_arguments) continue;
         return context.Fail(

@@ -135,6 +135,7 @@ test('the commands for chaincodes work in the network, and by the variables of a
   assert.equal(succeed(['chaincode', 'query', 'assets', 'ReadPrice', 'a'], elsewhere), 'a=b\n');
   assert.match(succeed(['chaincode', 'status'], elsewhere), /Org1MSP, Org2MSP, Org3MSP\n +policy +OR\('Org2MSP.peer'\)/);
   assertFails(network.try('chaincode', 'invoke', 'assets', 'Transfer', 'b', 'Ann'), /there is no asset b/);
+  assertFails(network.try('chaincode', 'invoke', '-n', 'assets', 'Create', 'b'), /there is no option -n; put --/);
   assertFails(network.try('chaincode', 'invoke', 'assets', 'Create', 'b', 'Ann', '--endorser', 'Org1MSP'), /ENDORSEMENT_POLICY_FAILURE/);
   assertFails(network.try('chaincode', 'query', 'assets', 'Read', 'a', '--org', 'Org4'), /but Org1MSP, Org2MSP, Org3MSP/);
   assert.match(network.run('chaincode', 'status', 'cars'), /missing +the channel does not define it: install its package/);
