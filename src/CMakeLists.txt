@@ -62,7 +62,10 @@ if(PROJECT_IS_TOP_LEVEL)
   add_executable(grapevine app/main/main.cc app/main/heaps.cc)
   target_link_libraries(grapevine PRIVATE grapevine_app)
   target_compile_definitions(grapevine PRIVATE GRAPEVINE_VERSION="${PROJECT_VERSION}"
-    GRAPEVINE_COMMIT="${commit}" $<$<BOOL:${GRAPEVINE_SANITIZE}>:GRAPEVINE_SANITIZED>)
+    GRAPEVINE_COMMIT="${commit}")
+  if(GRAPEVINE_SANITIZE)
+    target_compile_definitions(grapevine PRIVATE GRAPEVINE_SANITIZED)
+  endif()
   target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
   if(GRAPEVINE_JOIN_ROOMS)  # units of about equal length
     # Each takes 2 GB: no more at a time than there is memory for.

@@ -19,7 +19,7 @@ function(grapevine_test name)
   endif()
   add_executable(${name}_test ${sources} ${ARG_SOURCES})
   target_compile_options(${name}_test PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)  # a fifth less to compile
-  if(GRAPEVINE_SANITIZE)
+  if(GRAPEVINE_SANITIZE MATCHES "address")
     target_compile_options(${name}_test PRIVATE -O0)  # half as much to compile
   endif()
   list(TRANSFORM ARG_DEPENDS REPLACE "^simulation$" testing)  # which brings simulation along
