@@ -20,7 +20,7 @@ case_queries() {
   until_true 60 asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -n $CC -O json > /dev/null
   report queries "lifecycle chaincode queryapproved: from the organisation's own private data" asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -n $CC -O json
   case ${fabric_version:-} in v2.*) ;;
-    *) report queries "lifecycle chaincode queryapproved without a name, since 3.1" asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -O json ;;
+    *) SORTED=.approved_chaincode_definitions report queries "lifecycle chaincode queryapproved without a name, since 3.1" asked_alike $node lifecycle chaincode queryapproved -C $CHANNEL -O json ;;
   esac
   report queries "lifecycle chaincode queryinstalled: none" nothing_installed $node
   report queries "chaincode query of the world state: what the chaincode says" same_value $node
@@ -28,10 +28,11 @@ case_queries() {
   report 37 "100 qscc queries at the gateway of a Fabric peer that is behind: the node answers" answers_for_one_behind $node
 }
 
-asked_alike() { # asked_alike NODE ARGUMENTS...
+asked_alike() { # asked_alike NODE ARGUMENTS...: $SORTED names a list in the answer that Fabric's peers give in any order
   local node=$1 there here
   shift
   there=$(as_admin peer0.org1 "$@" 2>> "$LOGS/cli.log") && here=$(as_admin "$node" "$@" 2> "$WORK/answer.log") || { tail -n 1 "$WORK/answer.log"; return 1; }
+  [ -z "${SORTED:-}" ] || there=$(jq "$SORTED |= sort" <<< "$there") here=$(jq "$SORTED |= sort" <<< "$here")
   [ "$here" = "$there" ] || { printf 'peer0.org1: %s; node: %s' "$there" "$here" | tr '\n' ' ' | cut -c 1-600; return 1; }
   printf '%s' "$here" | tr -s '\n\t ' ' ' | cut -c 1-100
 }
