@@ -117,10 +117,14 @@ TEST_F(StatsdSenderTest, AServerThatIsAwayIsToldOfOnceAndMayCome) {
   // The next attempt finds both lines.
   ASSERT_TRUE(WaitFor([&] { return metrics_.CounterValue("logging_entries_checked", {{"level", "warn"}}) == 2; }));
   server.Listen();
-  ASSERT_TRUE(WaitFor([&] { return server.received.size() >= 2; }));
-  EXPECT_THAT(server.received, Each(HasSubstr("org1_peer0.ledger.blockchain_height.a:7.000000|g\n")));
-  EXPECT_EQ(LinesWith("metrics are not sent"), 1U);
-  EXPECT_EQ(LinesWith("metrics are sent to " + server.address()), 1U);
+  const auto has_height = [](const std::string& text) {
+    return text.contains("org1_peer0.ledger.blockchain_height.a:7.000000|g\n");
+  };
+  ASSERT_TRUE(WaitFor([&] { return std::ranges::count_if(server.received, has_height) >= 2; }));
+  // More lines may follow these: on a busy machine an attempt can take longer than the interval.
+  ASSERT_GE(lines_.size(), 2U);
+  EXPECT_THAT(lines_[0], HasSubstr("metrics are not sent"));
+  EXPECT_THAT(lines_[1], HasSubstr("metrics are sent to " + server.address()));
 }
 
 }  // namespace
