@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <mutex>
 #include <thread>
 #include <vector>
 
@@ -72,14 +71,6 @@ class RocksDbIndexTest : public ::testing::Test {
   bool TryToPut(const std::string& key) {
     base::IndexBatch batch;
     batch.Put(key, LargeValueOf(key));
-#ifdef __has_feature
-#if __has_feature(thread_sanitizer)
-    // RocksDB hands a batch to another writer by atomics that ThreadSanitizer does not see. The report then has no
-    // frame of RocksDB, so tsan.supp does not match it.
-    static std::mutex one_writer;
-    const std::scoped_lock lock(one_writer);
-#endif
-#endif
     return index_->Write(batch, true).has_value();
   }
   bool IsInAFile(const std::string& text) const {
@@ -265,6 +256,27 @@ TEST_F(RocksDbIndexTest, AFullDiskRefusesWritesAndLosesNothing) {
   Open();
   EXPECT_EQ(index_->repaired(), "");
   for (const std::string& key : kept) EXPECT_TRUE(index_->Get(key) == LargeValueOf(key)) << key;
+}
+
+// RocksDB lets one of the writers that meet write the batches of all.
+TEST_F(RocksDbIndexTest, WritersThatMeetLoseNothing) {
+  constexpr int kWriters = 4;
+  constexpr int kKeysEach = 50;
+  {
+    std::vector<std::jthread> writers;
+    for (int writer = 0; writer < kWriters; ++writer) {
+      writers.emplace_back([&, writer] {
+        for (int i = 0; i < kKeysEach; ++i) Put(fmt::format("k{}-{}", writer, i), std::string(2'000, 'v'));
+      });
+    }
+  }
+  Open();
+  int whole = 0;
+  ASSERT_TRUE(index_->Scan("k", [&](base::ByteView, base::ByteView value) {
+    whole += value == std::string(2'000, 'v') ? 1 : 0;
+    return true;
+  }));
+  EXPECT_EQ(whole, kWriters * kKeysEach);
 }
 
 TEST_F(RocksDbIndexTest, AReadWithinAScanFailsRatherThanWaitsForTheScan) {

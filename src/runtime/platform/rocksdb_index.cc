@@ -25,6 +25,10 @@
 #include "runtime/platform/fail_stop_files.h"
 #include "runtime/platform/throwaway_data.h"
 
+// ThreadSanitizer defines these; they are null in other builds.
+extern "C" [[gnu::weak]] void AnnotateIgnoreReadsBegin(const char* file, int line);
+extern "C" [[gnu::weak]] void AnnotateIgnoreReadsEnd(const char* file, int line);
+
 namespace grapevine::runtime {
 namespace {
 
@@ -117,6 +121,16 @@ rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
     if (!saved.ok()) return saved;
   }
   return {};
+}
+
+// One of the writers that meet copies the batches of all. RocksDB hands them over by atomics that ThreadSanitizer does
+// not see, and the copy is made by the standard library, so tests/tsan.supp finds no frame of RocksDB in the report.
+rocksdb::Status WriteUnwatched(rocksdb::DB& database, const rocksdb::WriteOptions& options,
+                               rocksdb::WriteBatch& batch) {
+  if (AnnotateIgnoreReadsBegin != nullptr) AnnotateIgnoreReadsBegin(__FILE__, __LINE__);
+  rocksdb::Status status = database.Write(options, &batch);
+  if (AnnotateIgnoreReadsEnd != nullptr) AnnotateIgnoreReadsEnd(__FILE__, __LINE__);
+  return status;
 }
 
 bool IsDiskFull(const std::string& folder) {
@@ -274,7 +288,7 @@ Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
   options.sync = sync && !ThrowawayData::is_declared();
   const auto lock = Use(Access::kWrite);
   if (!lock) return std::unexpected(lock.error());
-  const rocksdb::Status status = database_->Write(options, &writes);
+  const rocksdb::Status status = WriteUnwatched(*database_, options, writes);
   if (status.ok() && !files_->has_failed()) return {};
   auto refusal = Refused("write to", status);
   files_->Check(status);  // RocksDB takes no more writes after an error
