@@ -192,6 +192,7 @@ Proposal Assemble(const base::Bytes& signed_proposal, Parts& parts) {
       .access = {},
       .hash = crypto::Sha256({parts.header.channel_header(), parts.header.signature_header(),
                               wire::FieldWriter().Bytes(1, parts.payload.input()).Take()}),
+      .seconds = parts.channel.timestamp().seconds(),
   };
   proposal.input.clear_decorations();
   return proposal;

@@ -31,6 +31,7 @@ struct Proposal {
   msp::IdentityPtr creator;   // the signer, which is valid
   base::Result<void> access;  // whether the creator may invoke application chaincodes
   crypto::Digest hash;        // what an endorsement refers to
+  std::int64_t seconds = 0;   // its timestamp
 };
 
 // What a client gets instead.

@@ -8,8 +8,20 @@ void JudgedChannel::Advance(Tip tip) {
   if (has_grown) observers_.Tell();
 }
 
+std::optional<SnapshotBlock> JudgedChannel::snapshot_block() const {
+  const auto state = state_();
+  const SnapshotInfo* const beginning = state->beginning();
+  if (beginning == nullptr) return std::nullopt;
+  return SnapshotBlock{.hash = beginning->last_block_hash, .previous_hash = beginning->previous_block_hash};
+}
+
 base::Handle JudgedChannel::ReadBlock(std::uint64_t number, BlockDone done) {
   return ReadState([number](const JudgedState& state) { return state.Read(number); }, std::move(done));
+}
+
+base::Handle JudgedChannel::ReadBlockByHash(std::string header_hash, BlockDone done) const {
+  return ReadState([hash = std::move(header_hash)](const JudgedState& state) { return state.ReadByHash(hash); },
+                   std::move(done));
 }
 
 base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone done) const {

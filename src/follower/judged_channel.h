@@ -15,6 +15,12 @@
 
 namespace grapevine::follower {
 
+// What a snapshot tells of its last block, which is not here: hashes of headers, raw.
+struct SnapshotBlock {
+  std::string hash;
+  std::string previous_hash;
+};
+
 // Its owner moves it forward; node::FollowedChannel does so behind a follower. One executor.
 class JudgedChannel : public ChannelBlocks {
  public:
@@ -47,10 +53,13 @@ class JudgedChannel : public ChannelBlocks {
   msp::ChannelConfigPtr config() const override { return tip_.config; }
   // Returns the number of the block that brought the configuration.
   std::uint64_t config_number() const { return tip_.config_number; }
+  // Returns block first_block() - 1; nothing if the chain does not begin with a snapshot.
+  std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
 
   // JudgedState says what these read.
   base::Handle ReadBlock(std::uint64_t number, BlockDone done) override;
+  base::Handle ReadBlockByHash(std::string header_hash, BlockDone done) const;
   base::Handle ReadBlockByTransactionId(std::string id, BlockDone done) const;
   // Runs `job` on a worker with what is judged now; `done` gets what it returns.
   template <typename Job, typename Done>

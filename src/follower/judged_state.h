@@ -25,6 +25,14 @@ struct PrivateValue {
   state::Version version;  // equals that of the hashed key, unless the value is an older one
 };
 
+// A key of a collection as every peer knows it.
+struct HashedKey {
+  std::string key_hash;
+  std::string value_hash;
+  std::uint64_t block = 0;  // the block of the transaction that wrote it last
+  std::uint64_t transaction = 0;
+};
+
 // The blocks below a height, and the world state that comes of them, or of a few more unless it is frozen. One thread
 // at a time; all calls may block on the disk, and fail with kUnavailable while the state is not open. JudgedBlocks
 // implements it; tests have given ones.
@@ -41,6 +49,7 @@ class JudgedState : public state::StateReader {
   // These read a serialised common.Block with its true codes and commit hash. kNotFound if no judged block fits,
   // kInvalid for a transaction that precedes the snapshot. Of several transactions with one id the first counts.
   virtual base::Result<base::Bytes> Read(std::uint64_t number) const = 0;
+  base::Result<base::Bytes> ReadBlock(std::uint64_t number) const { return Read(number); }
   virtual base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const = 0;
   virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const = 0;
   // Finds the first transaction with this id; kNotFound if no judged block has it.
@@ -61,6 +70,12 @@ class JudgedState : public state::StateReader {
   // Returns the serialised protos.CollectionConfigPackage of a chaincode that is in force for the transactions of
   // `block`; the newest one if that is above the height. Empty if there is none.
   virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const = 0;
+  // Returns the key of a collection that has this hash; nothing if there is none.
+  base::Result<std::optional<HashedKey>> KeyOf(base::ByteView chaincode, base::ByteView collection,
+                                               base::ByteView key_hash) const;
+  // Lists the keys that a collection has, ascending, behind the one with the hash `after`; `max` at most.
+  base::Result<std::vector<HashedKey>> KeysOf(base::ByteView chaincode, base::ByteView collection,
+                                              const std::string& after, std::size_t max) const;
   // Returns true if the judged block is known to neither touch nor define a collection. False says nothing.
   virtual bool IsPublic(std::uint64_t /*number*/) const { return false; }
 

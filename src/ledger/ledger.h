@@ -85,6 +85,12 @@ class Ledger {
   base::Handle Store(msp::Block block, base::Task stored);
   // Holds an error while the blocks of Store cannot be stored.
   const base::Result<void>& health() const { return health_; }
+  // Replaces these three values of the LedgerConfig.
+  void SetPauses(base::Duration first_retry, base::Duration last_retry, base::Duration slow_commit) {
+    config_.first_retry = first_retry;
+    config_.last_retry = last_retry;
+    config_.slow_commit = slow_commit;
+  }
   // Prepares the ledger for being opened again: commits that wait are dropped, and there must be no further ones.
   // `closed` runs as an event of its own when none is being written any more; once the ledger is destroyed then, its
   // folder is free.

@@ -1,11 +1,20 @@
 // What a follower has judged, as private data needs it.
 #pragma once
 
+#include <cstdint>
+#include <memory>
+#include <utility>
+
 #include "follower/follower.h"
 #include "privatedata/committed_chain.h"
 #include "privatedata/committed_values.h"
 
 namespace grapevine::node {
+
+// privatedata::HeldState under another name, with the constructor that released programs call.
+struct JudgedChain final : privatedata::HeldState {
+  JudgedChain(follower::JudgedBlocks blocks, std::uint64_t /*first_block*/) : HeldState(std::move(blocks)) {}
+};
 
 // Borrows the follower, which knows its ledger.
 inline follower::GetJudgedState ChainOf(const follower::Follower& follower, const ledger::Ledger& /*ledger*/) {

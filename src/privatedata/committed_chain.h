@@ -5,6 +5,7 @@
 
 namespace grapevine::privatedata {
 
+using follower::HashedKey;
 using CommittedChain = follower::JudgedState;
 // Its result is null while nothing is judged.
 using GetCommittedChain = follower::GetJudgedState;

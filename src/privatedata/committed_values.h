@@ -38,7 +38,7 @@ class CommittedValues {
 
 // The judged state together with the private values that this peer holds. It serves one job or one simulation, and
 // remembers the collections that it has looked up.
-class HeldState final : public follower::JudgedBlocks {
+class HeldState : public follower::JudgedBlocks {
  public:
   // No values are held unless `sets` is given.
   explicit HeldState(follower::JudgedBlocks blocks, std::optional<CommittedReader> sets = std::nullopt)

@@ -20,26 +20,6 @@ namespace {
 
 constexpr std::size_t kHashSize = 32;
 
-// A key of a collection as every peer knows it.
-struct HashedKey {
-  std::string key_hash;
-  std::uint64_t block = 0;  // the block of the transaction that wrote it last
-  std::uint64_t transaction = 0;
-};
-
-// Lists the keys that a collection has now, ascending, behind the one with the hash `after`; `max` at most.
-Result<std::vector<HashedKey>> ListKeys(const CommittedChain& chain, const CollectionName& name,
-                                        const std::string& after, std::size_t max) {
-  std::vector<HashedKey> keys;
-  const auto scanned = chain.Scan(state::HashedNamespace(name.first, name.second), after.empty() ? after : after + '\0',
-                                  {}, [&](ByteView key, const state::StoredValue& value) {
-                                    keys.push_back({std::string(key), value.version.block, value.version.transaction});
-                                    return keys.size() < max;
-                                  });
-  if (!scanned) return std::unexpected(scanned.error());
-  return keys;
-}
-
 // Lists the collections that are defined now, and the organisation's implicit collection of each chaincode, in
 // ascending order.
 Result<std::vector<CollectionName>> ListCollections(CommittedChain& chain, const std::string& organization) {
@@ -159,7 +139,7 @@ Result<std::vector<SetPlace>> NoteSnapshotSets(CommittedStore& store, CommittedC
   std::size_t left = max_keys;
   auto next = std::ranges::lower_bound(*collections, collection);
   for (; next != collections->end() && left > 0; ++next) {
-    const auto keys = ListKeys(chain, *next, *next == collection ? after : std::string(), left);
+    const auto keys = chain.KeysOf(next->first, next->second, *next == collection ? after : std::string(), left);
     if (!keys) return std::unexpected(keys.error());
     for (const HashedKey& key : *keys) {
       if (key.block >= chain.first_block()) continue;

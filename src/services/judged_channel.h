@@ -1,4 +1,4 @@
-// A judged channel, under the name that this room uses.
+// A judged channel, under the names that this room uses.
 #pragma once
 
 #include "follower/judged_channel.h"
@@ -7,5 +7,6 @@
 namespace grapevine::services {
 
 using follower::JudgedChannel;
+using follower::SnapshotBlock;
 
 }  // namespace grapevine::services

@@ -36,7 +36,7 @@ ProposalService::ProposalService(const base::Environment& environment, base::Ser
       metrics_(environment.metrics),
       own_endorser_(chaincodes == nullptr ? MakeQueryEndorser(environment, identity, config.time_window) : nullptr),
       endorser_(chaincodes == nullptr ? *own_endorser_ : *chaincodes),
-      system_(environment, endorser_, std::move(identity.msp), control),
+      system_(environment, &endorser_, std::move(identity.msp), control),
       places_(config.max_calls),
       method_(server.ServeUnary("/protos.Endorser/ProcessProposal",
                                 [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "follower/judged_state.h"
+#include "services/judged_state.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::services {
@@ -16,16 +16,21 @@ using validation::kStateChaincode;
 struct StateQuestion {
   const follower::JudgedState& state;
   const std::vector<std::string>& arguments;  // behind the function
+  // Released programs set these three; no query reads them.
+  std::vector<std::string> organizations{};
+  std::string own_organization{};
+  std::string channel{};
 };
 
 struct StateQuery {
   const char* chaincode;
   const char* function;
-  const char* resource;  // in the channel's ACLs; readers may ask if these do not name it
+  const char* resource;  // in the channel's ACLs
   std::size_t min_arguments;
   std::size_t max_arguments;
   // Returns the payload of the response. It runs on a worker.
   base::Result<std::string> (*answer)(const StateQuestion& question);
+  const char* policy = "Readers";  // the application group's policy that applies if the ACLs do not name the resource
 };
 
 // Returns null if there is no such query.

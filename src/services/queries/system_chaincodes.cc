@@ -45,29 +45,31 @@ Result<void> CheckReadAccess(const msp::ChannelConfig& config, const std::string
 
 }  // namespace
 
-SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser,
+SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser* endorser,
                                    msp::MspPtr own, ChannelControl* control)
     : environment_(environment), endorser_(endorser), own_(std::move(own)), control_(control) {
+  if (endorser_ == nullptr) return;
   for (const validation::SystemName& system : validation::kSystemNames) {
-    if (NeedsNoSimulation(system.name)) endorser_.AddSystemChaincode(std::string(system.name), *this);
+    if (NeedsNoSimulation(system.name)) endorser_->AddSystemChaincode(std::string(system.name), *this);
   }
 }
 
 SystemChaincodes::~SystemChaincodes() {
-  for (const auto& [name, unused] : channels_) endorser_.SetQueriedChannel(name, nullptr);
+  if (endorser_ == nullptr) return;
+  for (const auto& [name, unused] : channels_) endorser_->SetQueriedChannel(name, nullptr);
   for (const validation::SystemName& system : validation::kSystemNames) {
-    if (NeedsNoSimulation(system.name)) endorser_.RemoveSystemChaincode(std::string(system.name));
+    if (NeedsNoSimulation(system.name)) endorser_->RemoveSystemChaincode(std::string(system.name));
   }
 }
 
 void SystemChaincodes::AddChannel(const std::string& name, JudgedChannel& channel) {
   channels_[name] = &channel;
-  endorser_.SetQueriedChannel(name, &channel);
+  if (endorser_ != nullptr) endorser_->SetQueriedChannel(name, &channel);
 }
 
 void SystemChaincodes::RemoveChannel(const std::string& name) {
   channels_.erase(name);
-  endorser_.SetQueriedChannel(name, nullptr);
+  if (endorser_ != nullptr) endorser_->SetQueriedChannel(name, nullptr);
 }
 
 std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& channel) const {

@@ -18,9 +18,9 @@ struct ChannelChange;
 // They answer within an endorser from construction to destruction. One executor.
 class SystemChaincodes final : public endorsement::SystemChaincode {
  public:
-  // `own` is the MSP of the peer's organisation. `endorser` is borrowed, as is `control`, without which clients join no
-  // channels.
-  SystemChaincodes(const base::Environment& environment, endorsement::Endorser& endorser, msp::MspPtr own,
+  // `own` is the MSP of the peer's organisation. `endorser` is borrowed; null: the caller adds this object to one.
+  // `control` is borrowed too; null: clients join no channels.
+  SystemChaincodes(const base::Environment& environment, endorsement::Endorser* endorser, msp::MspPtr own,
                    ChannelControl* control);
   ~SystemChaincodes() override;
   SystemChaincodes(const SystemChaincodes&) = delete;
@@ -43,7 +43,7 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   base::Handle Refuse(Respond done, std::string message, int status = 500) const;
 
   const base::Environment environment_;
-  endorsement::Endorser& endorser_;
+  endorsement::Endorser* const endorser_;
   const msp::MspPtr own_;
   ChannelControl* const control_;
   std::map<std::string, JudgedChannel*> channels_;
