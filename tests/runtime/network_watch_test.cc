@@ -21,6 +21,7 @@ class NetworkWatchTest : public ::testing::Test {
     first_ = world_.Start(world_.Options(0, 0, "first"));
     auto options = world_.Options(0, 1, "second");
     options.configuration.gossip.bootstrap = {first_->endpoint()};
+    options.configuration.state.enabled = false;  // so that gossip is the only way of a block
     second_ = world_.Start(std::move(options));
     ASSERT_TRUE(world_.Join(*first_, world_.blocks.genesis()));
     ASSERT_TRUE(world_.Join(*second_, world_.blocks.genesis()));
@@ -45,6 +46,9 @@ TEST_F(NetworkWatchTest, ShowsMembersHeightsAndWhereABlockCameFrom) {
   EXPECT_FALSE(known["peers"][1]["name"].get<std::string>().empty());
   EXPECT_EQ(known["channels"], json({"mychannel"}));
 
+  // A block is pushed only to the peers whose state info is known.
+  const auto& gossip = first_->node()->gossip();
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return !gossip.PeersOfChannel("mychannel").empty(); }, kDeadline));
   world_.Offer(*first_, 1, world_.blocks.Next());
   // Time, peer, channel, block, from, way; the first peer may have told of its own one before.
   const auto own = [](const json& all) {
