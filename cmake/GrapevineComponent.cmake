@@ -42,7 +42,7 @@ function(grapevine_component name)
     set_source_files_properties(${sources} PROPERTIES HEADER_FILE_ONLY ON)
     set_target_properties(grapevine_${name} PROPERTIES LINKER_LANGUAGE CXX)
   endif()
-  if(GRAPEVINE_SANITIZE MATCHES "address" AND NOT GRAPEVINE_BUILD_FUZZ
+  if(GRAPEVINE_SANITIZE AND NOT GRAPEVINE_BUILD_FUZZ
      AND name MATCHES "^(config|chaincode|endorsement|privatedata|services|node|ordering|runtime|view|app)$")
     target_compile_options(grapevine_${name} PRIVATE -O0)  # Tests spend less time here than the optimiser would.
   endif()

@@ -2,6 +2,9 @@
 # tests/support is shared by all of them. SOURCES: files of other folders.
 find_package(GTest REQUIRED)
 
+# Tests spend their time in the rooms, so their own code is compiled in the quickest way (docs/internals.md).
+add_compile_options($<$<CONFIG:RelWithDebInfo>:-Og> $<$<BOOL:${GRAPEVINE_SANITIZE}>:-O0>)
+
 file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
 list(REMOVE_ITEM support_sources ${CMAKE_CURRENT_SOURCE_DIR}/support/paths.cc)
 add_library(grapevine_test_support STATIC ${support_sources})
@@ -18,10 +21,6 @@ function(grapevine_test name)
     return()
   endif()
   add_executable(${name}_test ${sources} ${ARG_SOURCES})
-  target_compile_options(${name}_test PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)  # a fifth less to compile
-  if(GRAPEVINE_SANITIZE MATCHES "address")
-    target_compile_options(${name}_test PRIVATE -O0)  # half as much to compile
-  endif()
   list(TRANSFORM ARG_DEPENDS REPLACE "^simulation$" testing)  # which brings simulation along
   foreach(dependency ${ARG_DEPENDS})
     target_link_libraries(${name}_test PRIVATE grapevine_${dependency})
@@ -96,7 +95,6 @@ file(GLOB couchdb_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/couchdb/
 add_library(grapevine_couchdb_answers STATIC ${couchdb_sources} endorsement/recorded_channel.cc)
 target_link_libraries(grapevine_couchdb_answers PUBLIC grapevine_simulation grapevine_testnet PkgConfig::ARCHIVE nlohmann_json::nlohmann_json)
 target_include_directories(grapevine_couchdb_answers PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_compile_options(grapevine_couchdb_answers PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 add_executable(couchdb_answers couchdb/program/couchdb_answers.cc)
 target_link_libraries(couchdb_answers PRIVATE grapevine_couchdb_answers)
 grapevine_test(couchdb DEPENDS couchdb_answers LABELS unit)
