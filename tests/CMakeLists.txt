@@ -3,7 +3,11 @@
 find_package(GTest REQUIRED)
 
 # Tests spend their time in the rooms, so their own code is compiled in the quickest way (docs/internals.md).
-add_compile_options($<$<CONFIG:RelWithDebInfo>:-Og> $<$<BOOL:${GRAPEVINE_SANITIZE}>:-O0>)
+if(GRAPEVINE_SANITIZE)
+  add_compile_options(-O0)
+else()
+  add_compile_options($<$<CONFIG:RelWithDebInfo>:-Og>)
+endif()
 
 file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
 list(REMOVE_ITEM support_sources ${CMAKE_CURRENT_SOURCE_DIR}/support/paths.cc)
