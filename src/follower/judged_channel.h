@@ -53,7 +53,7 @@ class JudgedChannel : public ChannelBlocks {
   msp::ChannelConfigPtr config() const override { return tip_.config; }
   // Returns the number of the block that brought the configuration.
   std::uint64_t config_number() const { return tip_.config_number; }
-  // Returns block first_block() - 1; nothing if the chain does not begin with a snapshot.
+  // Returns block first_block() - 1; nothing if the chain does not begin with a snapshot, or the state is not open.
   std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
 

@@ -30,7 +30,7 @@ struct StateQuery {
   std::size_t max_arguments;
   // Returns the payload of the response. It runs on a worker.
   base::Result<std::string> (*answer)(const StateQuestion& question);
-  const char* policy = "Readers";  // the application group's policy that applies if the ACLs do not name the resource
+  const char* policy = "Readers";  // Released programs read it: readers may ask unless the ACLs name the resource.
 };
 
 // Returns null if there is no such query.
