@@ -23,6 +23,7 @@ else()
 endif()
 include(GrapevineDependencies)
 include(GrapevineComponent)
+include(GrapevineInstall)
 
 # The rooms of the house, each linking only what stands above it (ARCHITECTURE.md, "Rooms").
 add_subdirectory(src)

@@ -1,6 +1,7 @@
-# grapevine_sources(NAME VARIABLE): the sources of a component, in its folder and its subfolders.
+# grapevine_sources(NAME VARIABLE): the sources of a component: its folder, its subfolders and its adapters.
 function(grapevine_sources name variable)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc
+       ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/app/main/[^/]+$")
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
@@ -22,6 +23,7 @@ endfunction()
 # include what it links, so an include that the architecture forbids does not build.
 # Programs link it as Grapevine::NAME, whether they contain this project or find it installed.
 # The public include root is generated per component: build/include/NAME -> src/NAME.
+# The adapters in src/compat/NAME are part of the library, and their headers are included as "NAME/header.h".
 function(grapevine_component name)
   cmake_parse_arguments(ARG "" "" "DEPENDS;LIBRARIES;PRIVATE_LIBRARIES" ${ARGN})
   grapevine_sources(${name} sources)
@@ -51,6 +53,13 @@ function(grapevine_component name)
     GRAPEVINE_HEADERS "${CMAKE_CURRENT_SOURCE_DIR}/${name};${short_names}/${name}")  # the folders to install
   target_compile_features(grapevine_${name} ${kind} cxx_std_23)
   target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${include_root}>)
+  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name})
+    set(compat_root ${PROJECT_BINARY_DIR}/include/compat${name}-room)
+    file(MAKE_DIRECTORY ${compat_root})
+    file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name} ${compat_root}/${name} SYMBOLIC)
+    target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${compat_root}>)
+    set_property(TARGET grapevine_${name} APPEND PROPERTY GRAPEVINE_HEADERS ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name})
+  endif()
   if(NOT PROJECT_IS_TOP_LEVEL)
     target_include_directories(grapevine_${name} INTERFACE $<BUILD_INTERFACE:${short_names}>)
   endif()
@@ -74,37 +83,4 @@ function(grapevine_join program)
   list(GET ARGN 0 first)
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/joined/${first}.cc CONTENT "${unit}" @ONLY)
   target_sources(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/joined/${first}.cc)
-endfunction()
-
-# grapevine_install(NAME...): libraries and headers of these components, as Grapevine::NAME for find_package(Grapevine)
-# and together as `grapevine` for pkg-config.
-function(grapevine_install)
-  include(GNUInstallDirs)
-  include(CMakePackageConfigHelpers)
-  set(libraries "")
-  foreach(name ${ARGN})
-    set_target_properties(grapevine_${name} PROPERTIES EXPORT_NAME ${name})
-    target_include_directories(grapevine_${name} INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/grapevine>)
-    install(TARGETS grapevine_${name} EXPORT GrapevineTargets
-            ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
-    get_target_property(headers grapevine_${name} GRAPEVINE_HEADERS)
-    install(DIRECTORY ${headers}
-            DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development FILES_MATCHING PATTERN "*.h")
-    list(PREPEND libraries -lgrapevine_${name})
-  endforeach()
-  # What headers include of Fabric's messages.
-  install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development
-          FILES_MATCHING PATTERN "*.pb.h")
-  list(JOIN libraries " " GRAPEVINE_LIBRARIES)
-  install(EXPORT GrapevineTargets NAMESPACE Grapevine:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/Grapevine
-          COMPONENT development)
-  configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/GrapevineConfig.cmake.in
-    ${PROJECT_BINARY_DIR}/GrapevineConfig.cmake INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/Grapevine)
-  write_basic_package_version_file(${PROJECT_BINARY_DIR}/GrapevineConfigVersion.cmake COMPATIBILITY SameMinorVersion)
-  install(FILES ${PROJECT_BINARY_DIR}/GrapevineConfig.cmake ${PROJECT_BINARY_DIR}/GrapevineConfigVersion.cmake
-          DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/Grapevine COMPONENT development)
-  file(RELATIVE_PATH GRAPEVINE_PREFIX_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
-  configure_file(${PROJECT_SOURCE_DIR}/cmake/grapevine.pc.in ${PROJECT_BINARY_DIR}/grapevine.pc @ONLY)
-  install(FILES ${PROJECT_BINARY_DIR}/grapevine.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig
-          COMPONENT development)
 endfunction()

@@ -1,0 +1,32 @@
+# grapevine_install(NAME...): libraries and headers of these components, as Grapevine::NAME for find_package(Grapevine)
+# and together as `grapevine` for pkg-config.
+function(grapevine_install)
+  include(GNUInstallDirs)
+  include(CMakePackageConfigHelpers)
+  set(libraries "")
+  foreach(name ${ARGN})
+    set_target_properties(grapevine_${name} PROPERTIES EXPORT_NAME ${name})
+    target_include_directories(grapevine_${name} INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/grapevine>)
+    install(TARGETS grapevine_${name} EXPORT GrapevineTargets
+            ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
+    get_target_property(headers grapevine_${name} GRAPEVINE_HEADERS)
+    install(DIRECTORY ${headers}
+            DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development FILES_MATCHING PATTERN "*.h")
+    list(PREPEND libraries -lgrapevine_${name})
+  endforeach()
+  # What headers include of Fabric's messages.
+  install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development
+          FILES_MATCHING PATTERN "*.pb.h")
+  list(JOIN libraries " " GRAPEVINE_LIBRARIES)
+  install(EXPORT GrapevineTargets NAMESPACE Grapevine:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/Grapevine
+          COMPONENT development)
+  configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/GrapevineConfig.cmake.in
+    ${PROJECT_BINARY_DIR}/GrapevineConfig.cmake INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/Grapevine)
+  write_basic_package_version_file(${PROJECT_BINARY_DIR}/GrapevineConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+  install(FILES ${PROJECT_BINARY_DIR}/GrapevineConfig.cmake ${PROJECT_BINARY_DIR}/GrapevineConfigVersion.cmake
+          DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/Grapevine COMPONENT development)
+  file(RELATIVE_PATH GRAPEVINE_PREFIX_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
+  configure_file(${PROJECT_SOURCE_DIR}/cmake/grapevine.pc.in ${PROJECT_BINARY_DIR}/grapevine.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/grapevine.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig
+          COMPONENT development)
+endfunction()
