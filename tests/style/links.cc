@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <regex>
 
+#include "style/lexer.h"
+
 namespace grapevine::style {
 namespace {
 
@@ -83,6 +85,7 @@ Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, cons
   static const std::regex kPath(R"(`(([\w-]+)/[\w./-]*[\w-])[/ `])");
   static const std::regex kSource(R"(.*\.(h|cc))");
   const std::string beside = std::filesystem::path(path).remove_filename().string();
+  const std::vector<std::string> roots = {"", "src/", std::string(kAdapters), "testing/", beside};
   Findings findings;
   ForEachLine(markdown, [&](std::string_view line, int number) {
     using Matches = std::regex_iterator<std::string_view::const_iterator>;
@@ -94,11 +97,25 @@ Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, cons
       const auto exists_in = [&](const std::string& folder) {
         return pages.contains(folder + quoted) || pages.contains(folder + quoted + ".h");
       };
-      if (is_ours && !exists_in("") && !exists_in("src/") && !exists_in("testing/") && !exists_in(beside)) {
+      if (is_ours && std::ranges::none_of(roots, exists_in)) {
         findings.push_back(fmt::format("{}:{}: there is no {}", path, number, quoted));
       }
     }
   });
+  return findings;
+}
+
+Findings CheckAdapterIncludes(std::string_view path, std::string_view source, const Pages& pages) {
+  if (!path.starts_with("src/") || path.starts_with(kAdapters)) return {};
+  Findings findings;
+  for (const Token& token : Lex(source)) {
+    if (token.kind != TokenKind::kInclude) continue;
+    const std::string_view header = token.text.substr(1, token.text.size() - 2);
+    if (header.contains("compat/") || pages.contains(std::string(kAdapters).append(header))) {
+      findings.push_back(
+          fmt::format("{}:{}: {} is an adapter for released programs; use what it wraps", path, token.line, header));
+    }
+  }
   return findings;
 }
 

@@ -6,11 +6,11 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 #include "style/lexer.h"
 #include "style/links.h"
 #include "style/rules.h"
+#include "style/tree.h"
 #include "support/paths.h"
 
 namespace grapevine::style {
@@ -31,40 +31,26 @@ bool IsSource(const std::filesystem::path& path) {
   return extension == ".h" || extension == ".cc" || extension == ".go" || extension == ".sh" || extension == ".py";
 }
 
-std::string TextOf(const std::filesystem::path& path) {
-  std::ostringstream text;
-  text << std::ifstream(path, std::ios::binary).rdbuf();
-  return std::move(text).str();
-}
-
-const std::vector<SourceFile>& AllSources() {
-  static const std::vector<SourceFile> sources = [] {
-    const std::filesystem::path root = testing::SourceFolder();
-    std::vector<SourceFile> found;
-    for (const char* folder : {"src", "testing", "tests", "bench", "apps", "fuzz", "scripts", "packaging"}) {
-      if (!std::filesystem::exists(root / folder)) continue;
-      for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {
-        if (!entry.is_regular_file() || !IsSource(entry.path())) continue;
-        found.push_back({entry.path().lexically_relative(root).string(), TextOf(entry.path())});
-      }
-    }
-    return found;
-  }();
-  return sources;
-}
-
 const Pages& AllPages() {
   static const Pages pages = [] {
-    const std::filesystem::path root = testing::SourceFolder();
     Pages found;
-    for (auto entry = std::filesystem::recursive_directory_iterator(root); entry != end(entry); ++entry) {
-      const std::string path = entry->path().lexically_relative(root).string();
-      if (path == "build" || path == ".git") entry.disable_recursion_pending();
-      found[path] = path.ends_with(".md") ? AnchorsOf(TextOf(entry->path())) : Anchors();
+    for (const std::string& path : ProjectPaths(testing::SourceFolder())) {
+      found[path] = path.ends_with(".md") ? AnchorsOf(TextOf(testing::SourceFolder() / path)) : Anchors();
     }
     return found;
   }();
   return pages;
+}
+
+const std::vector<SourceFile>& AllSources() {
+  static const std::vector<SourceFile> sources = [] {
+    std::vector<SourceFile> found;
+    for (const auto& [path, anchors] : AllPages()) {
+      if (IsSource(path)) found.push_back({path, TextOf(testing::SourceFolder() / path)});
+    }
+    return found;
+  }();
+  return sources;
 }
 
 std::string Report(Findings (*check)(std::string_view, std::string_view), std::string_view below) {
@@ -86,6 +72,14 @@ TEST(SourceTree, NothingSleeps) { EXPECT_EQ(Report(CheckSleeping, ""), ""); }
 TEST(SourceTree, PureRoomsReachTheOutsideThroughBase) { EXPECT_EQ(Report(CheckOutside, "src/"), ""); }
 TEST(SourceTree, FunctionsAndFilesAreShort) { EXPECT_EQ(Report(CheckLengths, "src/"), ""); }
 TEST(SourceTree, CommentsCanBeReadAlone) { EXPECT_EQ(Report(CheckComments, "src/"), ""); }
+
+TEST(SourceTree, OnlyAdaptersIncludeAdapters) {
+  std::string report;
+  for (const SourceFile& file : AllSources()) {
+    for (const std::string& finding : CheckAdapterIncludes(file.path, file.text, AllPages())) report += finding + "\n";
+  }
+  EXPECT_EQ(report, "");
+}
 
 TEST(SourceTree, LinksAndCitationsLeadSomewhere) {
   std::string report;
@@ -118,6 +112,20 @@ TEST(SourceTree, IsFormatted) {
   }
   EXPECT_EQ(pclose(pipe), 0);
   EXPECT_EQ(unformatted, "") << "run clang-format-19 -i on these files";
+}
+
+TEST(ProjectPaths, LeaveOutWhatIsIgnoredOrBuilt) {
+  std::string name = (std::filesystem::temp_directory_path() / "grapevine-style-XXXXXX").string();
+  ASSERT_NE(::mkdtemp(name.data()), nullptr);
+  const std::filesystem::path root = name;
+  for (const char* file : {".git/HEAD", "a/build", "a/node_modules/x/README.md", "a/top", "a/x.pyc", "build/x.h",
+                           "out/CMakeCache.txt", "top"}) {
+    create_directories((root / file).parent_path());
+    std::ofstream(root / file) << "text";
+  }
+  std::ofstream(root / ".gitignore") << "# a\nbuild/\n\n*.pyc\nnode_modules/\n/top\n";
+  EXPECT_THAT(ProjectPaths(root), ElementsAre(".gitignore", "a", "a/build", "a/top"));
+  remove_all(root);
 }
 
 // --- the lexer ------------------------------------------------------------------------------------------------------
@@ -229,6 +237,22 @@ TEST(Links, PathsInBackticksExist) {
       IsEmpty());
   EXPECT_THAT(CheckQuotedPaths("docs/a.md", "`src/gone --all`\n`node/gone.cc`", pages),
               ElementsAre("docs/a.md:1: there is no src/gone", "docs/a.md:2: there is no node/gone.cc"));
+}
+
+TEST(Adapters, AreIncludedByNothingElseInSrc) {
+  const Pages pages = {{"src/compat/node/old.h", {}}, {"src/node/node.h", {}}};
+  for (const char* bad : {"#include \"node/old.h\"", "#include <node/old.h>", "#include \"compat/node/old.h\""}) {
+    EXPECT_THAT(CheckAdapterIncludes("src/runtime/x.h", bad, pages), SizeIs(1)) << bad;
+    EXPECT_THAT(CheckAdapterIncludes("src/compat/runtime/x.h", bad, pages), IsEmpty()) << bad;
+    EXPECT_THAT(CheckAdapterIncludes("tests/node/x_test.cc", bad, pages), IsEmpty()) << bad;
+  }
+  EXPECT_THAT(CheckAdapterIncludes("src/node/x.cc", "#include \"node/node.h\"  // node/old.h", pages), IsEmpty());
+}
+
+TEST(Adapters, BelongToTheirRoom) {
+  EXPECT_THAT(CheckOutside("src/compat/node/x.cc", "std::mutex m;"), SizeIs(1));
+  EXPECT_THAT(CheckOutside("src/compat/runtime/x.cc", "std::mutex m;"), IsEmpty());
+  EXPECT_THAT(CheckQuotedPaths("docs/a.md", "`node/old.h`", {{"src/compat/node/old.h", {}}}), IsEmpty());
 }
 
 TEST(Comments, AreFoundIfTheyBeginWithoutASubject) {
