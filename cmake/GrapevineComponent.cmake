@@ -40,14 +40,6 @@ function(grapevine_component name)
     add_library(grapevine_${name} INTERFACE)
     set(kind INTERFACE)
   endif()
-  if(GRAPEVINE_JOIN_ROOMS AND sources)  # grapevine_join compiles them
-    set_source_files_properties(${sources} PROPERTIES HEADER_FILE_ONLY ON)
-    set_target_properties(grapevine_${name} PROPERTIES LINKER_LANGUAGE CXX)
-  endif()
-  if(GRAPEVINE_SANITIZE AND NOT GRAPEVINE_BUILD_FUZZ
-     AND name MATCHES "^(config|chaincode|endorsement|privatedata|services|node|ordering|runtime|view|app)$")
-    target_compile_options(grapevine_${name} PRIVATE -O0)  # Tests spend less time here than the optimiser would.
-  endif()
   add_library(Grapevine::${name} ALIAS grapevine_${name})
   set_target_properties(grapevine_${name} PROPERTIES
     GRAPEVINE_HEADERS "${CMAKE_CURRENT_SOURCE_DIR}/${name};${short_names}/${name}")  # the folders to install
@@ -70,17 +62,4 @@ function(grapevine_component name)
   if(ARG_PRIVATE_LIBRARIES AND NOT kind STREQUAL "INTERFACE")
     target_link_libraries(grapevine_${name} PRIVATE ${ARG_PRIVATE_LIBRARIES})
   endif()
-endfunction()
-
-# grapevine_join(PROGRAM NAME...): compiles the sources of these components in one unit, as part of the program.
-function(grapevine_join program)
-  set(unit "")
-  foreach(name ${ARGN})
-    grapevine_sources(${name} sources)
-    list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
-    string(APPEND unit ${sources})
-  endforeach()
-  list(GET ARGN 0 first)
-  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/joined/${first}.cc CONTENT "${unit}" @ONLY)
-  target_sources(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/joined/${first}.cc)
 endfunction()

@@ -67,18 +67,16 @@ if(PROJECT_IS_TOP_LEVEL)
     target_compile_definitions(grapevine PRIVATE GRAPEVINE_SANITIZED)
   endif()
   target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
-  if(GRAPEVINE_JOIN_ROOMS)  # units of about equal length
-    # Each takes 2 GB: no more at a time than there is memory for.
-    cmake_host_system_information(RESULT free_megabytes QUERY AVAILABLE_PHYSICAL_MEMORY)
-    math(EXPR compilers "${free_megabytes} / 2500 + 1")
-    set_property(GLOBAL APPEND PROPERTY JOB_POOLS joined=${compilers})
-    set_target_properties(grapevine PROPERTIES UNITY_BUILD OFF JOB_POOL_COMPILE joined)
-    target_link_libraries(grapevine PRIVATE PkgConfig::P11KIT)  # its headers are in a folder of their own
-    grapevine_join(grapevine base crypto msp comm gossip membership channel ledger statetransfer election delivery config)
-    grapevine_join(grapevine state query validation chaincode endorsement follower privatedata)
-    grapevine_join(grapevine services node rpc runtime)
-    grapevine_join(grapevine ordering simulation view testnet scenario)
-    grapevine_join(grapevine wire app)
+  if(GRAPEVINE_JOIN_ROOMS)
+    # Every program links base, so all rooms but the command's go there. The units take about equal times.
+    grapevine_join(grapevine_base gossip base wire crypto msp comm gossip membership channel ledger statetransfer election
+                   delivery simulation)
+    grapevine_join(grapevine_base ledger state query validation chaincode endorsement follower privatedata)
+    grapevine_join(grapevine_base peer services node rpc runtime)
+    grapevine_join(grapevine_base tools config ordering view testnet scenario)
+    grapevine_join(grapevine_app app app)
+    target_include_directories(grapevine_base PRIVATE . compat)
+    target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto)
   endif()
   install(TARGETS grapevine COMPONENT program)
   grapevine_install(base view wire crypto msp comm gossip membership channel ledger state query validation chaincode

@@ -243,15 +243,15 @@ Result<crypto::PrivateKey> FindKeyElsewhere(const MspFolder& folder, const KeyFi
   return key;
 }
 
-struct Signer {
+struct FolderSigner {
   IdentityPtr identity;
   crypto::PrivateKey key;
 
   const Certificate& certificate() const { return *identity->certificate(); }
 };
 
-Result<Signer> ReadSigner(const MspFolder& folder, const Msp& msp, const std::string& pem, base::WallTime now,
-                          const KeyFinder& find_key) {
+Result<FolderSigner> ReadSigner(const MspFolder& folder, const Msp& msp, const std::string& pem, base::WallTime now,
+                                const KeyFinder& find_key) {
   auto identity = msp.Deserialize(pem);
   if (!identity) return std::unexpected(identity.error());
   if (const auto& valid = (*identity)->validation(); !valid) return std::unexpected(valid.error());
@@ -264,7 +264,7 @@ Result<Signer> ReadSigner(const MspFolder& folder, const Msp& msp, const std::st
   auto key = find_key ? FindKeyElsewhere(folder, find_key, certificate.public_key())
                       : FindPrivateKey(folder, certificate.public_key());
   if (!key) return std::unexpected(key.error());
-  return Signer{std::move(*identity), std::move(*key)};
+  return FolderSigner{std::move(*identity), std::move(*key)};
 }
 
 // Whether `newer` replaces `older`: among the certificates that are already valid, the one issued last wins.
@@ -275,9 +275,10 @@ bool IsRenewalOf(const Certificate& older, const Certificate& newer, base::WallT
 
 // Chooses the signing certificate. Certificates that are passed over are reported in `warnings`; `next_from` gets the
 // time at which the next one becomes valid.
-Result<Signer> ChooseSigner(const MspFolder& folder, const Msp& msp, base::WallTime now, const KeyFinder& find_key,
-                            std::vector<std::string>& warnings, std::optional<base::WallTime>& next_from) {
-  std::optional<Signer> chosen;
+Result<FolderSigner> ChooseSigner(const MspFolder& folder, const Msp& msp, base::WallTime now,
+                                  const KeyFinder& find_key, std::vector<std::string>& warnings,
+                                  std::optional<base::WallTime>& next_from) {
+  std::optional<FolderSigner> chosen;
   std::optional<base::Error> first_error;
   for (const auto& [name, content] : FilesOf(folder, "signcerts")) {
     if (!DecodePem(content)) continue;

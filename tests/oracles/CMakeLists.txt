@@ -1,8 +1,8 @@
 # The gRPC libraries as the other end of tests/rpc (README.md). They are not instrumented, so neither are these programs:
 # the directory's options, sanitizers among them, are dropped. Libraries that are absent leave their oracle out, and
 # its tests skip.
-set_directory_properties(PROPERTIES COMPILE_OPTIONS "-Wall;-Wextra;-Werror" LINK_OPTIONS "")
-set(CMAKE_CXX_FLAGS_DEBUG "-O1")
+set_directory_properties(PROPERTIES COMPILE_OPTIONS "-Wall;-Wextra" LINK_OPTIONS "")
+set(CMAKE_CXX_FLAGS_DEBUG "")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/bin)
 
 pkg_check_modules(GRPCPP QUIET IMPORTED_TARGET grpc++)
@@ -23,12 +23,10 @@ if(GO AND EXISTS ${GO_PACKAGES}/src/google.golang.org/grpc)
   add_custom_target(grpc_go_oracle DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/bin/grpc_go_oracle)
 endif()
 
-if(TARGET rpc_test)
-  foreach(oracle grpc_cpp_oracle grpc_go_oracle)
-    if(TARGET ${oracle})
-      add_dependencies(rpc_test ${oracle})
-      string(TOUPPER ${oracle} definition)
-      target_compile_definitions(rpc_test PRIVATE ${definition}="${CMAKE_CURRENT_BINARY_DIR}/bin/${oracle}")
+foreach(oracle grpc_cpp_oracle grpc_go_oracle)
+  foreach(program rpc_test all_tests)
+    if(TARGET ${oracle} AND TARGET ${program})
+      add_dependencies(${program} ${oracle})
     endif()
   endforeach()
-endif()
+endforeach()

@@ -4,9 +4,9 @@
 namespace grapevine::privatedata {
 namespace {
 
-using RequestTest = PrivateDataWorld;
+using SetRequestTest = PrivateDataWorld;
 
-TEST_F(RequestTest, OnlyWhomTheCollectionAdmitsGetsIt) {
+TEST_F(SetRequestTest, OnlyWhomTheCollectionAdmitsGetsIt) {
   Build();
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("ours", "1", {kOrg1})));
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("theirs", "2", {kOrg2})));
@@ -20,7 +20,7 @@ TEST_F(RequestTest, OnlyWhomTheCollectionAdmitsGetsIt) {
             (Answer{{DigestOf("theirs"), {PrivateSet("2")}}, {DigestOf("common"), {PrivateSet("3")}}}));
 }
 
-TEST_F(RequestTest, ThereIsAlwaysAnAnswer) {
+TEST_F(SetRequestTest, ThereIsAlwaysAnAnswer) {
   Build();
   EXPECT_EQ(Ask(*member_, {}), (std::map<wire::PrivateDataDigest, Sets>()));
   EXPECT_EQ(AskFor(*member_, DigestOf("tx")), Sets());
@@ -29,7 +29,7 @@ TEST_F(RequestTest, ThereIsAlwaysAnAnswer) {
   EXPECT_EQ(AskFor(*member_, DigestOf("", 77)), Sets());
 }
 
-TEST_F(RequestTest, AfterTheCommitItsPlaceInTheChainNamesIt) {
+TEST_F(SetRequestTest, AfterTheCommitItsPlaceInTheChainNamesIt) {
   Build();
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   Commit({"something else", TransactionWith("tx", "42")});
@@ -40,7 +40,7 @@ TEST_F(RequestTest, AfterTheCommitItsPlaceInTheChainNamesIt) {
   EXPECT_EQ(AskFor(*member_, DigestOf("another", 1, 1)), Sets());
 }
 
-TEST_F(RequestTest, AfterTheCommitOnlyWhatTheBlockHasTheHashOfIsGiven) {
+TEST_F(SetRequestTest, AfterTheCommitOnlyWhatTheBlockHasTheHashOfIsGiven) {
   Build();
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   ASSERT_TRUE(PushAndWait(*stranger_, PushOf("tx", "a lie")));
@@ -53,7 +53,7 @@ TEST_F(RequestTest, AfterTheCommitOnlyWhatTheBlockHasTheHashOfIsGiven) {
   EXPECT_EQ(AskFor(*member_, DigestOf("tx", 100, 0)), Sets{PrivateSet("42")});
 }
 
-TEST_F(RequestTest, WhatWasCommittedAfterACrashIsFoundToo) {
+TEST_F(SetRequestTest, WhatWasCommittedAfterACrashIsFoundToo) {
   Build();
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   node_->Crash(simulation::CrashKind::kMachine);
@@ -64,7 +64,7 @@ TEST_F(RequestTest, WhatWasCommittedAfterACrashIsFoundToo) {
   EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)), Sets{PrivateSet("42")});
 }
 
-TEST_F(RequestTest, ALongAnswerIsCutButNeverEmpty) {
+TEST_F(SetRequestTest, ALongAnswerIsCutButNeverEmpty) {
   Build({.max_answer_bytes = 2500});
   std::vector<wire::PrivateDataDigest> digests;
   for (int i = 0; i < 5; ++i) {
@@ -78,7 +78,7 @@ TEST_F(RequestTest, ALongAnswerIsCutButNeverEmpty) {
 }
 
 // What is on its way makes answers shorter, but only until it has arrived.
-TEST_F(RequestTest, AnswersThatHaveArrivedMakePlaceForOthers) {
+TEST_F(SetRequestTest, AnswersThatHaveArrivedMakePlaceForOthers) {
   Build({.max_unsent_bytes = 10'000});
   for (const char* id : {"a", "b"}) ASSERT_TRUE(PushAndWait(*endorser_, PushOf(id, std::string(1000, 'x'))));
   for (int i = 0; i < 20; ++i) {

@@ -2,6 +2,7 @@
 
 #include "rpc/client.h"
 #include "support/fixtures.h"
+#include "support/paths.h"
 
 namespace grapevine::rpc {
 
@@ -120,13 +121,8 @@ std::uint64_t RpcFixture::Sum(const base::Metrics& metrics, const std::string& n
 int PortOf(const base::Endpoint& endpoint) { return std::atoi(endpoint.substr(endpoint.rfind(':') + 1).c_str()); }
 
 std::string OracleTest::program() const {
-#ifdef GRPC_CPP_ORACLE
-  if (!go()) return GRPC_CPP_ORACLE;
-#endif
-#ifdef GRPC_GO_ORACLE
-  if (go()) return GRPC_GO_ORACLE;
-#endif
-  return "";
+  const auto path = testing::BuildFolder() / "tests/oracles/bin" / (go() ? "grpc_go_oracle" : "grpc_cpp_oracle");
+  return std::filesystem::exists(path) ? path.string() : "";
 }
 
 void OracleTest::SetUp() {

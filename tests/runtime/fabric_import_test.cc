@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 using ::testing::HasSubstr;
 
 constexpr std::uint64_t kHeight = 8;
-constexpr std::uint64_t kSets = 14;
+constexpr std::uint64_t kImportedSets = 14;
 constexpr const char* kPackage = "labcc_1.ba3c2e660f9536ff861d4a1377a5cd5ef4d474e5aac04e344351bd9275534cc0.tar.gz";
 
 class FabricImportTest : public ::testing::Test {
@@ -58,7 +58,7 @@ TEST_F(FabricImportTest, TheNodeHasBlocksPrivateDataAndPackagesOfThePeer) {
   EXPECT_EQ(done->ledgers[0].channel, "mychannel");
   EXPECT_EQ(done->ledgers[0].left_out, "");
   EXPECT_EQ(done->ledgers[0].height, kHeight);
-  EXPECT_EQ(done->ledgers[0].private_sets, kSets);
+  EXPECT_EQ(done->ledgers[0].private_sets, kImportedSets);
   EXPECT_EQ(done->packages, std::vector<std::string>{kPackage});
   EXPECT_TRUE(fs::exists(to_ / "lifecycle/chaincodes" / kPackage));
 
@@ -69,7 +69,7 @@ TEST_F(FabricImportTest, TheNodeHasBlocksPrivateDataAndPackagesOfThePeer) {
       world_.loop.RunUntil([&] { return data.gathered_to() == kHeight && data.use().sets == 0; }, test::kDeadline));
   std::uint64_t held = 0;
   for (const auto& [collection, use] : data.collections()) held += use.held;
-  EXPECT_EQ(held, kSets);
+  EXPECT_EQ(held, kImportedSets);
   EXPECT_EQ(data.health().missing(), 0U);
   EXPECT_EQ(Original(), original);
 }

@@ -43,7 +43,7 @@ struct ChangeWorld : QueryWorld {
   const std::string genesis = blocks.genesis();
 };
 
-TEST(ChannelChangeTest, AdministratorsJoinByABlock) {
+TEST(ServedChannelChangeTest, AdministratorsJoinByABlock) {
   ChangeWorld world;
   EXPECT_EQ(world.AnswerTo({"JoinChain", world.genesis}, {}).status(), 200);
   EXPECT_EQ(world.control.joined_by, base::Bytes(world.genesis));
@@ -53,7 +53,7 @@ TEST(ChannelChangeTest, AdministratorsJoinByABlock) {
   EXPECT_EQ(failed.message(), "the disk is full");
 }
 
-TEST(ChannelChangeTest, WhatCannotBeJoinedIsRefusedInFabricsWords) {
+TEST(ServedChannelChangeTest, WhatCannotBeJoinedIsRefusedInFabricsWords) {
   ChangeWorld world;
   const auto failure = [&](std::vector<std::string> arguments, const testnet::Member& signer) {
     return world.Ask(ChangeWorld::Change(std::move(arguments)), signer).response().message();
@@ -74,7 +74,7 @@ TEST(ChannelChangeTest, WhatCannotBeJoinedIsRefusedInFabricsWords) {
   EXPECT_TRUE(world.control.snapshot.empty());
 }
 
-TEST(ChannelChangeTest, OneSnapshotAtATimeIsJoinedBy) {
+TEST(ServedChannelChangeTest, OneSnapshotAtATimeIsJoinedBy) {
   ChangeWorld world;
   const auto status = [&] {
     return world.Ask(ChangeWorld::Change({"JoinBySnapshotStatus"}), world.admin).response().payload();
@@ -87,7 +87,7 @@ TEST(ChannelChangeTest, OneSnapshotAtATimeIsJoinedBy) {
 }
 
 // Also those of which nothing is judged yet, which are asked again later.
-TEST(ChannelChangeTest, AllChannelsOfThePeerAreListed) {
+TEST(ServedChannelChangeTest, AllChannelsOfThePeerAreListed) {
   ChangeWorld world;
   world.control.channels = {"mychannel", "second"};
   protos::ChannelQueryResponse channels;
@@ -100,7 +100,7 @@ TEST(ChannelChangeTest, AllChannelsOfThePeerAreListed) {
   EXPECT_EQ(world.Ask(info).response().message(), "Invalid chain ID, second");
 }
 
-TEST(ChannelChangeTest, NothingIsEndorsedWhileLedgersAreIncomplete) {
+TEST(ServedChannelChangeTest, NothingIsEndorsedWhileLedgersAreIncomplete) {
   ChangeWorld world;
   world.endorser->AddChannel("mychannel", world.chain);
   world.control.incomplete = true;

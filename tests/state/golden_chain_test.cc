@@ -9,9 +9,9 @@
 namespace grapevine::state::testing {
 namespace {
 
-class GoldenChains : public ::testing::TestWithParam<const char*> {};
+class GoldenStates : public ::testing::TestWithParam<const char*> {};
 
-TEST_P(GoldenChains, ComeOutTheSame) {
+TEST_P(GoldenStates, ComeOutTheSame) {
   const GoldenChain chain(GetParam());
   MemoryState state;
   std::string commit_hash;
@@ -32,7 +32,7 @@ TEST_P(GoldenChains, ComeOutTheSame) {
   EXPECT_EQ(namespaces, chain.FinalNamespaces());
 }
 
-INSTANTIATE_TEST_SUITE_P(All, GoldenChains,
+INSTANTIATE_TEST_SUITE_P(All, GoldenStates,
                          ::testing::Values("policies", "state", "malformed", "legacy", "random", "couch", "large"),
                          [](const auto& chain) { return std::string(chain.param); });
 

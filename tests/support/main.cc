@@ -1,9 +1,13 @@
-// main() of every test program.
+// main() of every test program. `--folder=NAME` runs only the tests of tests/NAME.
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <string>
+#include <string_view>
 
 #include "support/seeds.h"
 
@@ -17,6 +21,40 @@ class IterationCounter : public ::testing::EmptyTestEventListener {
     iteration = static_cast<std::uint64_t>(number);
   }
 };
+
+// Appends each skipped test, with its reason, to a file from which scripts/test.sh reports them.
+class SkipRecorder : public ::testing::EmptyTestEventListener {
+ public:
+  explicit SkipRecorder(const char* path) : file_(path, std::ios::app) {}
+
+ private:
+  void OnTestEnd(const ::testing::TestInfo& test) override {
+    for (int i = 0; i < test.result()->total_part_count(); ++i) {
+      const ::testing::TestPartResult& part = test.result()->GetTestPartResult(i);
+      if (!part.skipped()) continue;
+      const std::string_view reason = part.message();
+      file_ << test.test_suite_name() << '.' << test.name() << ": " << reason.substr(0, reason.find('\n')) << '\n'
+            << std::flush;
+    }
+  }
+
+  std::ofstream file_;
+};
+
+// Returns a filter for the tests that are defined in a folder of that name. It is empty if there is none.
+std::string FilterOfFolder(std::string_view folder) {
+  std::string filter;
+  const ::testing::UnitTest& tests = *::testing::UnitTest::GetInstance();
+  for (int s = 0; s < tests.total_test_suite_count(); ++s) {
+    const ::testing::TestSuite& suite = *tests.GetTestSuite(s);
+    for (int t = 0; t < suite.total_test_count(); ++t) {
+      const ::testing::TestInfo& test = *suite.GetTestInfo(t);
+      if (std::filesystem::path(test.file()).parent_path().filename() != folder) continue;
+      filter += std::string(suite.name()) + "." + test.name() + ":";
+    }
+  }
+  return filter;
+}
 
 std::uint64_t FromEnvironment(const char* name, std::uint64_t fallback) {
   const char* text = std::getenv(name);
@@ -40,6 +78,17 @@ std::vector<std::uint64_t> Seeds(std::size_t count) {
 
 int main(int argc, char** argv) {
   ::testing::InitGoogleTest(&argc, argv);
-  ::testing::UnitTest::GetInstance()->listeners().Append(new grapevine::testing::IterationCounter);
+  constexpr std::string_view kFolderOption = "--folder=";
+  if (argc > 1 && std::string_view(argv[1]).starts_with(kFolderOption)) {
+    const std::string filter = grapevine::testing::FilterOfFolder(argv[1] + kFolderOption.size());
+    if (filter.empty()) {
+      std::fprintf(stderr, "no test matches %s\n", argv[1]);
+      return 2;
+    }
+    GTEST_FLAG_SET(filter, filter);
+  }
+  ::testing::TestEventListeners& listeners = ::testing::UnitTest::GetInstance()->listeners();
+  listeners.Append(new grapevine::testing::IterationCounter);
+  if (const char* path = std::getenv("GRAPEVINE_SKIPS")) listeners.Append(new grapevine::testing::SkipRecorder(path));
   return RUN_ALL_TESTS();
 }

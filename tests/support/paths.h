@@ -7,6 +7,7 @@
 namespace grapevine::testing {
 
 std::filesystem::path SourceFolder();
+std::filesystem::path BuildFolder();
 std::filesystem::path TestData();  // tests/data
 
 }  // namespace grapevine::testing

@@ -1,0 +1,43 @@
+# Joined builds compile many folders in one unit. Most compile time goes into templates that all files share, so this
+# takes half the work, and up to 2.5 GB for each compiler (docs/internals.md).
+cmake_host_system_information(RESULT free_megabytes QUERY AVAILABLE_PHYSICAL_MEMORY)
+math(EXPR compilers "${free_megabytes} / 3000 + 1")
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS joined=${compilers})
+
+# grapevine_unit(TARGET NAME SOURCE...): compiles the sources as one unit, joined/NAME.cc, of the target.
+# The unit names them relative to the project, so that ccache finds the result in every build folder and checkout.
+function(grapevine_unit target name)
+  set(text "")
+  foreach(source ${ARGN})
+    file(RELATIVE_PATH source ${PROJECT_SOURCE_DIR} ${source})
+    string(APPEND text "#include \"${source}\"\n")
+  endforeach()
+  set(unit ${CMAKE_CURRENT_BINARY_DIR}/joined/${name}.cc)
+  file(CONFIGURE OUTPUT ${unit} CONTENT "${text}" @ONLY)
+  target_sources(${target} PRIVATE ${unit})
+  target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF JOB_POOL_COMPILE joined)
+endfunction()
+
+# grapevine_join(TARGET NAME ROOM...): moves the sources of these rooms into one unit of the target. The rooms keep their
+# targets, with empty libraries, so that programs link as in any other build.
+function(grapevine_join target name)
+  set(joined "")
+  foreach(room ${ARGN})
+    set(library grapevine_${room})
+    get_target_property(generated ${library} SOURCES)
+    get_target_property(links ${library} LINK_LIBRARIES)
+    grapevine_sources(${room} sources)
+    list(APPEND joined ${sources})
+    list(REMOVE_ITEM generated ${sources})
+    list(FILTER links EXCLUDE REGEX "^grapevine_")
+    if(library STREQUAL target)
+      set_property(TARGET ${library} PROPERTY SOURCES ${generated})
+      continue()
+    endif()
+    set_target_properties(${library} PROPERTIES SOURCES ${CMAKE_CURRENT_LIST_FILE} LINKER_LANGUAGE CXX)
+    target_sources(${target} PRIVATE ${generated})
+    target_link_libraries(${target} PRIVATE ${links})
+  endforeach()
+  grapevine_unit(${target} ${name} ${joined})
+endfunction()
