@@ -88,8 +88,11 @@ Result<void> LedgerFolder::Erase(const std::string& channel) const {
     (void)files_->Remove(folder);  // An empty folder is no channel, so it may stay.
   }
   const auto unmarked = files_->Remove(RemovalsFolder() + "/" + channel + std::string(kRemovalSuffix));
-  if (unmarked) return files_->SyncFolder(RemovalsFolder());
-  return unmarked.error().code == base::ErrorCode::kNotFound ? Result<void>() : unmarked;
+  if (!unmarked && unmarked.error().code != base::ErrorCode::kNotFound) return unmarked;
+  // An interrupted removal may have deleted the mark without a sync. A power failure would bring that mark back, and
+  // the next start would erase the channel even if it has been joined again.
+  const auto synced = files_->SyncFolder(RemovalsFolder());
+  return !synced && synced.error().code == base::ErrorCode::kNotFound ? Result<void>() : synced;
 }
 
 ledger::BlockStoreConfig LedgerFolder::StoreOf(const std::string& channel) const {

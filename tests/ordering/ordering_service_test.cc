@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <map>
+
 #include "msp/block_verifier.h"
 #include "ordering/form.h"
 #include "ordering/ordering_world.h"
@@ -12,6 +14,7 @@ namespace {
 
 using ::testing::Each;
 using ::testing::ElementsAre;
+using ::testing::Field;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
@@ -60,7 +63,9 @@ class Ordering : public ::testing::Test, public OrderingWorld {
     }
     return sizes;
   }
-  base::HttpResponse Remove() { return Ask({.method = "DELETE", .path = "/participation/v1/channels/mychannel"}); }
+  base::HttpResponse Remove(const std::string& name = kChannel) {
+    return Ask({.method = "DELETE", .path = "/participation/v1/channels/" + name});
+  }
 
   TestChannel channel;
 };
@@ -102,6 +107,56 @@ TEST_F(Ordering, MessagesBehindAnUpdateAreOrderedUnderItAlsoAfterARestart) {
   EXPECT_EQ(Block(height() - 1), newest);
   EXPECT_THAT(OrderTogether(Transactions(4)), Each(Answer{}));
   EXPECT_THAT(BlockSizes(), ElementsAre(1, 2, 1, 2, 2, 1, 2, 1));
+}
+
+TEST_F(Ordering, AKnownClientLosesItsAccessWithTheUpdateThatExcludesIt) {
+  const testnet::Organization& own = TestChannel::network().organizations().front();
+  const testnet::Member& unaffected = TestChannel::network().organizations().back().users.back();
+  const std::string revoked =
+      testnet::IssueRevocationList(own.ca.issuer, {TestChannel::user().serial}, TestChannel::now());
+  const testnet::Network other{{.seed = 2, .organizations = 1, .peers = 1}};
+  const std::map<std::string, std::string> msps = {{"revocation", testnet::MspValue(own, {revoked})},
+                                                   {"another root", testnet::MspValue(other.organizations().front())}};
+  for (const auto& [change, value] : msps) {
+    SCOPED_TRACE(change);
+    TestChannel fresh;
+    Begin();
+    const auto reader = Send(kDeliverMethod, {fresh.Seek(1)});
+    EXPECT_EQ(Broadcast(fresh.Transaction()), Answer{});
+    EXPECT_THAT(OrderTogether({fresh.MspUpdate(value), fresh.Transaction(), fresh.TransactionOf(unaffected)}),
+                ElementsAre(Answer{}, Field(&Answer::status, Status::kForbidden), Answer{}));
+    EXPECT_THAT(reader->received, ElementsAre(::testing::_, delivery::StatusResponse(Status::kForbidden)));
+    ASSERT_TRUE(Start());
+    EXPECT_EQ(Broadcast(fresh.Transaction()).status, Status::kForbidden);
+    ASSERT_EQ(Remove().status, 204U);
+  }
+}
+
+TEST_F(Ordering, ARefusedClientGetsAccessWithTheUpdateThatIncludesIt) {
+  Begin();
+  const testnet::Network other{{.seed = 2, .organizations = 1, .peers = 1}};
+  const testnet::Organization& successor = other.organizations().front();
+  const auto send = [&] { return Broadcast(channel.TransactionOf(successor.users.back())).status; };
+  EXPECT_EQ(send(), Status::kForbidden);
+  EXPECT_EQ(Broadcast(channel.MspUpdate(testnet::MspValue(successor))), Answer{});
+  EXPECT_EQ(send(), Status::kSuccess);
+}
+
+TEST_F(Ordering, ChannelsWithSimilarNamesAreConfiguredAndRemovedSeparately) {
+  Begin();
+  for (const std::string name : {"my", "mychannel2", "mychannel.remove"}) {
+    SCOPED_TRACE(name);
+    TestChannel other(name);
+    ASSERT_EQ(Join(other.blocks.genesis()), name);
+    EXPECT_EQ(Broadcast(other.BatchSizeUpdate(1)), Answer{});
+    EXPECT_THAT(OrderTogether(Transactions(3)), Each(Answer{}));
+    EXPECT_EQ(Broadcast(other.Transaction()), Answer{});
+    EXPECT_EQ(service->Find(name)->height(), 3U);
+    EXPECT_EQ(Remove(name).status, 204U);
+    EXPECT_EQ(Broadcast(other.Transaction()).info, "channel does not exist");
+  }
+  EXPECT_THAT(service->Channels(), ElementsAre(kChannel));
+  EXPECT_THAT(BlockSizes(), ElementsAre(1, 2, 1, 2, 1, 2));
 }
 
 TEST_F(Ordering, WithABlockTimeEachBatchWaitsSoLongFromItsFirstMessage) {

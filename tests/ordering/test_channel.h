@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <utility>
 
 #include "common/common.pb.h"
 #include "orderer/ab.pb.h"
@@ -14,6 +15,8 @@ namespace grapevine::ordering {
 
 class TestChannel {
  public:
+  explicit TestChannel(std::string name = "mychannel") : blocks(network(), OptionsOf(name)), name_(std::move(name)) {}
+
   static const testnet::Network& network() {
     static const testnet::Network made{{.peers = 1}};
     return made;
@@ -29,30 +32,44 @@ class TestChannel {
 
   // Returns another transaction at each call.
   std::string Transaction(std::size_t bytes = 10) {
-    return Envelope(::common::ENDORSER_TRANSACTION, std::string(bytes, 'x'), now());
+    return Envelope(::common::ENDORSER_TRANSACTION, std::string(bytes, 'x'), now(), user());
+  }
+  std::string TransactionOf(const testnet::Member& sender) {
+    return Envelope(::common::ENDORSER_TRANSACTION, "x", now(), sender);
   }
   // Returns a request for all blocks from `first` on.
   std::string Seek(std::uint64_t first, base::WallTime time = now()) {
     ::orderer::SeekInfo seek;
     seek.mutable_start()->mutable_specified()->set_number(first);
     seek.mutable_stop()->mutable_specified()->set_number(~std::uint64_t{0});
-    return Envelope(::common::DELIVER_SEEK_INFO, seek.SerializeAsString(), time);
+    return Envelope(::common::DELIVER_SEEK_INFO, seek.SerializeAsString(), time, user());
   }
   // Returns an update that follows the previous one and lets blocks hold so many messages.
   std::string BatchSizeUpdate(std::uint32_t messages) {
     blocks.NextConfig({{.group = {"Orderer"}, .key = "BatchSize", .value = testnet::BatchSizeValue(messages)}});
     return blocks.last_update();
   }
-
-  testnet::BlockMaker blocks{network(), testnet::LoopbackChannel(network(), 17050)};
-
- private:
-  std::string Envelope(int type, std::string data, base::WallTime time) {
-    return testnet::MakeEnvelope(testnet::MakeChannelHeader(type, "mychannel", time),
-                                 testnet::MakeSignatureHeader(network(), user(), std::to_string(++made_)),
-                                 std::move(data), &user());
+  // Returns an update that follows the previous one and replaces the MSP of the user's organisation.
+  std::string MspUpdate(const std::string& value) {
+    blocks.NextConfig({{.group = {"Application", user().msp_id}, .key = "MSP", .value = value}});
+    return blocks.last_update();
   }
 
+  testnet::BlockMaker blocks;
+
+ private:
+  static testnet::ChannelOptions OptionsOf(const std::string& name) {
+    testnet::ChannelOptions options = testnet::LoopbackChannel(network(), 17050);
+    options.name = name;
+    return options;
+  }
+  std::string Envelope(int type, std::string data, base::WallTime time, const testnet::Member& sender) {
+    return testnet::MakeEnvelope(testnet::MakeChannelHeader(type, name_, time),
+                                 testnet::MakeSignatureHeader(network(), sender, std::to_string(++made_)),
+                                 std::move(data), &sender);
+  }
+
+  std::string name_;
   std::size_t made_ = 0;
 };
 
