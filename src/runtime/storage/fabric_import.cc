@@ -161,8 +161,8 @@ class Importer {
       for (const auto& added : store.Add(group)) {
         // Other peers may have pushed anything to the Fabric peer.
         if (!added && added.error().code != ErrorCode::kInvalid) return added;
+        if (added) ++imported.private_sets;
       }
-      imported.private_sets += group.size();
       group.clear();
       bytes = 0;
       return {};

@@ -1,0 +1,132 @@
+// Tests the private data that goes into the transient store of a Fabric peer, and the data that is imported from it.
+#include "runtime/storage/fabric_transient_store.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "peer/transient_store.pb.h"
+#include "runtime/peer_world.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/storage/data_folder.h"
+#include "runtime/storage/fabric_import.h"
+#include "simulation/simulated_disk.h"
+#include "support/paths.h"
+#include "support/private_sets.h"
+
+namespace grapevine::runtime {
+namespace {
+
+privatedata::PushedSet PendingSet(const std::string& tx_id, const std::string& rwset = testing::PrivateSet("42"),
+                                  const std::string& configs = testing::ConfigsFor({"Org1MSP"}, testing::kCollection)) {
+  return {.name = {tx_id, testing::kChaincode, testing::kCollection},
+          .rwset = base::Bytes(rwset),
+          .collection_configs = base::Bytes(configs),
+          .sender = {}};
+}
+
+// Stores a set as a Fabric peer does.
+void PutAsFabricPeer(base::KeyValueIndex& store, const std::string& channel, const privatedata::PushedSet& set) {
+  transientstore::TxPvtReadWriteSetWithConfigInfo entry;
+  auto& chaincode = *entry.mutable_pvt_rwset()->add_ns_pvt_rwset();
+  chaincode.set_namespace_(set.name.chaincode);
+  auto& collection = *chaincode.add_collection_pvt_rwset();
+  collection.set_collection_name(set.name.collection);
+  collection.set_rwset(set.rwset.ToString());
+  (*entry.mutable_collection_configs())[set.name.chaincode].ParseFromString(set.collection_configs.ToString());
+  base::IndexBatch batch;
+  batch.Put(fmt::format("{1}{0}P{0}{2}{0}uuid{0}\1\10", '\0', channel, set.name.tx_id),
+            '\0' + entry.SerializeAsString());
+  EXPECT_TRUE(store.Write(batch, true));
+}
+
+class FabricTransientStore : public ::testing::Test {
+ protected:
+  base::Result<void> Give(const std::string& channel, const std::vector<privatedata::PushedSet>& sets) {
+    TransientSetWriter writer(*store_, channel);
+    for (const privatedata::PushedSet& set : sets) {
+      if (auto added = writer.Add(set); !added) return added;
+    }
+    return writer.Flush();
+  }
+  // Returns "channel/transaction" for each set that the store has after a power failure.
+  std::vector<std::string> DurableSets() {
+    disk_.Restart(simulation::Unsynced::kLost, random_);
+    store_ = disk_.OpenIndex("transientstore").value();
+    std::vector<std::string> sets;
+    for (const std::string channel : {"my", "mychannel"}) {
+      const std::string prefix = channel + '\0' + 'P' + '\0';
+      EXPECT_TRUE(store_->Scan(prefix, [&](base::ByteView key, base::ByteView) {
+        key.remove_prefix(prefix.size());
+        sets.push_back(channel + "/" + std::string(key.substr(0, key.find('\0'))));
+        return true;
+      }));
+    }
+    return sets;
+  }
+
+  base::Random random_{1};
+  simulation::SimulatedDisk disk_;
+  std::unique_ptr<base::KeyValueIndex> store_ = disk_.OpenIndex("transientstore").value();
+};
+
+TEST_F(FabricTransientStore, EachChangeSurvivesAPowerFailure) {
+  using ::testing::ElementsAre;
+  PutAsFabricPeer(*store_, "my", PendingSet("fabric"));
+  ASSERT_TRUE(Give("my", {PendingSet("a"), PendingSet("b")}));
+  EXPECT_THAT(DurableSets(), ElementsAre("my/a", "my/b", "my/fabric"));
+  ASSERT_TRUE(Give("mychannel", {PendingSet("a")}));
+  EXPECT_THAT(DurableSets(), ElementsAre("my/a", "my/b", "my/fabric", "mychannel/a"));
+  ASSERT_TRUE(RemoveOwnTransientSets(*store_));
+  EXPECT_THAT(DurableSets(), ElementsAre("my/fabric"));
+}
+
+TEST_F(FabricTransientStore, SetsOfSeveralBatchesAreDurableUnlessAFailedWriteIsReported) {
+  const std::vector sets = {PendingSet("a"), PendingSet("b", std::string(std::size_t{16} << 20, 'x')), PendingSet("c")};
+  for (const std::uint64_t write : {1U, 2U}) {
+    disk_.FailAt(disk_.operations() + write);
+    EXPECT_FALSE(Give("my", sets)) << "write " << write;
+    ASSERT_TRUE(RemoveOwnTransientSets(*store_));
+  }
+  ASSERT_TRUE(Give("my", sets));
+  EXPECT_THAT(DurableSets(), ::testing::ElementsAre("my/a", "my/b", "my/c"));
+}
+
+// Other peers can push anything to a Fabric peer, which stores it unchecked.
+TEST(FabricTransientImport, SkipsMalformedSetsAndTakesTheOthersOfTheChannel) {
+  constexpr std::uint64_t kCommittedSets = 14;
+  test::PeerWorld world;
+  const std::string from = world.folder / "fabric";
+  const std::string to = world.folder / "data";
+  std::filesystem::copy(testing::TestData() / "fabric-folder", from, std::filesystem::copy_options::recursive);
+  {
+    const auto store = LevelDbIndex::Open(from + "/transientstore").value();
+    const std::string rwset = testing::PrivateSet("42");
+    for (const auto& set : {PendingSet("pending-1", "\xff"), PendingSet("pending-2"),
+                            PendingSet("pending-3", rwset, testing::ConfigsFor({"Org1MSP"}, "another collection")),
+                            PendingSet("pending-4"), PendingSet("pending-5", rwset, ""),
+                            PendingSet("pending-6", rwset.substr(0, rwset.size() - 1))}) {
+      PutAsFabricPeer(*store, "mychannel", set);
+    }
+    for (const char* other : {"my", "mychannel2"}) PutAsFabricPeer(*store, other, PendingSet("pending-elsewhere"));
+  }
+  const auto done = ImportFabricFolder(world.files, from, to, "Org1MSP");
+  ASSERT_TRUE(done) << done.error().message;
+  EXPECT_EQ(done->ledgers.at(0).private_sets, kCommittedSets + 2);
+
+  const auto data = DataFolder::Open(world.files, to).value();
+  std::vector<std::string> ids;
+  ASSERT_TRUE(privatedata::TransientReader(data->private_data(), "mychannel").ForEach([&](const auto& set) {
+    ids.push_back(set.name.tx_id);
+    return base::Result<void>();
+  }));
+  EXPECT_EQ(ids.size(), kCommittedSets + 2);
+  EXPECT_THAT(ids, ::testing::IsSupersetOf({"pending-2", "pending-4"}));
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
