@@ -21,7 +21,7 @@ Sample::Taken Sample::Take() {
 }
 
 void Histogram::Observe(std::uint64_t value) {
-  if (sample_ != nullptr) sample_->Add(value);
+  if (sample_) sample_->Add(value);
   const auto bound = std::lower_bound(bounds_.begin(), bounds_.end(), value);
   ++counts_[static_cast<std::size_t>(bound - bounds_.begin())];
   ++count_;

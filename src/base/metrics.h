@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,8 +74,8 @@ class Histogram {
   const std::vector<std::uint64_t>& counts() const { return counts_; }
   std::uint64_t per_unit() const { return per_unit_; }
   // Null unless Metrics::KeepSamples was called.
-  Sample* sample() { return sample_.get(); }
-  void KeepSample() { sample_ = std::make_unique<Sample>(); }
+  Sample* sample() { return sample_ ? &*sample_ : nullptr; }
+  void KeepSample() { sample_ = Sample(); }
 
  private:
   std::vector<std::uint64_t> bounds_;
@@ -82,7 +83,7 @@ class Histogram {
   std::uint64_t per_unit_;
   std::uint64_t count_ = 0;
   std::uint64_t sum_ = 0;
-  std::unique_ptr<Sample> sample_;
+  std::optional<Sample> sample_;
 };
 
 // Owns the metrics of a node. References stay valid as long as the registry lives: look them up once.

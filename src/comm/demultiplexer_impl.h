@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
-// What it implements is declared there, which includes this file.
+#include "comm/demultiplexer.h"
 
 namespace grapevine::comm {
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/environment.h"
+#include "base/ring_queue.h"  // Released programs rely on this include.
 #include "wire/envelope.h"
 #include "wire/pki_id.h"
 

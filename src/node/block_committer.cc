@@ -66,14 +66,15 @@ base::Handle BlockCommitter::VerifyAtOnce(std::uint64_t number, msp::Block block
   return base::Handle([offer = std::move(offer)] { *offer = nullptr; });
 }
 
-void BlockCommitter::KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch) {
+bool BlockCommitter::KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch) {
   if (number < next_) duplicates_.Add();
-  if (number < next_ || number >= limit()) return;
+  if (number < next_ || number >= limit()) return false;
   Candidate* candidate = Place(number, std::move(block), true);
-  if (candidate == nullptr) return;
+  if (candidate == nullptr) return false;
   candidate->origin = BlockOrigin::kGossip;
   if (!candidate->verifying) candidate->verified_under = epoch;
   Advance();
+  return true;
 }
 
 BlockCommitter::Candidate* BlockCommitter::Place(std::uint64_t number, msp::Block block, bool verified) {

@@ -1,6 +1,7 @@
 // Blocks that arrive in any order, from anybody, become a verified, durable chain.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -9,12 +10,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/environment.h"
 #include "ledger/block_sink.h"
 #include "ledger/ledger.h"
 #include "msp/message_crypto.h"
+#include "node/ledger_writer.h"  // Released programs rely on this include.
 
 namespace grapevine::node {
 
@@ -40,12 +43,27 @@ struct BlockCommitterConfig {
 // executor. The ledger and the crypto must outlive it.
 class BlockCommitter final : public ledger::BlockSink {
  public:
+  // A function of a committed block. It may leave out the last parameter, as in the first release.
+  struct OnCommitted : std::function<void(std::uint64_t number, const base::Bytes& block, bool is_config)> {
+    using function::function;
+    using function::operator();
+
+    OnCommitted(function full) : function(std::move(full)) {}  // NOLINT(google-explicit-constructor)
+    template <std::invocable<std::uint64_t, const base::Bytes&> Short>
+      requires(!std::invocable<Short, std::uint64_t, const base::Bytes&, bool>)
+    OnCommitted(Short observer)  // NOLINT(google-explicit-constructor)
+        : function([observer = std::move(observer)](std::uint64_t number, const base::Bytes& block, bool) mutable {
+            observer(number, block);
+          }) {}
+    void operator()(std::uint64_t number, const base::Bytes& block) const;
+  };
+
   struct Observers {
     // A block from outside gossip is the chain's next one, before it is durable: may enter gossip.
     std::function<void(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin)> verified;
     // The block is durable and the height includes it. With `is_config`: make its configuration take effect, SetEpoch
     // included, before returning. May destroy the committer.
-    std::function<void(std::uint64_t number, const base::Bytes& block, bool is_config)> committed;
+    OnCommitted committed;
     // A block from gossip, verified under an earlier configuration, is not valid under the one in force: the component
     // that passed it on must take another one of that number.
     std::function<void(std::uint64_t number)> refused;
@@ -62,6 +80,10 @@ class BlockCommitter final : public ledger::BlockSink {
   std::uint64_t limit() const override { return next_ + config_.window; }
   std::size_t pending_bytes() const override { return pending_bytes_ + storing_bytes_; }
   base::Handle Offer(std::uint64_t number, msp::Block block, ledger::BlockOrigin origin, Verdict done) override;
+
+  // Takes a block that the caller has verified under the configuration of `epoch`. Returns false if the block is known
+  // or beyond the window.
+  bool OfferVerified(std::uint64_t number, base::Bytes block, std::uint64_t epoch);
 
   // Sets the sequence of the configuration in force.
   void SetEpoch(std::uint64_t epoch) { epoch_ = epoch; }
@@ -87,7 +109,7 @@ class BlockCommitter final : public ledger::BlockSink {
   using Candidates = std::deque<Candidate>;
 
   base::Handle VerifyAtOnce(std::uint64_t number, msp::Block block, Verdict done);
-  void KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch);
+  bool KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch);
   // The place for a block of this number: an equal one that is pending already, or a new one. Null if there is none.
   Candidate* Place(std::uint64_t number, msp::Block block, bool verified);
   void Advance();

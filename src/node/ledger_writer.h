@@ -32,8 +32,8 @@ class LedgerWriter {
       : ledger_(ledger), written_(std::move(written)) {
     ledger_.SetPauses(config.first_retry, config.last_retry, config.slow_commit);
   }
-  LedgerWriter(const LedgerWriter&) = delete;
-  LedgerWriter& operator=(const LedgerWriter&) = delete;
+  // A writer may be moved only while no block is pending.
+  LedgerWriter(LedgerWriter&&) = default;
 
   // Numbers ascend without gaps from the ledger's height on; the block follows the one before.
   void Write(std::uint64_t number, const msp::Block& block) {

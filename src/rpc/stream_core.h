@@ -26,8 +26,9 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   enum class Side { kClient, kServer };
   StreamCore(Session& session, Side side);
   ~StreamCore() { GiveBack(first_bytes_ + unfinished_bytes_); }
-  StreamCore(const StreamCore&) = delete;
-  StreamCore& operator=(const StreamCore&) = delete;
+  // A core may be moved only before its session knows it.
+  StreamCore(StreamCore&&) = default;
+  StreamCore& operator=(StreamCore&&) = default;
 
   // --- The user's calls, as base::Stream has them.
   void SetHandler(base::StreamHandler& handler);

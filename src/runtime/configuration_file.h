@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "config/reader.h"
+#include "node/configuration.h"  // Released programs rely on this include.
 
 namespace grapevine::runtime {
 

@@ -192,12 +192,12 @@ Result<void> DataFolder::DeleteKeys(base::KeyValueIndex& index, const std::strin
 }
 
 Result<void> DataFolder::MarkLeft(const std::string& channel) {
-  const std::lock_guard lock(marking_);
+  const std::lock_guard lock(*marking_);
   return ledger::WriteFileOnce(files_, LedgerFolder(channel), kLeftMark, kLeftText);
 }
 
 Result<void> DataFolder::UnmarkLeft(const std::string& channel) {
-  const std::lock_guard lock(marking_);
+  const std::lock_guard lock(*marking_);
   return RemoveIfThere(LedgerFolder(channel), kLeftMark);
 }
 
@@ -274,7 +274,7 @@ Result<std::uint64_t> DataFolder::ReadIncarnation() const {
 }
 
 Result<void> DataFolder::WriteIncarnation(std::uint64_t incarnation) {
-  const std::scoped_lock lock(incarnation_);
+  const std::scoped_lock lock(*incarnation_);
   return ledger::WriteFileOnce(files_, own_folder(), kIncarnationFile, fmt::format("{}\n", incarnation));
 }
 

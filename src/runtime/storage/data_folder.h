@@ -65,7 +65,7 @@ class DataFolder {
   base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
 
   // The index for the private data of all channels. It appears on the disk with its first entry.
-  OnDemandIndex& private_data() { return private_data_; }
+  OnDemandIndex& private_data() { return *private_data_; }
 
   // World states are judged by the rules of this name from now on: those that were judged by others are removed. Empty:
   // there are none. Before any is used.
@@ -108,7 +108,9 @@ class DataFolder {
 
  private:
   DataFolder(base::FileSystem& files, std::string folder)
-      : files_(files), folder_(std::move(folder)), private_data_(own_folder() + "/private_data") {}
+      : files_(files),
+        folder_(std::move(folder)),
+        private_data_(std::make_unique<OnDemandIndex>(own_folder() + "/private_data")) {}
   base::Result<void> Prepare();
   base::Result<void> RemoveDrafts();
   base::Result<void> ForgetIndex(const std::string& channel);
@@ -134,10 +136,12 @@ class DataFolder {
   std::vector<std::string> leftovers_;
   std::unique_ptr<base::FolderLock> lock_;
   std::unique_ptr<base::KeyValueIndex> index_;
-  OnDemandIndex private_data_;
+  std::unique_ptr<OnDemandIndex> private_data_;
   std::map<std::string, LevelDbStateFolder> states_;  // by channel
-  std::mutex marking_;      // guards the marks of left channels: a job and the executor may both write
-  std::mutex incarnation_;  // guards writing its file
+  // The mutexes are behind pointers so that a folder can be moved. They guard the marks of left channels, which a job
+  // and the executor may both write, and the file of the incarnation.
+  std::unique_ptr<std::mutex> marking_ = std::make_unique<std::mutex>();
+  std::unique_ptr<std::mutex> incarnation_ = std::make_unique<std::mutex>();
 };
 
 }  // namespace grapevine::runtime

@@ -207,9 +207,9 @@ Result<void> DataFolder::FinishRemoval(const std::string& channel) {
 }
 
 Result<void> DataFolder::RemovePrivateData(const std::string& channel) {
-  if (auto opened = private_data_.OpenExisting(); !opened) return std::unexpected(opened.error());
-  if (auto deleted = DeleteKeys(private_data_, channel); !deleted) return deleted;
-  return private_data_.Compact(channel + '\0', channel + '\1');
+  if (auto opened = private_data_->OpenExisting(); !opened) return std::unexpected(opened.error());
+  if (auto deleted = DeleteKeys(*private_data_, channel); !deleted) return deleted;
+  return private_data_->Compact(channel + '\0', channel + '\1');
 }
 
 Result<void> DataFolder::RemoveDatabases() {
