@@ -6,17 +6,6 @@ function(grapevine_sources name variable)
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# grapevine_short_names(NAME FOLDER): makes "NAME/header.h" below FOLDER for each "NAME/subfolder/header.h". Released
-# programs include headers by these names.
-function(grapevine_short_names name folder)
-  file(GLOB headers CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*/*.h)
-  file(MAKE_DIRECTORY ${folder}/${name})
-  foreach(header ${headers})
-    get_filename_component(short ${header} NAME)
-    file(CONFIGURE OUTPUT ${folder}/${name}/${short} CONTENT "#include \"${header}\"\n")
-  endforeach()
-endfunction()
-
 # grapevine_component(NAME DEPENDS ... LIBRARIES ... PRIVATE_LIBRARIES ...)
 #
 # One folder below src/ = one static library grapevine_NAME. DEPENDS names other components: a component can only
@@ -30,8 +19,6 @@ function(grapevine_component name)
   set(include_root ${PROJECT_BINARY_DIR}/include/${name}-room)
   file(MAKE_DIRECTORY ${include_root})
   file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${name} ${include_root}/${name} SYMBOLIC)
-  set(short_names ${PROJECT_BINARY_DIR}/include/${name}-short)
-  grapevine_short_names(${name} ${short_names})
 
   set(kind PUBLIC)
   if(sources OR name STREQUAL "wire")
@@ -41,8 +28,6 @@ function(grapevine_component name)
     set(kind INTERFACE)
   endif()
   add_library(Grapevine::${name} ALIAS grapevine_${name})
-  set_target_properties(grapevine_${name} PROPERTIES
-    GRAPEVINE_HEADERS "${CMAKE_CURRENT_SOURCE_DIR}/${name};${short_names}/${name}")  # the folders to install
   target_compile_features(grapevine_${name} ${kind} cxx_std_23)
   target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${include_root}>)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name})
@@ -50,9 +35,10 @@ function(grapevine_component name)
     file(MAKE_DIRECTORY ${compat_root})
     file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name} ${compat_root}/${name} SYMBOLIC)
     target_include_directories(grapevine_${name} ${kind} $<BUILD_INTERFACE:${compat_root}>)
-    set_property(TARGET grapevine_${name} APPEND PROPERTY GRAPEVINE_HEADERS ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name})
   endif()
   if(NOT PROJECT_IS_TOP_LEVEL)
+    set(short_names ${PROJECT_BINARY_DIR}/include/${name}-short)
+    grapevine_short_names(${name} ${short_names})
     target_include_directories(grapevine_${name} INTERFACE $<BUILD_INTERFACE:${short_names}>)
   endif()
   foreach(dependency ${ARG_DEPENDS})

@@ -1,3 +1,30 @@
+# What is installed for other programs. installed_headers.txt lists the headers; all others are private.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt)
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt GRAPEVINE_LISTED_HEADERS REGEX "^[a-z]")
+
+# grapevine_short_names(NAME FOLDER): writes the listed short names of a component below FOLDER. Each is a header
+# "NAME/header.h" that includes "NAME/subfolder/header.h".
+function(grapevine_short_names name folder)
+  file(MAKE_DIRECTORY ${folder}/${name})
+  foreach(line ${GRAPEVINE_LISTED_HEADERS})
+    if(line MATCHES "^(${name}/.+) (.+)$")
+      file(CONFIGURE OUTPUT ${folder}/${CMAKE_MATCH_2} CONTENT "#include \"${CMAKE_MATCH_1}\"\n")
+    endif()
+  endforeach()
+endfunction()
+
+# grapevine_install_headers(SHORT_NAMES): installs the listed headers, and their short names from that folder.
+function(grapevine_install_headers short_names)
+  set(roots ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/compat ${PROJECT_SOURCE_DIR}/testing ${short_names})
+  string(REPLACE " " ";" headers "${GRAPEVINE_LISTED_HEADERS}")
+  foreach(header ${headers})
+    unset(source)
+    find_file(source ${header} PATHS ${roots} NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH NO_CACHE REQUIRED)
+    get_filename_component(folder ${header} DIRECTORY)
+    install(FILES ${source} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine/${folder} COMPONENT development)
+  endforeach()
+endfunction()
+
 # grapevine_install(NAME...): libraries and headers of these components, as Grapevine::NAME for find_package(Grapevine)
 # and together as `grapevine` for pkg-config.
 function(grapevine_install)
@@ -9,11 +36,10 @@ function(grapevine_install)
     target_include_directories(grapevine_${name} INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/grapevine>)
     install(TARGETS grapevine_${name} EXPORT GrapevineTargets
             ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development)
-    get_target_property(headers grapevine_${name} GRAPEVINE_HEADERS)
-    install(DIRECTORY ${headers}
-            DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development FILES_MATCHING PATTERN "*.h")
+    grapevine_short_names(${name} ${PROJECT_BINARY_DIR}/short_names)
     list(PREPEND libraries -lgrapevine_${name})
   endforeach()
+  grapevine_install_headers(${PROJECT_BINARY_DIR}/short_names)
   # What headers include of Fabric's messages.
   install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine COMPONENT development
           FILES_MATCHING PATTERN "*.pb.h")

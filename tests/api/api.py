@@ -1,6 +1,7 @@
 """Checks that programs written against a release still compile, or records a release. README.md describes both."""
 
 import argparse
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,14 +14,14 @@ from probes import TRAITS, compile_probes
 from promise import Comparison
 
 
-def release_name(path: Path) -> str:
-    return path.stem.partition("-")[2]
+def release_name(folder: Path) -> str:
+    return folder.name.partition("-")[2]
 
 
 def read_releases(records: Path) -> dict[Fact, str]:
     """Returns each recorded fact with the first release that offered it."""
-    paths = sorted(records.glob("[0-9]*.txt"))
-    return {fact: release_name(path) for path in paths for fact in read_facts(path)}
+    paths = sorted(records.glob("*/facts.txt"))
+    return {fact: release_name(path.parent) for path in paths for fact in read_facts(path)}
 
 
 def with_traits(facts: list[Fact], declarations: Declarations) -> list[Fact]:
@@ -34,26 +35,40 @@ def with_traits(facts: list[Fact], declarations: Declarations) -> list[Fact]:
             if fact in trials else fact for fact in facts]
 
 
-def record(root: Path, records: Path, work: Path, name: str) -> None:
-    """Writes the facts of the source tree that no earlier release has."""
+def record(root: Path, records: Path, work: Path, name: str, doubles: list[Path]) -> None:
+    """Writes the facts and freezes the examples of the source tree that no earlier release has, and the doubles."""
     installation = Installation(root, work)
     declarations = Declarations(installation.folder, installation.public)
     declared = [fact for fact in declarations.facts if fact.header not in installation.internal]
     facts = dict.fromkeys([*installation.facts(), *with_traits(declared, declarations)])
     known = {fact.identity() for fact in read_releases(records)}
-    number = len(list(records.glob("[0-9]*.txt"))) + 1
-    write_facts(records / f"{number:02}-{name}.txt",
+    folder = records / f"{len(list(records.glob('*/facts.txt'))) + 1:02}-{name}"
+    folder.mkdir()
+    write_facts(folder / "facts.txt",
                 sorted((fact for fact in facts if fact.identity() not in known), key=lambda fact: fact.header))
+    frozen = {path.read_text() for path in records.rglob("*.frozen")}
+    programs = {f"{path.parent.name}.cc": path for path in root.glob("examples/*/main.cc")}
+    programs = {file_name: path for file_name, path in programs.items() if path.read_text() not in frozen}
+    for file_name, path in (programs | {f"{path.parent.name}/{path.name}": path for path in doubles}).items():
+        (folder / file_name).parent.mkdir(exist_ok=True)
+        shutil.copyfile(path, folder / f"{file_name}.frozen")
 
 
 def check_programs(records: Path, installation: Installation) -> list[str]:
-    """Compiles the frozen programs of the releases."""
+    """Compiles each frozen example alone, and the frozen test doubles of each release together."""
     problems = []
-    for path in sorted(records.glob("[0-9]*/*.cc")):
-        command = [COMPILER, "-std=c++23", "-fsyntax-only", "-w", f"-I{path.parent}", f"-I{installation.folder}", str(path)]
-        result = subprocess.run(command, capture_output=True, text=True, check=False)
-        if result.returncode != 0:
-            problems.append(f"{release_name(path.parent)} {path.name} no longer compiles:\n{result.stderr}")
+    for folder in sorted(path.parent for path in records.glob("*/facts.txt")):
+        copy = Path(shutil.copytree(folder, installation.folder.parent / folder.name))
+        paths = [path.rename(path.with_suffix("")).relative_to(copy) for path in sorted(copy.rglob("*.frozen"))]
+        units = [[path] for path in paths if path.suffix == ".cc"] + [[path for path in paths if path.suffix == ".h"]]
+        for unit in filter(None, units):
+            result = subprocess.run(
+                [COMPILER, "-std=c++23", "-fsyntax-only", "-w", "-I.", f"-I{installation.folder}", "-xc++", "-"],
+                input="".join(f'#include "{path}"\n' for path in unit),
+                cwd=copy, capture_output=True, text=True, check=False)
+            if result.returncode != 0:
+                errors = "\n".join(f"  {line}" for line in result.stderr.splitlines() if "error" in line)
+                problems.append(f"{release_name(folder)}: frozen code no longer compiles:\n{errors}")
     return problems
 
 
@@ -83,11 +98,12 @@ def main() -> int:
     here = Path(__file__).resolve().parent
     parser = argparse.ArgumentParser(prog="scripts/api.sh", description=__doc__)
     parser.add_argument("--record", metavar="RELEASE", help="record the source tree as this release")
+    parser.add_argument("doubles", nargs="*", type=Path, metavar="HEADER", help="with --record: test doubles to freeze")
     parser.add_argument("--root", type=Path, default=here.parent.parent, help="the source tree (default: this one)")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
         if arguments.record:
-            record(arguments.root.resolve(), here / "releases", Path(folder), arguments.record)
+            record(arguments.root.resolve(), here / "releases", Path(folder), arguments.record, arguments.doubles)
             return 0
         problems = check(arguments.root.resolve(), here / "releases", Path(folder))
     print("\n".join(problems) or "The installed headers offer all that the releases did.")

@@ -7,7 +7,9 @@ from facts import Fact
 
 PREAMBLE = ("template <class T> using Same = T; "
             "template <class New, class Old> constexpr bool kReturns = __is_void(Old) || __is_same(New, Old) || "
-            "(__is_same(__remove_cvref(New), __remove_cvref(Old)) && __is_convertible(New, Old));")
+            "(__is_same(__remove_cvref(New), __remove_cvref(Old)) && __is_convertible(New, Old)); "
+            "template <class New, class Old> constexpr bool kHolds = __is_same(New, Old) || (__is_class(New) && "
+            "__is_class(Old) && __is_convertible(New, Old) && __is_convertible(Old, New));")
 
 # These properties of a class mostly follow from members that it does not declare, so only a probe can find them.
 TRAITS = {
@@ -39,7 +41,8 @@ def call(fact: Fact, count: int) -> str:
         parameters.append(f"{owner}& self")
         callee = f"static_cast<{owner}{'&&' if 'rvalue' in fact.flags else '&'}>(self).{fact.name}"
     use = f"{callee}({arguments})"
-    return f"void Call{count}({', '.join(parameters)}) {{ static_assert(kReturns<decltype({use}), {fact.type}>); }}"
+    body = f"{use}; static_assert(kReturns<decltype({use}), {fact.type}>);"
+    return f"void Call{count}({', '.join(parameters)}) {{ {body} }}"
 
 
 def function_probe(fact: Fact) -> str:
@@ -48,12 +51,14 @@ def function_probe(fact: Fact) -> str:
     if "virtual" in fact.flags:
         parameters = ", ".join(item.rstrip("=") for item in fact.items)
         qualifiers = " ".join(flag for flag in fact.flags if flag in ("const", "noexcept"))
-        text += f" struct Override : {fact.scope} {{ Same<{fact.type}> {fact.name}({parameters}) {qualifiers} override; }};"
+        declaration = f"Same<{fact.type}> {fact.name}({parameters}) {qualifiers} override;"
+        text += f" struct Override : {fact.scope} {{ {declaration} }};"
     return text
 
 
 def has_probe(fact: Fact) -> bool:
-    return fact.kind not in ("target", "proto", "include", "using", "aggregate", "pure") and "template" not in fact.flags
+    listed_only = ("target", "proto", "include", "using", "aggregate", "pure")
+    return fact.kind not in listed_only and "template" not in fact.flags
 
 
 def probe(fact: Fact) -> str:
@@ -68,9 +73,9 @@ def probe(fact: Fact) -> str:
         text = {
             "alias": f"static_assert(__is_same({name}, {fact.type}));",
             "base": f"static_assert(__is_convertible({name}*, {fact.type}*));",
-            "enum": f"static_assert(__is_enum({name}) && ({int('scoped' in fact.flags)} || !__is_scoped_enum({name})));",
+            "enum": f"static_assert(__is_enum({name}) && __is_scoped_enum({name}) <= {int('scoped' in fact.flags)});",
             "enumerator": f"static_assert(static_cast<__int128>({name}) == {fact.type});",
-            "field": f"static_assert(__is_same(decltype({name}), {fact.type}));",
+            "field": f"static_assert(kHolds<decltype({name}), {fact.type}>);",
             "name": f"struct Derived : {fact.scope} {{ using {name}; }};" if fact.member else f"using {name};",
             "variable": f"static_assert(kReturns<decltype({name}), {fact.type}>);",
         }[fact.kind]

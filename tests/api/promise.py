@@ -5,7 +5,7 @@ from functools import cache
 
 from declarations import Declarations
 from facts import PACKAGE, Fact
-from installed import Installation
+from installed import Installation, reachable
 from probes import compile_probes, has_probe
 
 
@@ -89,9 +89,12 @@ class Comparison:
         if fact.kind == "proto":
             return None if fact.header in brought else fact
         if fact.kind == "include":
-            if fact.name in brought:
-                return None
-            return next(filter(None, (self.missing_from(header, inner) for inner in self.offered_by[fact.name])), None)
+            # A header that is no longer included is not missed if its declarations come another way.
+            lost = reachable(fact.name, lambda name: [
+                inner.name for inner in self.offered_by[name] if inner.kind == "include" and name not in brought])
+            behind = (inner for name in (fact.name, *sorted(lost)) if name not in brought
+                      for inner in self.offered_by[name] if inner.kind != "include")
+            return next((inner for inner in behind if self.missing_from(header, inner)), None)
         named = self.declarations.by_name.get(fact.qualified) or self.declarations.directives_for(fact.qualified)
         exact = [new for new in self.today(fact) if new.kind == fact.kind
                  and (fact.kind not in ("function", "using") or same_signature(fact, new))]
