@@ -141,7 +141,7 @@ class Declarations:
             self.add_function(cursor, fact)
         elif kind == CursorKind.FRIEND_DECL:
             for child in cursor.get_children():
-                if child.kind == CursorKind.FUNCTION_DECL:
+                if child.kind == CursorKind.FUNCTION_DECL and child.spelling.startswith("operator"):
                     self.add_function(child, place._replace(name=child.spelling, flags=(*place.flags, "friend")))
         elif kind == CursorKind.CXX_BASE_SPECIFIER:
             self.facts.append(place._replace(kind="base", type=spell(cursor.type, template)))
@@ -170,7 +170,10 @@ class Declarations:
             inside = fact._replace(scope=fact.qualified, member=True)
         for child in cursor.get_children():
             if child.kind == CursorKind.ENUM_CONSTANT_DECL:
-                self.facts.append(inside._replace(kind="enumerator", name=child.spelling, type=str(child.enum_value)))
+                value = child.enum_value
+                if cursor.enum_type.get_canonical().spelling.startswith("unsigned"):
+                    value %= 256 ** cursor.enum_type.get_size()  # The bindings take std::uint8_t for a signed type.
+                self.facts.append(inside._replace(kind="enumerator", name=child.spelling, type=str(value)))
 
     def visit_class(self, cursor: Cursor, fact: Fact) -> None:
         if cursor.is_anonymous():

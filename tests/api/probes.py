@@ -39,7 +39,8 @@ def call(fact: Fact, count: int) -> str:
     if fact.member and not {"static", "friend"}.intersection(fact.flags):
         owner = ("const " if "const" in fact.flags else "") + ("Derived" if "protected" in fact.flags else fact.scope)
         parameters.append(f"{owner}& self")
-        callee = f"static_cast<{owner}{'&&' if 'rvalue' in fact.flags else '&'}>(self).{fact.name}"
+        name = f"operator Same<{fact.type}>" if fact.name.startswith("operator ") else fact.name
+        callee = f"static_cast<{owner}{'&&' if 'rvalue' in fact.flags else '&'}>(self).{name}"
     use = f"{callee}({arguments})"
     body = f"{use}; static_assert(kReturns<decltype({use}), {fact.type}>);"
     return f"void Call{count}({', '.join(parameters)}) {{ {body} }}"
@@ -63,7 +64,7 @@ def has_probe(fact: Fact) -> bool:
 
 def probe(fact: Fact) -> str:
     """Returns code that compiles if the fact holds."""
-    name = fact.qualified
+    name = fact.name if fact.kind == "field" and "protected" in fact.flags else fact.qualified
     if fact.kind in ("function", "constructor"):
         text = function_probe(fact)
     elif fact.kind == "class":
