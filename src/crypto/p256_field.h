@@ -8,18 +8,23 @@
 //
 // The program has to run on processors without AVX-512. No compiler flag enables it, therefore: each function that may
 // use it is marked, and has internal linkage, so that the linker cannot choose it for another caller.
+//
+// Tests define GRAPEVINE_EMULATED_LANES, and AddLow and AddHigh in plain C++, to run this code on any processor.
 #pragma once
 
-#ifdef __x86_64__
-
-#include <immintrin.h>
+#if defined(__x86_64__) || defined(GRAPEVINE_EMULATED_LANES)
 
 #include <cstdint>
 
 #include "crypto/p256_number.h"
 
+#ifdef GRAPEVINE_EMULATED_LANES
+#define GRAPEVINE_IFMA
+#else
+#include <immintrin.h>
 #define GRAPEVINE_IFMA __attribute__((target("avx512f,avx512ifma")))
-#ifdef __OPTIMIZE__
+#endif
+#if defined(__OPTIMIZE__) && !defined(GRAPEVINE_EMULATED_LANES)
 #define GRAPEVINE_IFMA_INLINE GRAPEVINE_IFMA __attribute__((always_inline)) inline
 #else
 #define GRAPEVINE_IFMA_INLINE GRAPEVINE_IFMA inline
@@ -43,12 +48,17 @@ struct alignas(64) Element {
 GRAPEVINE_IFMA_INLINE Lanes Broadcast(std::uint64_t value) { return Lanes{} + value; }
 
 // These two add the low or the high half of the product of the low 52 bits of a and b.
+#ifdef GRAPEVINE_EMULATED_LANES
+Lanes AddLow(const Lanes& sum, const Lanes& a, const Lanes& b);
+Lanes AddHigh(const Lanes& sum, const Lanes& a, const Lanes& b);
+#else
 GRAPEVINE_IFMA_INLINE Lanes AddLow(Lanes sum, Lanes a, Lanes b) {
   return Lanes(_mm512_madd52lo_epu64(__m512i(sum), __m512i(a), __m512i(b)));
 }
 GRAPEVINE_IFMA_INLINE Lanes AddHigh(Lanes sum, Lanes a, Lanes b) {
   return Lanes(_mm512_madd52hi_epu64(__m512i(sum), __m512i(a), __m512i(b)));
 }
+#endif
 
 // Sums and differences are taken limb by limb; a limb may become negative, in two's complement.
 GRAPEVINE_IFMA_INLINE Element operator+(Element a, const Element& b) {

@@ -13,7 +13,7 @@
 
 namespace grapevine::crypto::p256 {
 
-#ifdef __x86_64__
+#if defined(__x86_64__) || defined(GRAPEVINE_EMULATED_LANES)
 
 namespace {
 
@@ -276,8 +276,12 @@ GRAPEVINE_IFMA std::array<Point, kLanes> ComputeSums(const std::array<Combinatio
 }  // namespace
 
 bool HasLanes() {
+#ifdef GRAPEVINE_EMULATED_LANES
+  return true;
+#else
   __builtin_cpu_init();
   return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512ifma");
+#endif
 }
 
 std::unique_ptr<const Table> MakeTable(const Point& point) {

@@ -1,4 +1,5 @@
-// Every way to verify a P-256 signature gives OpenSSL's verdict. CTest runs these tests with lanes and without.
+// Every way to verify a P-256 signature gives OpenSSL's verdict. CTest runs these tests with the processor's lanes if
+// it has them, without lanes, and with emulated lanes (tests/crypto/emulated).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -27,6 +28,13 @@ class P256Test : public ::testing::Test {
   }
   CaseKeyPtr RandomKey() { return CaseKey::Of(Combine(RandomFactor())); }
   SignatureCase RandomCase(const CaseKeyPtr& key) { return CaseOfFactors(key, RandomFactor(), RandomFactor()); }
+  // The last addition of a sum meets its own operand if v Q and the lower windows of u G add up to the highest window.
+  SignatureCase CaseWithDoubling() {
+    const Big top = Big::PowerOfTwo(248);
+    const Big u = top + 12345;  // its highest digit is 1
+    const Big v = RandomFactor();
+    return CaseOfFactors(CaseKey::Of(Combine((top + top - u).Over(v))), u, v);
+  }
 
   Big WithFlippedBit(const Big& number) {
     std::string bytes = number.ToBytes(32);
@@ -55,7 +63,7 @@ class P256Test : public ::testing::Test {
   base::Random random_{seed_};
 };
 
-TEST_F(P256Test, OrdinarySignaturesAreDecidedInTheLanes) {
+TEST_F(P256Test, OrdinarySignaturesAndSpoiltOnes) {
   const CaseKeyPtr keys[] = {RandomKey(), RandomKey(), RandomKey()};
   const std::size_t count = grapevine::testing::Quick() ? 40 : 400;
   Cases cases;
@@ -140,15 +148,17 @@ TEST_F(P256Test, KeysThatAreSmallMultiplesOfTheGenerator) {
   }
 }
 
-// The last addition of a sum meets its own operand if v Q and the lower windows of u G add up to the highest window.
-TEST_F(P256Test, AValidSignatureThatNeedsADoublingIsLeftToOpenSsl) {
-  const Big top = Big::PowerOfTwo(248);
-  const Big u = top + 12345;  // its highest digit is 1
-  const Big v = RandomFactor();
-  const SignatureCase made = CaseOfFactors(CaseKey::Of(Combine((top + top - u).Over(v))), u, v);
-  const Comparison compared = Compare({made, made});
-  EXPECT_EQ(compared.valid, 2U);
-  EXPECT_EQ(compared.left_open, p256::HasLanes() ? 2U : 0U);
+TEST_F(P256Test, AValidSignatureThatNeedsADoubling) {
+  const SignatureCase made = CaseWithDoubling();
+  EXPECT_EQ(Compare({made, made}).valid, 2U);
+}
+
+TEST_F(P256Test, TheLanesDecideOrdinarySignaturesAndLeaveADoublingToOpenSsl) {
+  if (!p256::HasLanes()) GTEST_SKIP() << "the processor has no AVX-512 IFMA; crypto-emulated-lanes tests that code";
+  const SignatureCase made = CaseWithDoubling();
+  const Comparison compared = Compare({made, RandomCase(made.key), made, RandomCase(made.key)});
+  EXPECT_EQ(compared.valid, 4U);
+  EXPECT_EQ(compared.left_open, 2U);
 }
 
 TEST_F(P256Test, TheXOfTheSumIsTakenModuloTheOrderAndNothingElse) {
@@ -206,6 +216,9 @@ TEST_F(P256Test, KeysAndFactorsWithExtremeLimbs) {
 }
 
 TEST_F(P256Test, TheEnvironmentChoosesTheWay) {
+#ifdef GRAPEVINE_EMULATED_LANES
+  EXPECT_TRUE(VerifiesInLanes()) << "run this program with GRAPEVINE_IFMA=1";
+#endif
   const char* const setting = std::getenv("GRAPEVINE_IFMA");
   if (setting != nullptr) {
     EXPECT_EQ(VerifiesInLanes(), p256::HasLanes() && std::string(setting) != "0");

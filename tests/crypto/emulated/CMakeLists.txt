@@ -1,0 +1,12 @@
+# Runs the tests of P-256 on a second copy of src/crypto, whose lanes are emulated (lanes.cc). The copy gets a namespace
+# of its own, because a joined build has the real one in the same object file as base.
+file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/crypto/*.cc ${PROJECT_SOURCE_DIR}/tests/crypto/p256_*.cc)
+list(FILTER sources EXCLUDE REGEX "/p256_lanes.cc$")
+add_executable(emulated_lanes_test lanes.cc)
+grapevine_unit(emulated_lanes_test emulated_crypto ${sources})
+target_compile_definitions(emulated_lanes_test PRIVATE GRAPEVINE_EMULATED_LANES crypto=emulated_crypto)
+target_link_libraries(emulated_lanes_test PRIVATE grapevine_crypto grapevine_test_support OpenSSL::Crypto PkgConfig::GMP)
+# The arithmetic needs the optimiser to be quick. Its vectors never leave the file, so their ABI does not matter.
+set_source_files_properties(lanes.cc PROPERTIES COMPILE_OPTIONS "-O1;-Wno-psabi")
+add_test(NAME crypto-emulated-lanes COMMAND emulated_lanes_test --gtest_brief=1)
+set_tests_properties(crypto-emulated-lanes PROPERTIES LABELS unit ENVIRONMENT "GRAPEVINE_IFMA=1;GRAPEVINE_QUICK=1")
