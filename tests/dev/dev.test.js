@@ -62,7 +62,7 @@ test('terminal and page tell why a transaction is invalid', async (t) => {
   const page = /http:\S+/.exec(network.output)[0];
   const ask = async (headers) => JSON.parse(await consumers.text((await once(http.get(`${page}transactions.json`, { headers }), 'response'))[0]));
   assert.equal(await ask({ Host: 'foreign.example.com' }), null);
-  while ((await ask()).behind);
+  assert.equal((await ask()).behind, false);
   const browser = spawnSync('chromium', ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
     '--disable-component-update', '--disable-sync', `--user-data-dir=${newFolder()}`, ...(process.getuid() === 0 ? ['--no-sandbox'] : []),
     '--virtual-time-budget=2000', '--dump-dom', page], { encoding: 'utf8' });

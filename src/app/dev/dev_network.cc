@@ -129,6 +129,7 @@ Result<void> DevNetwork::Serve(std::size_t organization) {
   const auto list = std::make_shared<TransactionList>([this, organization] { return FindFollower(organization); },
                                                       std::to_string(loop.WallNow().time_since_epoch().count()));
   sources.transactions = [list](std::string_view since) { return list->Answer(since); };
+  sources.when_transactions_are_read = [list](base::Task ready) { return list->WhenRead(std::move(ready)); };
   auto operations = runtime::OperationsServer::Listen(
       loop, {.listen_address = node.peer->configuration().operations.listen_address, .tls = {}, .limits = {}},
       std::move(sources));

@@ -185,7 +185,7 @@ json ListTransactions(const follower::JudgedBlocks& blocks, const TransactionLis
   return list;
 }
 
-std::string TransactionList::Answer(std::string_view cursor) {
+void TransactionList::ReadIfBehind() {
   const follower::Follower* const follower = find_();
   if (follower != nullptr && follower->height() != height_ && !std::exchange(is_reading_, true)) {
     read_ = follower->Read([](const follower::JudgedBlocks& blocks) { return CompactJson(ListTransactions(blocks)); },
@@ -193,8 +193,26 @@ std::string TransactionList::Answer(std::string_view cursor) {
                              list_ = std::move(list);
                              height_ = height;
                              is_reading_ = false;
+                             for (const auto& waiter : std::exchange(waiting_, {})) {
+                               if (const auto ready = waiter.lock()) (*ready)();
+                             }
                            });
   }
+}
+
+base::Handle TransactionList::WhenRead(base::Task ready) {
+  ReadIfBehind();
+  if (!is_reading_) {
+    ready();
+    return {};
+  }
+  const auto waiter = std::make_shared<base::Task>(std::move(ready));
+  waiting_.push_back(waiter);
+  return base::Handle([waiter] {});
+}
+
+std::string TransactionList::Answer(std::string_view cursor) {
+  ReadIfBehind();
   const std::string next = fmt::format("{}-{}", generation_, height_);
   return fmt::format(R"({{"next":"{}","behind":{}{}}})", next, is_reading_,
                      cursor == next ? "" : R"(,"transactions":)" + list_);

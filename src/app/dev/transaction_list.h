@@ -4,10 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "follower/follower.h"
 
@@ -36,13 +38,19 @@ class TransactionList {
   // Returns {"next": the cursor of the next question, "behind": whether a newer list is being read, "transactions":
   // absent if `cursor` is that of this list}.
   std::string Answer(std::string_view cursor);
+  // Runs `ready` when the list has the blocks that are committed now, or at the end of a read that is under way. It may
+  // run within this call. Destroying the handle cancels.
+  base::Handle WhenRead(base::Task ready);
 
  private:
+  void ReadIfBehind();
+
   const std::function<follower::Follower*()> find_;
   const std::string generation_;
   std::uint64_t height_ = 0;  // of the list
   std::string list_ = "[]";
   bool is_reading_ = false;
+  std::vector<std::weak_ptr<base::Task>> waiting_;
   base::Handle read_;
 };
 

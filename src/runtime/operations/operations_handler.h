@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/handle.h"
 #include "base/metrics.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/process_metrics.h"
@@ -37,6 +38,8 @@ struct OperationsSources {
   // Returns the transactions that the page shows, as JSON. Only development networks have it: a channel's data is for
   // its readers.
   std::function<std::string(std::string_view since)> transactions = {};
+  // Runs `ready`, perhaps within the call, when `transactions` is up to date. Requests for them wait for that.
+  std::function<base::Handle(base::Task ready)> when_transactions_are_read = {};
 };
 
 struct OperationsRequest {
@@ -68,6 +71,7 @@ class OperationsHandler {
   // Counts what is refused: operations_refused{reason}.
   OperationsResponse Handle(const OperationsRequest& request);
   void CountRefused(const std::string& reason);
+  const OperationsSources& sources() const { return sources_; }
 
  private:
   OperationsResponse Metrics();

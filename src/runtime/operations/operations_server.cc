@@ -59,11 +59,19 @@ Result<void> OperationsServer::Start(base::IoLoop& loop) {
                                     .connection_bytes = limits.connection_bytes,
                                     .refused = [this](const std::string& reason) { handler_.CountRefused(reason); }},
                                    [this](const base::HttpRequest& request, HttpServer::Respond respond) {
-                                     respond(Answer(request));
-                                     return base::Handle();
+                                     return AnswerWhenReady(request, std::move(respond));
                                    });
   if (!server) return Wrap(server.error(), "operations.listenAddress");
   server_ = std::move(*server);
+  return {};
+}
+
+base::Handle OperationsServer::AnswerWhenReady(const base::HttpRequest& request, HttpServer::Respond respond) {
+  const auto& when_read = handler_.sources().when_transactions_are_read;
+  if (when_read && request.path == "/transactions.json") {
+    return when_read([this, request, respond = std::move(respond)]() mutable { respond(Answer(request)); });
+  }
+  respond(Answer(request));
   return {};
 }
 

@@ -64,6 +64,7 @@ class OperationsServer {
   OperationsServer(base::IoLoop& loop, OperationsOptions options, OperationsSources sources)
       : options_(std::move(options)), handler_(loop, std::move(sources)) {}
   base::Result<void> Start(base::IoLoop& loop);
+  base::Handle AnswerWhenReady(const base::HttpRequest& request, HttpServer::Respond respond);
   base::HttpResponse Answer(const base::HttpRequest& request);
 
   OperationsOptions options_;

@@ -1,6 +1,5 @@
 // The transactions of a development network. Other nodes show none, and answer null. What others wrote stays text.
-const TRANSACTIONS_POLL = 500;     // milliseconds between questions
-const TRANSACTIONS_POLL_SOON = 80; // while the node reads a newer list
+const TRANSACTIONS_POLL = 500; // milliseconds between questions
 let transactions = [];
 let chosenTransaction = null;      // null: the newest one
 
@@ -58,7 +57,7 @@ async function watchTransactions() {
         transactions = answer.transactions;
         showTransactions();
       }
-      pause = answer.behind && transactions.length === 0 ? TRANSACTIONS_POLL_SOON : TRANSACTIONS_POLL;
+      pause = TRANSACTIONS_POLL;
     } catch {
       // The status line tells that the node does not answer.
     }
