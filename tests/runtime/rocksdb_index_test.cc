@@ -14,25 +14,24 @@
 #include "crypto/hash.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/leveldb_migration.h"
+#include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
 namespace {
 
-// No file of the process grows beyond `bytes` while this lives.
+// No file of the process grows beyond `bytes` while this lives. The signal for that stays ignored, since a write of
+// another thread may be under way at the end.
 class NearlyFullDisk {
  public:
-  explicit NearlyFullDisk(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {
+  explicit NearlyFullDisk(rlim_t bytes) {
+    std::signal(SIGXFSZ, SIG_IGN);
     ::getrlimit(RLIMIT_FSIZE, &before_);
     const rlimit small{.rlim_cur = bytes, .rlim_max = before_.rlim_max};
     ::setrlimit(RLIMIT_FSIZE, &small);
   }
-  ~NearlyFullDisk() {
-    ::setrlimit(RLIMIT_FSIZE, &before_);
-    std::signal(SIGXFSZ, handler_);
-  }
+  ~NearlyFullDisk() { ::setrlimit(RLIMIT_FSIZE, &before_); }
 
  private:
-  void (*handler_)(int);
   rlimit before_{};
 };
 
@@ -45,15 +44,7 @@ std::string LargeValueOf(const std::string& key) {
 
 class RocksDbIndexTest : public ::testing::Test {
  protected:
-  RocksDbIndexTest() {
-    std::filesystem::remove_all(folder_);
-    std::filesystem::create_directories(folder_.parent_path());
-    Open();
-  }
-  ~RocksDbIndexTest() override {
-    index_.reset();
-    std::filesystem::remove_all(folder_);
-  }
+  RocksDbIndexTest() { Open(); }
   void Open() {
     index_.reset();
     index_ = RocksDbIndex::Open(folder_).value();
@@ -81,7 +72,8 @@ class RocksDbIndexTest : public ::testing::Test {
     return false;
   }
 
-  const std::filesystem::path folder_ = std::filesystem::path(::testing::TempDir()) / "rocksdb_index_test/index";
+  const test::ScratchFolder scratch_;
+  const std::filesystem::path folder_ = scratch_.path() / "index";
   std::unique_ptr<RocksDbIndex> index_;
 };
 
@@ -242,6 +234,12 @@ TEST_F(RocksDbIndexTest, AFullDiskRefusesWritesAndLosesNothing) {
       // RocksDB pauses for a second after a compaction has failed.
       if (room == 15'000) (void)index_->Compact("a", "z");
       for (int i = 0; i < 10; ++i) unreadable += index_->Get("a") == LargeValueOf("a") ? 0 : 1;
+      for (std::jthread& writer : writers) writer.join();
+      // Opening the database starts compactions. The disk may just have refused a write of one, which its thread has
+      // yet to report, and that would fail the write that is under way then. After a refusal of its own the index waits
+      // for these threads and opens the database again.
+      const NearlyFullDisk full(0);
+      EXPECT_FALSE(TryToPut("refused")) << room;
     }
     const std::size_t before = kept.size();
     for (const auto& keys : written) kept.insert(kept.end(), keys.begin(), keys.end());
@@ -251,14 +249,22 @@ TEST_F(RocksDbIndexTest, AFullDiskRefusesWritesAndLosesNothing) {
     EXPECT_EQ(unreadable, 0) << room;
     EXPECT_FALSE(index_->is_damaged()) << room;
     kept.push_back(fmt::format("with room after {}", room));
-    // A compaction that has met the full disk may still refuse one write.
-    auto with_room = TryToPut(kept.back());
-    if (!with_room) with_room = TryToPut(kept.back());
+    const auto with_room = TryToPut(kept.back());
     ASSERT_TRUE(with_room) << room << ": " << with_room.error().message;
   }
   Open();
   EXPECT_EQ(index_->repaired(), "");
   for (const std::string& key : kept) EXPECT_TRUE(index_->Get(key) == LargeValueOf(key)) << key;
+}
+
+TEST_F(RocksDbIndexTest, TheFirstWriteAfterACompactionOnAFullDiskSucceeds) {
+  ASSERT_TRUE(TryToPut("a"));
+  {
+    const NearlyFullDisk disk(3'000);
+    EXPECT_FALSE(index_->Compact("a", "z"));
+  }
+  EXPECT_TRUE(TryToPut("b"));
+  EXPECT_TRUE(index_->Get("a") == LargeValueOf("a"));
 }
 
 // RocksDB lets one of the writers that meet write the batches of all.
