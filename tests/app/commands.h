@@ -1,8 +1,6 @@
 // What the tests of the commands share.
 #pragma once
 
-#include <stdlib.h>
-
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -10,6 +8,7 @@
 #include <utility>
 
 #include "support/paths.h"
+#include "support/scratch_folder.h"
 
 namespace grapevine::app {
 
@@ -28,20 +27,6 @@ inline std::string ContentOf(const std::filesystem::path& file) {
   return std::move(text).str();
 }
 
-// A folder for one test.
-class ScratchFolder {
- public:
-  ScratchFolder() {
-    std::string path = (std::filesystem::temp_directory_path() / "grapevine-test-XXXXXX").string();
-    path_ = mkdtemp(path.data());
-  }
-  ~ScratchFolder() { std::filesystem::remove_all(path_); }
-  ScratchFolder(const ScratchFolder&) = delete;
-  ScratchFolder& operator=(const ScratchFolder&) = delete;
-  const std::filesystem::path& path() const { return path_; }
-
- private:
-  std::filesystem::path path_;
-};
+using test::ScratchFolder;
 
 }  // namespace grapevine::app

@@ -67,13 +67,11 @@ class Process {
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;
 
-  // The first line that it prints; empty if it ends without one.
-  std::string FirstLine() const {
+  // Returns the next line that it prints, or nothing if it ends without one.
+  std::string NextLine() const {
     std::string line;
-    const auto deadline = std::chrono::steady_clock::now() + kDeadline;
-    for (char next = 0; std::chrono::steady_clock::now() < deadline;) {
-      pollfd ready{.fd = out_, .events = POLLIN, .revents = 0};
-      if (poll(&ready, 1, 1000) <= 0) continue;
+    pollfd ready{.fd = out_, .events = POLLIN, .revents = 0};
+    for (char next = 0; poll(&ready, 1, std::chrono::milliseconds(kDeadline).count()) > 0;) {
       if (read(out_, &next, 1) != 1 || next == '\n') break;
       line += next;
     }
@@ -152,7 +150,7 @@ class NodeCommandTest : public ::testing::Test {
   }
   std::unique_ptr<Process> StartNode(const std::string& config) {
     auto node = std::make_unique<Process>(std::vector<std::string>{"node", "start", "--config", config}, Log("node"));
-    const std::string line = node->FirstLine();
+    const std::string line = node->NextLine();
     EXPECT_THAT(line, StartsWith("grapevine 1.2.3: ")) << ContentOf(Log("node"));
     return node;
   }
@@ -161,12 +159,13 @@ class NodeCommandTest : public ::testing::Test {
     EXPECT_EQ(info.status, 0) << info.err;
     return info.status == 0 ? json::parse(info.out)["height"].get<std::uint64_t>() : 0;
   }
-  static bool Reaches(const std::string& config, std::uint64_t height) {
-    const auto deadline = std::chrono::steady_clock::now() + kDeadline;
-    while (HeightOf(config) < height) {
-      if (std::chrono::steady_clock::now() >= deadline) return false;
+  // `channel tail` prints the transactions of each block when it is there.
+  bool Reaches(const std::string& config, std::uint64_t height) const {
+    const Process tail({"channel", "tail", "-c", "mychannel", "--config", config}, Log("tail"));
+    for (std::string line = tail.NextLine(); !line.empty(); line = tail.NextLine()) {
+      if (json::parse(line)["block"] == height - 1) return HeightOf(config) == height;
     }
-    return true;
+    return false;
   }
 
   fs::path folder_;
@@ -175,7 +174,7 @@ class NodeCommandTest : public ::testing::Test {
 TEST_F(NodeCommandTest, RunsFromItsStartToATermination) {
   const std::string config = WriteConfig(1);
   Process node({"node", "start", "--config", config}, Log("node"));
-  const std::string line = node.FirstLine();
+  const std::string line = node.NextLine();
   EXPECT_THAT(line, StartsWith("grapevine 1.2.3: peer0.org1.example.com of Org1MSP at 127.0.0.1:"));
   EXPECT_THAT(line, HasSubstr("no channels yet: grapevine channel join -b BLOCK"));
 
@@ -270,11 +269,11 @@ TEST_F(NodeCommandTest, ACommandWaitsForANodeThatIsStarting) {
   const std::string config = WriteConfig(1);
   const Process join({"channel", "join", Genesis(), "--wait", "90", "--config", config}, Log("join"));
   const auto node = StartNode(config);
-  EXPECT_EQ(join.FirstLine(), "joined channel mychannel: height 1") << ContentOf(Log("join"));
+  EXPECT_EQ(join.NextLine(), "joined channel mychannel: height 1") << ContentOf(Log("join"));
 }
 
 TEST_F(NodeCommandTest, RootStartsItAsTheUserWhoHasRunItBefore) {
-  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  if (geteuid() != 0) GTEST_SKIP() << "only root can give files to another user";
   constexpr uid_t kUser = 705;
   const std::string config = WriteConfig(1);
   const fs::path own = fs::path(config).parent_path() / "data/grapevine";
@@ -309,7 +308,7 @@ TEST_F(NodeCommandTest, ShowsWhyAChannelIsStopped) {
   fs::create_directories(chains);
   std::ofstream(chains / "mychannel") << "no folder";
   Process node({"node", "start", "--config", config}, Log("node"));
-  EXPECT_THAT(node.FirstLine(), HasSubstr("stopped mychannel (why: grapevine node status)"));
+  EXPECT_THAT(node.NextLine(), HasSubstr("stopped mychannel (why: grapevine node status)"));
   EXPECT_THAT(RunCommand({"node", "status", "--config", config}).out, HasSubstr("  mychannel: stopped: "));
   const auto status = json::parse(RunCommand({"node", "status", "--json", "--config", config}).out);
   EXPECT_THAT(status["channels"][0]["stopped"].get<std::string>(), HasSubstr((chains / "mychannel").string()));
@@ -322,7 +321,7 @@ TEST_F(NodeCommandTest, RefusesASecondNodeOnTheSameData) {
   const std::string config = WriteConfig(1);
   const auto node = StartNode(config);
   Process second({"node", "start", "--config", config}, Log("second"));
-  EXPECT_EQ(second.FirstLine(), "");
+  EXPECT_EQ(second.NextLine(), "");
   EXPECT_EQ(second.Wait(), 1);
   EXPECT_THAT(ContentOf(Log("second")), HasSubstr("is in use by another process"));
 }
@@ -351,7 +350,7 @@ TEST_F(NodeCommandTest, LivesOnWhenNobodyReadsThatItIsReady) {
   close(ends[0]);
   Process node({"node", "start", "--config", WriteConfig(1), "--ready-fd", std::to_string(ends[1])}, Log("node"));
   close(ends[1]);
-  EXPECT_THAT(node.FirstLine(), HasSubstr("no channels yet"));
+  EXPECT_THAT(node.NextLine(), HasSubstr("no channels yet"));
   EXPECT_EQ(node.Stop(SIGINT), 0);
   EXPECT_THAT(ContentOf(Log("node")), HasSubstr("nobody reads from descriptor"));
 }
@@ -364,7 +363,7 @@ TEST_F(NodeCommandTest, FollowsTheOrderingServiceAlsoAfterAKill) {
                    "--tls-client-ca", TlsAuthority("peerOrganizations", "org1.example.com").string(), "--tls-client-ca",
                    TlsAuthority("peerOrganizations", "org2.example.com").string()},
                   Log("orderer"));
-  std::string line = orderer.FirstLine();
+  std::string line = orderer.NextLine();
   ASSERT_THAT(line, StartsWith("serving channel mychannel on ")) << ContentOf(Log("orderer"));
   line = line.substr(line.find("127.0.0.1"));
   const std::string deliver =
@@ -377,7 +376,7 @@ TEST_F(NodeCommandTest, FollowsTheOrderingServiceAlsoAfterAKill) {
   const std::uint64_t height = 1 + kBlocks + kBlocks / 7;
   for (const auto& config : {first, second}) {
     ASSERT_EQ(RunCommand({"channel", "join", "-b", Genesis(), "--config", config}).status, 0);
-    EXPECT_TRUE(Reaches(config, height)) << ContentOf(Log("node"));
+    EXPECT_TRUE(Reaches(config, height)) << ContentOf(Log("tail")) << ContentOf(Log("node"));
   }
   const auto info = RunCommand({"channel", "getinfo", "-c", "mychannel", "--config", first});
   EXPECT_EQ(info.out, RunCommand({"channel", "getinfo", "-c", "mychannel", "--config", second}).out);

@@ -172,7 +172,7 @@ TEST_F(OfflineCommandTest, WrongArguments) {
 }
 
 TEST_F(OfflineCommandTest, RootLeavesNoFileOfItsOwn) {
-  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  if (geteuid() != 0) GTEST_SKIP() << "only root can give files to another user";
   Follow("state");
   Stop();
   GiveAway();
@@ -190,7 +190,7 @@ TEST_F(OfflineCommandTest, RootLeavesNoFileOfItsOwn) {
 }
 
 TEST_F(OfflineCommandTest, RootChecksAsTheOwner) {
-  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  if (geteuid() != 0) GTEST_SKIP() << "only root can give files to another user";
   Start("peer");
   Stop();
   GiveAway();
@@ -202,16 +202,20 @@ TEST_F(OfflineCommandTest, RootChecksAsTheOwner) {
 
 // It would be /var/lib for a second node of the package.
 TEST_F(OfflineCommandTest, TheCheckNeverAdvisesToGiveAwayTheFolderAbove) {
-  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  const fs::path above = world_.folder / "above";
+  fs::create_directory(above);
+  fs::permissions(above, fs::perms::all & ~(fs::perms::owner_write | fs::perms::group_write | fs::perms::others_write));
   fs::permissions(world_.folder, fs::perms::others_read | fs::perms::others_exec, fs::perm_options::add);
-  runtime::ActingUser user;
-  ASSERT_TRUE(user.Become({.user = kNobody, .group = kNobody, .name = "nobody"}));
-  EXPECT_THAT(runtime::CheckDataFolder(world_.folder / "two").obstacle.value().remedy,
-              HasSubstr("install -d -o nobody " + (world_.folder / "two").string()));
+  runtime::ActingUser user;  // Root could write there.
+  if (geteuid() == 0) {
+    ASSERT_TRUE(user.Become({.user = kNobody, .group = kNobody, .name = "nobody"}));
+  }
+  EXPECT_THAT(runtime::CheckDataFolder(above / "two").obstacle.value().remedy,
+              HasSubstr("install -d -o " + runtime::NameOfUser(geteuid()) + " " + (above / "two").string()));
 }
 
 TEST_F(OfflineCommandTest, FoldersThatCannotBeDeletedKeepNoNodeFromStarting) {
-  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  if (geteuid() != 0) GTEST_SKIP() << "only root can give files to another user";
   Follow("state");
   Stop();
   GiveAway();

@@ -21,6 +21,7 @@
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/worker_pool.h"
 #include "support/fixtures.h"
+#include "support/manual_time_loop.h"
 #include "testnet/network.h"
 
 namespace grapevine::app {
@@ -143,14 +144,17 @@ TEST_F(ReplayOrdererTest, TheDeliverClientPullsTheRecordedChainOverMutualTls) {
 TEST_F(ReplayOrdererTest, TheChainGrowsAtItsRate) {
   ReplayOrdererOptions options = Options();
   options.start_height = 103;
-  const auto orderer = Start(options);
+  test::ManualTimeLoop time(loop);
+  const auto orderer = ReplayOrderer::Start({time, workers, random, metrics, {}}, loop, files, options).value();
   EXPECT_EQ(orderer->chain().height(), 103U);
   std::vector<std::uint64_t> heights;
   const auto growth = orderer->chain().OnGrowth([&] { heights.push_back(orderer->chain().height()); });
-  const auto begin = loop.Now();
-  orderer->chain().Grow(200);
+  orderer->chain().Grow(200);  // The other 100 blocks take 500 ms.
+  time.Advance(480ms);
+  ASSERT_TRUE(Wait([&] { return orderer->chain().height() >= 103 + 96; }));
+  EXPECT_EQ(orderer->chain().height(), 103U + 96);
+  time.Advance(40ms);
   ASSERT_TRUE(Wait([&] { return orderer->chain().complete() && heights.size() > 1 && heights.back() == kHeight; }));
-  EXPECT_GE(loop.Now() - begin, 500ms);  // 100 blocks
   EXPECT_TRUE(std::ranges::is_sorted(heights));
 }
 

@@ -5,7 +5,7 @@
 # the sample configuration in $FABRIC_CFG, joins nodes (`grapevine node start`, in place of a peer and with a peer's
 # environment) and checks what a mixed network must show. Prints a table: number of the check, what was done,
 # pass | FAIL | not applicable | not checked, evidence; after all cases also who checks the other items (elsewhere.md).
-# Without the programs: says so and ends with status 0.
+# Without the programs: says so and ends with status 77.
 #
 #   GRAPEVINE   the program                                         (build/release/src/grapevine, build/src/grapevine)
 #   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
@@ -40,10 +40,10 @@ while [ $# -gt 0 ]; do
   shift
 done
 for program in peer orderer osnadmin configtxgen configtxlator cryptogen discover; do
-  [ -x "${FABRIC_BIN:-}/$program" ] || { echo "skipped: no $program in FABRIC_BIN (${FABRIC_BIN:-unset})"; exit 0; }
+  [ -x "${FABRIC_BIN:-}/$program" ] || { echo "skipped: no $program in FABRIC_BIN (${FABRIC_BIN:-unset})"; exit 77; }
 done
 [ -f "${FABRIC_CFG:-}/core.yaml" ] && [ -f "$FABRIC_CFG/orderer.yaml" ] ||
-  { echo "skipped: FABRIC_CFG (${FABRIC_CFG:-unset}) has no core.yaml and orderer.yaml"; exit 0; }
+  { echo "skipped: FABRIC_CFG (${FABRIC_CFG:-unset}) has no core.yaml and orderer.yaml"; exit 77; }
 for program in "$ROOM/../../build/release/src/grapevine" "$ROOM/../../build/src/grapevine"; do
   [ -n "$GRAPEVINE" ] || [ ! -x "$program" ] || GRAPEVINE=$(realpath "$program")
 done

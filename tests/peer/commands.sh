@@ -60,12 +60,21 @@ refused() { # refused TEXT ARGUMENT...: shows the exit status, and whether the e
 }
 quietly() { "$PEER" "$@" 2> /dev/null; }
 check() { if "${@:2}" > /dev/null; then echo "ok: $1"; else echo "NOT: $1"; fi; }
-eventually() { # eventually COMMAND...: for what peers tell of in no other way
-  local end=$((SECONDS + 120))
-  until "$@"; do [ $SECONDS -lt $end ] || { echo "never: $*"; exit 1; }; read -rt 0.1 <> <(:); done
+await() { # await PATH COMMAND...: runs the command at first and at each change of the file or folder, until it succeeds
+  local changes watcher
+  exec {changes}< <(exec timeout 120 node -e 'require("fs").watch(process.argv[1], () => console.log()); console.log()' "$1")
+  watcher=$!
+  while read -r -u "$changes"; do
+    if "${@:2}"; then kill "$watcher"; exec {changes}<&-; return; fi
+  done
+  echo "never: ${*:2}"
+  exit 1
 }
 height() { quietly channel getinfo -c mychannel | sed -E 's/.*"height":([0-9]+).*/\1/'; }
-is_level() { [ "$(as Org1 > /dev/null; height)" = "$(as Org2 > /dev/null; height)" ]; }
+await_block() { # await_block NUMBER: a peer answers a request for a block when it has committed it
+  timeout 120 "$PEER" channel fetch "$1" awaited.block -c mychannel 2> /dev/null || { echo "never: block $1"; exit 1; }
+}
+catch_up_with() { await_block $(($(as "$1" > /dev/null; height) - 1)); }
 files() { for file; do mkdir -p "$(dirname "$file")" && echo "package main // $file" > "$file"; done; }
 index() { mkdir -p "$1" && echo '{"index": {"fields": ["owner"]}, "name": "owner", "type": "json"}' > "$1/owner.json"; }
 packed() { # packed ARGUMENT...: shows what is in the package
@@ -165,12 +174,12 @@ defining() {
   fi
   refused 'transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)' lifecycle chaincode commit "${orderer[@]}" "${terms[@]}" "${wait[@]}"
   as Org2
-  eventually is_level
+  catch_up_with Org1
   # Without -o the orderer is found in the channel's configuration, but not by Fabric 2 if only organisations name it.
   run lifecycle chaincode approveformyorg ${FABRIC_2:+-o "$ORDERER_ADDRESS"} "${orderer_tls[@]}" "${terms[@]}" "${wait[@]}"
   run lifecycle chaincode queryapproved -C mychannel -n second -O json
   as Org1
-  eventually is_level
+  catch_up_with Org2
   run lifecycle chaincode commit "${orderer[@]}" "${terms[@]}" "${both[@]}" "${wait[@]}"
   run lifecycle chaincode querycommitted -C mychannel -n second
   run lifecycle chaincode querycommitted -C mychannel -n second -O json
@@ -206,8 +215,8 @@ calling() {
   CORE_PEER_ADDRESS=none run lifecycle chaincode queryinstalled --connectionProfile profile.yaml --targetPeer two
 }
 
-has_update() { quietly channel fetch config peer.block -c mychannel && ! cmp -s peer.block first.block; }
 configuring() {
+  local next
   as Org1
   run channel fetch 0 -c mychannel "${orderer[@]}"
   run channel fetch oldest first.block -c mychannel
@@ -223,8 +232,10 @@ configuring() {
   as Orderer
   run channel signconfigtx -f update.tx
   as Org1
+  next=$(height)
   run channel update -c mychannel -f update.tx "${orderer[@]}"
-  eventually has_update
+  await_block "$next"
+  quietly channel fetch config peer.block -c mychannel
   run channel fetch newest newest.block -c mychannel
   check "the configuration is in the newest block" cmp peer.block newest.block
   # `create` takes any update that the orderer accepts, and then fetches the first block. This one sets the timeout again.
@@ -259,7 +270,8 @@ joining() {
   refused 'failed to cancel the request: rpc error: code = Unknown desc = no snapshot request exists for block number 900' snapshot cancelrequest "${request[@]}" -b 900
   refused "the required parameter 'tlsRootCertFile' is empty" snapshot listpending -c mychannel
   run snapshot submitrequest "${request[@]}"
-  eventually has_snapshot
+  mkdir -p "$SNAPSHOTS/completed/mychannel"
+  await "$SNAPSHOTS/completed/mychannel" has_snapshot
   refused 'proposal failed (err: bad proposal response 500: ' channel join -b mychannel_0.block
   refused 'genesis block file not found open none: no such file or directory' channel join -b none
   start_node by-block
@@ -269,7 +281,7 @@ joining() {
   stop_node
   start_node by-snapshot
   run channel joinbysnapshot --snapshotpath "$snapshot"
-  eventually has_joined
+  await by-snapshot/log has_joined
   run channel joinbysnapshotstatus
   run channel getinfo -c mychannel
   stop_node

@@ -100,7 +100,7 @@ renewal() {
   local lines found=0
   lines=$(wc -l < "$work/log")
   eval "$2"
-  grep -q -m 1 "$1" < <(echo "$BASHPID" > "$work/tail"; exec timeout 20 tail -n "+$((lines + 1))" -f "$work/log") || found=1
+  grep -q -m 1 "$1" < <(echo "$BASHPID" > "$work/tail"; exec timeout 60 tail -n "+$((lines + 1))" -f "$work/log") || found=1
   kill "$(cat "$work/tail")" 2> /dev/null || true
   [ "$found" = 0 ] && return
   echo "no line with '$1' after: $2" >&2
@@ -114,7 +114,13 @@ serves() {
   serial=$(openssl s_client -connect "$address" < /dev/null 2> /dev/null | openssl x509 -noout -serial) || true
   [ "$serial" = "serial=$1" ] || { echo "the node serves $serial, not $1" >&2; exit 1; }
 }
-status_says() { "$grapevine" node status | grep -q "$1"; }
+# files_not_in_use yes|no: checks whether the node's status says that it has refused files.
+files_not_in_use() {
+  local status said=no
+  status=$("$grapevine" node status)
+  [[ $status != *'not in use'* ]] || said=yes
+  [ "$said" = "$1" ] || { echo "expected 'not in use': $1, but the status is: $status" >&2; exit 1; }
+}
 
 new_peer
 mkdir tls/..1 tls/..2
@@ -125,10 +131,10 @@ start_node
 address=$(sed -n 's/.* at \([0-9.]*:[0-9]*\),.*/\1/p' "$work/out")
 renewed "$work/new.crt" 0x21
 renewal "$refused" 'head -c 300 "$work/new.crt" > tls/server.crt'
-status_says 'not in use'
+files_not_in_use yes
 renewal "$taken" 'cat "$work/new.crt" > tls/server.crt'
 serves 21
-! status_says 'not in use'
+files_not_in_use no
 openssl ecparam -genkey -noout -name prime256v1 -out tls/..2/server.key
 renewed tls/..2/server.crt 0x22 tls/..2/server.key
 renewal "$taken" 'ln -s ..2 tls/..new; mv -T tls/..new tls/..data'

@@ -231,16 +231,25 @@ TEST_P(ClientAgainst, SeesTheServersReset) {
 }
 
 TEST_P(ClientAgainst, EndsAtTheDeadline) {
+  constexpr base::Duration kTimeout = std::chrono::minutes(5);  // The server's own deadline never comes.
   StartServer();
-  auto connection = Connect();
-  auto stream = Open(*connection, "/oracle.Test/Wait", {.metadata = {}, .timeout = std::chrono::milliseconds(500)});
+  rpc_loop_ = &manual_time_;
+  ClientOptions options = SecureClient();
+  options.keepalive.interval = 10 * kTimeout;
+  auto connection = Connect(options);
+  auto stream = Open(*connection, "/oracle.Test/Wait", {.metadata = {}, .timeout = kTimeout});
   stream->ReadAll();
+  ASSERT_TRUE(Wait([&] { return stream->received() == 1; }, "the first message"));
+  manual_time_.Advance(kTimeout);
   ASSERT_TRUE(Wait([&] { return stream->end().has_value(); }, "the end of the stream"));
   EXPECT_EQ(stream->end()->code, StatusCode::kDeadlineExceeded);
   EXPECT_TRUE(Wait([&] { return oracle_->Event("cancelled").has_value(); }, "the server to see the end"));
-  auto result =
-      Unary(*connection, "/oracle.Test/HeldSink", {}, {.metadata = {}, .timeout = std::chrono::milliseconds(50)});
-  EXPECT_EQ(result.status.code, StatusCode::kDeadlineExceeded);
+  std::optional<StatusCode> code;
+  const auto call = connection->Unary("/oracle.Test/HeldSink", {}, {.metadata = {}, .timeout = kTimeout},
+                                      [&](const base::UnaryResult& result) { code = result.status.code; });
+  manual_time_.Advance(kTimeout);
+  ASSERT_TRUE(Wait([&] { return code.has_value(); }, "the end of the call"));
+  EXPECT_EQ(code, StatusCode::kDeadlineExceeded);
   ExpectEcho(*connection);
 }
 
@@ -350,7 +359,7 @@ TEST_P(ClientAgainst, ItsKeepaliveIsAccepted) {
   ExpectEcho(*connection);
 }
 
-// The server says GOAWAY; whether it lets the stream end is its own affair.
+// The server says GOAWAY and closes the connection.
 TEST_P(ClientAgainst, IsSentAwayWhenItPingsTooOften) {
   StartServer({"--min-ping-ms", "60000"});
   ClientOptions options = SecureClient();
@@ -358,12 +367,8 @@ TEST_P(ClientAgainst, IsSentAwayWhenItPingsTooOften) {
   auto connection = Connect(options);
   auto stream = Open(*connection, "/oracle.Test/Wait");
   stream->ReadAll();
-  // Only silence makes pings: each of these calls takes longer than the interval and ends at its deadline.
-  base::UnaryResult refused;
-  while (refused.status.code != StatusCode::kUnavailable && !HasFailure()) {
-    refused = Unary(*connection, "/oracle.Test/HeldSink", {}, {.metadata = {}, .timeout = std::chrono::seconds(1)});
-  }
-  EXPECT_EQ(refused.status.code, StatusCode::kUnavailable);
+  ASSERT_TRUE(Wait([&] { return stream->end().has_value(); }, "the server to end the connection"));
+  EXPECT_EQ(Unary(*connection, "/oracle.Test/Echo", {}).status.code, StatusCode::kUnavailable);
 }
 
 TEST_P(ClientAgainst, AnswersTheServersPings) {

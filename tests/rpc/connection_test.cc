@@ -146,7 +146,7 @@ TEST_F(RpcFixture, ClosedConnectionsMakePlaceForOthers) {
   const auto transport = Transport(PlainClient());
   const auto kept = Dial(*transport, server->address());
   auto other = Dial(*transport, server->address());
-  EXPECT_FALSE(TryDial(*transport, server->address(), 200ms));
+  EXPECT_FALSE(TryDialOnce(PlainClient(), server->address()));
   for (int i = 0; i < 5; ++i) {
     other.reset();
     other = Dial(*transport, server->address());

@@ -78,8 +78,11 @@ TEST_F(DialTest, TheErrorNamesTheSilentAddress) {
   server_.reset();
   const SilentListener also_silent(other);
   ASSERT_TRUE(silent.is_silent() && also_silent.is_silent());
+  rpc_loop_ = &manual_time_;
   const auto transport = ImpatientTransport();
-  const auto outcome = TryDial(*transport, ":" + port_, 200ms);
+  base::Result<std::unique_ptr<base::Connection>> outcome;
+  const auto dial = transport->Dial(":" + port_, 200ms, [&](auto result) { outcome = std::move(result); });
+  manual_time_.Advance(200ms);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().code, base::ErrorCode::kTimeout);
   EXPECT_THAT(outcome.error().message, ::testing::HasSubstr("connect to " + first_.ToString() + ": no answer"));

@@ -185,6 +185,7 @@ class PingedServer : public MalformedServer {
     ClientOptions options = PlainClient();
     options.keepalive = keepalive;
     honest_peer_ = std::move(peer_);
+    rpc_loop_ = &manual_time_;
     watchful_ = Transport(options);
     auto dial = watchful_->Dial("127.0.0.1:" + std::to_string(listener_.port()), kPatience, [this](auto dialled) {
       ASSERT_TRUE(dialled.has_value());
@@ -193,6 +194,11 @@ class PingedServer : public MalformedServer {
     ASSERT_TRUE(Wait([&] { return peer_ != nullptr; }, "the client"));
     peer_->Send(Encode({kSettings, kNoFlags, 0, ""}));
     ASSERT_TRUE(Wait([&] { return pinging_ != nullptr; }, "the connection"));
+  }
+  // Lets `time` pass, after which the server must get ping number `count`.
+  bool AwaitPing(base::Duration time, std::size_t count) {
+    manual_time_.Advance(time);
+    return Wait([&] { return peer_->Count(kPing) == count; }, "a ping");
   }
 
   std::unique_ptr<RawPeer> honest_peer_;
@@ -207,19 +213,24 @@ TEST_F(PingedServer, IsSilent) {
   std::optional<base::Status> closed;
   pinging_->OnClosed([&](const base::Status& status) { closed = status; });
   auto stream = Open(*pinging_, "/test/Method");
+  ASSERT_TRUE(AwaitPing(std::chrono::milliseconds(10), 1));
+  EXPECT_FALSE(closed);
+  manual_time_.Advance(std::chrono::milliseconds(50));
   ASSERT_TRUE(Wait([&] { return closed && stream->end(); }, "the client to give up"));
   EXPECT_EQ(closed->code, StatusCode::kUnavailable);
   EXPECT_EQ(stream->end()->code, StatusCode::kUnavailable);
-  EXPECT_GE(peer_->Count(kPing), 1U);
 }
 
 // An answer that takes longer than the interval puts off the next ping by no more than another interval.
 TEST_F(PingedServer, AnswersLate) {
   constexpr base::Duration kInterval = std::chrono::milliseconds(5);
   ASSERT_NO_FATAL_FAILURE(ConnectWith({.interval = kInterval, .timeout = 2 * kPatience}));
-  ASSERT_TRUE(Wait([&] { return peer_->Count(kPing) == 1; }, "a ping"));
-  auto late = loop_.After(3 * kInterval, [&] { peer_->Send(Encode({kPing, kAck, 0, std::string(8, '\0')})); });
-  EXPECT_TRUE(Wait([&] { return peer_->Count(kPing) == 2; }, "the next ping"));
+  ASSERT_TRUE(AwaitPing(kInterval, 1));
+  manual_time_.Advance(3 * kInterval);
+  const std::uint64_t before = ClientCount("rpc_received_bytes");
+  peer_->Send(Encode({kPing, kAck, 0, std::string(8, '\0')}));
+  ASSERT_TRUE(Wait([&] { return ClientCount("rpc_received_bytes") > before; }, "the answer"));
+  EXPECT_TRUE(AwaitPing(2 * kInterval, 2));
 }
 
 }  // namespace

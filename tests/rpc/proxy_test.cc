@@ -141,12 +141,10 @@ class ProxyTest : public RpcFixture {
   // Nobody but the proxy knows who this is.
   static constexpr const char* kTarget = "orderer.invalid:7050";
 
-  base::Result<std::unique_ptr<base::Connection>> DialThrough(const TestProxy& proxy,
-                                                              base::Duration timeout = kPatience) {
+  static ClientOptions Through(const TestProxy& proxy) {
     ClientOptions options = PlainClient();
     options.proxies = ProxyRules::Parse(proxy.url(), "").value();
-    transport_ = Transport(options);
-    return TryDial(*transport_, kTarget, timeout);
+    return options;
   }
 
   std::unique_ptr<GrpcServer> server_;
@@ -156,7 +154,8 @@ class ProxyTest : public RpcFixture {
 
 TEST_F(ProxyTest, CallsGoThroughTheProxy) {
   const TestProxy proxy(loop_, "HTTP/1.1 200 Connection established\r\nVia: test\r\n\r\n", PortOf(server_->address()));
-  const auto connection = DialThrough(proxy);
+  transport_ = Transport(Through(proxy));
+  const auto connection = TryDial(*transport_, kTarget);
   ASSERT_TRUE(connection) << connection.error().message;
   EXPECT_EQ(proxy.request(),
             "CONNECT orderer.invalid:7050 HTTP/1.1\r\nHost: orderer.invalid:7050\r\nUser-Agent: grapevine\r\n"
@@ -167,7 +166,7 @@ TEST_F(ProxyTest, CallsGoThroughTheProxy) {
 
 TEST_F(ProxyTest, ARefusalIsToldWithItsReason) {
   const TestProxy proxy(loop_, "HTTP/1.1 407 Proxy Authentication Required\r\n\r\n", 0);
-  const auto refused = DialThrough(proxy, std::chrono::milliseconds(200));
+  const auto refused = TryDialOnce(Through(proxy), kTarget);
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().message, HasSubstr("through the proxy 127.0.0.1:"));
   EXPECT_THAT(refused.error().message, HasSubstr("it refuses the way: 407 Proxy Authentication Required"));
@@ -175,7 +174,7 @@ TEST_F(ProxyTest, ARefusalIsToldWithItsReason) {
 
 TEST_F(ProxyTest, WhatIsNoProxyIsToldApart) {
   const TestProxy proxy(loop_, "220 mail.example.com ESMTP\r\n\r\n", 0);
-  const auto refused = DialThrough(proxy, std::chrono::milliseconds(200));
+  const auto refused = TryDialOnce(Through(proxy), kTarget);
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().message, HasSubstr("its answer is not HTTP's"));
 }

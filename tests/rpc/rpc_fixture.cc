@@ -56,18 +56,16 @@ ClientOptions RpcFixture::SecureClient() {
 }
 ClientOptions RpcFixture::PlainClient() { return {}; }
 
-RpcFixture::RpcFixture() : started_(loop_.Now()) {}
-
 std::unique_ptr<GrpcServer> RpcFixture::Listen(ServerOptions options) {
-  return GrpcServer::Listen(loop_, std::move(options), &server_metrics_).value();
+  return GrpcServer::Listen(*rpc_loop_, std::move(options), &server_metrics_).value();
 }
 
 std::unique_ptr<base::Transport> RpcFixture::Transport(ClientOptions options) {
-  return std::make_unique<GrpcTransport>(loop_, workers_, std::move(options), &client_metrics_);
+  return std::make_unique<GrpcTransport>(*rpc_loop_, workers_, std::move(options), &client_metrics_);
 }
 
 bool RpcFixture::Wait(const std::function<bool()>& done, const char* what) {
-  bool came = loop_.RunUntil(done, kPatience - (loop_.Now() - started_));
+  bool came = loop_.RunUntil(done, kPatience);
   EXPECT_TRUE(came) << "waited in vain for " << what;
   return came;
 }
@@ -78,6 +76,16 @@ base::Result<std::unique_ptr<base::Connection>> RpcFixture::TryDial(base::Transp
   std::optional<base::Result<std::unique_ptr<base::Connection>>> outcome;
   auto dial = transport.Dial(endpoint, timeout, [&](auto result) { outcome = std::move(result); });
   if (!Wait([&] { return outcome.has_value(); }, "the dial")) return base::Fail(base::ErrorCode::kTimeout, "patience");
+  return std::move(*outcome);
+}
+
+base::Result<std::unique_ptr<base::Connection>> RpcFixture::TryDialOnce(ClientOptions options,
+                                                                        const base::Endpoint& endpoint) {
+  GrpcTransport transport(*rpc_loop_, workers_, std::move(options), &client_metrics_);
+  std::optional<base::Result<std::unique_ptr<base::Connection>>> outcome;
+  auto dial = transport.DialOnce(endpoint, 2 * kPatience, [&](auto result) { outcome = std::move(result); });
+  if (!Wait([&] { return outcome.has_value(); }, "the dial"))
+    return base::Fail(base::ErrorCode::kTimeout, "no outcome");
   return std::move(*outcome);
 }
 

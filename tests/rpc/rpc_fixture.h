@@ -17,6 +17,7 @@
 #include "rpc/test_service.h"
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/worker_pool.h"
+#include "support/manual_time_loop.h"
 
 namespace grapevine::rpc {
 
@@ -46,9 +47,7 @@ int PortOf(const base::Endpoint& endpoint);
 // Metrics are counted per role.
 class RpcFixture : public ::testing::Test {
  protected:
-  RpcFixture();
-
-  // Handles events until `done`; false (and a test failure) when the test's patience is used up.
+  // Handles events until `done`; returns false and fails the test after kPatience.
   bool Wait(const std::function<bool()>& done, const char* what);
 
   std::unique_ptr<GrpcServer> Listen(ServerOptions options);
@@ -56,6 +55,8 @@ class RpcFixture : public ::testing::Test {
   // Waits for the outcome.
   base::Result<std::unique_ptr<base::Connection>> TryDial(base::Transport& transport, const base::Endpoint& endpoint,
                                                           base::Duration timeout = kPatience);
+  // Makes one attempt, and waits for its outcome.
+  base::Result<std::unique_ptr<base::Connection>> TryDialOnce(ClientOptions options, const base::Endpoint& endpoint);
   // Fails the test when there is no connection.
   std::unique_ptr<base::Connection> Dial(base::Transport& transport, const base::Endpoint& endpoint);
   base::UnaryResult Unary(base::Connection& connection, const std::string& method, base::Bytes request,
@@ -74,10 +75,11 @@ class RpcFixture : public ::testing::Test {
   static ClientOptions PlainClient();
 
   runtime::EventLoop loop_;
+  test::ManualTimeLoop manual_time_{loop_};
+  base::IoLoop* rpc_loop_ = &loop_;  // Servers and transports are made on this loop.
   runtime::WorkerPool workers_{loop_, 1};
   base::Metrics server_metrics_;
   base::Metrics client_metrics_;
-  base::SteadyTime started_;
 
  private:
   static std::uint64_t Sum(const base::Metrics& metrics, const std::string& name);

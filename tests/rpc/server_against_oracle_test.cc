@@ -175,8 +175,7 @@ TEST_P(ServerAgainst, DrainsBeforeItShutsDown) {
   ASSERT_TRUE(Wait([&] { return service_->open_streams() == 1; }, "the stream"));
   bool drained = false;
   server_->Shutdown(kPatience, [&] { drained = true; });
-  auto transport = Transport(SecureClient());
-  EXPECT_FALSE(TryDial(*transport, server_->address(), std::chrono::milliseconds(100)).has_value());
+  EXPECT_FALSE(TryDialOnce(SecureClient(), server_->address()).has_value());
   EXPECT_FALSE(drained);
   service_->Resume();
   ASSERT_TRUE(Wait([&] { return client->Event("done") && drained; }, "the drain"));

@@ -14,6 +14,7 @@
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/worker_pool.h"
 #include "support/listener.h"
+#include "support/manual_time_loop.h"
 #include "support/paths.h"
 
 namespace grapevine::rpc {
@@ -105,7 +106,7 @@ class Recorder : public base::StreamHandler {
 class SmokeTest : public ::testing::Test {
  protected:
   void Listen(ServerOptions options) {
-    auto listening = GrpcServer::Listen(loop_, std::move(options), &metrics_);
+    auto listening = GrpcServer::Listen(time_, std::move(options), &metrics_);
     ASSERT_TRUE(listening.has_value()) << listening.error().message;
     server_ = std::move(*listening);
     stream_service_ = server_->ServeStream(kStream, [this](std::unique_ptr<Stream> stream) {
@@ -121,7 +122,7 @@ class SmokeTest : public ::testing::Test {
   }
 
   Result<std::unique_ptr<Connection>> DialOnce(ClientOptions options, base::Duration timeout = 10s) {
-    transport_ = std::make_unique<GrpcTransport>(loop_, workers_, std::move(options), &metrics_);
+    transport_ = std::make_unique<GrpcTransport>(time_, workers_, std::move(options), &metrics_);
     std::optional<Result<std::unique_ptr<Connection>>> result;
     const auto handle =
         transport_->Dial(server_->address(), timeout, [&](auto dialled) { result = std::move(dialled); });
@@ -143,6 +144,7 @@ class SmokeTest : public ::testing::Test {
   bool Until(const std::function<bool()>& done) { return loop_.RunUntil(done, kDeadline); }
 
   runtime::EventLoop loop_;
+  test::ManualTimeLoop time_{loop_};
   runtime::WorkerPool workers_{loop_, 1};
   base::Metrics metrics_;
   bool echo_ = true;
@@ -285,14 +287,12 @@ TEST_F(SmokeTest, DeadlineEndsBothSides) {
   echo_ = false;
   Listen(MutualServer());
   Connect(MutualClient());
-  const base::SteadyTime opened = loop_.Now();
   Recorder client(connection_->Open(kStream, {.metadata = {}, .timeout = 500ms}));
-  ASSERT_TRUE(Until([&] { return client.end.has_value() && !accepted_.empty() && accepted_[0]->end.has_value(); }));
+  ASSERT_TRUE(Until([&] { return !accepted_.empty(); }));
+  EXPECT_EQ(accepted_[0]->stream->deadline(), time_.Now() + 500ms);
+  time_.Advance(500ms);
+  ASSERT_TRUE(Until([&] { return client.end.has_value() && accepted_[0]->end.has_value(); }));
   EXPECT_EQ(client.end->code, StatusCode::kDeadlineExceeded);
-  // The server counts from the call's arrival, so the client's cancellation may come before its deadline.
-  ASSERT_TRUE(accepted_[0]->stream->deadline());
-  EXPECT_GE(*accepted_[0]->stream->deadline(), opened + 500ms);
-  EXPECT_LE(*accepted_[0]->stream->deadline(), loop_.Now() + 500ms);
 }
 
 TEST_F(SmokeTest, GracefulShutdownLetsStreamsEnd) {
@@ -350,7 +350,7 @@ TEST_F(SmokeTest, DialOnceSaysAtOnceThatItIsRefused) {
   Listen(MutualServer());
   const std::string address = server_->address();
   server_.reset();
-  transport_ = std::make_unique<GrpcTransport>(loop_, workers_, MutualClient());
+  transport_ = std::make_unique<GrpcTransport>(time_, workers_, MutualClient());
   std::optional<Result<std::unique_ptr<Connection>>> result;
   const auto dial = transport_->DialOnce(address, 24h, [&](auto dialled) { result = std::move(dialled); });
   ASSERT_TRUE(Until([&] { return result.has_value(); }));
@@ -360,18 +360,17 @@ TEST_F(SmokeTest, DialOnceSaysAtOnceThatItIsRefused) {
 
 TEST_F(SmokeTest, DialTriesAgainUntilTheTimeIsOver) {
   const std::string address = "127.0.0.1:" + std::to_string(test::FreePort());
-  transport_ = std::make_unique<GrpcTransport>(loop_, workers_, MutualClient());
+  transport_ = std::make_unique<GrpcTransport>(time_, workers_, MutualClient());
   std::optional<Result<std::unique_ptr<Connection>>> result;
   const auto dial = transport_->Dial(address, 30s, [&](auto dialled) { result = std::move(dialled); });
-  bool listening = false;
-  const auto timer = loop_.After(120ms, [&] {
-    ServerOptions options = MutualServer();
-    options.listen_address = address;
-    Listen(std::move(options));
-    listening = true;
-  });
+  // One timer is the dial's timeout, the other is the pause after its first attempt.
+  ASSERT_TRUE(Until([&] { return time_.timers() == 2; }));
+  EXPECT_FALSE(result.has_value());
+  ServerOptions options = MutualServer();
+  options.listen_address = address;
+  Listen(std::move(options));
+  time_.Advance(MutualClient().first_retry);
   ASSERT_TRUE(Until([&] { return result.has_value(); }));
-  EXPECT_TRUE(listening);
   EXPECT_TRUE(result->has_value()) << result->error().message;
 }
 

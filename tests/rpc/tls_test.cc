@@ -311,12 +311,14 @@ TEST_F(Tls, ClientRefusesServersWithoutHttp2) {
 TEST_F(Tls, SilentConnectionsAreDropped) {
   ServerOptions options = SecureServer();
   options.handshake_timeout = std::chrono::milliseconds(100);
+  rpc_loop_ = &manual_time_;
   Serve(options);
   std::vector<std::unique_ptr<RawPeer>> silent;
   for (int i = 0; i < 20; ++i) silent.push_back(RawPeer::Connect(loop_, port_));
   auto transport = Transport(SecureClient());
   auto connection = Dial(*transport, server_->address());
   ExpectEcho(*connection);
+  manual_time_.Advance(options.handshake_timeout);
   for (auto& peer : silent) EXPECT_TRUE(Wait([&] { return peer->closed(); }, "silent connections to be dropped"));
   ExpectEcho(*connection);
 }

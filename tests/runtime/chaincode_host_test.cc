@@ -12,6 +12,7 @@
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/worker_pool.h"
 #include "support/kept_log.h"
+#include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -66,7 +67,8 @@ class ChaincodeHostTest : public ::testing::Test {
                         {.name = "code.tar.gz", .content = MakeArchive({{.name = "source", .content = source}})}});
   }
 
-  const std::filesystem::path folder_ = std::filesystem::path(::testing::TempDir()) / "chaincode_host_test";
+  const test::ScratchFolder scratch_;
+  const std::filesystem::path folder_ = scratch_.path() / "chaincode_host_test";
   grapevine::testing::KeptLog log_;
   PosixFileSystem files_;
   EventLoop loop_;

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "runtime/platform/worker_pool.h"
+#include "support/manual_time_loop.h"
 #include "support/real_comm_node.h"
 
 namespace grapevine::comm {
@@ -20,20 +21,42 @@ wire::Envelope Text(const std::string& text) {
   return wire::UnsignedEnvelope(wire::NewMessage(wire::DataMessage{{1, base::Bytes::Copy(text), {}}}, "channel"));
 }
 
-// On a machine that has much else to do.
-CommConfig Patient() {
-  CommConfig config;
-  config.dial_timeout = config.conn_timeout = config.commit_limit = 30s;
-  return config;
-}
+// Makes the dials of two nodes cross. An initiator commits to its stream when it has verified the responder, and until
+// then there is nothing else to verify. These workers hold the first verification back until the other node has begun
+// its own. From then on both nodes take one step in each turn of the loop, and so commit in the same turn.
+class LockstepWorkers final : public base::Workers {
+ public:
+  explicit LockstepWorkers(base::Executor& executor) : executor_(executor) {}
+
+  base::Handle Submit(base::WorkKind kind, base::Task job, base::Task done) override {
+    job();
+    const auto cancelled = std::make_shared<bool>(false);
+    base::Task report = [cancelled, done = std::move(done)]() mutable {
+      if (!*cancelled) done();
+    };
+    if (kind != base::WorkKind::kSign && ++verifications_ == 1) {
+      held_ = std::move(report);
+    } else {
+      if (verifications_ == 2 && held_) executor_.Post(std::exchange(held_, nullptr));
+      executor_.Post(std::move(report));
+    }
+    return base::Handle([cancelled] { *cancelled = true; });
+  }
+
+ private:
+  base::Executor& executor_;
+  int verifications_ = 0;
+  base::Task held_;
+};
 
 class CommLoopbackTest : public ::testing::Test {
  protected:
   // Peer `index` of organisation `organization` (from 0).
-  RealCommNode& Start(std::size_t organization, std::size_t index, CommConfig config = Patient()) {
+  RealCommNode& Start(std::size_t organization, std::size_t index) { return Start(organization, index, workers); }
+  RealCommNode& Start(std::size_t organization, std::size_t index, base::Workers& with) {
     const testnet::Member& member = network.peer(organization, index);
-    nodes.push_back(std::make_unique<RealCommNode>(loop, workers, network.organizations()[organization], member,
-                                                   TlsMaterial(network, member), nodes.size() + 1, config));
+    nodes.push_back(std::make_unique<RealCommNode>(time, with, network.organizations()[organization], member,
+                                                   TlsMaterial(network, member), nodes.size() + 1));
     return *nodes.back();
   }
   void Collect(RealCommNode& node, std::vector<std::string>& into) {
@@ -51,7 +74,9 @@ class CommLoopbackTest : public ::testing::Test {
   }
 
   runtime::EventLoop loop;
+  test::ManualTimeLoop time{loop};
   runtime::WorkerPool workers{loop, 2};
+  LockstepWorkers lockstep{loop};
   testnet::Network network{{.organizations = 2, .peers = 4}};
   std::vector<std::unique_ptr<RealCommNode>> nodes;
   std::vector<AcceptedMessages> subscriptions;
@@ -89,7 +114,7 @@ TEST_F(CommLoopbackTest, LargeMessagesPass) {
 }
 
 TEST_F(CommLoopbackTest, CrossingDialsLeaveALiveStreamAndLoseNothing) {
-  for (int trial = 0; trial < 20; ++trial) {
+  for (int round = 0; round < 20; ++round) {
     RealCommNode& left = Start(0, 0);
     RealCommNode& right = Start(0, 1);
     std::vector<std::string> at_left, at_right;
@@ -99,46 +124,32 @@ TEST_F(CommLoopbackTest, CrossingDialsLeaveALiveStreamAndLoseNothing) {
       left.comm->Send(Text("l"), {right.remote()});
       right.comm->Send(Text("r"), {left.remote()});
     }
-    ASSERT_TRUE(Wait([&] { return at_left.size() == 10 && at_right.size() == 10; })) << trial;
+    ASSERT_TRUE(Wait([&] { return at_left.size() == 10 && at_right.size() == 10; })) << round;
     EXPECT_EQ(left.presumed_dead + right.presumed_dead, 0);
     subscriptions.clear();
   }
 }
 
 TEST_F(CommLoopbackTest, TwoStreamsAreTrimmedToTheSmallers) {
-  CommConfig quick;
-  quick.trim_after = 1s;  // raised to what handshakes may take
-  bool crossed = false;
-  for (int trial = 0; trial < 20 && !crossed; ++trial) {
-    RealCommNode& left = Start(0, 0, quick);
-    RealCommNode& right = Start(0, 1, quick);
-    RealCommNode& small = left.pki_id() < right.pki_id() ? left : right;
-    RealCommNode& great = left.pki_id() < right.pki_id() ? right : left;
-    std::vector<std::string> at_small, at_great;
-    Collect(small, at_small);
-    Collect(great, at_great);
-    small.comm->Send(Text("first"), {great.remote()});
-    great.comm->Send(Text("first"), {small.remote()});
-    ASSERT_TRUE(Wait([&] { return at_small.size() == 1 && at_great.size() == 1; }));
-    crossed = StateOf(small, great).outgoing && StateOf(great, small).outgoing;
-    if (!crossed) continue;
-    std::size_t sent = 1;
-    base::Handle next;
-    std::function<void()> keep_sending = [&] {
-      small.comm->Send(Text("more"), {great.remote()});
-      great.comm->Send(Text("more"), {small.remote()});
-      ++sent;
-      next = loop.After(200ms, [&] { keep_sending(); });
-    };
-    keep_sending();
-    ASSERT_TRUE(Wait([&] { return StateOf(small, great).incoming == 0 && !StateOf(great, small).outgoing; }));
-    next.Reset();
+  RealCommNode& left = Start(0, 0, lockstep);
+  RealCommNode& right = Start(0, 1, lockstep);
+  RealCommNode& small = left.pki_id() < right.pki_id() ? left : right;
+  RealCommNode& great = left.pki_id() < right.pki_id() ? right : left;
+  std::vector<std::string> at_small, at_great;
+  Collect(small, at_small);
+  Collect(great, at_great);
+  for (std::size_t sent = 1; sent <= 15; ++sent) {  // A stream is trimmed after 10 seconds.
+    small.comm->Send(Text("more"), {great.remote()});
+    great.comm->Send(Text("more"), {small.remote()});
     ASSERT_TRUE(Wait([&] { return at_small.size() == sent && at_great.size() == sent; })) << "no message is lost";
-    EXPECT_TRUE(StateOf(small, great).outgoing);
-    EXPECT_EQ(StateOf(great, small).incoming, 1u);
-    subscriptions.clear();
+    if (sent == 1) {
+      ASSERT_TRUE(StateOf(small, great).outgoing && StateOf(great, small).outgoing) << "the dials have crossed";
+    }
+    time.Advance(1s);
   }
-  EXPECT_TRUE(crossed) << "in 20 trials the dials never crossed";
+  ASSERT_TRUE(Wait([&] { return StateOf(small, great).incoming == 0 && !StateOf(great, small).outgoing; }));
+  EXPECT_TRUE(StateOf(small, great).outgoing);
+  EXPECT_EQ(StateOf(great, small).incoming, 1u);
 }
 
 TEST_F(CommLoopbackTest, APeerThatCannotBeDialledIsServedOnItsOwnStream) {
@@ -169,7 +180,7 @@ TEST_F(CommLoopbackTest, ATlsCertificateOfSomebodyElseIsNoMatterButTheBindingIs)
   // A node that uses another member's TLS certificate in both roles is consistent and accepted.
   RealCommNode& left = Start(0, 0);
   const testnet::Member& identity = network.peer(0, 1);
-  nodes.push_back(std::make_unique<RealCommNode>(loop, workers, network.organizations()[0], identity,
+  nodes.push_back(std::make_unique<RealCommNode>(time, workers, network.organizations()[0], identity,
                                                  TlsMaterial(network, network.peer(0, 2)), 7));
   RealCommNode& right = *nodes.back();
   std::vector<std::string> received;
@@ -203,7 +214,7 @@ TEST_F(CommLoopbackTest, ProbeHandshakeAndAcknowledgedSend) {
 
 TEST_F(CommLoopbackTest, ACrashedPeerIsPresumedDeadOnlyAfterAFailedDial) {
   RealCommNode& left = Start(0, 0);
-  RealCommNode& dialler = Start(0, 2, {});
+  RealCommNode& dialler = Start(0, 2);
   std::vector<std::string> received;
   Collect(left, received);
   const RemotePeer target = left.remote();
@@ -217,6 +228,7 @@ TEST_F(CommLoopbackTest, ACrashedPeerIsPresumedDeadOnlyAfterAFailedDial) {
   ASSERT_TRUE(Wait([&] { return dialler.comm->Peers().empty(); })) << "removed at the end of the stream";
   EXPECT_EQ(dialler.presumed_dead, 0);
   dialler.comm->Send(Text("lost"), {target});
+  time.Advance(CommConfig().dial_timeout);
   ASSERT_TRUE(Wait([&] { return dialler.presumed_dead == 1; }));
 }
 
@@ -237,9 +249,10 @@ TEST_F(CommLoopbackTest, StopInEveryPhase) {
     RealCommNode& right = Start(0, 1);
     left.comm->Send(Text(std::string(1 << 20, 'x')), {right.remote()});
     right.comm->Send(Text("y"), {left.remote()});
-    bool reached = false;
-    const auto moment = loop.After(step * 1ms, [&] { reached = true; });
-    ASSERT_TRUE(Wait([&] { return reached; }));
+    for (int turn = 0; turn < step; ++turn) {
+      ASSERT_TRUE(Wait([&] { return workers.in_flight() == 0; }));
+      test::RunOneTurn(loop);
+    }
     left.comm.reset();
     right.comm.reset();
     nodes.clear();

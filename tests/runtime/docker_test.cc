@@ -142,7 +142,7 @@ class DockerTest : public ::testing::Test {
     stream_.reset();
     launching_.Reset();
     host_.reset();
-    host_ = ChaincodeHost::Open({world_.loop, world_.workers, random_, metrics_, log_.logger()},
+    host_ = ChaincodeHost::Open({*world_.peer_loop, world_.workers, random_, metrics_, log_.logger()},
                                 {world_.loop, world_.workers, world_.files}, configuration_)
                 .value();
     ASSERT_TRUE(host_->Start());
@@ -335,8 +335,14 @@ TEST_F(DockerTest, AFullDiskIsNamedAtEachStepAndLeavesNothing) {
 TEST_F(DockerTest, ABuildThatHangsIsEndedAfterTheInstallTimeout) {
   docker_.build_status.reset();
   configuration_.docker.build_timeout = 20ms;
+  world_.peer_loop = &world_.manual_time;
   Start();
-  EXPECT_THAT(Install(), HasSubstr("longer than chaincode.installTimeout (20ms)"));
+  std::string result;
+  BeginInstall(PackageForDocker("golang"), result);
+  ASSERT_TRUE(Until([&] { return !docker_.containers.empty() && docker_.containers.begin()->second.is_started; }));
+  world_.manual_time.Advance(20ms);
+  ASSERT_TRUE(Until([&] { return !result.empty(); }));
+  EXPECT_THAT(result, HasSubstr("longer than chaincode.installTimeout (20ms)"));
   EXPECT_TRUE(NoContainerIsLeft());
 }
 

@@ -9,11 +9,14 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "base/metrics.h"
+#include "crypto/hash.h"
+#include "support/manual_time_loop.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -43,6 +46,13 @@ class Pipe {
   std::array<int, 2> ends_{};
 };
 
+// Does some work, and returns how long it took.
+base::Duration KeepLoopBusy() {
+  const auto begin = std::chrono::steady_clock::now();
+  (void)crypto::Sha256(std::string(4UL << 20, 'x'));
+  return std::chrono::steady_clock::now() - begin;
+}
+
 TEST_F(EventLoopTest, TimersRunByDeadlineThenByOrderOfSetting) {
   const std::vector<std::pair<base::Duration, int>> plan = {{3ms, 5}, {1ms, 2}, {2ms, 4}, {1ms, 3}, {-1s, 0}, {0s, 1}};
   std::vector<Handle> timers;
@@ -59,14 +69,11 @@ TEST_F(EventLoopTest, TimersRunByDeadlineThenByOrderOfSetting) {
 TEST_F(EventLoopTest, ShowsHowLongItIsBusy) {
   base::Metrics metrics;
   loop_.ShowIn(metrics);
-  loop_.Post([] {
-    // Work that is as long as the histogram can tell.
-    const auto end = std::chrono::steady_clock::now() + 6ms;
-    while (std::chrono::steady_clock::now() < end) continue;
-  });
+  base::Duration busy{};
+  loop_.Post([&] { busy = KeepLoopBusy(); });
   const auto& turns = metrics.GetTimeHistogram("grapevine_event_loop_turn_duration", "");
   ASSERT_TRUE(Until([&] { return turns.count() > 0; }));
-  EXPECT_GE(turns.sum(), 6'000'000U);
+  EXPECT_GE(turns.sum(), static_cast<std::uint64_t>(busy.count()));
 }
 
 TEST_F(EventLoopTest, DestroyedHandleCancelsTheTimer) {
@@ -84,9 +91,8 @@ TEST_F(EventLoopTest, TimerMayCancelAnotherThatIsDue) {
     second.Reset();
   });
   second = loop_.After(0s, [this] { order_.push_back(2); });
-  bool settled = false;
-  const Handle end = loop_.After(1ms, [&] { settled = true; });
-  ASSERT_TRUE(Until([&] { return settled; }));
+  test::RunOneTurn(loop_);
+  test::RunOneTurn(loop_);
   EXPECT_EQ(order_, std::vector<int>{1});
 }
 
@@ -109,8 +115,7 @@ TEST_F(EventLoopTest, TimeStandsStillDuringAnEventAndReachesTheDeadline) {
   const Handle timer = loop_.After(5ms, [&] {
     const auto now = loop_.Now();
     EXPECT_GE(now - start, 5ms);
-    const auto spin = std::chrono::steady_clock::now();
-    while (std::chrono::steady_clock::now() == spin) continue;
+    KeepLoopBusy();
     EXPECT_EQ(loop_.Now(), now);
     done = true;
   });
@@ -151,9 +156,8 @@ TEST_F(EventLoopTest, ReadableDescriptorIsReportedUntilItIsRead) {
   watch->SetInterest(true, false);
   pipe.Write();
   ASSERT_TRUE(Until([&] { return reports == 3; }));
-  bool later = false;
-  const Handle end = loop_.After(1ms, [&] { later = true; });
-  ASSERT_TRUE(Until([&] { return later; }));
+  test::RunOneTurn(loop_);
+  test::RunOneTurn(loop_);
   EXPECT_EQ(reports, 3);
 }
 
@@ -174,9 +178,8 @@ TEST_F(EventLoopTest, WatchMayDestroyItselfAndOthersInItsCallback) {
   b->SetInterest(true, false);
   first.Write();
   second.Write();
-  bool later = false;
-  const Handle end = loop_.After(1ms, [&] { later = true; });
-  ASSERT_TRUE(Until([&] { return later; }));
+  test::RunOneTurn(loop_);
+  test::RunOneTurn(loop_);
   EXPECT_EQ(reports, 1);
 }
 
@@ -187,9 +190,8 @@ TEST_F(EventLoopTest, BeforeWaitRunsOnceAfterWhatIsReadyNow) {
     flush = loop_.BeforeWait([this] { order_.push_back(3); });
   });
   loop_.Post([this] { order_.push_back(2); });
-  bool later = false;
-  const Handle end = loop_.After(1ms, [&] { later = true; });
-  ASSERT_TRUE(Until([&] { return later; }));
+  test::RunOneTurn(loop_);
+  test::RunOneTurn(loop_);
   EXPECT_EQ(order_, (std::vector<int>{1, 2, 3}));
 }
 
@@ -197,9 +199,8 @@ TEST_F(EventLoopTest, BeforeWaitRunsOnceAfterWhatIsReadyNow) {
 TEST_F(EventLoopTest, WhatBeforeWaitBringsAboutIsSeenBeforeTheLoopWaits) {
   bool done = false;
   const auto task = loop_.BeforeWait([&] { done = true; });
-  const auto start = loop_.Now();
-  EXPECT_TRUE(loop_.RunUntil([&] { return done; }, std::chrono::seconds(10)));
-  EXPECT_LT(loop_.Now() - start, std::chrono::seconds(10));
+  const Handle other_event = loop_.After(30s, [] { ADD_FAILURE() << "the loop has waited"; });
+  EXPECT_TRUE(Until([&] { return done; }));
 }
 
 TEST(EventLoopLifetime, HandlesAndWatchesMayOutliveTheLoop) {

@@ -14,6 +14,7 @@
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/worker_pool.h"
+#include "support/manual_time_loop.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -23,8 +24,6 @@ namespace fs = std::filesystem;
 
 constexpr base::Duration kQuiet = 50ms;
 constexpr base::Duration kReportDeadline = 20s;
-// Long enough for a report that must not come: several times the quiet time.
-constexpr base::Duration kNoReport = 300ms;
 
 void Write(const fs::path& path, const std::string& text) { std::ofstream(path) << text; }
 
@@ -42,28 +41,25 @@ class FileWatchTest : public ::testing::Test {
   ~FileWatchTest() override { fs::remove_all(folder_); }
 
   void Start(std::vector<std::string> paths) {
-    auto watch = FileWatch::Start(loop_, std::move(paths), [this] { ++reports_; }, kQuiet);
+    auto watch = FileWatch::Start(time_, std::move(paths), [this] { ++reports_; }, kQuiet);
     ASSERT_TRUE(watch) << watch.error().message;
     watch_ = std::move(*watch);
   }
   void StartAll() { Start({folder_ / "msp", folder_ / "tls" / "server.crt", folder_ / "tls" / "server.key"}); }
 
+  // The count must be reached after the quiet time, and stay. inotify queues an event before the change returns.
   ::testing::AssertionResult Reported(int count) {
-    if (!loop_.RunUntil([&] { return reports_ >= count; }, kReportDeadline)) {
-      return ::testing::AssertionFailure() << reports_ << " reports, not " << count;
+    for (const base::Duration step : {kQuiet, 20 * kQuiet}) {
+      time_.Advance(step);
+      if (reports_ != count) return ::testing::AssertionFailure() << reports_ << " reports, not " << count;
     }
-    loop_.RunUntil([] { return false; }, kNoReport);
-    if (reports_ != count) return ::testing::AssertionFailure() << reports_ << " reports, not " << count;
     return ::testing::AssertionSuccess();
   }
-  ::testing::AssertionResult NothingReported() {
-    loop_.RunUntil([] { return false; }, kNoReport);
-    if (reports_ != 0) return ::testing::AssertionFailure() << reports_ << " reports";
-    return ::testing::AssertionSuccess();
-  }
+  ::testing::AssertionResult NothingReported() { return Reported(0); }
 
   fs::path folder_;
   EventLoop loop_;
+  test::ManualTimeLoop time_{loop_};
   int reports_ = 0;
   std::unique_ptr<FileWatch> watch_;
 };
@@ -183,7 +179,9 @@ TEST_F(FileWatchTest, FilesAreLookedAtFromTimeToTime) {
   std::ofstream open(folder_ / "tls" / "server.crt");
   open << "two, longer" << std::flush;
   EXPECT_TRUE(NothingReported());
-  watch_->Poll(workers, kQuiet);
+  watch_->Poll(workers, 1min);
+  time_.Advance(1min);
+  ASSERT_TRUE(loop_.RunUntil([&] { return workers.in_flight() == 0; }, kReportDeadline));
   EXPECT_TRUE(Reported(1));
   watch_.reset();
 }
@@ -206,19 +204,17 @@ TEST_F(FileWatchTest, OtherFilesBesideThemAreNoChange) {
 TEST_F(FileWatchTest, AFolderThatIsNeverQuietHoldsNothingUp) {
   StartAll();
   Write(folder_ / "tls" / "server.crt", "two, longer");
-  int writes = 0;
-  base::Handle writer;
-  const std::function<void()> write = [&] {
-    Write(folder_ / "tls" / "noise.log", std::string(static_cast<std::size_t>(++writes), 'x'));
-    writer = loop_.After(kQuiet / 5, [&] { write(); });
-  };
-  write();
-  EXPECT_TRUE(loop_.RunUntil([&] { return reports_ == 1; }, kReportDeadline));
+  for (int step = 0; step < 10 * 5; ++step) {
+    ASSERT_EQ(reports_, 0) << step;
+    Write(folder_ / "tls" / "noise.log", std::to_string(step));
+    time_.Advance(kQuiet / 5);
+  }
+  EXPECT_EQ(reports_, 1);
 }
 
 TEST_F(FileWatchTest, MayBeDestroyedWhileItReports) {
   auto watch = FileWatch::Start(
-      loop_, {folder_ / "msp"},
+      time_, {folder_ / "msp"},
       [this] {
         ++reports_;
         watch_.reset();

@@ -6,6 +6,7 @@
 
 #include "rpc/socket.h"
 #include "runtime/platform/event_loop.h"
+#include "support/manual_time_loop.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -13,8 +14,8 @@ namespace {
 class LateResponse : public ::testing::Test {
  public:
   // Sends a request, and returns when the handler has it.
-  void Request(base::Duration connection_time) {
-    server = HttpServer::Listen(loop, {.listen_address = "127.0.0.1:0", .connection_time = connection_time},
+  void Request() {
+    server = HttpServer::Listen(manual_time, {.listen_address = "127.0.0.1:0", .connection_time = kConnectionTime},
                                 [this](const base::HttpRequest& request, HttpServer::Respond given) {
                                   seen = request;
                                   respond = std::move(given);
@@ -28,7 +29,10 @@ class LateResponse : public ::testing::Test {
   }
   bool Until(const std::function<bool()>& reached) { return loop.RunUntil(reached, std::chrono::seconds(60)); }
 
+  static constexpr base::Duration kConnectionTime = std::chrono::seconds(10);
+
   EventLoop loop;
+  test::ManualTimeLoop manual_time{loop};
   base::HttpRequest seen;
   HttpServer::Respond respond;
   std::unique_ptr<HttpServer> server;
@@ -53,7 +57,7 @@ class LateResponse : public ::testing::Test {
 };
 
 TEST_F(LateResponse, ReachesTheClient) {
-  Request(std::chrono::seconds(60));
+  Request();
   EXPECT_EQ(seen.method + seen.path + seen.arguments["Key"] + seen.headers["host"] + seen.body, "PUT/pathvalueabody");
   respond({.status = 201, .headers = {{"Location", "/there"}}, .body = "made"});
   ASSERT_TRUE(Until([this] { return is_closed; }));
@@ -61,13 +65,15 @@ TEST_F(LateResponse, ReachesTheClient) {
 }
 
 TEST_F(LateResponse, IsGivenUpWhenTheTimeIsOver) {
-  Request(std::chrono::milliseconds(100));
+  Request();
+  ASSERT_NE(respond, nullptr);
+  manual_time.Advance(kConnectionTime);
   ASSERT_TRUE(Until([this] { return is_closed && server->connections() == 0; }));
   EXPECT_EQ(respond, nullptr);
 }
 
 TEST_F(LateResponse, IsGivenUpWhenTheServerGoes) {
-  Request(std::chrono::seconds(60));
+  Request();
   server.reset();
   EXPECT_EQ(respond, nullptr);
   EXPECT_TRUE(Until([this] { return is_closed; }));

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "support/scratch_folder.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -19,7 +21,8 @@ std::string ReadAll(const base::KeyValueIndex& index) {
 
 // Opening a database turns its log into a table, which is written through a buffer.
 TEST(LevelDbIndex, TablesAreWhole) {
-  const std::filesystem::path folder = std::filesystem::path(::testing::TempDir()) / "leveldb_index_tables_test";
+  const test::ScratchFolder scratch;
+  const std::filesystem::path folder = scratch.path() / "leveldb_index_tables_test";
   std::filesystem::remove_all(folder);
   base::IndexBatch batch;
   std::string expected;
@@ -38,7 +41,8 @@ TEST(LevelDbIndex, TablesAreWhole) {
 }
 
 TEST(LevelDbIndex, SnapshotsStayAsTheyWere) {
-  const std::filesystem::path folder = std::filesystem::path(::testing::TempDir()) / "leveldb_index_test";
+  const test::ScratchFolder scratch;
+  const std::filesystem::path folder = scratch.path() / "leveldb_index_test";
   std::filesystem::remove_all(folder);
   {
     const auto index = LevelDbIndex::Open(folder).value();

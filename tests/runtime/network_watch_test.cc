@@ -81,11 +81,11 @@ TEST_F(NetworkWatchTest, TellsWarningsOfTheLog) {
 
 TEST_F(NetworkWatchTest, ForgetsWhenNobodyAsksAnyMore) {
   first_ = world_.Start(world_.Options(0, 0, "first"));
-  NetworkWatch watch(world_.loop, *first_, log_, "1.0", {.interval = 10ms, .patience = 30ms});
+  NetworkWatch watch(world_.manual_time, *first_, log_, "1.0", {.interval = 1s, .patience = 3s});
   const json before = json::parse(watch.Answer(""));
-  bool waited = false;
-  const base::Handle later = world_.loop.After(60ms, [&] { waited = true; });
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return waited; }, kDeadline));
+  world_.manual_time.Advance(2s);
+  EXPECT_FALSE(json::parse(watch.Answer(before["next"].get<std::string>()))["whole"]);
+  world_.manual_time.Advance(3s);
   const json after = json::parse(watch.Answer(before["next"].get<std::string>()));
   EXPECT_TRUE(after["whole"]);
   EXPECT_NE(after["source"]["started"], before["source"]["started"]);

@@ -12,6 +12,7 @@
 #include "rpc/socket.h"
 #include "runtime/platform/event_loop.h"
 #include "support/fixtures.h"
+#include "support/manual_time_loop.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -69,7 +70,7 @@ class OperationsServerTest : public ::testing::Test {
  protected:
   void Start(OperationsOptions options = {}) {
     options.listen_address = "127.0.0.1:0";
-    auto server = OperationsServer::Listen(loop_, std::move(options), Sources());
+    auto server = OperationsServer::Listen(*server_loop_, std::move(options), Sources());
     ASSERT_TRUE(server.has_value()) << server.error().message;
     server_ = std::move(*server);
   }
@@ -148,6 +149,8 @@ class OperationsServerTest : public ::testing::Test {
   }
 
   EventLoop loop_;
+  test::ManualTimeLoop manual_time_{loop_};
+  base::IoLoop* server_loop_ = &loop_;
   base::Metrics metrics_;
   std::string written_;
   LogOutput log_{{.write = [this](std::string_view line) { written_ += line; }}};
@@ -311,6 +314,7 @@ TEST_F(OperationsServerTest, ClientsThatAreSlowHoldUpNobody) {
   OperationsOptions options;
   options.limits.connection_time = 500ms;
   options.limits.max_connections = 4;
+  server_loop_ = &manual_time_;
   Start(std::move(options));
   // Given as many clients as fit, that never finish what they say.
   std::vector<std::unique_ptr<RawClient>> slow;
@@ -323,15 +327,10 @@ TEST_F(OperationsServerTest, ClientsThatAreSlowHoldUpNobody) {
   // When the loop has other events, and one more client asks.
   RawClient next(loop_, server_->address());
   next.Send("GET /version HTTP/1.1\r\nHost: node\r\n\r\n");
-  int ticks = 0;
-  base::Handle tick;
-  std::function<void()> again = [&] { tick = loop_.After(++ticks < 50 ? 1ms : 1h, [&] { again(); }); };
-  again();
-  ASSERT_TRUE(Until([&] { return ticks == 50; }));
-  if (Refused("timeout") == 0) {
-    EXPECT_EQ(next.received, "") << "there was no room yet";
-  }
+  for (int turn = 0; turn < 50; ++turn) test::RunOneTurn(loop_);
+  EXPECT_EQ(next.received, "") << "there was no room yet";
   // Then the slow ones' time ends, and it is answered.
+  manual_time_.Advance(500ms);
   ASSERT_TRUE(Until([&] { return next.closed; }));
   EXPECT_THAT(next.received, StartsWith("HTTP/1.1 200 OK\r\n"));
   for (const auto& client : slow) ASSERT_TRUE(Until([&] { return client->closed; }));

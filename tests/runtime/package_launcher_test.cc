@@ -16,6 +16,7 @@
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/posix_processes.h"
 #include "runtime/platform/worker_pool.h"
+#include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -63,7 +64,8 @@ class PackageLauncherTest : public ::testing::Test {
   base::Random random_{1};
   base::Metrics metrics_;
   PosixFileSystem files_;
-  const std::string folder_ = std::filesystem::path(::testing::TempDir()) / "package_launcher_test";
+  const test::ScratchFolder scratch_;
+  const std::string folder_ = scratch_.path() / "package_launcher_test";
   const base::Environment environment_{loop_, workers_, random_, metrics_, {}};
   PosixProcesses processes_{loop_};
   ExternalBuilders builders_{environment_, processes_, {}, folder_ + "/externalbuilder"};

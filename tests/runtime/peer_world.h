@@ -15,6 +15,7 @@
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/worker_pool.h"
+#include "support/manual_time_loop.h"
 #include "testnet/block_maker.h"
 #include "testnet/network.h"
 
@@ -68,7 +69,8 @@ class PeerWorld {
   }
 
   base::Result<std::unique_ptr<runtime::Peer>> TryOpen(runtime::PeerOptions options) {
-    return runtime::Peer::Open({.loop = loop, .workers = workers, .files = files, .log = log}, std::move(options));
+    return runtime::Peer::Open({.loop = *peer_loop, .workers = workers, .files = files, .log = log},
+                               std::move(options));
   }
   std::unique_ptr<runtime::Peer> Start(runtime::PeerOptions options) {
     auto peer = TryOpen(std::move(options));
@@ -106,6 +108,8 @@ class PeerWorld {
   WarningsKept log;
   runtime::PosixFileSystem files;
   runtime::EventLoop loop;
+  ManualTimeLoop manual_time{loop};
+  base::IoLoop* peer_loop = &loop;  // Peers are opened on this loop.
   runtime::WorkerPool workers{loop, 2};
 };
 

@@ -6,7 +6,10 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <fstream>
 #include <functional>
@@ -49,15 +52,14 @@ class PosixProcessesTest : public ::testing::Test {
     std::string state;
     return file >> number >> name >> state && state != "Z";
   }
+  // A process descriptor becomes readable when its process ends.
   bool IsGone(pid_t process) {
-    return Comes([process] { return !Runs(process); });
-  }
-  // What is no event here.
-  bool Comes(const std::function<bool()>& state) {
-    base::Handle timer;
-    const std::function<void()> look_again = [&] { timer = loop_.After(std::chrono::milliseconds(10), look_again); };
-    look_again();
-    return loop_.RunUntil(state, kProcessPatience);
+    const auto descriptor = static_cast<int>(syscall(SYS_pidfd_open, process, 0));
+    if (descriptor < 0) return errno == ESRCH;
+    const base::Handle closing([descriptor] { close(descriptor); });
+    const auto watch = loop_.Watch(descriptor, [](base::IoReady) {});
+    watch->SetInterest(true, false);
+    return loop_.RunUntil([process] { return !Runs(process); }, kProcessPatience);
   }
 
   EventLoop loop_;
@@ -101,9 +103,10 @@ TEST_F(PosixProcessesTest, ALongLineIsCut) {
 
 TEST_F(PosixProcessesTest, WhoTalksWithoutEndKeepsNobodyWaiting) {
   Start("yes >&2");
+  ASSERT_TRUE(loop_.RunUntil([&] { return !lines_.empty(); }, kProcessPatience));
   bool is_heard = false;
-  const base::Handle timer = loop_.After(std::chrono::milliseconds(10), [&] { is_heard = true; });
-  EXPECT_TRUE(loop_.RunUntil([&] { return is_heard && !lines_.empty(); }, kProcessPatience));
+  const base::Handle timer = loop_.After({}, [&] { is_heard = true; });
+  EXPECT_TRUE(loop_.RunUntil([&] { return is_heard; }, kProcessPatience));
 }
 
 TEST_F(PosixProcessesTest, WhatCannotBeExecutedSaysWhy) {
@@ -139,7 +142,7 @@ TEST_F(PosixProcessesTest, WhoDoesNotListenIsKilledAndForgotten) {
   Start("trap '' TERM; (while :; do tail -f /dev/null; done) & echo $! >&2; while :; do tail -f /dev/null; done");
   const pid_t process = Named(1);
   running_.Reset();
-  EXPECT_TRUE(Comes([process] { return kill(process, 0) != 0; }));
+  EXPECT_TRUE(loop_.RunUntil([process] { return kill(process, 0) != 0; }, kProcessPatience));
   prctl(PR_SET_CHILD_SUBREAPER, 0);
 }
 

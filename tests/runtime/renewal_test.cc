@@ -118,11 +118,12 @@ TEST_F(RenewalTest, HalfARenewalChangesNothing) {
 
 // Put there in advance, or issued by a CA whose clock is ahead.
 TEST_F(RenewalTest, ACertificateThatIsNotValidYetIsTakenUpLater) {
+  world_.peer_loop = &world_.manual_time;
   const auto peer = world_.Start(world_.Options(0, 0, "peer"));
   EXPECT_FALSE(peer->next_identity_from());
   const auto first = peer->identity().serialized_identity;
   testnet::NetworkConfig next;
-  next.not_before = std::chrono::ceil<std::chrono::seconds>(world_.loop.WallNow()) + 1s;
+  next.not_before = std::chrono::ceil<std::chrono::seconds>(world_.manual_time.WallNow()) + 1s;
   const std::string name = world_.network.peer(0, 0).name;
   const testnet::Member renewed = testnet::Network(next).Issue(organization_, testnet::Role::kPeer, name);
   PeerFiles files = Files();
@@ -130,7 +131,7 @@ TEST_F(RenewalTest, ACertificateThatIsNotValidYetIsTakenUpLater) {
   ASSERT_TRUE(peer->Reload(files));
   EXPECT_EQ(peer->identity().serialized_identity, first);
   ASSERT_EQ(peer->next_identity_from(), next.not_before);
-  ASSERT_TRUE(world_.loop.RunUntil([&] { return world_.loop.WallNow() >= next.not_before; }, test::kDeadline));
+  world_.manual_time.Advance(next.not_before - world_.manual_time.WallNow());
   ASSERT_TRUE(peer->Reload(files));
   EXPECT_NE(peer->identity().serialized_identity, first);
   EXPECT_FALSE(peer->next_identity_from());

@@ -37,7 +37,7 @@ struct TlsMaterial {
 
 // Uses the loop and the workers of the test; everything else is its own. Destroying it is a crash of the node.
 struct RealCommNode {
-  RealCommNode(runtime::EventLoop& on, base::Workers& with, const testnet::Organization& organization,
+  RealCommNode(base::IoLoop& on, base::Workers& with, const testnet::Organization& organization,
                const testnet::Member& member, const TlsMaterial& tls, std::uint64_t seed, comm::CommConfig config = {})
       : loop(on),
         workers(with),
@@ -72,7 +72,7 @@ struct RealCommNode {
     return options;
   }
 
-  runtime::EventLoop& loop;
+  base::IoLoop& loop;
   base::Workers& workers;
   base::Random random;
   base::Metrics metrics;

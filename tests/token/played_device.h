@@ -2,6 +2,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -40,11 +41,23 @@ class PlayedDevice : public std::enable_shared_from_this<PlayedDevice> {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] { return calls_ >= count; });
   }
+  // Ends the error, and waits until the device has made a signature again.
+  void RecoverAndAwaitSignature() {
+    std::unique_lock lock(mutex_);
+    error_.reset();
+    changed_.wait(lock, [this, before = signatures_] { return signatures_ > before; });
+  }
+
+  // Connect calls this function, if there is one, on the token's thread.
+  std::function<void()> on_connect;
 
  private:
   struct Plugged final : runtime::TokenDevice {
     explicit Plugged(std::shared_ptr<PlayedDevice> played) : device(std::move(played)) {}
-    base::Result<void> Connect() override { return {}; }
+    base::Result<void> Connect() override {
+      if (device->on_connect) device->on_connect();
+      return {};
+    }
     base::Result<std::string> Sign(const crypto::PublicKey&, base::ByteView digest) override {
       return device->Sign(digest);
     }
@@ -57,6 +70,8 @@ class PlayedDevice : public std::enable_shared_from_this<PlayedDevice> {
     changed_.notify_all();
     changed_.wait(lock, [this] { return !hangs_; });
     if (error_) return std::unexpected(*error_);
+    ++signatures_;
+    changed_.notify_all();
     const auto [r, s] =
         crypto::ParseEcdsaSignature(key_.SignDigest(digest).value(), crypto::TrailingBytes::kRefused).value();
     return std::string(32 - r.size(), '\0') + r + std::string(32 - s.size(), '\0') + s;
@@ -68,6 +83,7 @@ class PlayedDevice : public std::enable_shared_from_this<PlayedDevice> {
   bool hangs_ = false;
   std::optional<base::Error> error_;
   std::size_t calls_ = 0;
+  std::size_t signatures_ = 0;
 };
 
 }  // namespace grapevine::test

@@ -26,7 +26,12 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
   Calls(std::unique_ptr<TokenDevice> device, std::string label, TokenLimits limits)
       : label_(std::move(label)), limits_(limits), device_(std::move(device)) {}
 
-  const TokenLimits& limits() const { return limits_; }
+  base::Duration pause() const { return limits_.pause; }
+
+  void SetTimeout(base::Duration timeout) {
+    const std::scoped_lock lock(mutex_);
+    timeout_ = timeout;
+  }
 
   std::optional<base::Error> trouble() const {
     const std::scoped_lock lock(mutex_);
@@ -41,10 +46,11 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
     waiting_.push_back(call);
     if (waiting_.size() > idle_threads_) AddThread();
     work_.notify_one();
-    if (call->ended.wait_for(lock, limits_.patience, [&] { return call->result.has_value(); })) return *call->result;
+    const base::Duration timeout = timeout_;
+    if (call->ended.wait_for(lock, timeout, [&] { return call->result.has_value(); })) return *call->result;
     std::erase(waiting_, call);
-    const auto late = base::Fail(ErrorCode::kTimeout, "token '{}' has not answered within {}", label_,
-                                 base::FormatDuration(limits_.patience));
+    const auto late =
+        base::Fail(ErrorCode::kTimeout, "token '{}' has not answered within {}", label_, base::FormatDuration(timeout));
     NoteFailure(late.error(), call->job);
     if (idle_threads_ == 0) AddThread();
     return late;
@@ -55,7 +61,7 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
     std::unique_lock lock(mutex_);
     is_stopping_ = true;
     work_.notify_all();
-    const bool have_ended = ended_.wait_for(lock, limits_.patience, [this] { return live_threads_ == 0; });
+    const bool have_ended = ended_.wait_for(lock, timeout_, [this] { return live_threads_ == 0; });
     lock.unlock();
     for (std::thread& thread : threads_) have_ended ? thread.join() : thread.detach();
   }
@@ -112,7 +118,7 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
         return call;
       }
       if (trouble_ && Clock::now() >= next_attempt_) {
-        next_attempt_ = Clock::now() + limits_.patience + limits_.pause;  // in case this attempt hangs
+        next_attempt_ = Clock::now() + timeout_ + limits_.pause;  // in case this attempt hangs
         if (idle_threads_ == 0) AddThread();
         return std::make_shared<Call>(failed_job_);
       }
@@ -139,6 +145,7 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
   std::unique_ptr<TokenDevice> device_;
 
   mutable std::mutex mutex_;  // guards the members below
+  base::Duration timeout_ = limits_.patience;
   std::condition_variable work_;
   std::condition_variable ended_;
   std::deque<std::shared_ptr<Call>> waiting_;  // has at most one call for each thread of the process
@@ -163,7 +170,7 @@ class Token::Key final : public crypto::ExternalKey {
     missing_.reset();
     if (!signature && signature.error().code == ErrorCode::kNotFound) {
       missing_ = signature.error();
-      next_search_ = Calls::Clock::now() + token_->calls_->limits().pause;
+      next_search_ = Calls::Clock::now() + token_->calls_->pause();
     }
     return signature;
   }
@@ -210,6 +217,8 @@ Token::Token(std::unique_ptr<TokenDevice> device, std::string label, TokenLimits
     : calls_(std::make_shared<Calls>(std::move(device), std::move(label), limits)) {}
 
 Token::~Token() { calls_->Stop(); }
+
+void Token::SetTimeout(base::Duration timeout) { calls_->SetTimeout(timeout); }
 
 Result<void> Token::Connect() {
   const auto done = calls_->Run([](TokenDevice& device) {

@@ -42,6 +42,8 @@ class Token : public std::enable_shared_from_this<Token> {
   // Returns the private half of `key`. The device is not asked for a key that is in use. Errors are those of Connect,
   // and kNotFound.
   base::Result<crypto::PrivateKey> FindKey(const crypto::PublicKey& key);
+  // Replaces TokenLimits::patience for the calls that begin from now on.
+  void SetTimeout(base::Duration timeout);
 
  private:
   class Calls;
