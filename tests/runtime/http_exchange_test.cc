@@ -76,9 +76,9 @@ class HttpIdleTimeout : public ::testing::Test {
     exchange.ended = [this](const base::Result<unsigned>& status) {
       outcome_ = status ? std::to_string(*status) : status.error().message;
     };
-    auto link = std::make_unique<rpc::Link>(loop_, std::move(client), nullptr, buffers_, metrics_);
-    running_ = StartExchange(loop_, std::move(link), std::move(exchange));
-    loop_.RunFor({});
+    auto link = std::make_unique<rpc::Link>(time_, std::move(client), nullptr, buffers_, metrics_);
+    running_ = StartExchange(time_, std::move(link), std::move(exchange));
+    time_.RunFor({});
   }
   void Answer(base::ByteView bytes) {
     ASSERT_EQ(send(server_.descriptor(), bytes.data(), bytes.size(), MSG_NOSIGNAL), std::ssize(bytes)) << outcome_;
@@ -90,14 +90,14 @@ class HttpIdleTimeout : public ::testing::Test {
     return size < 0 ? 0 : static_cast<std::size_t>(size);
   }
   void ExpectTimeoutFromNow() {
-    loop_.RunFor(kAlmostTimeout);
+    time_.RunFor(kAlmostTimeout);
     EXPECT_EQ(outcome_, "");
-    loop_.RunFor(kTimeout - kAlmostTimeout);
+    time_.RunFor(kTimeout - kAlmostTimeout);
     EXPECT_EQ(outcome_, "no answer within 30s");
   }
 
-  VirtualTimeLoop loop_;
-  std::shared_ptr<rpc::SharedBuffers> buffers_ = std::make_shared<rpc::SharedBuffers>(loop_);
+  VirtualTimeLoop time_;
+  std::shared_ptr<rpc::SharedBuffers> buffers_ = std::make_shared<rpc::SharedBuffers>(time_);
   rpc::RpcMetrics metrics_{nullptr};
   rpc::Socket server_;
   std::string received_;
@@ -109,7 +109,7 @@ TEST_F(HttpIdleTimeout, EveryByteOfTheAnswerRestartsIt) {
   Start(kTimeout);
   for (std::size_t i = 0; i < kAnswer.size(); ++i) {
     ASSERT_NO_FATAL_FAILURE(Answer(kAnswer.substr(i, 1)));
-    loop_.RunFor(kAlmostTimeout);
+    time_.RunFor(kAlmostTimeout);
   }
   EXPECT_EQ(outcome_, "200");
   EXPECT_EQ(received_, "onetwo");
@@ -119,7 +119,7 @@ TEST_F(HttpIdleTimeout, ExpiresWhereverTheAnswerStalls) {
   for (std::size_t size = 1; size < kAnswer.size() && !HasFailure(); ++size) {
     SCOPED_TRACE(size);
     Start(kTimeout);
-    loop_.RunFor(kAlmostTimeout);
+    time_.RunFor(kAlmostTimeout);
     Answer(kAnswer.substr(0, size));
     ExpectTimeoutFromNow();
   }
@@ -130,12 +130,12 @@ TEST_F(HttpIdleTimeout, ProgressOfTheUploadRestartsIt) {
   Start(kTimeout, std::string(kBodyBytes, 'x'));
   std::size_t uploaded = ReadRequest();
   while (uploaded < kHead.size() + kBodyBytes && outcome_.empty()) {
-    loop_.RunFor(kTimeout / 3);
+    time_.RunFor(kTimeout / 3);
     uploaded += ReadRequest();
   }
-  EXPECT_GT(loop_.Now(), base::SteadyTime() + kTimeout);
+  EXPECT_GT(time_.Now(), base::SteadyTime() + kTimeout);
   Answer(kAnswer);
-  loop_.RunFor({});
+  time_.RunFor({});
   EXPECT_EQ(outcome_, "200");
 }
 
@@ -148,9 +148,9 @@ TEST_F(HttpIdleTimeout, ExpiresIfTheServerNeitherReadsNorAnswers) {
 
 TEST_F(HttpIdleTimeout, ZeroTurnsItOff) {
   Start({});
-  loop_.RunFor(std::chrono::hours(24));
+  time_.RunFor(std::chrono::hours(24));
   Answer(kAnswer);
-  loop_.RunFor({});
+  time_.RunFor({});
   EXPECT_EQ(outcome_, "200");
 }
 

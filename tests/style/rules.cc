@@ -144,6 +144,7 @@ bool ScriptLineSleeps(std::string_view path, std::string_view line) {
 Findings CheckSleeping(std::string_view path, std::string_view source) {
   static const Words kNames = {"sleep_for", "sleep_until", "nanosleep", "clock_nanosleep", "usleep"};
   Findings findings;
+  if (path.ends_with("js")) return {};  // CheckTiming knows JavaScript.
   if (!IsCpp(path)) {
     int number = 0;
     while (!source.empty()) {

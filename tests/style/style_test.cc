@@ -2,10 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <set>
 
 #include "style/lexer.h"
 #include "style/links.h"
@@ -28,7 +30,8 @@ struct SourceFile {
 
 bool IsSource(const std::filesystem::path& path) {
   const std::string extension = path.extension().string();
-  return extension == ".h" || extension == ".cc" || extension == ".go" || extension == ".sh" || extension == ".py";
+  return extension == ".h" || extension == ".cc" || extension == ".go" || extension == ".sh" || extension == ".py" ||
+         extension == ".js" || extension == ".mjs";
 }
 
 const Pages& AllPages() {
@@ -59,7 +62,7 @@ std::string Report(Findings (*check)(std::string_view, std::string_view), std::s
     // The rules for src/simulation hold for testing/simulation, too.
     const bool is_testing = file.path.starts_with("testing/");
     const std::string path = is_testing ? "src" + file.path.substr(file.path.find('/')) : file.path;
-    if (!path.starts_with(below)) continue;
+    if (!path.starts_with(below) || (below == "src/" && path.ends_with(".js"))) continue;
     for (const std::string& finding : check(path, file.text)) report += finding + "\n";
   }
   return report;
@@ -72,6 +75,39 @@ TEST(SourceTree, NothingSleeps) { EXPECT_EQ(Report(CheckSleeping, ""), ""); }
 TEST(SourceTree, PureRoomsReachTheOutsideThroughBase) { EXPECT_EQ(Report(CheckOutside, "src/"), ""); }
 TEST(SourceTree, FunctionsAndFilesAreShort) { EXPECT_EQ(Report(CheckLengths, "src/"), ""); }
 TEST(SourceTree, CommentsCanBeReadAlone) { EXPECT_EQ(Report(CheckComments, "src/"), ""); }
+
+TEST(SourceTree, TestsWaitForEvents) {
+  // These files and folders have to use a clock. Each must still need its entry.
+  const std::string_view exempt[] = {
+      "tests/interop/",                    // Fabric's own processes can only be polled; CI does not run these.
+      "tests/page/clicks.js",              // The browser runs in virtual time.
+      "tests/processes/kill_test.cc",      // It kills the peer at random moments.
+      "tests/runtime/event_loop_test.cc",  // It tests the real clock and timers.
+      "tests/style/",                      // It has examples of what is forbidden.
+  };
+  std::set<std::string_view> needed;
+  std::string report;
+  for (const SourceFile& file : AllSources()) {
+    if (!file.path.starts_with("tests/") && !file.path.contains("/test/")) continue;
+    const auto* const entry = std::ranges::find_if(exempt, [&](auto prefix) { return file.path.starts_with(prefix); });
+    for (const std::string& finding : CheckTiming(file.path, file.text)) {
+      if (entry == std::end(exempt)) {
+        report += finding + "\n";
+      } else {
+        needed.insert(*entry);
+      }
+    }
+  }
+  EXPECT_EQ(report, "");
+  EXPECT_THAT(needed, ::testing::UnorderedElementsAreArray(exempt));
+}
+
+TEST(SourceTree, ChecksCanFail) {
+  const auto check = [](std::string_view path, std::string_view source) {
+    return path.starts_with("tests/style/") ? Findings() : CheckIneffectiveChecks(path, source);
+  };
+  EXPECT_EQ(Report(check, ""), "");
+}
 
 TEST(SourceTree, OnlyAdaptersIncludeAdapters) {
   std::string report;
@@ -173,6 +209,55 @@ TEST(Sleeping, IsNotFoundInWordsAboutIt) {
     EXPECT_THAT(CheckSleeping("src/runtime/x.cc", good), IsEmpty()) << good;
   }
   EXPECT_THAT(CheckSleeping("scripts/x.sh", "# no sleep here\nasleep 1\nno-sleep\n"), IsEmpty());
+}
+
+TEST(Timing, IsFoundInEveryLanguage) {
+  const auto expect = [](const char* path, const char* problem, std::initializer_list<const char*> lines) {
+    for (const char* bad : lines) EXPECT_THAT(CheckTiming(path, bad), ElementsAre(HasSubstr(problem))) << bad;
+  };
+  const char* const cpp = "tests/runtime/x_test.cc";
+  expect(cpp, "sleeps", {"loop_.RunUntil([] { return false; }, 1ms);", "world_.loop.After(60ms, [&] { x = true; });"});
+  expect(cpp, "real time",
+         {"seen.wait_for(100ms);", "cv.wait_until(lock, end);", "std::chrono::steady_clock::now()",
+          "EXPECT_LT(loop.Now() - start, 1s);", "return loop.WallNow() >= end;"});
+  expect(cpp, "polls",
+         {"  while (!IsDone()) continue;", "while (!done) {}", "while (!done) std::this_thread::yield();"});
+  expect(cpp, "retries",
+         {"for (int trial = 0; trial < 20; ++trial) {", "for (int i = 0; i < 60 && !holds(); ++i) Step();",
+          "if (!written) written = Write();"});
+  expect("tests/x.sh", "sleeps", {"read -rt 0.1 <> <(:)", "read -r -t 1 _ <> fifo", "timeout 1 tail -f /dev/null"});
+  expect("tests/x.sh", "real time", {"[ $SECONDS -lt 5 ]", "start=$(date +%s)"});
+  expect("tests/x.sh", "polls", {"until ready; do :; done", "f() { while ! ready; do :; done; }"});
+  expect("tests/x.sh", "retries", {"curl --retry 3", "for attempt in 1 2 3; do"});
+  expect("tests/x.js", "sleeps", {"await new Promise((go) => setTimeout(go, 20));", "Atomics.wait(cell, 0, 0, 9);"});
+  expect("tests/x.mjs", "real time", {"const start = Date.now();", "performance.now()"});
+  expect("tests/x.js", "polls", {"while ((await ask()).behind);", "while (!(await ready())) {"});
+  expect("tests/x.js", "retries", {"for (let attempt = 0; attempt < 3; ++attempt) {"});
+  EXPECT_THAT(CheckTiming("tests/x.js", "a();\n\nsetInterval(a);\n"), ElementsAre(HasSubstr("tests/x.js:3: ")));
+}
+
+TEST(Timing, IsNotFoundInSimulatedTimeDeadlinesOrComments) {
+  for (const char* good :
+       {"scheduler.RunUntil([] { return false; }, 1s);", "manual_time.After(1s, task);", "loop_.After({}, task);",
+        "loop_.RunUntil([&] { return done; }, 60s);", "Load(loop.WallNow());", "// cv.wait_for(1s)",
+        "while (Read(line)) lines.push_back(line);", "for (int i = 0; i < 9 && !HasFailure(); ++i) {"}) {
+    EXPECT_THAT(CheckTiming("tests/runtime/x_test.cc", good), IsEmpty()) << good;
+  }
+  EXPECT_THAT(CheckTiming("tests/comm/x_test.cc", "for (int trial = 0; trial < 20; ++trial) {"), IsEmpty());
+  EXPECT_THAT(CheckTiming("tests/x.sh", "read -r -t 60 line < fifo\n# until then\nrun  # SECONDS\n"), IsEmpty());
+}
+
+TEST(IneffectiveChecks, AreFound) {
+  for (const char* bad : {"! status_says x", "  ! grep -q a b", "run; ! grep a b", "if a; then ! b; fi",
+                          "[ -x a ] || { echo skipped; exit 0; }"}) {
+    EXPECT_THAT(CheckIneffectiveChecks("tests/x.sh", bad), SizeIs(1)) << bad;
+  }
+  for (const char* good : {"! grep a b || fail", "if ! grep a b; then", "not() { ! \"$@\"; }", "f() { a; ! b; }",
+                           "[ ! -e a ]", "echo skipped; exit 77"}) {
+    EXPECT_THAT(CheckIneffectiveChecks("tests/x.sh", good), IsEmpty()) << good;
+  }
+  EXPECT_THAT(CheckIneffectiveChecks("tests/x.js", "  assert.rejects(a);\n  await assert.rejects(b);"), SizeIs(1));
+  EXPECT_THAT(CheckIneffectiveChecks("tests/x.cc", "EXPECT_TRUE(a || true);\nEXPECT_TRUE(Put(a, true));"), SizeIs(1));
 }
 
 TEST(Outside, IsFoundInPureRooms) {
