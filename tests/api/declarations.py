@@ -31,6 +31,7 @@ def errors_of(unit: TranslationUnit) -> list[Diagnostic]:
 
 def shorten(text: str) -> str:
     text = re.sub(r"std::basic_(string|string_view)<char>", r"std::\1", text)
+    text = re.sub(r"\bfmt::v\d+", "fmt", text)  # Debian's releases have different versions.
     return re.sub(r"\bgrapevine(::|$)", "", text)
 
 
