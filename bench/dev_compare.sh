@@ -31,5 +31,5 @@ if [ -n "${FABRIC_SAMPLES:-}" ]; then
 fi
 [ -z "${GO_PROGRAMS:-}" ] || GO_PROGRAMS=$(realpath "$GO_PROGRAMS")
 cd "$work/assets"
-npm install --prefer-offline --no-audit --no-fund --loglevel=error >&2
+npm ci --prefer-offline --no-audit --no-fund --loglevel=error >&2
 PATH=$work/bin:$PATH node test/dev_compare.js

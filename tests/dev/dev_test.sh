@@ -8,5 +8,7 @@ ln -s "$(realpath "$1")" "$work/bin/grapevine"
 tar -C "$2/examples/assets" --exclude node_modules -c . | tar -C "$work/assets" -x
 cp "$2"/tests/dev/*.js "$work/assets/test"
 cd "$work/assets"
-npm install --prefer-offline --no-audit --no-fund --loglevel=error
-PATH=$work/bin:$PATH TMPDIR=$work/tmp timeout 500 node --test-reporter=spec ${3:+--test-name-pattern="$3"} test/dev.test.js
+npm ci --prefer-offline --no-audit --no-fund --loglevel=error
+for file in test/dev.test.js test/changes.test.js; do
+  PATH=$work/bin:$PATH TMPDIR=$work/tmp timeout 500 node --test-reporter=spec ${3:+--test-name-pattern="$3"} "$file"
+done

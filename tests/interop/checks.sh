@@ -32,7 +32,7 @@ install_clients() { # install_clients ITEM: the official client libraries, from 
   if ! have_cc || ! command -v npm > /dev/null; then row "$1" "" "not checked" "needs chaincode and npm"; return 1; fi
   [ ! -d "$WORK/clients" ] || return 0
   cp -r "$ROOM/clients" "$WORK/clients"
-  (cd "$WORK/clients" && npm install --no-package-lock --omit=optional --silent) > "$LOGS/npm.log" 2>&1 ||
+  (cd "$WORK/clients" && npm ci --omit=optional --silent) > "$LOGS/npm.log" 2>&1 ||
     { row "$1" "" "not checked" "npm: $(tail -n 1 "$LOGS/npm.log")"; rm -r "$WORK/clients"; return 1; }
 }
 

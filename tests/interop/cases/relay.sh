@@ -101,7 +101,7 @@ gateway_submits() {
   if ! have_cc || ! command -v npm > /dev/null; then row "$1" "$2" "not checked" "needs chaincode and npm"; return; fi
   if [ ! -d "$WORK/clients" ]; then
     cp -r "$ROOM/clients" "$WORK/clients"
-    (cd "$WORK/clients" && npm install --no-package-lock --omit=optional --silent) > "$LOGS/npm.log" 2>&1 ||
+    (cd "$WORK/clients" && npm ci --omit=optional --silent) > "$LOGS/npm.log" 2>&1 ||
       { row "$1" "$2" "not checked" "npm: $(tail -n 1 "$LOGS/npm.log")"; return; }
   fi
   report "$1" "$2" submitted_through "$3" "$4"
