@@ -6,6 +6,18 @@ cd "$root"
 
 say() { printf '== %s\n' "$*" >&2; }
 
+# say_duration PRESET...: says about how long these builds and their tests take from an empty ccache. The minutes are CPU
+# time on a 2.45 GHz EPYC (docs/benchmarks.md).
+say_duration() {
+  local -A cpu_minutes=([demo]=5 [test]=13 [optimised]=18 [asan]=18 [tsan]=10)
+  local preset total=0 cores
+  for preset; do total=$((total + ${cpu_minutes[$preset]:-40})); done
+  cores=$(nproc)
+  [ "$cores" -le 4 ] || cores=4  # Few units are compiled, so further cores add little.
+  total=$(((total + cores - 1) / cores))
+  say "the first run takes about $total to $((2 * total)) minutes here; later ones compile only what has changed"
+}
+
 # install_packages [SECTION...]: installs the packages of packages.txt that are not there yet, of these sections or of all.
 install_packages() {
   local sections=" $* " section="" wanted=() missing=() package
@@ -34,7 +46,7 @@ install_packages() {
 
 # build PRESET [CMAKE_OPTION...] [-- TARGET...]
 build() {
-  local preset=$1 options=() targets=()
+  local preset=$1 options=() targets=() output
   shift
   while [ $# -gt 0 ]; do
     case $1 in
@@ -43,7 +55,6 @@ build() {
     esac
   done
   say "building $preset"
-  cmake --preset "$preset" "${options[@]}" >"build-$preset.log" 2>&1 || { cat "build-$preset.log" >&2; return 1; }
-  rm -f "build-$preset.log"
+  output=$(cmake --preset "$preset" "${options[@]}" 2>&1) || { echo "$output" >&2; return 1; }
   cmake --build "build/$preset" ${targets:+--target "${targets[@]}"}
 }

@@ -3,6 +3,7 @@
 # the chaincode of examples/assets. On a terminal that network stays until Ctrl-C. With options, which go to
 # `grapevine demo`, only the first part runs.
 . "$(dirname "$0")/common.sh"
+say_duration demo
 if [ $# -gt 0 ]; then install_packages build libraries demo; else install_packages build libraries demo example; fi
 build demo -- grapevine >&2
 grapevine=$root/build/demo/src/grapevine

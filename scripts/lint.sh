@@ -1,53 +1,77 @@
 #!/usr/bin/env bash
-# clang-format and clang-tidy.
+# clang-format and clang-tidy for C++, ShellCheck and ESLint. `scripts/api.sh --self-test` lints the Python.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
-#   scripts/lint.sh --changed    what differs from the commit in $BASE; without it, from the newest one that is 195 minutes older than HEAD
-# clang-tidy reads the files of a target together, as unity builds compile them: that takes a tenth of the time. What is left is mostly
+#   scripts/lint.sh --changed    what differs from the commit in $BASE, or else from the newest release
+# clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
-# finds nothing. Headers are compiled by themselves, too, as for whoever includes them first.
+# finds nothing. Headers are compiled by themselves, too, as for a program that includes them first.
 # What has passed before with the same content is not checked again (remembered.sh).
+# shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
+# shellcheck disable=SC2119
 install_packages
+first_linted=873c6478  # Scripts that this commit has are older than their linters, and are checked only if they are named.
 files=("$@")
+scripts=("$@")
 analyser=""
 without_analyser=",-clang-analyzer-*"
 for_tests=$without_analyser",-performance-*"
+base=""
 declare -A former_name=()
 code_of() { sed -E '/^#include/d; s,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; }
 has_new_code() { # has_new_code FILE: whether more than its place, comments and includes differ from $base
-  [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
+  [ -z "$base" ] || [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
 }
 if [ "${1:-}" = --changed ]; then
   analyser=$without_analyser
-  earlier=$(($(git log -1 --format=%ct) - 195 * 60))
-  base=${BASE:-$(git rev-list -1 --before=$earlier HEAD)}
-  base=${base:-$(git rev-list --max-parents=0 HEAD | tail -n 1)}
-  mapfile -t files < <(git diff --name-only --diff-filter=d "$base" -- '*.cc' '*.h')
+  releases=(tests/api/releases/[0-9]*.txt)
+  base=${BASE:-$(basename "${releases[-1]#*-}" .txt)}
+  changed=$(git diff --name-only --diff-filter=d "$base")
+  mapfile -t files <<<"$changed"
   while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M -l0 --diff-filter=R "$base")
-  say "${#files[@]} sources have changed since $base"
+  say "${#files[@]} files have changed since $base"
 elif [ $# -eq 0 ]; then
-  mapfile -t files < <(git ls-files '*.cc' '*.h')
+  mapfile -t files < <(git ls-files)
 fi
-[ ${#files[@]} -gt 0 ] || exit 0
-clang-format-19 --dry-run -Werror "${files[@]}"
+if [ $# -eq 0 ] || [ -n "$base" ]; then
+  added=$(git diff --name-only -M --diff-filter=A "$first_linted")
+  mapfile -t scripts < <(printf '%s\n' "$added" .ci/run scripts/{test,lint}.sh)
+fi
+
+# check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
+check() { sed -nE "\,$1,p" | sed '\,^tests/api/frozen/,d' | xargs -r -d '\n' "${@:2}"; }
+printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
+npm ci --prefix scripts/eslint --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null
+printf '%s\n' "${scripts[@]}" | check '\.m?js$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
+
+mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\n')
+[ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"
 
 build lint -- grapevine_proto  # the compiler's commands as clang understands them, and the generated headers
-rooms=()
-for room in build/lint/include/*-room; do rooms+=("-I$room"); done
+compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header
+  -Isrc -Isrc/compat -Itesting -isystem build/lint/proto)
 for file in "${files[@]}"; do
   [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
-  [ "${1:-}" != --changed ] || has_new_code "$file" || continue
-  printf '%s\n' "$file"
-done | xargs -r -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header "${rooms[@]}" \
-  -isystem build/lint/proto -x c++
+  if has_new_code "$file"; then printf '%s\n' "$file"; fi
+done | "${compile[@]}" -x c++
+# No test builds the benchmarks.
+if [ $# -eq 0 ] || [ -n "$base" ]; then printf '%s\n' bench/*.cc | "${compile[@]}" -Itests -x c++; fi
 
+# The sources of a joined unit are checked in a unit beside it that has only those to check.
+find build/lint -name '*.part.cc' -delete
+mapfile -t joined < <(find build/lint -path '*/joined/*.cc')
 mapfile -t together < <(find build/lint -name 'unity_*_cxx.cxx')
 units=()
 for file in "${files[@]}"; do
   [[ $file == *.cc ]] || continue
-  [ "${1:-}" != --changed ] || has_new_code "$file" || continue
-  unit=$(grep -lF "\"$root/$file\"" "${together[@]}" | head -n 1 || true)
+  has_new_code "$file" || continue
+  if unit=$(grep -lF "\"$file\"" "${joined[@]}"); then
+    unit=${unit%.cc}.part.cc
+    echo "#include \"$file\"" >>"$unit"
+  else
+    unit=$(grep -lF "\"$root/$file\"" "${together[@]}" | head -n 1 || true)
+  fi
   units+=("${unit:-$file}")
 done
 [ ${#units[@]} -gt 0 ] || exit 0
