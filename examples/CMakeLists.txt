@@ -1,5 +1,4 @@
-# Built with everything else, so that they stay right. Each is also a project of its own, which tests/processes/install_test.sh
-# builds as its users do.
+# Each example is also a project of its own, which tests/processes/install_test.sh builds as its users do.
 add_executable(print_blocks print_blocks/main.cc)
 target_link_libraries(print_blocks PRIVATE grapevine_runtime)
 add_executable(hash_file hash_file/main.cc)

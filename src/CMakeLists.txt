@@ -68,15 +68,18 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
   if(GRAPEVINE_JOIN_ROOMS)
-    # Every program links base, so all rooms but the command's go there. The units take about equal times.
-    grapevine_join(grapevine_base gossip base wire crypto msp comm gossip membership channel ledger statetransfer election
-                   delivery simulation)
-    grapevine_join(grapevine_base ledger state query validation chaincode endorsement follower privatedata)
-    grapevine_join(grapevine_base peer services node rpc runtime)
-    grapevine_join(grapevine_base tools config ordering view testnet scenario)
-    grapevine_join(grapevine_app app app)
+    grapevine_join(gossip base wire crypto msp comm gossip membership channel ledger statetransfer election delivery
+                   simulation)
+    grapevine_join(app config ordering view testnet scenario app)
+    grapevine_join(peer services node rpc runtime)
+    grapevine_join(state state query validation chaincode endorsement follower privatedata)
     target_include_directories(grapevine_base PRIVATE . compat)
     target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto)
+    target_link_libraries(grapevine_base PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
+    # Simulated tests spend most of their time in this unit. ThreadSanitizer does not run them.
+    if(GRAPEVINE_BUILD_TESTS AND NOT GRAPEVINE_SANITIZE STREQUAL "thread")
+      set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/joined/gossip.cc PROPERTIES COMPILE_OPTIONS -O1)
+    endif()
   endif()
   install(TARGETS grapevine COMPONENT program)
   grapevine_install(base view wire crypto msp comm gossip membership channel ledger state query validation chaincode

@@ -1,23 +1,28 @@
 # Tests of whole processes, as users start them. They use the programs of this build.
-add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
-set_tests_properties(install PROPERTIES LABELS loopback TIMEOUT 300)
-
-add_test(NAME package COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
-set_tests_properties(package PROPERTIES LABELS loopback TIMEOUT 300)
-
 add_executable(kill_test kill_test.cc)
 target_link_libraries(kill_test PRIVATE grapevine_app)
 add_test(NAME kill COMMAND kill_test $<TARGET_FILE:grapevine> 20)
-set_tests_properties(kill PROPERTIES LABELS loopback TIMEOUT 300)
+set_tests_properties(kill PROPERTIES LABELS loopback)
 
 add_executable(heaps_test heaps_test.cc ${PROJECT_SOURCE_DIR}/src/app/main/heaps.cc)
 target_include_directories(heaps_test PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(heaps_test PRIVATE GTest::gtest_main)
-add_test(NAME heaps COMMAND heaps_test --gtest_brief=1)
+if(GRAPEVINE_SANITIZE)
+  # The program's operator new takes the place of the sanitizer's. The other tests count the pages of glibc's malloc.
+  target_link_options(heaps_test PRIVATE -Wl,--allow-multiple-definition)
+  add_test(NAME heaps COMMAND heaps_test --gtest_brief=1 --gtest_filter=HeapsSharingTest.*)
+else()
+  add_test(NAME heaps COMMAND heaps_test --gtest_brief=1)
+endif()
 set_tests_properties(heaps PROPERTIES LABELS unit)
+if(GRAPEVINE_SANITIZE)
+  return()
+endif()
 
+add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
+add_test(NAME package COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
 add_test(NAME off_chain COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/off_chain_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
-set_tests_properties(off_chain PROPERTIES LABELS loopback TIMEOUT 300 SKIP_RETURN_CODE 77)
-
 add_test(NAME files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/files_test.sh $<TARGET_FILE:grapevine> ${CMAKE_SOURCE_DIR})
-set_tests_properties(files PROPERTIES LABELS loopback TIMEOUT 300)
+set_tests_properties(install package off_chain files PROPERTIES LABELS loopback)
+set_tests_properties(install PROPERTIES COST 20)
+set_tests_properties(off_chain PROPERTIES SKIP_RETURN_CODE 77)

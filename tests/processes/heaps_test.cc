@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdint>
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
@@ -44,7 +46,19 @@ TEST_F(HeapsTest, ABurstIsGivenBackButForFourBuffers) {
   EXPECT_LE(in_use(), before + 5 * kMebibyte);
 }
 
-TEST_F(HeapsTest, ThreadsNeverShareABuffer) {
+// A sanitizer's own operator new would not hand out a freed buffer again, so this also shows which one is linked.
+TEST(HeapsSharingTest, AFreedLargeBufferIsUsedAgainByAnotherThread) {
+  std::vector<std::string> left_by_other_tests(4);
+  for (std::string& spare : left_by_other_tests) spare.assign(kMebibyte, 'x');
+  auto buffer = std::make_unique<std::string>(kMebibyte, 'a');
+  const auto address = reinterpret_cast<std::uintptr_t>(buffer->data());
+  buffer.reset();
+  std::jthread([&] { buffer = std::make_unique<std::string>(kMebibyte, 'b'); }).join();
+  EXPECT_EQ(reinterpret_cast<std::uintptr_t>(buffer->data()), address);
+}
+
+TEST(HeapsSharingTest, ThreadsNeverShareABuffer) {
+  TuneHeaps(/*is_simulation=*/false);
   std::atomic<int> spoiled = 0;
   {
     std::vector<std::jthread> threads;

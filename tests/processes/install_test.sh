@@ -46,7 +46,7 @@ contained() { # contained CMAKE_OPTION...: built and run, and nothing that is Gr
   ! ninja -C "$work/contained" -t commands hash_file | grep 'hash_file.dir.*-Werror' || fail "the project has flags of Grapevine"
 }
 sources=$source
-if git -C "$source" rev-parse HEAD > /dev/null 2>&1; then
+if [ -e "$source/.git" ] && git -C "$source" rev-parse HEAD > /dev/null 2>&1; then
   contained -DGRAPEVINE_REPOSITORY="file://$source"
   sources=$work/contained/_deps/grapevine-src
 fi
