@@ -28,6 +28,7 @@ if(TARGET crypto_test)
   add_test(NAME crypto-symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crypto/symbols_test.sh
            $<TARGET_FILE:$<IF:$<BOOL:${GRAPEVINE_JOIN_ROOMS}>,grapevine_base,grapevine_crypto>>)
   set_tests_properties(crypto-symbols PROPERTIES LABELS style SKIP_RETURN_CODE 77)
+  add_subdirectory(crypto/emulated)
 endif()
 grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(comm DEPENDS comm simulation LABELS unit)
