@@ -11,24 +11,22 @@ namespace grapevine::runtime {
 
 namespace {
 
-using Use = PeerCertificate::Use;
-
 struct Meaning {
   const char* label;
   const char* name;         // with the key of the configuration
   const char* consequence;  // once it has expired
 };
 
-Meaning MeaningOf(Use use) {
+Meaning MeaningOf(PeerCertificate::Use use) {
   switch (use) {
-    case Use::kEnrolment:
+    case PeerCertificate::Use::kEnrolment:
       break;
-    case Use::kTls:
+    case PeerCertificate::Use::kTls:
       return {"tls", "TLS certificate (peer.tls.cert.file)", "new connections to this peer fail"};
-    case Use::kTlsClient:
+    case PeerCertificate::Use::kTlsClient:
       return {"tls_client", "TLS certificate as client (peer.tls.clientCert.file)",
               "new connections to other peers and orderers fail"};
-    case Use::kOperations:
+    case PeerCertificate::Use::kOperations:
       return {"operations", "TLS certificate of the operations endpoint (operations.tls.cert.file)",
               "new connections to it fail"};
   }
@@ -37,7 +35,7 @@ Meaning MeaningOf(Use use) {
 
 }  // namespace
 
-const char* ToString(Use use) { return MeaningOf(use).label; }
+const char* ToString(PeerCertificate::Use use) { return MeaningOf(use).label; }
 
 CertificateWatch::CertificateWatch(const base::Environment& environment)
     : executor_(environment.executor), metrics_(environment.metrics), log_(environment.log) {}
