@@ -7,7 +7,7 @@
 # pass | FAIL | not applicable | not checked, evidence; after all cases also who checks the other items (elsewhere.md).
 # Without the programs: says so and ends with status 77.
 #
-#   GRAPEVINE   the program                                         (build/release/src/grapevine, build/src/grapevine)
+#   GRAPEVINE   the program                                         (src/grapevine in build/optimised, build/release or build)
 #   --cases     join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade (all of these, in this order; upgrade is the last)
 #               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders;
 #               and command_line, alone, which starts the network anew for Fabric's `peer` and for Grapevine's;
@@ -44,7 +44,7 @@ for program in peer orderer osnadmin configtxgen configtxlator cryptogen discove
 done
 [ -f "${FABRIC_CFG:-}/core.yaml" ] && [ -f "$FABRIC_CFG/orderer.yaml" ] ||
   { echo "skipped: FABRIC_CFG (${FABRIC_CFG:-unset}) has no core.yaml and orderer.yaml"; exit 77; }
-for program in "$ROOM/../../build/release/src/grapevine" "$ROOM/../../build/src/grapevine"; do
+for program in "$ROOM"/../../build/{optimised/,release/,}src/grapevine; do
   [ -n "$GRAPEVINE" ] || [ ! -x "$program" ] || GRAPEVINE=$(realpath "$program")
 done
 [ -x "$GRAPEVINE" ] || { echo "no program '$GRAPEVINE': build it, or name it as the first argument" >&2; exit 2; }
