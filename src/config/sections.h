@@ -2,9 +2,13 @@
 // ServiceLimits those of its sample file; the key of each member is in the table of keys.cc.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
+#include <initializer_list>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/executor.h"
@@ -119,25 +123,46 @@ struct DockerConfig {
   friend bool operator==(const DockerConfig&, const DockerConfig&) = default;
 };
 
-// How chaincodes are built, started and used.
+// How chaincodes are built, started and used. An initialiser without designators may leave out internal_query_limit and
+// cache_megabytes together: then its fifth value is a bool.
 struct ChaincodeConfig {
+  // Takes one value of an initialiser without designators.
+  struct Position {
+    Position() : is_flag(false) {}
+    template <std::integral Number>
+    Position(Number value) : is_flag(std::same_as<Number, bool>), number(static_cast<std::uint64_t>(value)) {}
+    template <std::convertible_to<std::string> Text>
+    Position(Text value) : is_flag(false), text(std::move(value)) {}
+    Position(std::vector<ExternalBuilder> value) : is_flag(false), list(std::move(value)) {}
+    Position(std::initializer_list<ExternalBuilder> value) : is_flag(false), list(value) {}
+    // Configurations are compared by their named fields only.
+    friend bool operator==(const Position&, const Position&) { return true; }
+
+    bool is_flag;
+    std::optional<std::uint64_t> number;
+    std::string text;
+    std::vector<ExternalBuilder> list;
+  };
+
   std::string mode = "net";  // or kDevelopmentMode
   base::Duration execute_timeout = 30s;
   base::Duration startup_timeout = 5s;
-  std::uint64_t total_query_limit = 10'000;   // rows of a query
-  std::uint64_t internal_query_limit = 1000;  // rows that Fabric's peers fetch from CouchDB at a time
-  std::uint64_t cache_megabytes = 64;         // their cache of CouchDB's values
-  bool use_write_batch = false;
-  std::uint64_t max_write_batch = 1000;
-  bool use_read_batch = false;
-  std::uint64_t max_read_batch = 1000;
+  std::uint64_t total_query_limit = 10'000;                                  // rows of a query
+  Position p5{}, p6{}, p7{}, p8{}, p9{}, p10{}, p11{}, p12{}, p13{}, p14{};  // Only the defaults below read these.
+  // Fabric's peers fetch so many rows from CouchDB at a time, and have a cache of this size for its values.
+  std::uint64_t internal_query_limit = p5.is_flag ? 1000 : p5.number.value_or(1000);
+  std::uint64_t cache_megabytes = p5.is_flag ? 64 : p6.number.value_or(64);
+  bool use_write_batch = (p5.is_flag ? p5 : p7).number.value_or(0) != 0;
+  std::uint64_t max_write_batch = (p5.is_flag ? p6 : p8).number.value_or(1000);
+  bool use_read_batch = (p5.is_flag ? p7 : p9).number.value_or(0) != 0;
+  std::uint64_t max_read_batch = (p5.is_flag ? p8 : p10).number.value_or(1000);
   // The variable CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG: for places in connection.json, as {{.peername}}.
-  std::string service_values;
-  std::vector<ExternalBuilder> builders;  // asked in this order
+  std::string service_values = (p5.is_flag ? p9 : p11).text;
+  std::vector<ExternalBuilder> builders = (p5.is_flag ? p10 : p12).list;  // asked in this order
   // The address at which the peer listens for chaincodes, and the one that chaincodes dial. Empty: derived from the
   // peer's own address.
-  base::Endpoint listen_address;
-  base::Endpoint address;
+  base::Endpoint listen_address = (p5.is_flag ? p11 : p13).text;
+  base::Endpoint address = (p5.is_flag ? p12 : p14).text;
 
   friend bool operator==(const ChaincodeConfig&, const ChaincodeConfig&) = default;
 };

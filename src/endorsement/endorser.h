@@ -87,6 +87,9 @@ class Endorser {
   // once and as an event of its own. Destroying the handle gives the proposal up.
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
+  // The result expires when the endorser is destroyed.
+  std::weak_ptr<const bool> Watch() const { return lifetime_.Watch(); }
+
  private:
   void Leave(const std::string& channel);
 

@@ -117,8 +117,9 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
                                                      .organization = context_.parts.msp->id(),
                                                      .packages = context_.installed(),
                                                      .known = context_.chaincodes.Find(channel_, chaincode)});
-  if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace)
+  if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace && judged_->has_state()) {
     return LookUpId(found, std::move(check));
+  }
   pending_ = judged_->OpenState(
       [found, check = std::move(check)](Result<std::shared_ptr<const StateSnapshot>> state) mutable {
         if (!state) {

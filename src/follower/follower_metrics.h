@@ -27,6 +27,11 @@ class FollowerMetrics {
   // `blocks` were judged together and took so long.
   void Judged(std::size_t blocks, const Durations& durations,
               const std::map<TransactionKind, std::uint64_t>& transactions);
+  // This overload counts no time for writing.
+  void Judged(std::size_t blocks, base::Duration duration,
+              const std::map<TransactionKind, std::uint64_t>& transactions) {
+    Judged(blocks, Durations{.judging_and_writing = duration, .writing = {}}, transactions);
+  }
 
  private:
   // Any writer of the channel can choose chaincode names, so kinds beyond this number are counted as unknown.

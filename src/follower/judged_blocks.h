@@ -29,6 +29,12 @@ struct OpenState {
   // A snapshot of another one.
   OpenState(std::shared_ptr<const OpenState> whole, std::unique_ptr<base::KeyValueIndex> snapshot)
       : origin(std::move(whole)), index(std::move(snapshot)), store(*index) {}
+  OpenState(OpenState&& other) noexcept
+      : origin(std::move(other.origin)),
+        index(std::move(other.index)),
+        store(*index),
+        beginning(std::move(other.beginning)),
+        public_from(other.public_from.load()) {}
 
   std::shared_ptr<const OpenState> origin;  // outlives its snapshots
   std::unique_ptr<base::KeyValueIndex> index;
@@ -49,6 +55,7 @@ class JudgedBlocks : public JudgedState {
                std::uint64_t first_block = 0)
       : blocks_(std::move(blocks)), state_(std::move(state)), height_(height), first_block_(first_block) {}
 
+  bool is_open() const override { return state_ != nullptr; }
   std::uint64_t height() const override { return height_; }
   std::uint64_t first_block() const override {
     return beginning() == nullptr ? first_block_ : beginning()->last_block + 1;

@@ -2,6 +2,16 @@
 
 namespace grapevine::follower {
 
+JudgedChannel& JudgedChannel::operator=(const JudgedChannel& other) {
+  if (this == &other) return *this;
+  executor_ = other.executor_;
+  workers_ = other.workers_;
+  state_ = other.state_;
+  current_height_ = other.current_height_;
+  tip_ = other.tip_;
+  return *this;
+}
+
 void JudgedChannel::Advance(Tip tip) {
   const bool has_grown = tip.height > tip_.height;
   tip_ = std::move(tip);
@@ -9,6 +19,7 @@ void JudgedChannel::Advance(Tip tip) {
 }
 
 std::optional<SnapshotBlock> JudgedChannel::snapshot_block() const {
+  if (!has_state()) return std::nullopt;
   const auto state = state_();
   const SnapshotInfo* const beginning = state->beginning();
   if (beginning == nullptr) return std::nullopt;
@@ -16,17 +27,46 @@ std::optional<SnapshotBlock> JudgedChannel::snapshot_block() const {
 }
 
 base::Handle JudgedChannel::ReadBlock(std::uint64_t number, BlockDone done) {
-  return ReadState([number](const JudgedState& state) { return state.Read(number); }, std::move(done));
+  return ReadOne([number](const JudgedState& state) { return state.Read(number); }, std::move(done));
 }
 
 base::Handle JudgedChannel::ReadBlockByHash(std::string header_hash, BlockDone done) const {
-  return ReadState([hash = std::move(header_hash)](const JudgedState& state) { return state.ReadByHash(hash); },
-                   std::move(done));
+  return ReadOne([hash = std::move(header_hash)](const JudgedState& state) { return state.ReadByHash(hash); },
+                 std::move(done));
 }
 
 base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone done) const {
-  return ReadState([id = std::move(id)](const JudgedState& state) { return state.ReadByTransactionId(id); },
-                   std::move(done));
+  return ReadOne([id = std::move(id)](const JudgedState& state) { return state.ReadByTransactionId(id); },
+                 std::move(done));
+}
+
+base::Handle JudgedChannel::ReadBlockByHash(std::string header_hash, BlockDone done) {
+  return std::as_const(*this).ReadBlockByHash(std::move(header_hash), std::move(done));
+}
+
+base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone done) {
+  return std::as_const(*this).ReadBlockByTransactionId(std::move(id), std::move(done));
+}
+
+base::Handle JudgedChannel::ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
+                                    BlockDone done) const {
+  return workers_->Run(
+      base::WorkKind::kDisk, [state = state_(), read = std::move(read)]() mutable { return read(*state); },
+      std::move(done));
+}
+
+base::Handle JudgedChannel::RunJob(StateTask job, base::Task done) const {
+  return workers_->Run(
+      base::WorkKind::kDisk,
+      [state = state_(), job = std::move(job)]() mutable {
+        job(*state);
+        return true;
+      },
+      [done = std::move(done)](bool) mutable { done(); });
+}
+
+base::Result<base::Bytes> JudgedChannel::StateIsNotOpen() {
+  return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");
 }
 
 base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
@@ -40,7 +80,7 @@ base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
   };
   auto owned = std::make_unique<Wait>(std::move(use), std::move(done), base::Handle(), base::Handle());
   Wait* const wait = owned.get();
-  wait->pending = executor_.After(wanted ? kMaxWait : base::Duration::zero(), [wait] {
+  wait->pending = executor_->After(wanted ? kMaxWait : base::Duration::zero(), [wait] {
     wait->growth.Reset();
     wait->use(base::Fail(base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"));
     auto report = std::move(wait->done);  // which may end the wait
@@ -57,12 +97,7 @@ base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
 }
 
 base::Handle JudgedChannel::Freeze(UseState use, base::Task done) const {
-  return ReadState(
-      [use = std::move(use)](const JudgedState& state) mutable {
-        use(state.Freeze());
-        return true;
-      },
-      [done = std::move(done)](bool) mutable { done(); });
+  return RunJob([use = std::move(use)](const JudgedState& state) mutable { use(state.Freeze()); }, std::move(done));
 }
 
 }  // namespace grapevine::follower

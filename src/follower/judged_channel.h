@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "base/environment.h"
@@ -38,12 +39,12 @@ class JudgedChannel : public ChannelBlocks {
 
   // The results of `state` are not null.
   JudgedChannel(const base::Environment& environment, GetJudgedState state, GetCurrentHeight current_height)
-      : executor_(environment.executor),
-        workers_(environment.workers),
+      : executor_(&environment.executor),
+        workers_(&environment.workers),
         state_(std::move(state)),
         current_height_(std::move(current_height)) {}
-  JudgedChannel(const JudgedChannel&) = delete;
-  JudgedChannel& operator=(const JudgedChannel&) = delete;
+  // An assignment copies the tip and the source of the state, but not the observers.
+  JudgedChannel& operator=(const JudgedChannel& other);
 
   // Tells the observers of growth within this call, unless the height stays the same. It must not fall.
   void Advance(Tip tip);
@@ -52,34 +53,62 @@ class JudgedChannel : public ChannelBlocks {
   std::uint64_t first_block() const override { return tip_.first_block; }
   msp::ChannelConfigPtr config() const override { return tip_.config; }
   // Returns the number of the block that brought the configuration.
-  std::uint64_t config_number() const { return tip_.config_number; }
+  virtual std::uint64_t config_number() const { return tip_.config_number; }
   // Returns block first_block() - 1; nothing if the chain does not begin with a snapshot, or the state is not open.
-  std::optional<SnapshotBlock> snapshot_block() const;
+  virtual std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
 
   // JudgedState says what these read.
   base::Handle ReadBlock(std::uint64_t number, BlockDone done) override;
   base::Handle ReadBlockByHash(std::string header_hash, BlockDone done) const;
   base::Handle ReadBlockByTransactionId(std::string id, BlockDone done) const;
-  // Runs `job` on a worker with what is judged now; `done` gets what it returns.
+  // The services call these overloads, which a derived class may override. They call the const functions.
+  virtual base::Handle ReadBlockByHash(std::string header_hash, BlockDone done);
+  virtual base::Handle ReadBlockByTransactionId(std::string id, BlockDone done);
+
+  // Returns false if the object was made without a state. ReadState must not be called on such an object.
+  bool has_state() const { return state_ != nullptr; }
+  // Runs `job` on a worker with what is judged now; `done` gets what it returns. A job that returns
+  // base::Result<base::Bytes> does not run while the state is not open: `done` gets kUnavailable.
   template <typename Job, typename Done>
   base::Handle ReadState(Job job, Done done) const {
-    return workers_.Run(
-        base::WorkKind::kDisk, [state = state_(), job = std::move(job)]() mutable { return job(*state); },
-        std::move(done));
+    using Value = std::invoke_result_t<Job&, const JudgedState&>;
+    auto value = std::make_shared<std::optional<Value>>();
+    return RunJob(
+        [value, job = std::move(job)](const JudgedState& state) mutable {
+          if constexpr (std::is_same_v<Value, base::Result<base::Bytes>>) {
+            value->emplace(state.is_open() ? job(state) : StateIsNotOpen());
+          } else {
+            value->emplace(job(state));
+          }
+        },
+        [value, done = std::move(done)]() mutable { done(std::move(**value)); });
   }
 
   // Gives `use` a frozen state, on a worker, once the blocks that are stored now are judged: a client that knows of one
   // of them sees its changes. Otherwise `use` gets kUnavailable on the executor, since other endorsers would read other
   // versions. Then `done` runs.
   using UseState = std::move_only_function<void(base::Result<std::shared_ptr<const JudgedState>>)>;
-  base::Handle OpenState(UseState use, base::Task done);
+  virtual base::Handle OpenState(UseState use, base::Task done);
+
+ protected:
+  // Makes a channel without a state. The derived class overrides the functions that its users call: config and
+  // OpenState for an endorser, and those about blocks for the services.
+  JudgedChannel() = default;
+  JudgedChannel(const JudgedChannel& other) : ChannelBlocks(other) { *this = other; }
+
+  // Runs `job` with the state on a worker, then `done` on the executor.
+  using StateTask = std::move_only_function<void(const JudgedState&)>;
+  virtual base::Handle RunJob(StateTask job, base::Task done) const;
 
  private:
+  static base::Result<base::Bytes> StateIsNotOpen();
+  base::Handle ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
+                       BlockDone done) const;
   base::Handle Freeze(UseState use, base::Task done) const;
 
-  base::Executor& executor_;
-  base::Workers& workers_;
+  base::Executor* executor_ = nullptr;
+  base::Workers* workers_ = nullptr;
   GetJudgedState state_;
   GetCurrentHeight current_height_;
   Tip tip_;

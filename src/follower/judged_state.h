@@ -33,43 +33,59 @@ struct HashedKey {
   std::uint64_t transaction = 0;
 };
 
+// A derived class overrides either the const or the non-const overload of a function, and g++ would warn of the other.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Woverloaded-virtual"
+
 // The blocks below a height, and the world state that comes of them, or of a few more unless it is frozen. One thread
 // at a time; all calls may block on the disk, and fail with kUnavailable while the state is not open. JudgedBlocks
-// implements it; tests have given ones.
+// implements it. A function that a derived class does not override answers as a state without blocks and keys does.
 class JudgedState : public state::StateReader {
  public:
+  base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
+  base::Result<void> Scan(
+      base::ByteView name_space, base::ByteView start, base::ByteView end,
+      const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const override;
+  base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
+
+  virtual bool is_open() const { return true; }
   virtual std::uint64_t height() const = 0;
   // Returns the number of the first block that can be read: a snapshot stands for the earlier ones.
-  virtual std::uint64_t first_block() const = 0;
+  virtual std::uint64_t first_block() const { return 0; }
   // Returns that snapshot. Null if there is none, or while the state is not open.
-  virtual const SnapshotInfo* beginning() const = 0;
+  virtual const SnapshotInfo* beginning() const { return nullptr; }
   // Returns the newest state, which no longer changes. Holding it does not delay the judging of blocks.
-  virtual base::Result<std::shared_ptr<const JudgedState>> Freeze() const = 0;
+  virtual base::Result<std::shared_ptr<const JudgedState>> Freeze() const;
 
   // These read a serialised common.Block with its true codes and commit hash. kNotFound if no judged block fits,
   // kInvalid for a transaction that precedes the snapshot. Of several transactions with one id the first counts.
-  virtual base::Result<base::Bytes> Read(std::uint64_t number) const = 0;
+  virtual base::Result<base::Bytes> Read(std::uint64_t number) const;
   base::Result<base::Bytes> ReadBlock(std::uint64_t number) const { return Read(number); }
-  virtual base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const = 0;
-  virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const = 0;
+  virtual base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
+  virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const;
   // Finds the first transaction with this id; kNotFound if no judged block has it.
-  virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const = 0;
+  virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const;
   // Returns whether a transaction has the id, valid or not, in a block or in the snapshot.
-  virtual base::Result<bool> HasTransaction(base::ByteView id) const = 0;
+  virtual base::Result<bool> HasTransaction(base::ByteView id) const;
 
   // Lists the valid transactions that wrote or deleted a public key, newest first, `max` at most.
   virtual base::Result<std::vector<state::Version>> VersionsOf(base::ByteView chaincode, base::ByteView key,
-                                                               std::size_t max) const = 0;
-  // Reads from their blocks what these transactions did to the key. It stops once the values exceed `max_bytes`.
+                                                               std::size_t max) const;
+  // Reads from their blocks what these transactions did to the key.
+  virtual base::Result<std::vector<validation::KeyChange>> ReadChanges(base::ByteView chaincode, base::ByteView key,
+                                                                       std::span<const state::Version> versions) const;
+  // This overload stops once the values exceed `max_bytes`.
   base::Result<std::vector<validation::KeyChange>> ReadChanges(base::ByteView chaincode, base::ByteView key,
                                                                std::span<const state::Version> versions,
-                                                               std::size_t max_bytes = SIZE_MAX) const;
+                                                               std::size_t max_bytes) const;
+  // Returns what ReadKeyHistory returns with its default limits.
+  virtual base::Result<validation::KeyHistory> ReadHistory(base::ByteView chaincode, base::ByteView key) const;
 
   // Lists the chaincodes that either lifecycle has defined, ascending.
-  virtual base::Result<std::vector<std::string>> Chaincodes() const = 0;
+  virtual base::Result<std::vector<std::string>> Chaincodes() const;
   // Returns the serialised protos.CollectionConfigPackage of a chaincode that is in force for the transactions of
   // `block`; the newest one if that is above the height. Empty if there is none.
-  virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const = 0;
+  virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const;
   // Returns the key of a collection that has this hash; nothing if there is none.
   base::Result<std::optional<HashedKey>> KeyOf(base::ByteView chaincode, base::ByteView collection,
                                                base::ByteView key_hash) const;
@@ -93,7 +109,20 @@ class JudgedState : public state::StateReader {
                                          const VisitPrivate& /*visit*/) const {
     return {};
   }
+
+  // Private data calls these overloads, which released programs override as privatedata::CommittedChain. Each one calls
+  // the const function of the same name.
+  virtual base::Result<base::Bytes> ReadBlock(std::uint64_t number);
+  virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id);
+  virtual base::Result<std::vector<std::string>> Chaincodes();
+  virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block);
+  virtual base::Result<std::optional<HashedKey>> KeyOf(base::ByteView chaincode, base::ByteView collection,
+                                                       base::ByteView key_hash);
+  virtual base::Result<std::vector<HashedKey>> KeysOf(base::ByteView chaincode, base::ByteView collection,
+                                                      const std::string& after, std::size_t max);
 };
+
+#pragma GCC diagnostic pop
 
 // Returns what is judged now, for one job. It is called on the executor.
 using GetJudgedState = std::function<std::unique_ptr<JudgedState>()>;

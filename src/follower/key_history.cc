@@ -16,14 +16,11 @@ using validation::KeyChange;
 using validation::KeyHistory;
 
 Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode, base::ByteView key,
-                                                        std::span<const state::Version> versions,
-                                                        std::size_t max_bytes) const {
+                                                        std::span<const state::Version> versions) const {
   std::vector<KeyChange> changes;
-  std::size_t bytes = 0;
   base::Bytes block;
   std::optional<ledger::BlockView> view;  // borrows from the block
   for (const state::Version& version : versions) {
-    if (bytes > max_bytes) break;
     if (!view || view->header.number != version.block) {
       auto read = Read(version.block);
       if (!read) return std::unexpected(read.error());
@@ -36,9 +33,33 @@ Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode
       return Fail(ErrorCode::kCorrupt, "block {} does not have transaction {}", version.block, version.transaction);
     }
     changes.push_back(validation::FindKeyChange(view->transactions[version.transaction], chaincode, key, version));
-    if (changes.back().value) bytes += changes.back().value->size();
   }
   return changes;
+}
+
+// It reads one block at a time, so that no block is read beyond the limit.
+Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode, base::ByteView key,
+                                                        std::span<const state::Version> versions,
+                                                        std::size_t max_bytes) const {
+  std::vector<KeyChange> changes;
+  std::size_t bytes = 0;
+  while (!versions.empty() && bytes <= max_bytes) {
+    std::size_t count = 1;
+    while (count < versions.size() && versions[count].block == versions[0].block) ++count;
+    auto of_block = ReadChanges(chaincode, key, versions.first(count));
+    if (!of_block) return of_block;
+    for (KeyChange& change : *of_block) {
+      if (bytes > max_bytes) break;
+      if (change.value) bytes += change.value->size();
+      changes.push_back(std::move(change));
+    }
+    versions = versions.subspan(count);
+  }
+  return changes;
+}
+
+Result<KeyHistory> JudgedState::ReadHistory(base::ByteView chaincode, base::ByteView key) const {
+  return ReadKeyHistory(*this, chaincode, key);
 }
 
 Result<KeyHistory> ReadKeyHistory(const JudgedState& state, base::ByteView chaincode, base::ByteView key,

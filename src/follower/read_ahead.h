@@ -44,7 +44,7 @@ class ReadAhead {
   void SetEnd(std::uint64_t end);
   // The next blocks below `end` that are ready, as many as are judged together. Behind a configuration block nothing is
   // given before SetConfiguration.
-  std::vector<NextBlock> Take(std::uint64_t end);
+  std::vector<NextBlock> Take(std::uint64_t end = UINT64_MAX);
   // Sets the configuration that is in force for the following blocks.
   void SetConfiguration(msp::ChannelConfigPtr configuration);
 

@@ -16,6 +16,7 @@
 #include "endorsement/invocable.h"
 #include "follower/follower.h"
 #include "ledger/ledger.h"
+#include "node/endorsed_channel.h"
 #include "node/followed_channel.h"
 #include "node/private_set_distributor.h"
 #include "privatedata/private_data.h"

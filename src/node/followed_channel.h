@@ -8,29 +8,43 @@
 #include "follower/follower.h"
 #include "follower/judged_channel.h"
 #include "privatedata/committed_values.h"
+#include "services/judged_state.h"
 
 namespace grapevine::node {
 
 // One executor.
-class FollowedChannel : public follower::JudgedChannel {
+class FollowedChannel : public follower::JudgedChannel, public services::ChannelState {
  public:
   // Borrows the follower. Without `private_data` no private values are held.
   explicit FollowedChannel(follower::Follower& follower,
                            std::optional<privatedata::CommittedReader> private_data = std::nullopt)
       : JudgedChannel(
             follower.environment(),
-            [&follower, sets = std::move(private_data)] {
+            [&follower, sets = private_data] {
               return std::make_unique<privatedata::HeldState>(follower.blocks(), sets);
             },
             [this] { return CurrentHeight(); }),
+        ChannelState(static_cast<const JudgedChannel&>(*this)),
         follower_(follower),
+        private_data_(std::move(private_data)),
         growth_(follower.OnGrowth([this] { Refresh(); })) {
     Refresh();
+  }
+
+  // A copy follows the same follower.
+  FollowedChannel(const FollowedChannel& other) : FollowedChannel(other.follower_, other.private_data_) {}
+  FollowedChannel& operator=(const FollowedChannel&) = delete;
+
+  using JudgedChannel::ReadState;
+  // The block stays known while the state is not open.
+  std::optional<follower::SnapshotBlock> snapshot_block() const override {
+    return snapshot_block_ ? snapshot_block_ : JudgedChannel::snapshot_block();
   }
 
   // Moves on to the follower's height. Returns false, and stays, while the follower builds its state anew.
   bool Refresh() {
     if (is_rebuilt()) return false;
+    if (!snapshot_block_ && follower_.first_block() > 0) snapshot_block_ = JudgedChannel::snapshot_block();
     Advance({follower_.height(), follower_.first_block(), follower_.config(), follower_.config_number()});
     return true;
   }
@@ -44,6 +58,8 @@ class FollowedChannel : public follower::JudgedChannel {
   }
 
   follower::Follower& follower_;
+  std::optional<privatedata::CommittedReader> private_data_;
+  std::optional<follower::SnapshotBlock> snapshot_block_;
   base::Handle growth_;
 };
 

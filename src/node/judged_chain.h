@@ -13,7 +13,12 @@ namespace grapevine::node {
 
 // privatedata::HeldState under another name, with the constructor that released programs call.
 struct JudgedChain final : privatedata::HeldState {
-  JudgedChain(follower::JudgedBlocks blocks, std::uint64_t /*first_block*/) : HeldState(std::move(blocks)) {}
+  JudgedChain(follower::JudgedBlocks blocks, std::uint64_t first_block)
+      : HeldState(std::move(blocks)), first_(first_block) {}
+  std::uint64_t first_block() const override { return first_; }
+
+ private:
+  std::uint64_t first_;
 };
 
 // Borrows the follower, which knows its ledger.

@@ -59,7 +59,7 @@ Result<bool> IsAdmittedBy(const validation::Transaction& transaction, std::uint6
 }
 
 Result<validation::ParsedBlock> ReadParsed(CommittedChain& chain, std::uint64_t number) {
-  auto block = chain.Read(number);
+  auto block = chain.ReadBlock(number);
   if (!block) return std::unexpected(block.error());
   return validation::ParsedBlock::Parse(std::move(*block));
 }

@@ -51,6 +51,8 @@ class Gatherer {
   base::Result<Gathered> Gather(CommittedChain& chain, base::WallTime now);
   // A set of this transaction was pushed just now: too late, if the transaction is committed.
   base::Result<Gathered> LookAgain(CommittedChain& chain, const std::string& tx_id, base::WallTime now);
+  // This overload notes no time for what it finds missing, and returns only errors.
+  base::Result<void> LookAgain(CommittedChain& chain, const std::string& tx_id);
   // Tells for each set whether it is what was committed, or is no longer missing. The right ones are kept.
   base::Result<std::vector<bool>> Complete(CommittedChain& chain, std::span<const ReceivedSet> sets);
 

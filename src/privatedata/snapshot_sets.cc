@@ -159,10 +159,10 @@ Result<std::optional<VerifiedSet>> VerifySnapshotSet(const CommittedStore& store
   std::map<std::string, std::string, std::less<>> keys;  // the hashes of key and value
   Result<void> looked_up;
   const auto look_up = [&](ByteView key_hash) {
-    auto key = chain.Get(state::HashedNamespace(place.chaincode, place.collection), key_hash);
+    auto key = chain.KeyOf(place.chaincode, place.collection, key_hash);
     if (!key) looked_up = std::unexpected(key.error());
-    if (key && *key && (*key)->version == state::Version{place.block, place.transaction}) {
-      keys.insert_or_assign(std::string(key_hash), std::move((*key)->value));
+    if (key && *key && (*key)->block == place.block && (*key)->transaction == place.transaction) {
+      keys.insert_or_assign(std::string(key_hash), std::move((*key)->value_hash));
     }
   };
   for (ByteView known = record.facts.key_hashes; known.size() >= kHashSize; known.remove_prefix(kHashSize)) {

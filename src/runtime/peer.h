@@ -19,6 +19,7 @@
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
 #include "node/application_services.h"
+#include "node/ledger_writer.h"
 #include "node/node.h"
 #include "node/orderer_services.h"
 #include "rpc/client.h"
@@ -32,7 +33,9 @@
 #include "runtime/peer_tls.h"
 #include "runtime/platform/tracked_workers.h"
 #include "runtime/storage/data_folder.h"
+#include "runtime/storage/snapshot_ledger.h"
 #include "runtime/storage/snapshot_maker.h"
+#include "runtime/storage/stored_channel.h"
 
 namespace grapevine::runtime {
 

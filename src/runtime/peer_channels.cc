@@ -373,8 +373,8 @@ Result<void> PeerChannels::UseConfig(const std::string& name, msp::ChannelConfig
   return {};
 }
 
-void PeerChannels::CheckOwnCertificates(const std::string& name) {
-  Channel& channel = channels_.at(name);
+void PeerChannels::CheckOwnCertificates(const std::string& name) const {
+  const Channel& channel = channels_.at(name);
   if (channel.config == nullptr) return;
   channel.warnings = {CheckOwnIdentity(parts_, *channel.config), CheckOwnTls(parts_, *channel.config)};
   std::erase(channel.warnings, "");
@@ -385,7 +385,7 @@ std::vector<std::string> PeerChannels::CertificateWarnings(const std::string& na
   return IsRunning(StateOf(name)) ? channels_.at(name).warnings : std::vector<std::string>();
 }
 
-void PeerChannels::CheckOwnCertificates() {
+void PeerChannels::CheckOwnCertificates() const {
   for (const auto& [name, channel] : channels_) CheckOwnCertificates(name);
 }
 

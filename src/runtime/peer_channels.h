@@ -60,7 +60,7 @@ class PeerChannels {
   void Leave(const std::string& name, Done done);
 
   // Tells which of them do not accept the identity and the files in force, as each configuration block does.
-  void CheckOwnCertificates();
+  void CheckOwnCertificates() const;
 
   // What takes part in them from now on, and what hears of new configurations; it knows those of Configs(). Null:
   // nothing.
@@ -91,14 +91,14 @@ class PeerChannels {
   };
   struct Channel {
     State state = State::kLeft;
-    bool is_leaving = false;                 // set once the disk has the mark
-    msp::ChannelConfigPtr config;            // by which others are trusted; null when the ledger is closed
-    std::unique_ptr<ledger::Ledger> ledger;  // until nothing is written any more
-    std::size_t users = 0;                   // users of its folder: jobs, and the ledger
-    std::vector<base::Task> waiting;         // until there are none
-    std::vector<std::string> warnings;       // about the own certificates, by `config`
-    std::stop_source stop;                   // cancels opening its ledger
-    base::Handle opening;                    // what is open goes with it: nobody else could open it
+    bool is_leaving = false;                    // set once the disk has the mark
+    msp::ChannelConfigPtr config;               // by which others are trusted; null when the ledger is closed
+    std::unique_ptr<ledger::Ledger> ledger;     // until nothing is written any more
+    std::size_t users = 0;                      // users of its folder: jobs, and the ledger
+    std::vector<base::Task> waiting;            // until there are none
+    mutable std::vector<std::string> warnings;  // about the own certificates, by `config`
+    std::stop_source stop;                      // cancels opening its ledger
+    base::Handle opening;                       // what is open goes with it: nobody else could open it
   };
   using OpenFolder = std::move_only_function<base::Result<StoredChannel>()>;
 
@@ -131,7 +131,7 @@ class PeerChannels {
   void FinishJoin(const std::string& name, const base::Result<void>& outcome, Joined done);
   base::Result<void> Take(const std::string& name, base::Result<StoredChannel> stored);
   base::Result<void> UseConfig(const std::string& name, msp::ChannelConfigPtr config);
-  void CheckOwnCertificates(const std::string& name);
+  void CheckOwnCertificates(const std::string& name) const;
   void TakePart(const std::string& name);
   node::AppliedConfiguration Describe(const std::string& name, const msp::ChannelConfigPtr& config) const;
   base::Result<void> Drop(const std::string& name);

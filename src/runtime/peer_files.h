@@ -11,6 +11,7 @@
 #include "config/finding.h"
 #include "delivery/orderer_sources.h"
 #include "msp/msp_folder.h"
+#include "node/configuration.h"
 #include "runtime/peer_tls.h"
 
 namespace grapevine::runtime {

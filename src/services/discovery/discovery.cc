@@ -30,9 +30,12 @@ class Discovery::Impl {
         method_(
             server.ServeUnary(kDiscover, [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
 
-  void AddChannel(const std::string& name, JudgedChannel& channel, const Members& members) {
+  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state, const Members& members) {
     context_.channels.erase(name);
-    context_.channels.emplace(name, DiscoveryChannel{.judged = channel, .members = members});
+    auto adapter = AdaptChannel(context_.environment, channel, state);
+    JudgedChannel& judged = adapter ? *adapter : channel;
+    context_.channels.emplace(name,
+                              DiscoveryChannel{.judged = judged, .members = members, .adapter = std::move(adapter)});
   }
 
   void RemoveChannel(const std::string& name) {
@@ -79,7 +82,10 @@ Discovery::Discovery(const base::Environment& environment, base::Server& server,
 Discovery::~Discovery() = default;
 
 void Discovery::AddChannel(const std::string& name, JudgedChannel& channel, const Members& members) {
-  impl_->AddChannel(name, channel, members);
+  impl_->AddChannel(name, channel, nullptr, members);
+}
+void Discovery::AddChannel(const std::string& name, JudgedChannel& channel, StateSource state, const Members& members) {
+  impl_->AddChannel(name, channel, state, members);
 }
 void Discovery::RemoveChannel(const std::string& name) { impl_->RemoveChannel(name); }
 

@@ -1,6 +1,7 @@
 // Where applications find peers, orderers and endorsers: /discovery.Discovery/Discover.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -49,15 +50,22 @@ class Discovery {
 
   // Starts serving a channel. All arguments are borrowed until RemoveChannel or destruction.
   void AddChannel(const std::string& name, JudgedChannel& channel, const Members& members);
-  // Released programs name the channel twice.
-  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& /*state*/, const Members& members) {
-    AddChannel(name, channel, members);
+  // These overloads read the world state from `state`. A channel that has no state of its own needs one of them.
+  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState& state, const Members& members) {
+    AddChannel(name, channel, &state, members);
+  }
+  template <std::derived_from<JudgedChannel> Channel>
+  void AddChannel(const std::string& name, JudgedChannel& channel, Channel& state, const Members& members) {
+    AddChannel(name, channel, &state, members);
   }
   // Calls that ask about it are answered with UNAVAILABLE.
   void RemoveChannel(const std::string& name);
 
  private:
   class Impl;
+
+  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state, const Members& members);
+
   std::unique_ptr<Impl> impl_;
 };
 

@@ -22,6 +22,7 @@ struct DiscoveryChannel {
   JudgedChannel& judged;
   const Members& members;
   MemberIdentities identities{};
+  std::unique_ptr<JudgedChannel> adapter{};  // owns `judged` if that comes from AdaptChannel
 };
 
 // What all calls share. Outlives them.

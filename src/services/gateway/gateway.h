@@ -62,7 +62,7 @@ struct GatewayParts {
 struct GatewaySources {
   // The channel's state, borrowed as long as the channel. It tells which endorsements a transaction needs. Null:
   // Endorse is passed on.
-  JudgedChannel* state = nullptr;
+  StateSource state = nullptr;
   std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
 };
 

@@ -28,7 +28,8 @@ struct GatewayChannel {
                  GatewaySources sources)
       : judged(channel),
         members(known),
-        state(sources.state),
+        adapter(AdaptChannel(environment, channel, sources.state)),
+        state(sources.state && adapter ? adapter.get() : static_cast<JudgedChannel*>(sources.state)),
         find_orderers(std::move(sources.orderers)),
         outcomes(environment, channel),
         commits(channel, outcomes),
@@ -36,6 +37,7 @@ struct GatewayChannel {
 
   JudgedChannel& judged;
   const Members* members;                          // null: nothing is passed on
+  std::unique_ptr<JudgedChannel> adapter;          // null unless the program implements the channel or its state
   JudgedChannel* state;                            // null: Endorse is passed on
   std::function<OrderingService()> find_orderers;  // empty: Submit is passed on
   OutcomeReader outcomes;

@@ -7,6 +7,7 @@
 #include "delivery/client_name.h"
 #include "endorsement/proposal.h"
 #include "endorsement/proposal_log.h"
+#include "validation/chaincode_definitions.h"
 
 namespace grapevine::services {
 
@@ -40,6 +41,14 @@ ProposalService::ProposalService(const base::Environment& environment, base::Ser
       places_(config.max_calls),
       method_(server.ServeUnary("/protos.Endorser/ProcessProposal",
                                 [this](std::unique_ptr<base::UnaryCall> call) { Serve(std::move(call)); })) {}
+
+void ProposalService::AddChannel(const std::string& name, JudgedChannel& channel, StateSource state) {
+  system_.AddChannel(name, channel, state);
+  // An adapted state cannot be frozen, so the endorser cannot simulate `_lifecycle` on it.
+  if (own_endorser_ && system_.has_adapters()) {
+    own_endorser_->AddSystemChaincode(std::string(validation::kLifecycleNamespace), system_);
+  }
+}
 
 void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
   auto place = places_.Take(delivery::ClientOf(call->peer(), config_.mutual_tls), call->peer().root_authority);

@@ -54,10 +54,9 @@ class ProposalService final : public LocalQueries {
   ProposalService(const ProposalService&) = delete;
   ProposalService& operator=(const ProposalService&) = delete;
 
-  // Answers queries about a channel, which is borrowed until RemoveChannel or destruction. It has its own state.
-  void AddChannel(const std::string& name, JudgedChannel& channel, JudgedState* /*state*/ = nullptr) {
-    system_.AddChannel(name, channel);
-  }
+  // Answers queries about a channel. `channel` and `state` are borrowed until RemoveChannel or destruction. A channel
+  // that has no state of its own needs `state` for all queries but those about blocks.
+  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state = {});
   // Proposals in the channel that are under way end with UNAVAILABLE.
   void RemoveChannel(const std::string& name) { system_.RemoveChannel(name); }
 

@@ -10,8 +10,8 @@
 #include "endorsement/access.h"
 #include "peer/endorser.pb.h"
 #include "services/queries/channel_change.h"
-#include "services/queries/channel_query.h"
-#include "services/queries/state_query.h"
+#include "services/queries/channel_functions.h"
+#include "services/queries/state_functions.h"
 #include "validation/chaincode_definitions.h"
 
 namespace grapevine::services {
@@ -49,27 +49,32 @@ SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorse
                                    msp::MspPtr own, ChannelControl* control)
     : environment_(environment), endorser_(endorser), own_(std::move(own)), control_(control) {
   if (endorser_ == nullptr) return;
+  endorser_lives_ = endorser_->Watch();
   for (const validation::SystemName& system : validation::kSystemNames) {
     if (NeedsNoSimulation(system.name)) endorser_->AddSystemChaincode(std::string(system.name), *this);
   }
 }
 
 SystemChaincodes::~SystemChaincodes() {
-  if (endorser_ == nullptr) return;
+  if (endorser_lives_.expired()) return;
   for (const auto& [name, unused] : channels_) endorser_->SetQueriedChannel(name, nullptr);
   for (const validation::SystemName& system : validation::kSystemNames) {
     if (NeedsNoSimulation(system.name)) endorser_->RemoveSystemChaincode(std::string(system.name));
   }
 }
 
-void SystemChaincodes::AddChannel(const std::string& name, JudgedChannel& channel) {
-  channels_[name] = &channel;
-  if (endorser_ != nullptr) endorser_->SetQueriedChannel(name, &channel);
+void SystemChaincodes::AddChannel(const std::string& name, JudgedChannel& channel, StateSource state) {
+  auto adapter = AdaptChannel(environment_, channel, state);
+  channels_[name] = adapter ? adapter.get() : &channel;
+  if (endorser_ != nullptr) endorser_->SetQueriedChannel(name, channels_[name]);
+  adapters_.erase(name);
+  if (adapter) adapters_[name] = std::move(adapter);
 }
 
 void SystemChaincodes::RemoveChannel(const std::string& name) {
   channels_.erase(name);
   if (endorser_ != nullptr) endorser_->SetQueriedChannel(name, nullptr);
+  adapters_.erase(name);
 }
 
 std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& channel) const {
@@ -82,6 +87,7 @@ std::optional<std::string> SystemChaincodes::DescribeUnready(const std::string& 
 base::Handle SystemChaincodes::Invoke(const endorsement::Proposal& proposal, Respond done) {
   const auto& arguments = proposal.input.args();
   const std::string function = arguments.empty() ? "" : Printable(arguments[0]);
+  if (proposal.chaincode == validation::kLifecycleNamespace) return AskLifecycle(proposal, function, std::move(done));
   const bool is_cscc = proposal.chaincode == "cscc";
   if (!is_cscc && proposal.chaincode != "qscc") return AskState(proposal, function, std::move(done));
   const ChannelChange* const change = is_cscc ? FindChannelChange(function) : nullptr;
@@ -101,7 +107,7 @@ base::Handle SystemChaincodes::Invoke(const endorsement::Proposal& proposal, Res
 // The channel of the header counts: the chaincodes that are asked about live in it.
 base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, const std::string& function,
                                         Respond done) {
-  const StateQuery* const query = FindStateQuery(proposal.chaincode, function);
+  const StateFunction* const query = FindStateFunction(proposal.chaincode, function);
   if (query == nullptr) {
     return Refuse(std::move(done), fmt::format("this peer does not answer '{}' of {}", function, proposal.chaincode),
                   kUnimplemented);
@@ -131,7 +137,7 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
   const auto& arguments = proposal.input.args();
   const bool is_qscc = proposal.chaincode == "qscc";
   const std::string resource = proposal.chaincode + "/" + function;
-  const ChannelQuery query = FindChannelQuery(resource);
+  const ChannelFunction query = FindChannelFunction(resource);
   if (is_qscc && function != "GetChainInfo" && arguments.size() < 3) {
     return Refuse(std::move(done), "missing 3rd argument for " + function);
   }

@@ -3,12 +3,14 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/environment.h"
 #include "endorsement/endorser.h"
 #include "services/judged_channel.h"
+#include "services/judged_state.h"
 #include "services/queries/channel_control.h"
 
 namespace grapevine::services {
@@ -26,9 +28,11 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   SystemChaincodes(const SystemChaincodes&) = delete;
   SystemChaincodes& operator=(const SystemChaincodes&) = delete;
 
-  // `channel` is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, JudgedChannel& channel);
+  // `channel` and `state` are borrowed until RemoveChannel or destruction.
+  void AddChannel(const std::string& name, JudgedChannel& channel, StateSource state = {});
   void RemoveChannel(const std::string& name);
+  // Returns true if a channel is a program's own implementation (AdaptChannel).
+  bool has_adapters() const { return !adapters_.empty(); }
   // Returns what clients are told if the peer is in the channel and has judged nothing of it yet.
   std::optional<std::string> DescribeUnready(const std::string& channel) const;
 
@@ -38,15 +42,19 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
  private:
   base::Handle AskState(const endorsement::Proposal& proposal, const std::string& function, Respond done);
   base::Handle AskChannel(const endorsement::Proposal& proposal, const std::string& function, Respond done);
+  // Answers the queries of `_lifecycle` without a simulation. It is defined in src/compat/services.
+  base::Handle AskLifecycle(const endorsement::Proposal& proposal, const std::string& function, Respond done);
   base::Handle ListChannels(const endorsement::Proposal& proposal, Respond done);
   base::Handle ChangeChannels(const endorsement::Proposal& proposal, const ChannelChange& change, Respond done);
   base::Handle Refuse(Respond done, std::string message, int status = 500) const;
 
   const base::Environment environment_;
   endorsement::Endorser* const endorser_;
+  std::weak_ptr<const bool> endorser_lives_;  // Released programs may destroy the endorser first.
   const msp::MspPtr own_;
   ChannelControl* const control_;
   std::map<std::string, JudgedChannel*> channels_;
+  std::map<std::string, std::unique_ptr<JudgedChannel>> adapters_;
 };
 
 }  // namespace grapevine::services

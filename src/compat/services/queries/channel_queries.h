@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -14,11 +15,20 @@ class ChannelQueries final : public endorsement::SystemChaincode {
  public:
   // `own` is the MSP of the peer's organisation.
   ChannelQueries(const base::Environment& environment, msp::MspPtr own, const std::string& /*name*/)
-      : system_(environment, nullptr, std::move(own), nullptr) {}
+      : environment_(environment), own_(std::move(own)), system_(environment, nullptr, own_, nullptr) {}
+  ChannelQueries(const ChannelQueries& other) : ChannelQueries(other.environment_, other.own_, {}) {
+    for (const auto& [name, channel] : other.channels_) AddChannel(name, *channel);
+  }
 
   // `channel` is borrowed until RemoveChannel or destruction.
-  void AddChannel(const std::string& name, JudgedChannel& channel) { system_.AddChannel(name, channel); }
-  void RemoveChannel(const std::string& name) { system_.RemoveChannel(name); }
+  void AddChannel(const std::string& name, JudgedChannel& channel) {
+    channels_[name] = &channel;
+    system_.AddChannel(name, channel);
+  }
+  void RemoveChannel(const std::string& name) {
+    channels_.erase(name);
+    system_.RemoveChannel(name);
+  }
 
   base::Handle Invoke(const endorsement::Proposal& proposal,
                       std::move_only_function<void(protos::Response)> done) override {
@@ -26,6 +36,9 @@ class ChannelQueries final : public endorsement::SystemChaincode {
   }
 
  private:
+  const base::Environment environment_;
+  const msp::MspPtr own_;
+  std::map<std::string, JudgedChannel*> channels_;
   SystemChaincodes system_;
 };
 

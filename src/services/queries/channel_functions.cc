@@ -1,4 +1,4 @@
-#include "services/queries/channel_query.h"
+#include "services/queries/channel_functions.h"
 
 #include <algorithm>
 #include <array>
@@ -107,7 +107,7 @@ Result<std::string> GetChannelConfig(const ChannelQuestion& question) {
   return Fail(ErrorCode::kCorrupt, "the channel has no configuration");
 }
 
-using NamedQuery = std::pair<const char*, ChannelQuery>;
+using NamedQuery = std::pair<const char*, ChannelFunction>;
 constexpr std::array kQueries = {
     NamedQuery{"qscc/GetChainInfo", GetChainInfo},         NamedQuery{"qscc/GetBlockByNumber", GetBlockByNumber},
     NamedQuery{"qscc/GetBlockByHash", GetBlockByHash},     NamedQuery{"qscc/GetBlockByTxID", GetBlockByTransactionId},
@@ -117,7 +117,7 @@ constexpr std::array kQueries = {
 
 }  // namespace
 
-ChannelQuery FindChannelQuery(const std::string& resource) {
+ChannelFunction FindChannelFunction(const std::string& resource) {
   const auto* const found = std::ranges::find(kQueries, resource, &NamedQuery::first);
   return found == kQueries.end() ? nullptr : found->second;
 }

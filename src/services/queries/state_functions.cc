@@ -1,4 +1,4 @@
-#include "services/queries/state_query.h"
+#include "services/queries/state_functions.h"
 
 #include <algorithm>
 #include <array>
@@ -8,7 +8,7 @@
 #include "base/ascii.h"
 #include "base/base64.h"
 #include "endorsement/invocable.h"
-#include "follower/key_history.h"
+#include "validation/system_chaincodes.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -20,6 +20,7 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 using nlohmann::json;
+using validation::kStateChaincode;
 
 // The limits of one answer. A client that wants more goes on with `next`.
 constexpr std::size_t kMaxEntries = 1000;
@@ -41,7 +42,7 @@ void AddValue(base::ByteView value, json& description) {
 std::string Serialize(const json& answer) { return answer.dump(-1, ' ', false, json::error_handler_t::replace); }
 
 // The value itself, as the chaincode sees it; empty if there is no such key.
-Result<std::string> GetValue(const StateQuestion& question) {
+Result<std::string> GetValue(const StateCall& question) {
   const auto value = question.state.Get(question.arguments[0], question.arguments[1]);
   if (!value) return std::unexpected(value.error());
   return *value ? (*value)->value : std::string();
@@ -53,7 +54,7 @@ Result<std::size_t> ParseLimit(const std::string& argument) {
   return Fail(ErrorCode::kInvalid, "the limit '{}' is no number above 0", argument);
 }
 
-Result<std::string> GetRange(const StateQuestion& question) {
+Result<std::string> GetRange(const StateCall& question) {
   const auto& arguments = question.arguments;
   const auto limit = arguments.size() > 3 ? ParseLimit(arguments[3]) : Result<std::size_t>(kMaxEntries);
   if (!limit) return std::unexpected(limit.error());
@@ -79,8 +80,8 @@ Result<std::string> GetRange(const StateQuestion& question) {
   return Serialize(answer);
 }
 
-Result<std::string> GetHistory(const StateQuestion& question) {
-  const auto history = follower::ReadKeyHistory(question.state, question.arguments[0], question.arguments[1]);
+Result<std::string> GetHistory(const StateCall& question) {
+  const auto history = question.state.ReadHistory(question.arguments[0], question.arguments[1]);
   if (!history) return std::unexpected(history.error());
   json changes = json::array();
   for (const validation::KeyChange& change : history->changes) {
@@ -95,7 +96,7 @@ Result<std::string> GetHistory(const StateQuestion& question) {
 }
 
 // Returns a protos.ChaincodeQueryResponse, for explorers that know no other way to list chaincodes.
-Result<std::string> GetChaincodes(const StateQuestion& question) {
+Result<std::string> GetChaincodes(const StateCall& question) {
   const auto definitions = endorsement::ListDefinitions(question.state);
   if (!definitions) return std::unexpected(definitions.error());
   wire::FieldWriter response;
@@ -112,21 +113,21 @@ Result<std::string> GetChaincodes(const StateQuestion& question) {
 }
 
 constexpr char kReadBlocks[] = "event/Block";
-constexpr std::array kStateQueries = {
-    StateQuery{"lscc", "getchaincodes", "lscc/GetInstantiatedChaincodes", 0, 0, GetChaincodes},
-    StateQuery{"lscc", "GetChaincodes", "lscc/GetInstantiatedChaincodes", 0, 0, GetChaincodes},
-    StateQuery{kStateChaincode, "Get", kReadBlocks, 2, 2, GetValue},
-    StateQuery{kStateChaincode, "GetRange", kReadBlocks, 3, 4, GetRange},
-    StateQuery{kStateChaincode, "GetHistory", kReadBlocks, 2, 2, GetHistory},
+constexpr std::array kStateFunctions = {
+    StateFunction{"lscc", "getchaincodes", "lscc/GetInstantiatedChaincodes", 0, 0, GetChaincodes},
+    StateFunction{"lscc", "GetChaincodes", "lscc/GetInstantiatedChaincodes", 0, 0, GetChaincodes},
+    StateFunction{kStateChaincode, "Get", kReadBlocks, 2, 2, GetValue},
+    StateFunction{kStateChaincode, "GetRange", kReadBlocks, 3, 4, GetRange},
+    StateFunction{kStateChaincode, "GetHistory", kReadBlocks, 2, 2, GetHistory},
 };
 
 }  // namespace
 
-const StateQuery* FindStateQuery(const std::string& chaincode, const std::string& function) {
-  const auto* const found = std::ranges::find_if(kStateQueries, [&](const StateQuery& query) {
+const StateFunction* FindStateFunction(const std::string& chaincode, const std::string& function) {
+  const auto* const found = std::ranges::find_if(kStateFunctions, [&](const StateFunction& query) {
     return query.chaincode == chaincode && query.function == function;
   });
-  return found == kStateQueries.end() ? nullptr : found;
+  return found == kStateFunctions.end() ? nullptr : found;
 }
 
 }  // namespace grapevine::services

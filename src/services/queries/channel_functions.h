@@ -16,9 +16,9 @@ struct ChannelQuestion {
 };
 
 // Returns the payload of the response, or an error in the words of Fabric's peers. It runs on a worker.
-using ChannelQuery = base::Result<std::string> (*)(const ChannelQuestion& question);
+using ChannelFunction = base::Result<std::string> (*)(const ChannelQuestion& question);
 
 // Finds a query by its resource in the channel's ACLs, such as "qscc/GetChainInfo". Null if there is none.
-ChannelQuery FindChannelQuery(const std::string& resource);
+ChannelFunction FindChannelFunction(const std::string& resource);
 
 }  // namespace grapevine::services
