@@ -25,8 +25,8 @@ has_new_code() { # has_new_code FILE: whether more than its place, comments and 
 }
 if [ "${1:-}" = --changed ]; then
   analyser=$without_analyser
-  releases=(tests/api/releases/[0-9]*.txt)
-  base=${BASE:-$(basename "${releases[-1]#*-}" .txt)}
+  releases=(tests/api/releases/[0-9]*)
+  base=${BASE:-${releases[-1]##*-}}
   changed=$(git diff --name-only --diff-filter=d "$base")
   mapfile -t files <<<"$changed"
   while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M -l0 --diff-filter=R "$base")
@@ -40,7 +40,7 @@ if [ $# -eq 0 ] || [ -n "$base" ]; then
 fi
 
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
-check() { sed -nE "\,$1,p" | sed '\,^tests/api/frozen/,d' | xargs -r -d '\n' "${@:2}"; }
+check() { sed -nE "\,$1,p" | xargs -r -d '\n' "${@:2}"; }
 printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
 npm ci --prefix scripts/eslint --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null
 printf '%s\n' "${scripts[@]}" | check '\.m?js$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs

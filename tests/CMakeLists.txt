@@ -92,11 +92,11 @@ if(GRAPEVINE_JOIN_TESTS)
 endif()
 add_subdirectory(oracles)
 add_subdirectory(interop)
-if(GRAPEVINE_SANITIZE OR GRAPEVINE_TESTS_FROM)  # No test runs these programs, and couchdb_answers has one thread.
-  set_target_properties(golden_chains golden_endorsements fabric_comm event_listeners PROPERTIES EXCLUDE_FROM_ALL ON)
-  if(NOT TARGET couchdb_test)
-    set_target_properties(couchdb_answers grapevine_couchdb_answers PROPERTIES EXCLUDE_FROM_ALL ON)
-  endif()
+if(GRAPEVINE_SANITIZE OR GRAPEVINE_TESTS_FROM)  # No test runs these programs, and the preset test builds them.
+  set_target_properties(golden_chains golden_endorsements fabric_comm PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+if(NOT TARGET couchdb_test)  # These have one thread.
+  set_target_properties(couchdb_answers grapevine_couchdb_answers PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 if(TARGET grapevine)
   add_subdirectory(dev)
