@@ -3,7 +3,7 @@
 #   scripts/test.sh                 every test, in the quickest build; it reuses what scripts/demo.sh has compiled
 #   scripts/test.sh --preset NAME   every test in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
-#   scripts/test.sh --repeat N      every test N times, shuffled, each time with other seeds (optimised, or --preset)
+#   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (optimised, or --preset)
 #   scripts/test.sh --kill N        kills a real peer N times at random moments while it stores blocks (20 in every run)
 #   scripts/test.sh --seed N        the first seed of the simulated tests (a failure prints its seed)
 # shellcheck source=scripts/common.sh
@@ -32,18 +32,19 @@ install_packages
 export ASAN_OPTIONS=detect_leaks=1:abort_on_error=1 UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
 export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0 suppressions='$root/tests/tsan.supp'"
 
-# run_tests PRESET: runs every test once. Half of them wait for sockets and processes, so more run than there are cores.
+# run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
-  ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $(($(nproc) + 2)) --timeout 900
+  ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $(($(nproc) + 2)) --timeout 900 "${@:2}"
 }
 
-# repeat_tests PRESET: runs the tests $repeat times, and stops after a round with a failure.
+# repeat_tests PRESET: runs the tests $repeat times, and stops after a round with a failure. Those with the label
+# `static` examine or compile the sources, and are left out.
 repeat_tests() {
   local round seeds=20 first=${GRAPEVINE_SEED:-1}
   for ((round = 1; round <= repeat; ++round)); do
     say "round $round of $repeat, with GRAPEVINE_SEED=$first GTEST_RANDOM_SEED=$((first % 99999 + 1))"
     GRAPEVINE_SEED=$first GTEST_SHUFFLE=1 GTEST_RANDOM_SEED=$((first % 99999 + 1)) GRAPEVINE_MAX_SEEDS=$seeds GRAPEVINE_QUICK=1 \
-      run_tests "$1"
+      run_tests "$1" --label-exclude static
     first=$((first + seeds))
   done
 }

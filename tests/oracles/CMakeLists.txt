@@ -1,8 +1,9 @@
 # The gRPC libraries as the other end of tests/rpc (README.md). They are not instrumented, so neither are these programs:
 # the directory's options, sanitizers among them, are dropped. Libraries that are absent leave their oracle out, and
 # its tests skip.
-set_directory_properties(PROPERTIES COMPILE_OPTIONS "-Wall;-Wextra" LINK_OPTIONS "")
+set_directory_properties(PROPERTIES COMPILE_OPTIONS "-Wall;-Wextra;-O1;-g0" LINK_OPTIONS "")
 set(CMAKE_CXX_FLAGS_DEBUG "")
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/bin)
 
 pkg_check_modules(GRPCPP QUIET IMPORTED_TARGET grpc++)

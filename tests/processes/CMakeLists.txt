@@ -6,6 +6,7 @@ set_tests_properties(kill PROPERTIES LABELS loopback)
 
 add_executable(heaps_test heaps_test.cc ${PROJECT_SOURCE_DIR}/src/app/main/heaps.cc)
 target_include_directories(heaps_test PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_compile_options(heaps_test PRIVATE -O1)
 target_link_libraries(heaps_test PRIVATE GTest::gtest_main)
 if(GRAPEVINE_SANITIZE)
   # The program's operator new takes the place of the sanitizer's. The other tests count the pages of glibc's malloc.
@@ -23,6 +24,9 @@ add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJ
 add_test(NAME package COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
 add_test(NAME off_chain COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/off_chain_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 add_test(NAME files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/files_test.sh $<TARGET_FILE:grapevine> ${CMAKE_SOURCE_DIR})
-set_tests_properties(install package off_chain files PROPERTIES LABELS loopback)
-set_tests_properties(install PROPERTIES COST 20)
+set_tests_properties(package off_chain files PROPERTIES LABELS loopback)
+set_tests_properties(install PROPERTIES LABELS static COST 20)
+if(GRAPEVINE_JOIN_ROOMS AND MOLD)  # The other builds check the order of the libraries, with the system's linker.
+  set_tests_properties(install PROPERTIES ENVIRONMENT LDFLAGS=-fuse-ld=mold)
+endif()
 set_tests_properties(off_chain PROPERTIES SKIP_RETURN_CODE 77)

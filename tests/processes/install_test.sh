@@ -15,8 +15,8 @@ trap finish EXIT
 fail() { echo "$*" >&2; exit 1; }
 quietly() { "$@" > "$work/log" 2>&1 || { cat "$work/log" >&2; exit 1; }; }
 built_by_pkg_config() { # built_by_pkg_config EXAMPLE: to $work/EXAMPLE
-  # shellcheck disable=SC2046
-  quietly c++ "$source/examples/$1/main.cc" -o "$work/$1" $(PKG_CONFIG_PATH="$pc" pkg-config --cflags --libs grapevine)
+  # shellcheck disable=SC2046,SC2086
+  quietly c++ "$source/examples/$1/main.cc" -o "$work/$1" ${LDFLAGS:-} $(PKG_CONFIG_PATH="$pc" pkg-config --cflags --libs grapevine)
 }
 hashes_file() { # hashes_file PROGRAM
   [ "$("$1" "$source/LICENSE")" = "$(sha256sum < "$source/LICENSE" | cut -d ' ' -f 1)" ] || fail "$1 prints another hash"
