@@ -56,5 +56,6 @@ build() {
   done
   say "building $preset"
   output=$(cmake --preset "$preset" "${options[@]}" 2>&1) || { echo "$output" >&2; return 1; }
-  cmake --build "build/$preset" ${targets:+--target "${targets[@]}"}
+  # More compilers than cores, which is Ninja's default, cost a sixth more CPU time.
+  cmake --build "build/$preset" --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" ${targets:+--target "${targets[@]}"}
 }
