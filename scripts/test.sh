@@ -34,7 +34,7 @@ export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0 suppressions='$root/tests/
 
 # run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
-  ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $(($(nproc) + 2)) --timeout 900 "${@:2}"
+  ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $(($(nproc) + 1)) --timeout 900 "${@:2}"
 }
 
 # repeat_tests PRESET: runs the tests $repeat times, and stops after a round with a failure. Those with the label

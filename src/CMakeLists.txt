@@ -43,19 +43,6 @@ if(PROJECT_IS_TOP_LEVEL)
   file(READ app/dev/builder.sh BUILDER_SCRIPT)
   configure_file(app/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
   target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
-  # Commands share CLI11, which takes longest to compile, and reports share JSON: two units take half the time of four.
-  # Each subfolder is a unit of its own.
-  grapevine_sources(app app_sources)
-  foreach(source ${app_sources})
-    set(group reports)
-    if(source MATCHES "/app/([a-z]+)/[^/]+$")
-      set(group ${CMAKE_MATCH_1})
-    elseif(source MATCHES "command[^/]*$")
-      set(group commands)
-    endif()
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
-  endforeach()
-  set_target_properties(grapevine_app PROPERTIES UNITY_BUILD_MODE GROUP)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)

@@ -66,7 +66,9 @@ grapevine_test(rpc DEPENDS rpc runtime testnet SOURCES msp/certificate_maker.cc 
 grapevine_test(runtime DEPENDS runtime simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc LIBRARIES yaml-cpp PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback)
 set_tests_properties(runtime PROPERTIES COST 20)  # The longest test starts first.
 grapevine_test(token DEPENDS runtime testnet LABELS loopback)
-grapevine_test(style LABELS static)
+if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TESTS_FROM)  # It reads the sources, so one build is enough.
+  grapevine_test(style LABELS static)
+endif()
 if(TARGET grapevine_app)
   grapevine_test(app DEPENDS app LABELS loopback SHARDS 2)
 endif()
@@ -88,6 +90,9 @@ if(TARGET couchdb_test)
   # The numbers are fixed, so that no rule begins to exclude more unnoticed.
   add_test(NAME couchdb_answers COMMAND couchdb_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/couchdb)
   set_tests_properties(couchdb_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 686 as recorded, 57 excluded, 0 different")
+endif()
+if(GRAPEVINE_JOIN_ROOMS AND TARGET scenario_test)  # These are slow without optimisation; `optimised` tries all seeds.
+  set_property(TEST scenario-1 scenario-2 privatedata APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
 endif()
 if(GRAPEVINE_JOIN_TESTS)
   grapevine_join_tests(gossip "comm|gossip|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|scenarios|scenario|simulation")
