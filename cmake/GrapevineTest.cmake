@@ -3,7 +3,12 @@ if(GRAPEVINE_JOIN_TESTS)
   add_executable(all_tests)
   target_link_libraries(all_tests PRIVATE grapevine_test_support)
   # The linker keeps the first copy of a template or inline function, so the optimised copies come before the tests' own.
-  target_link_options(all_tests PRIVATE $<TARGET_FILE:grapevine_base>)
+  get_directory_property(libraries DIRECTORY ${PROJECT_SOURCE_DIR}/src BUILDSYSTEM_TARGETS)
+  list(FILTER libraries INCLUDE REGEX "^grapevine_")
+  list(REMOVE_ITEM libraries grapevine_proto)
+  foreach(library ${libraries})
+    target_link_options(all_tests PRIVATE $<TARGET_FILE:${library}>)
+  endforeach()
 endif()
 
 # grapevine_test(NAME DEPENDS ... SOURCES ... LIBRARIES ... LABELS ... SHARDS N)
