@@ -3,10 +3,25 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  # Paths below the source folder are hashed relative to it, so that builds in several folders share results.
+  # Paths below the source folder are hashed relative to it, so that builds in several folders share results. Huge
+  # pages spare the compiler most of its page faults.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1
       CCACHE_SLOPPINESS=time_macros,include_file_mtime,include_file_ctime ${CCACHE})
+endif()
+
+if(CMAKE_UNITY_BUILD)  # Large units need much memory, so no more are compiled at a time than fit into it.
+  set(megabytes_of_compiler 2500)
+  if(GRAPEVINE_SANITIZE)
+    set(megabytes_of_compiler 6500)
+  endif()
+  cmake_host_system_information(RESULT free_megabytes QUERY AVAILABLE_PHYSICAL_MEMORY)
+  math(EXPR compilers "${free_megabytes} / ${megabytes_of_compiler}")
+  if(compilers LESS 1)
+    set(compilers 1)
+  endif()
+  set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
+  set(CMAKE_JOB_POOL_COMPILE compilers)
 endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough

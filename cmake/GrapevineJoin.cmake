@@ -1,8 +1,5 @@
 # Joined builds compile many folders in one unit. Most compile time goes into templates that all files share, so this
-# takes half the work, and up to 2.5 GB for each compiler (docs/internals.md).
-cmake_host_system_information(RESULT free_megabytes QUERY AVAILABLE_PHYSICAL_MEMORY)
-math(EXPR compilers "${free_megabytes} / 3000 + 1")
-set_property(GLOBAL APPEND PROPERTY JOB_POOLS joined=${compilers})
+# takes half the work (docs/internals.md).
 
 # grapevine_unit(TARGET NAME SOURCE...): compiles the sources as one unit, joined/NAME.cc, of the target.
 # The unit names them relative to the project, so that ccache finds the result in every build folder and checkout.
@@ -16,7 +13,7 @@ function(grapevine_unit target name)
   file(CONFIGURE OUTPUT ${unit} CONTENT "${text}" @ONLY)
   target_sources(${target} PRIVATE ${unit})
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
-  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF JOB_POOL_COMPILE joined)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
 endfunction()
 
 # grapevine_join(NAME ROOM...): moves the sources of these rooms into one unit of grapevine_base, which every program
