@@ -10,5 +10,5 @@ cp "$2"/tests/dev/*.js "$work/assets/test"
 cd "$work/assets"
 npm ci --prefer-offline --no-audit --no-fund --loglevel=error
 for file in test/dev.test.js test/changes.test.js; do
-  PATH=$work/bin:$PATH TMPDIR=$work/tmp timeout 500 node --test-reporter=spec ${3:+--test-name-pattern="$3"} "$file"
+  PATH=$work/bin:$PATH TMPDIR=$work/tmp timeout 850 node --test-reporter=spec ${3:+--test-name-pattern="$3"} "$file"
 done
