@@ -7,11 +7,11 @@ cd "$root"
 say() { printf '== %s\n' "$*" >&2; }
 
 # say_duration PRESET...: says about how long these builds and their tests take from an empty ccache. The minutes are CPU
-# time on a 2.45 GHz EPYC (docs/benchmarks.md).
+# time on a 2.45 GHz EPYC, after the demo (docs/benchmarks.md).
 say_duration() {
-  local -A cpu_minutes=([demo]=5 [test]=13 [optimised]=18 [asan]=18 [tsan]=10)
+  local -A cpu_minutes=([demo]=5 [test]=19 [optimised]=27 [asan]=38 [tsan]=20)
   local preset total=0 cores
-  for preset; do total=$((total + ${cpu_minutes[$preset]:-40})); done
+  for preset; do total=$((total + ${cpu_minutes[$preset]:-45})); done
   cores=$(nproc)
   [ "$cores" -le 4 ] || cores=4  # Few units are compiled, so further cores add little.
   total=$(((total + cores - 1) / cores))
