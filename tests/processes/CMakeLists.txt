@@ -10,7 +10,10 @@ target_compile_options(heaps_test PRIVATE -O1)
 target_link_libraries(heaps_test PRIVATE GTest::gtest_main)
 if(GRAPEVINE_SANITIZE)
   # The program's operator new takes the place of the sanitizer's. The other tests count the pages of glibc's malloc.
-  target_link_options(heaps_test PRIVATE -Wl,--allow-multiple-definition)
+  if(GRAPEVINE_SANITIZE STREQUAL "thread")  # Only the operator new of its shared library can be replaced.
+    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-resource-dir OUTPUT_VARIABLE resources OUTPUT_STRIP_TRAILING_WHITESPACE)
+    target_link_options(heaps_test PRIVATE -shared-libsan -Wl,-rpath,${resources}/lib/linux)
+  endif()
   add_test(NAME heaps COMMAND heaps_test --gtest_brief=1 --gtest_filter=HeapsSharingTest.*)
 else()
   add_test(NAME heaps COMMAND heaps_test --gtest_brief=1)
