@@ -53,7 +53,8 @@ class Listener final : public base::StreamHandler {
     } else if (response.has_block_and_private_data()) {
       const auto& content = response.block_and_private_data();
       heard_.push_back("private " + std::to_string(content.block().header().number()));
-      for (const auto& [index, set] : std::map(content.private_data_map().begin(), content.private_data_map().end())) {
+      const auto& sets = content.private_data_map();
+      for (const auto& [index, set] : std::map<std::uint64_t, std::string>(sets.begin(), sets.end())) {
         heard_.back() += fmt::format(" {}:{}", index, set);
       }
     } else {
