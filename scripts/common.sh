@@ -56,6 +56,6 @@ build() {
   done
   say "building $preset"
   output=$(cmake --preset "$preset" "${options[@]}" 2>&1) || { echo "$output" >&2; return 1; }
-  # More compilers than cores, which is Ninja's default, cost a sixth more CPU time.
+  # More compilers than cores, which is Ninja's default, cost more CPU time.
   cmake --build "build/$preset" --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" ${targets:+--target "${targets[@]}"}
 }
