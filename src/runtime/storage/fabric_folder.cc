@@ -77,6 +77,22 @@ Result<void> CopyFile(base::FileSystem& files, const fs::path& from, const fs::p
   return copy ? (*copy)->Sync() : std::unexpected(copy.error());
 }
 
+// Reads only the last file that has a complete block.
+std::uint64_t HeightOfBlockFiles(base::FileSystem& files, const std::string& folder) {
+  const auto numbers = ledger::ListBlockFiles(files, folder).value_or(std::vector<std::uint64_t>());
+  for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {
+    auto file = files.OpenForRead(ledger::BlockFilePath(folder, *number));
+    if (!file) return 0;
+    ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes);
+    std::uint64_t height = 0;
+    for (auto next = reader.Next(); next && next->state == ledger::ReadState::kRecord; next = reader.Next()) {
+      height = next->block.header.number + 1;
+    }
+    if (height > 0) return height;
+  }
+  return ledger::ReadChainStart(files, folder).value_or(ledger::ChainStart()).first_block;
+}
+
 std::optional<FabricPrivateSet> ParsePrivateSet(ByteView key, ByteView value) {
   FabricPrivateSet set;
   const auto block = ledger::TakeOrderPreserving(key);
@@ -148,14 +164,16 @@ Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
     std::string obstacle = ObstacleOf(channel, metadata);
     ledgers.push_back({.channel = std::move(channel),
                        .obstacle = std::move(obstacle),
-                       .is_leaving = FirstNumberIn(metadata) >= kLedgerJoining});
+                       .is_leaving = FirstNumberIn(metadata) >= kLedgerJoining,
+                       .is_paused = FirstNumberIn(metadata) == kLedgerPaused});
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
   for (FabricLedger& ledger : ledgers) {
     const auto last = private_data_->Get(ledger.channel + '\0' + kLastBlockKind);
     if (!last) return std::unexpected(last.error());
-    if (*last) ledger.height = FirstNumberIn("\x08" + **last) + 1;  // with a tag, a varint is a message
+    if (*last) ledger.private_height = FirstNumberIn("\x08" + **last) + 1;  // with a tag, a varint is a message
+    ledger.height = HeightOfBlockFiles(files_, BlocksOf(ledger.channel));
   }
   return ledgers;
 }

@@ -17,9 +17,13 @@ namespace grapevine::runtime {
 
 struct FabricLedger {
   std::string channel;
-  std::string obstacle;  // why nobody else can go on with it; empty: nothing
-  std::uint64_t height = 0;
-  bool is_leaving = false;  // the peer deletes it when it starts
+  std::string obstacle;      // why nobody else can go on with it; empty: nothing
+  std::uint64_t height = 0;  // the height of its block files; 0 if they cannot be read
+  bool is_leaving = false;   // the peer deletes it when it starts
+  // The private store has committed the blocks below this height. It exceeds `height` after a reset or rollback, and
+  // after a stop between the two writes of a commit.
+  std::uint64_t private_height = 0;
+  bool is_paused = false;
 };
 
 // The private data of one collection in a committed transaction.

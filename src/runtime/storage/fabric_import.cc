@@ -116,7 +116,9 @@ class Importer {
                             .height = ledger.height,
                             .private_sets = 0,
                             .left_out = ledger.obstacle,
-                            .is_leaving = ledger.is_leaving};
+                            .is_leaving = ledger.is_leaving,
+                            .private_height = ledger.private_height,
+                            .is_paused = ledger.is_paused};
     if (to_.HasLedger(ledger.channel)) {
       imported.left_out = "it is here already";
       imported.was_here = true;
@@ -196,7 +198,7 @@ class Importer {
 }  // namespace
 
 Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
-                                        const std::string& organization) {
+                                        const std::string& organization, const ImportControl& control) {
   if (organization.empty()) return Fail(ErrorCode::kInvalid, "peer.localMspId is not set: it says whose data this is");
   auto data = DataFolder::Open(files, to);
   if (!data) return std::unexpected(data.error());
@@ -209,6 +211,7 @@ Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::stri
   FabricImport done;
   Importer importer(files, **folder, **data, organization);
   for (const FabricLedger& ledger : *ledgers) {
+    if (control.stop_asked && control.stop_asked()) return Fail(ErrorCode::kCancelled, "the import was stopped");
     auto imported = importer.Import(ledger);
     if (!imported) return base::Wrap(imported.error(), "channel {}", ledger.channel);
     done.ledgers.push_back(std::move(*imported));

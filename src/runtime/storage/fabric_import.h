@@ -2,22 +2,37 @@
 // packages.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
+#include "base/executor.h"
 #include "base/files.h"
+#include "base/log.h"
 #include "base/result.h"
 
 namespace grapevine::runtime {
 
 struct ImportedLedger {
   std::string channel;
-  std::uint64_t height = 0;
+  std::uint64_t height = 0;  // the height of the Fabric peer's blocks
   std::uint64_t private_sets = 0;
   std::string left_out;     // why it was not taken over, and what to do; empty: it was
   bool was_here = false;    // the node had the channel, and has only got private data that is newer than its own
   bool is_leaving = false;  // the Fabric peer deletes it when it starts
+  // The Fabric peer's private store has committed the blocks below this height, which may exceed `height`.
+  std::uint64_t private_height = 0;
+  bool is_paused = false;  // the Fabric peer has paused it
+};
+
+// Lets the caller follow and end an import that takes long. Both are used on the calling thread.
+struct ImportControl {
+  base::Logger log{};
+  // Is called between steps. Once it returns true the import fails with kCancelled, and the next one continues it.
+  std::function<bool()> stop_asked{};
+  base::Duration progress_interval = std::chrono::seconds(5);  // the time between two lines about one step
 };
 
 struct FabricImport {
@@ -30,6 +45,6 @@ struct FabricImport {
 // right to, once it judges them. A channel is there with its private data or not at all, and a second call goes on.
 // Takes as long as reading the blocks up to the last one with private data.
 base::Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
-                                              const std::string& organization);
+                                              const std::string& organization, const ImportControl& control = {});
 
 }  // namespace grapevine::runtime

@@ -93,11 +93,12 @@ Result<std::uint64_t> GiveChannel(DataFolder& data, const std::string& channel, 
 }  // namespace
 
 Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& files, const std::string& folder,
-                                                             const std::string& organization, base::Logger log) {
+                                                             const std::string& organization, base::Logger log,
+                                                             const std::function<bool()>& stop_asked) {
   std::unique_ptr<SharedFolder> shared(new SharedFolder(files, folder, std::move(log)));
   Result<void> done = shared->Lock();
   if (done) done = shared->ShareChaincodes();
-  if (done) done = shared->Import(organization);
+  if (done) done = shared->Import(organization, stop_asked);
   if (!done) return base::Wrap(done.error(), "cannot take over '{}'", folder);
   return shared;
 }
@@ -139,10 +140,11 @@ Result<void> SharedFolder::ShareChaincodes() {
   return {};
 }
 
-Result<void> SharedFolder::Import(const std::string& organization) {
+Result<void> SharedFolder::Import(const std::string& organization, const std::function<bool()>& stop_asked) {
   std::error_code error;
   if (!fs::exists(folder_ + "/ledgersData/ledgerProvider", error)) return {};
-  const auto done = ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization);
+  const auto done =
+      ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, {.log = log_, .stop_asked = stop_asked});
   if (!done) return std::unexpected(done.error());
   bool has_all = true;
   for (const ImportedLedger& ledger : done->ledgers) {

@@ -2,6 +2,7 @@
 // has it as always, and the node has a subfolder.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -23,9 +24,10 @@ class SharedFolder {
  public:
   // Brings into the node's part what the Fabric peer has and the node lacks: channels with their blocks, and private
   // data. Packages and what builders made of them are common. `files` and the log's sink must outlive it. kUnavailable
-  // while the Fabric peer or another node runs there.
+  // while the Fabric peer or another node runs there, kCancelled once `stop_asked` returns true.
   static base::Result<std::unique_ptr<SharedFolder>> TakeOver(base::FileSystem& files, const std::string& folder,
-                                                              const std::string& organization, base::Logger log);
+                                                              const std::string& organization, base::Logger log,
+                                                              const std::function<bool()>& stop_asked = {});
   ~SharedFolder();
   SharedFolder(const SharedFolder&) = delete;
   SharedFolder& operator=(const SharedFolder&) = delete;
@@ -39,7 +41,7 @@ class SharedFolder {
       : files_(files), folder_(std::move(folder)), log_(std::move(log)) {}
   base::Result<void> Lock();
   base::Result<void> ShareChaincodes();
-  base::Result<void> Import(const std::string& organization);
+  base::Result<void> Import(const std::string& organization, const std::function<bool()>& stop_asked);
 
   base::FileSystem& files_;
   const std::string folder_;
