@@ -24,6 +24,11 @@ seed_corpus() {
     filtered_block) for block in tests/data/validation/malformed/blocks/*.block; do cp "$block" "$2"; done ;;
     broadcast) cp tests/data/ordering/broadcast/*.pb "$2" ;;
     config_update) build/fuzz/fuzz/config_update_seeds "$2" ;;
+    ca_request)
+      sed -n 's/^{"n":\([0-9]*\),.*"method":"\([A-Z]*\)","target":"\([^"]*\)"\(.*"body":"\({.*}\)",\)\?.*"expect".*/\1 \2 \3 \5/p' tests/data/ca/index.json |
+        while read -r number method target body; do printf '%s\n' "$method" "$target" "${body//\\\"/\"}" >"$2/$number"; done
+      printf 'POST\n/enroll\n{"hosts":["::1"],"certificate_request":"%s"}' "$(sed -z 's/\n/\\n/g' tests/data/ca/csr/admin-go.pem)" >"$2/enroll"
+      sed /-----/d tests/data/ca/csr/admin-go.pem | base64 -d >"$2/der" ;;
     node) cp $data/captures/*.bin "$2" ;;
     transaction) for chain in malformed policies legacy; do cp --backup=numbered tests/data/validation/$chain/blocks/*.block "$2"; done ;;
     package) find tests/data/endorsement -name '?.tar.gz' -exec cp --backup=numbered {} "$2" \; ;;

@@ -15,6 +15,7 @@ grapevine_component(statetransfer DEPENDS channel)
 grapevine_component(election DEPENDS channel)
 grapevine_component(delivery DEPENDS ledger PRIVATE_LIBRARIES protobuf::libprotobuf)
 grapevine_component(ordering DEPENDS delivery PRIVATE_LIBRARIES nlohmann_json::nlohmann_json)
+grapevine_component(ca DEPENDS msp PRIVATE_LIBRARIES OpenSSL::Crypto nlohmann_json::nlohmann_json)
 grapevine_component(state DEPENDS ledger)
 grapevine_component(query DEPENDS state PRIVATE_LIBRARIES PkgConfig::ICU PkgConfig::PCRE2 PkgConfig::ZLIB OpenSSL::Crypto)
 grapevine_component(validation DEPENDS state)
@@ -36,7 +37,7 @@ include(${PROJECT_SOURCE_DIR}/cmake/GrapevineScenarios.cmake)
 add_subdirectory(${PROJECT_SOURCE_DIR}/testing ${PROJECT_BINARY_DIR}/testing)
 
 if(PROJECT_IS_TOP_LEVEL)
-  grapevine_component(app DEPENDS runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
+  grapevine_component(app DEPENDS ca runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
     PRIVATE_LIBRARIES yaml-cpp)
   # The builder of development networks is a text in the program.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/builder.sh)
@@ -57,7 +58,7 @@ if(PROJECT_IS_TOP_LEVEL)
   if(GRAPEVINE_JOIN_ROOMS)
     grapevine_join(gossip base wire crypto msp comm gossip membership channel ledger statetransfer election delivery
                    config simulation)
-    grapevine_join(app ordering view testnet scenario app)
+    grapevine_join(app ca ordering view testnet scenario app)
     grapevine_join(peer services node rpc runtime)
     grapevine_join(state state query validation chaincode endorsement follower privatedata)
     target_include_directories(grapevine_base PRIVATE . compat)

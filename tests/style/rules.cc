@@ -107,9 +107,10 @@ const Outside kChance = {"randomness or the environment",
                          {}};
 
 std::vector<const Outside*> ForbiddenIn(std::string_view room) {
-  static const Words kPure = {"wire",          "msp",      "comm",     "gossip",      "membership", "channel",
-                              "statetransfer", "election", "delivery", "privatedata", "chaincode",  "endorsement",
-                              "query",         "config",   "node",     "simulation",  "scenario",   "testnet"};
+  static const Words kPure = {"wire",       "msp",           "comm",     "gossip",   "membership",
+                              "channel",    "statetransfer", "election", "delivery", "privatedata",
+                              "chaincode",  "endorsement",   "query",    "config",   "node",
+                              "simulation", "scenario",      "testnet",  "ca"};
   if (kPure.contains(room)) return {&kThreads, &kClocks, &kSockets, &kFiles, &kChance};
   if (room == "crypto" || room == "ledger") return {&kThreads, &kFiles};
   return {};
