@@ -17,6 +17,7 @@ struct HttpRequest {
   std::string client = {};               // the client's address and port
   std::string server = {};               // the address and port that the client has reached
   bool has_trusted_certificate = false;  // whether the client showed a TLS certificate that the server trusts
+  std::string target = {};               // path and query as they were sent, without decoding
 };
 
 struct HttpResponse {

@@ -43,7 +43,7 @@ class LateResponse : public ::testing::Test {
 
  private:
   void Send() {
-    const std::string request = "PUT /path?Key=value HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody";
+    const std::string request = "PUT /p%61th?Key=value HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody";
     ASSERT_GT(send(client.descriptor(), request.data(), request.size(), MSG_NOSIGNAL), 0);
     watch->SetInterest(true, false);
   }
@@ -58,6 +58,7 @@ class LateResponse : public ::testing::Test {
 
 TEST_F(LateResponse, ReachesTheClient) {
   Request();
+  EXPECT_EQ(seen.target, "/p%61th?Key=value");
   EXPECT_EQ(seen.method + seen.path + seen.arguments["Key"] + seen.headers["host"] + seen.body, "PUT/pathvalueabody");
   respond({.status = 201, .headers = {{"Location", "/there"}}, .body = "made"});
   ASSERT_TRUE(Until([this] { return is_closed; }));

@@ -41,6 +41,11 @@ class HttpServer::Impl {
     return StartDaemon(std::move(*listener));
   }
 
+  base::Result<void> Adopt(rpc::Socket listener) {
+    address_ = rpc::LocalAddress(listener).ToString();
+    return StartDaemon(std::move(listener));
+  }
+
   const base::Endpoint& address() const { return address_; }
   std::size_t connections() const { return exchanges_.size(); }
 
@@ -49,6 +54,7 @@ class HttpServer::Impl {
   struct Exchange {
     std::string client;
     base::Handle deadline;
+    std::string target;
     std::string body;
     bool is_too_large = false;
     bool is_asked = false;      // the handler has been called
@@ -62,7 +68,8 @@ class HttpServer::Impl {
         {MHD_OPTION_LISTEN_SOCKET, listener.descriptor(), nullptr},
         {MHD_OPTION_CONNECTION_LIMIT, static_cast<std::intptr_t>(options_.max_connections), nullptr},
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, static_cast<std::intptr_t>(options_.connection_bytes), nullptr},
-        {MHD_OPTION_NOTIFY_CONNECTION, reinterpret_cast<std::intptr_t>(&OnConnection), this}};
+        {MHD_OPTION_NOTIFY_CONNECTION, reinterpret_cast<std::intptr_t>(&OnConnection), this},
+        {MHD_OPTION_URI_LOG_CALLBACK, reinterpret_cast<std::intptr_t>(&OnTarget), this}};
     unsigned flags = MHD_USE_EPOLL;
     flags |= MHD_ALLOW_SUSPEND_RESUME;
     std::string chain;  // The library reads these texts at once.
@@ -180,6 +187,12 @@ class HttpServer::Impl {
     });
   }
 
+  // The library decodes the target before OnRequest gets it. The result is that function's first `context`.
+  static void* OnTarget(void* self, const char* target, MHD_Connection* connection) {
+    static_cast<Impl*>(self)->exchanges_.at(connection).target = target == nullptr ? "" : target;
+    return nullptr;
+  }
+
   // The library calls this for the head, for each part of the body, at the end with size 0, and again after Resume.
   static MHD_Result OnRequest(void* self, MHD_Connection* connection, const char* path, const char* method,
                               const char* /*version*/, const char* data, std::size_t* size, void** context) {
@@ -210,6 +223,7 @@ class HttpServer::Impl {
     }
     MHD_get_connection_values(connection, MHD_HEADER_KIND, &Collect, &request.headers);
     MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, &Collect, &request.arguments);
+    request.target = exchange.target;
     request.client = exchange.client;
     request.server = AddressOf(connection, getsockname);
     request.has_trusted_certificate = options_.identity && HasTrustedCertificate(connection);
@@ -266,6 +280,13 @@ base::Result<std::unique_ptr<HttpServer>> HttpServer::Listen(base::IoLoop& loop,
                                                              Handler handler) {
   auto impl = std::make_unique<Impl>(loop, std::move(options), std::move(handler));
   if (const auto started = impl->Start(); !started) return std::unexpected(started.error());
+  return std::unique_ptr<HttpServer>(new HttpServer(std::move(impl)));
+}
+
+base::Result<std::unique_ptr<HttpServer>> HttpServer::Adopt(base::IoLoop& loop, rpc::Socket listener,
+                                                            HttpServerOptions options, Handler handler) {
+  auto impl = std::make_unique<Impl>(loop, std::move(options), std::move(handler));
+  if (const auto started = impl->Adopt(std::move(listener)); !started) return std::unexpected(started.error());
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(impl)));
 }
 

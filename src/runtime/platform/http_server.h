@@ -12,6 +12,7 @@
 #include "base/io_loop.h"
 #include "base/result.h"
 #include "base/transport.h"
+#include "rpc/socket.h"
 #include "rpc/tls.h"
 
 namespace grapevine::runtime {
@@ -41,6 +42,9 @@ class HttpServer {
   // Listens from now on; `loop` must outlive it. Errors: kInvalid (endpoint), kUnavailable (address in use), kIo.
   static base::Result<std::unique_ptr<HttpServer>> Listen(base::IoLoop& loop, HttpServerOptions options,
                                                           Handler handler);
+  // Serves a socket that listens already; the options' address does not count. Error: kIo.
+  static base::Result<std::unique_ptr<HttpServer>> Adopt(base::IoLoop& loop, rpc::Socket listener,
+                                                         HttpServerOptions options, Handler handler);
   ~HttpServer();
 
   // Returns host:port with the real port.
