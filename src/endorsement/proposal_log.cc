@@ -11,6 +11,8 @@ namespace {
 constexpr char kEndorserLogger[] = "endorser";
 constexpr std::size_t kMaxLoggedName = 250;
 
+}  // namespace
+
 std::string DescribeCreator(base::ByteView creator) {
   constexpr char kUnreadable[] = "an unreadable identity";
   if (creator.size() > msp::kMaxIdentitySize) return kUnreadable;
@@ -22,8 +24,6 @@ std::string DescribeCreator(base::ByteView creator) {
   return fmt::format("'{}' of '{}' (serial {})", ShortenForLog((*certificate)->subject_text(), kMaxLoggedName),
                      organization, ShortenForLog((*certificate)->serial(), kMaxLoggedName));
 }
-
-}  // namespace
 
 std::string ShortenForLog(std::string_view text, std::size_t max_bytes) {
   if (text.size() <= max_bytes) return std::string(text);

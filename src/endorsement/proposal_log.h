@@ -15,6 +15,9 @@ namespace grapevine::endorsement {
 // be anything, and the length of the text is bounded.
 std::string DescribeProposal(base::ByteView signed_proposal);
 
+// Names a serialised msp.SerializedIdentity in the same way.
+std::string DescribeCreator(base::ByteView creator);
+
 // An argument for a log line. The proposal is taken apart only if the line is written.
 struct LoggedProposal {
   base::ByteView signed_proposal;

@@ -8,7 +8,12 @@
 namespace grapevine::services {
 
 base::Result<void> CheckWriter(const msp::ChannelConfig& config, const msp::SignedData& request) {
-  return config.policies().Get("/Channel/Application/Writers")->Evaluate(std::array{request});
+  auto allowed = config.policies().Get("/Channel/Application/Writers")->Evaluate(std::array{request});
+  if (allowed) return allowed;
+  // A policy does not say why a signature has not counted.
+  const auto identity = config.msp_manager().Deserialize(request.identity);
+  const base::Result<void> valid = identity ? (*identity)->validation() : std::unexpected(identity.error());
+  return valid ? allowed : base::Fail(base::ErrorCode::kDenied, "{}", valid.error().message);
 }
 
 base::Result<void> CheckOrganization(const msp::Msp& organization, const msp::SignedData& request, bool any_member) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "endorsement/proposal_log.h"
 #include "services/discovery/discovery_access.h"
 #include "services/discovery/network_description.h"
 
@@ -16,8 +17,6 @@ namespace {
 using base::Result;
 using base::StatusCode;
 using Terms = std::vector<EndorsementTerms>;
-
-constexpr char kAccessDenied[] = "access denied";  // nobody learns from it which channels exist
 
 discovery::QueryResult ErrorResult(std::string message) {
   discovery::QueryResult result;
@@ -96,14 +95,14 @@ void DiscoveryCall::AnswerNext() {
   const auto found = context_.channels.find(query.channel());
   if (found == context_.channels.end()) {
     const bool may_come = context_.sources.opens_channels && context_.sources.opens_channels();
-    return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : AddError(kAccessDenied);
+    return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : Deny("the peer is not in that channel");
   }
   DiscoveryChannel& channel = found->second;
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kVerify,
       [config = channel.judged.config(), request = signature_] { return CheckWriter(*config, request); },
       [this, &query, &channel](const Result<void>& allowed) {
-        allowed ? AnswerAboutChannel(query, channel) : AddError(kAccessDenied);
+        allowed ? AnswerAboutChannel(query, channel) : Deny(allowed.error().message);
       });
 }
 
@@ -115,7 +114,7 @@ void DiscoveryCall::AnswerAboutPeer() {
         return CheckOrganization(*own, request, any_member);
       },
       [this](const Result<void>& allowed) {
-        if (!allowed) return AddError(kAccessDenied);
+        if (!allowed) return Deny(allowed.error().message);
         if (!request_.queries(answered_).has_local_peers()) return AddError("a query of this kind needs a channel");
         const Members* members = context_.sources.everybody;
         if (members == nullptr && !context_.channels.empty()) members = &context_.channels.begin()->second.members;
@@ -229,6 +228,18 @@ void DiscoveryCall::RunSearch(std::shared_ptr<Terms> terms, DiscoveryChannel& ch
 }
 
 void DiscoveryCall::Add(const discovery::QueryResult& result) { AddSerialized(result.SerializeAsString()); }
+
+// Only the log has the reason, so that no client learns which channels exist.
+void DiscoveryCall::Deny(std::string_view reason) {
+  if (!std::exchange(has_logged_denial_, true)) {
+    const std::string& channel = request_.queries(answered_).channel();
+    context_.environment.log.Named("discovery")
+        .Warn("refused discovery of {} by {}: {}",
+              channel.empty() ? "local peers" : "channel '" + endorsement::ShortenForLog(channel) + "'",
+              endorsement::DescribeCreator(signature_.identity), endorsement::ShortenForLog(reason));
+  }
+  AddError("access denied");
+}
 
 void DiscoveryCall::AddError(std::string message) { Add(ErrorResult(std::move(message))); }
 

@@ -62,6 +62,7 @@ class DiscoveryCall {
 
   void Add(const discovery::QueryResult& result);
   void AddSerialized(base::ByteView result);
+  void Deny(std::string_view reason);
   void AddError(std::string message);
   void End(base::UnaryResult result);
 
@@ -72,6 +73,7 @@ class DiscoveryCall {
   msp::SignedData signature_;
   int answered_ = 0;            // so many queries
   wire::FieldWriter response_;  // a discovery.Response
+  bool has_logged_denial_ = false;
   base::Handle pending_;
 };
 
