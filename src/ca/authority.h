@@ -28,6 +28,7 @@ struct Settings {
   // A certificate of the root that the registry lacks is entered when a registered identity shows it. Fabric refuses
   // it.
   bool adopts_certificates = false;
+  bool warns_of_roles = true;          // whether its channels use NodeOUs, which need one role in each certificate
   std::string other_root_remedy = {};  // ends the notice about a caller whose certificate is of another root
   std::function<std::string(std::size_t count)> random_bytes = {};
 };

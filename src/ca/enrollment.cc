@@ -118,7 +118,7 @@ Refusable<CertificateContent> ReadEnrollment(const Call& call) {
 Outcome IssueToCaller(Call& call, Change change) {
   auto content = ReadEnrollment(call);
   if (!content) return std::unexpected(content.error());
-  if (content->profile == Profile::kIdentity) call.warning = WarnOfUnits(call.caller);
+  if (content->profile == Profile::kIdentity && call.settings.warns_of_roles) call.warning = WarnOfUnits(call.caller);
   const auto pem = Certify(call.settings, call.issuer, call.caller, std::move(*content), call.now, change);
   if (!pem) return Refuse(500, 0, "Certificate signing failure: " + pem.error().message);
   if (auto committed = call.Commit(change); !committed) return std::unexpected(committed.error());

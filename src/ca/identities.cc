@@ -72,7 +72,8 @@ Refusable<std::string> RegisterIdentity(Call& call, const IdentityFields& fields
   const auto limit = ChooseLimit(fields.max_enrollments, call.settings.max_enrollments);
   if (!limit) return std::unexpected(limit.error());
   identity.max_enrollments = *limit;
-  if (call.registry.Find(fields.id) != nullptr) {
+  const Identity* const known = call.registry.Find(fields.id);
+  if (known != nullptr && (!known->is_provisional || call.registry.LoginsOf(fields.id).enrollments > 0)) {
     return Refuse(409, 74, fmt::format("Identity '{}' is already registered", fields.id));
   }
   const auto committed = call.Commit({.written = {.identities = {{fields.id, WithFixedAttributes(identity)}}}});

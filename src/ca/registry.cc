@@ -133,7 +133,8 @@ void Registry::Apply(const Change& change) {
     records_.logins.erase(id);
   }
   for (const std::string& name : change.removed_affiliations) records_.affiliations.erase(name);
-  for (const auto& [id, identity] : change.written.identities) records_.identities[id] = identity;
+  for (const auto& [id, identity] : change.written.identities)
+    (records_.identities[id] = identity).is_provisional = false;
   for (const auto& [id, logins] : change.written.logins) records_.logins[id] = logins;
   records_.affiliations.insert(change.written.affiliations.begin(), change.written.affiliations.end());
   for (const auto& [serial, certificate] : change.written.certificates) records_.certificates[serial] = certificate;

@@ -31,6 +31,8 @@ struct Identity {
   Attributes attributes = {};
   std::int64_t max_enrollments = kUnlimited;
   bool is_revoked = false;
+  // A registration may take the id of this configured identity, until it has enrolled or was changed. It is not stored.
+  bool is_provisional = false;
 };
 
 std::string HashSecret(std::string_view id, std::string_view secret);

@@ -138,6 +138,17 @@ TEST_F(CaTest, AConfiguredIdentityFollowsItsConfiguration) {
   EXPECT_EQ(Enroll("admin", "other"), kSuccess);
 }
 
+TEST_F(CaTest, AProvisionalIdentityGivesWayUntilItIsUsed) {
+  for (const char* id : {"alice", "bob"}) {
+    client.settings.configured.identities[id] = {.id = id, .secret_hash = HashSecret(id, "pw"), .is_provisional = true};
+  }
+  client.Restart();
+  EXPECT_EQ(Enroll("alice", "pw"), kSuccess);
+  EXPECT_EQ(Register("alice"), 74);
+  EXPECT_EQ(Register("bob"), kSuccess);
+  EXPECT_EQ(Register("bob"), 74);
+}
+
 TEST_F(CaTest, CertificatesExpireAndNeverOutlastTheRoot) {
   client.now += std::chrono::days(366);
   EXPECT_EQ(Register("x"), 20);
