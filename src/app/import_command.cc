@@ -6,6 +6,7 @@
 
 #include "app/subcommands.h"
 #include "runtime/configuration_file.h"
+#include "runtime/operations/log_output.h"
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/fabric_import.h"
@@ -22,7 +23,10 @@ struct ImportOptions {
 void PrintImport(const runtime::FabricImport& done, const std::string& to, std::ostream& out) {
   for (const runtime::ImportedLedger& ledger : done.ledgers) {
     if (ledger.left_out.empty()) {
-      out << fmt::format("{}: height {}, {} sets of private data\n", ledger.channel, ledger.height,
+      out << fmt::format("{}: height {}, {} sets of private data{}\n", ledger.channel, ledger.height,
+                         ledger.private_sets, ledger.is_paused ? ", paused" : "");
+    } else if (ledger.private_sets > 0) {
+      out << fmt::format("{}: {}, and gets {} more sets of private data\n", ledger.channel, ledger.left_out,
                          ledger.private_sets);
     } else {
       out << fmt::format("{}: left out: {}\n", ledger.channel, ledger.left_out);
@@ -39,8 +43,10 @@ void PrintImportJson(const runtime::FabricImport& done, const std::string& to, s
     if (ledger.left_out.empty()) {
       channel["height"] = ledger.height;
       channel["privateSets"] = ledger.private_sets;
+      if (ledger.is_paused) channel["paused"] = true;
     } else {
       channel["leftOut"] = ledger.left_out;
+      if (ledger.private_sets > 0) channel["privateSets"] = ledger.private_sets;
     }
   }
   const nlohmann::ordered_json object = {
@@ -59,8 +65,9 @@ base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
     runtime::ActingUser::KeepReading();  // the Fabric peer's folder is often root's
   }
   runtime::PosixFileSystem files;
-  const auto done =
-      runtime::ImportFabricFolder(files, options.folder, configuration.data_folder, configuration.organization);
+  runtime::LogOutput progress;  // on standard error
+  const auto done = runtime::ImportFabricFolder(files, options.folder, configuration.data_folder,
+                                                configuration.organization, {.log = {&progress, "import"}});
   if (!done) return std::unexpected(done.error());
   (options.json ? PrintImportJson : PrintImport)(*done, configuration.data_folder, out);
   return {};

@@ -27,6 +27,7 @@
 #include "runtime/operations/operations_peer.h"
 #include "runtime/operations/operations_server.h"
 #include "runtime/operations/process_metrics.h"
+#include "runtime/operations/startup_endpoint.h"
 #include "runtime/operations/statsd_sender.h"
 #include "runtime/peer.h"
 #include "runtime/peer_check.h"
@@ -36,6 +37,8 @@
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/worker_pool.h"
+#include "runtime/storage/linked_blocks.h"
+#include "runtime/storage/restored_blocks.h"
 #include "runtime/storage/shared_folder.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
@@ -74,6 +77,12 @@ std::vector<std::string> TextOf(const runtime::TlsMaterial& tls) {
   return text;
 }
 
+// The event loop does not run during the start, so these signals, which it would read, stay pending.
+bool IsStopPending() {
+  sigset_t pending;
+  return sigpending(&pending) == 0 && (sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1);
+}
+
 // Everything of a running node, in the order in which it is made.
 class NodeProcess {
  public:
@@ -82,7 +91,9 @@ class NodeProcess {
 
   Result<void> Run() {
     if (auto read = ReadConfiguration(); !read) return read;
-    if (auto taken = TakeOver(); !taken) return taken;
+    if (auto prepared = PrepareDataFolder(); !prepared) {
+      return prepared.error().code == ErrorCode::kCancelled ? StopDuringStart(prepared.error()) : prepared;
+    }
     if (auto opened = OpenPeer(); !opened) return opened;
     if (auto started = StartServices(); !started) return started;
     // The node runs while ledgers are still opening: one of them may take minutes.
@@ -100,10 +111,11 @@ class NodeProcess {
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
     if (auto changed = LeaveRoot(); !changed) return changed;
+    AnswerProbes(/*may_use_token=*/false);
     if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
     config::ConfigFindings findings = std::move(loaded->reading.findings);
     std::ranges::move(config::Advise(configuration_), std::back_inserter(findings));
-    std::ranges::move(runtime::CheckPeer(configuration_, loop_.WallNow()), std::back_inserter(findings));
+    std::ranges::move(CheckPeer(), std::back_inserter(findings));
     for (const auto& finding : findings) {
       if (finding.severity == config::Severity::kNote) log_.Info("{}", ToString(finding));
       if (finding.severity == config::Severity::kWarning) log_.Warn("{}", ToString(finding));
@@ -112,6 +124,31 @@ class NodeProcess {
     if (!config::HasError(findings)) return {};
     return Fail(ErrorCode::kInvalid,
                 "the configuration '{}' has errors, listed above: `grapevine node check` lists all", loaded->path);
+  }
+
+  // The check would find the address of the operations endpoint in use, by this process.
+  config::ConfigFindings CheckPeer() {
+    config::ConfigFindings findings = runtime::CheckPeer(configuration_, loop_.WallNow());
+    std::erase_if(findings, [&](const auto& finding) {
+      return probes_ != nullptr && finding.severity == config::Severity::kError &&
+             finding.key == "operations.listenAddress";
+    });
+    return findings;
+  }
+
+  // A token may take a minute to open, so the endpoint waits for it only if its key is there. A failure is not reported
+  // here: the check of the configuration or the peer's own endpoint reports it.
+  void AnswerProbes(bool may_use_token) {
+    if (probes_ != nullptr || configuration_.operations.listen_address.empty()) return;
+    config::Configuration used = configuration_;
+    if (!may_use_token) used.key_provider = "SW";
+    const auto tls =
+        used.operations.tls.enabled ? runtime::ReadPeerFiles(used).files.operations_tls : runtime::TlsMaterial();
+    auto probes = runtime::StartupEndpoint::Listen(used.operations, tls, sink_,
+                                                   {.version = options_.version, .commit = options_.commit});
+    if (!probes) return;
+    probes_ = std::move(*probes);
+    log_.Info("starting; /healthz answers at {}", probes_->address());
   }
 
   // Root would leave files in the folder of the service that keep it from starting. A container that runs as root on a
@@ -129,10 +166,30 @@ class NodeProcess {
     return {};
   }
 
+  // Takes as long as copying a Fabric peer's data. Fails with kCancelled after SIGTERM or SIGINT.
+  Result<void> PrepareDataFolder() {
+    AnswerProbes(/*may_use_token=*/true);
+    const std::string& shared = configuration_.shared_folder;
+    auto done =
+        runtime::CopyLinkedBlocks(file_system_, configuration_.data_folder, {.log = log_, .stop_asked = IsStopPending});
+    if (done && !shared.empty())
+      done = runtime::AdoptRestoredBlocks(file_system_, shared, configuration_.data_folder, log_);
+    return done ? TakeOver() : done;
+  }
+
+  // Reads the pending signal, which would otherwise kill the process when its watch is destroyed.
+  Result<void> StopDuringStart(const base::Error& reason) {
+    log_.Info("{}; the next start continues there", reason.message);
+    stopping_ = true;
+    loop_.Run();
+    log_.Info("stopped");
+    return {};
+  }
+
   Result<void> TakeOver() {
     if (configuration_.shared_folder.empty()) return {};
-    auto shared =
-        runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder, configuration_.organization, log_);
+    auto shared = runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder,
+                                                  configuration_.organization, log_, IsStopPending);
     if (!shared) return std::unexpected(shared.error());
     giving_back_ = base::Handle([this, folder = std::move(*shared)] {
       const auto given = folder->GiveBack();
@@ -177,6 +234,7 @@ class NodeProcess {
   }
 
   Result<void> ListenForOperations() {
+    probes_.reset();
     auto operations = runtime::ListenForOperations(loop_, *peer_, sink_, operations_tls_,
                                                    {.version = options_.version, .commit = options_.commit});
     if (!operations) return std::unexpected(operations.error());
@@ -295,6 +353,7 @@ class NodeProcess {
   // Logs the node's state for support cases, including installations that scrape no metrics.
   void LogState() {
     LogSignal(SIGUSR1);
+    if (peer_ == nullptr) return;
     log_.Info("Go routines report: there are none, since this program is in C++; its state instead:");
     const auto log = [this](const char* what, const nlohmann::json& state) {
       log_.Info("{}: {}", what, CompactJson(state));
@@ -315,6 +374,7 @@ class NodeProcess {
     reload_.Reset();
     admin_.reset();
     operations_.reset();
+    if (peer_ == nullptr) return loop_.Stop();
     peer_->Stop([this] { loop_.Stop(); });
   }
 
@@ -332,7 +392,8 @@ class NodeProcess {
   runtime::SignalWatch hang_up_{loop_, SIGHUP, [this] { PrepareReload(); }};
   runtime::SignalWatch report_{loop_, SIGUSR1, [this] { LogState(); }};
   runtime::WorkerPool workers_{loop_, std::max(2U, std::thread::hardware_concurrency())};
-  std::shared_ptr<runtime::Token> token_;  // stays open between the check and the start
+  std::shared_ptr<runtime::Token> token_;             // stays open between the check and the start
+  std::unique_ptr<runtime::StartupEndpoint> probes_;  // until the peer's own operations endpoint listens
   std::unique_ptr<runtime::Peer> peer_;
   std::unique_ptr<AdminService> admin_;
   runtime::TlsMaterial operations_tls_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "privatedata/imported_sets.h"
 #include "privatedata/transient_store.h"
 
 namespace grapevine::privatedata {
@@ -11,9 +12,10 @@ namespace {
 constexpr base::Duration kMinPause = std::chrono::seconds(10);
 constexpr int kPausesPerWork = 10;
 
-// What was pushed has left copies, too.
+// What was pushed or imported has left copies, too.
 base::Result<void> Compact(base::KeyValueIndex& index, const std::string& channel, const BlockRange& blocks) {
-  for (const KeyRange& keys : {ContentKeys(channel), ContentKeys(channel, blocks)}) {
+  for (const KeyRange& keys :
+       {ContentKeys(channel), ImportedSets(index, channel).KeysOf(blocks), ContentKeys(channel, blocks)}) {
     if (auto compacted = index.Compact(keys.first, keys.second); !compacted) return compacted;
   }
   return {};

@@ -1,12 +1,15 @@
 #include "privatedata/gatherer.h"
 
 #include <algorithm>
+#include <limits>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "ledger/block.h"
 #include "privatedata/collection_rights.h"
 #include "privatedata/committed_sets.h"
+#include "privatedata/imported_sets.h"
 #include "privatedata/snapshot_sets.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/parsed_block.h"
@@ -92,6 +95,12 @@ class Gatherer::BlockStep {
     if (chain_.IsPublic(number)) return {};
     const auto block = ReadParsed(chain_, number);
     if (!block) return std::unexpected(block.error());
+    const ImportedSets imported(gatherer_.index_, gatherer_.channel_);
+    if (number >= gatherer_.imported_from_) {
+      auto sets = imported.Read(number);
+      if (!sets) return std::unexpected(sets.error());
+      imported_ = std::move(*sets);
+    }
     for (std::size_t i = 0; i < block->transactions.size(); ++i) {
       const validation::Transaction& transaction = block->transactions[i];
       for (const CommittedSet& set : FindCommittedSets(transaction)) {
@@ -103,6 +112,8 @@ class Gatherer::BlockStep {
         }
       }
     }
+    for (const auto& [place, rwset] : imported_) imported.Remove(place, gatherer_.store_.batch());
+    if (kept_imports_ < imported_.size()) gatherer_.store_.LeaveGarbage(number);
     if (auto written = gatherer_.store_.Write(); !written) return written;
     return Obey(*block);
   }
@@ -119,7 +130,10 @@ class Gatherer::BlockStep {
     auto pushed = gatherer_.pushed_.Take(name, set.hash, gatherer_.store_.batch());
     if (!pushed) return std::unexpected(pushed.error());
     gathered_.wrong += pushed->wrong;
-    if (!rights->IsMember(gatherer_.organization_)) return {};
+    const auto imported = imported_.find(place);
+    const bool is_imported = imported != imported_.end() && IsCommittedSetOrRest(imported->second, set);
+    // The Fabric peer may have had its right from a later definition, which is not known here yet.
+    if (!is_imported && !rights->IsMember(gatherer_.organization_)) return {};
 
     CommittedStore& store = gatherer_.store_;
     MissingRecord record{.tx_id = name.tx_id,
@@ -131,6 +145,11 @@ class Gatherer::BlockStep {
     const auto standing = store.StandingOf(place);
     if (!standing) return std::unexpected(standing.error());
     if (*standing == Standing::kHeld) return {};
+    if (is_imported && !pushed->content) {
+      auto held = store.Hold(place, imported->second, record.facts, *standing == Standing::kMissing);
+      if (held && store.uses().at({place.chaincode, place.collection}).purged == 0) ++kept_imports_;
+      return held;
+    }
     auto content = pushed->content ? std::move(pushed->content) : FindEarlier(name, record.hash, place);
     if (!content) return std::unexpected(content.error());
     if (*content) return store.Hold(place, **content, record.facts, *standing == Standing::kMissing);
@@ -179,6 +198,8 @@ class Gatherer::BlockStep {
   base::WallTime now_;
   Gathered& gathered_;
   std::set<SetName> names_;
+  std::map<SetPlace, std::string> imported_;  // the block's sets from a Fabric peer's store
+  std::size_t kept_imports_ = 0;              // how many of them are certainly kept whole
   bool is_admitted_ = false;
 };
 
@@ -285,7 +306,52 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
   if (!more_expire) return std::unexpected(more_expire.error());
   gathered.blocks = looked_at;
   gathered.more = *more_expire || progress.next < height || progress.older < older_end;
+  if (auto used = UsePassedImports(chain, gathered); !used) return std::unexpected(used.error());
   return gathered;
+}
+
+Result<std::optional<std::uint64_t>> Gatherer::FindPassedImport(std::uint64_t height) {
+  const GatherProgress& progress = *store_.progress();
+  const std::uint64_t end = std::min(progress.next, height);
+  if (imported_from_ >= end) return std::nullopt;
+  const auto block = ImportedSets(index_, channel_).FindBlock(imported_from_);
+  if (!block) return block;
+  imported_from_ = block->value_or(std::numeric_limits<std::uint64_t>::max());
+  const bool is_ahead =
+      imported_from_ >= end || (imported_from_ >= progress.older && imported_from_ < progress.older_end);
+  return is_ahead ? std::nullopt : *block;
+}
+
+// Such sets were missing here when they were imported, or their blocks are from before the ledger's snapshot.
+Result<void> Gatherer::UsePassedImport(CommittedChain& chain, std::uint64_t block) {
+  const ImportedSets imported(index_, channel_);
+  auto sets = imported.Read(block);
+  if (!sets) return std::unexpected(sets.error());
+  if (block >= chain.first_block()) {
+    RightsFinder rights(chain);
+    Gathered ignored;  // what this block lacks was reported before
+    if (auto looked = BlockStep(*this, chain, rights, {}, ignored).Look(block); !looked) return looked;
+  } else {
+    std::vector<ReceivedSet> received;
+    for (auto& [place, rwset] : *sets) {
+      received.push_back({.wanted = Describe(place, {}, {}), .rwset = base::Bytes(std::move(rwset)), .sender = {}});
+    }
+    if (const auto completed = Complete(chain, received); !completed) return std::unexpected(completed.error());
+  }
+  for (const auto& [place, rwset] : *sets) imported.Remove(place, store_.batch());
+  store_.LeaveGarbage(block);
+  return store_.Write();
+}
+
+Result<void> Gatherer::UsePassedImports(CommittedChain& chain, Gathered& gathered) {
+  for (std::size_t used = 0; used < limits_.max_gathered_blocks; ++used) {
+    const auto block = FindPassedImport(chain.height());
+    if (!block) return std::unexpected(block.error());
+    if (!*block) return {};
+    if (auto done = UsePassedImport(chain, **block); !done) return done;
+  }
+  gathered.more = true;
+  return {};
 }
 
 Result<Gathered> Gatherer::LookAgain(CommittedChain& chain, const std::string& tx_id, base::WallTime now) {

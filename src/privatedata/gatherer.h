@@ -36,7 +36,12 @@ class Gatherer {
   // `organization` is the own MSP id. `pushed` must outlive the gatherer and be used by the same jobs.
   Gatherer(base::KeyValueIndex& index, const std::string& channel, std::string organization, TransientStore& pushed,
            PrivateDataLimits limits)
-      : store_(index, channel), organization_(std::move(organization)), pushed_(pushed), limits_(limits) {}
+      : store_(index, channel),
+        organization_(std::move(organization)),
+        pushed_(pushed),
+        limits_(limits),
+        index_(index),
+        channel_(channel) {}
 
   // Call this first in each job. Compares what is here with what should be: blocks below `noted` were looked at,
   // according to a note that outlives the store. After a loss all blocks are looked at again that may have something to
@@ -60,12 +65,17 @@ class Gatherer {
   void Reload() {
     store_.Reload();
     pushed_.Reload();
+    imported_from_ = 0;
   }
 
   CommittedStore& store() { return store_; }
 
  private:
   class BlockStep;
+  // Returns the next block for which imported sets wait although Gather will not come to it.
+  base::Result<std::optional<std::uint64_t>> FindPassedImport(std::uint64_t height);
+  base::Result<void> UsePassedImport(CommittedChain& chain, std::uint64_t block);
+  base::Result<void> UsePassedImports(CommittedChain& chain, Gathered& gathered);
   base::Result<void> Mend(CommittedChain& chain, GatherProgress progress, const std::string& damage);
   base::Result<std::optional<std::string>> Check(CommittedChain& chain, const SetPlace& place, base::ByteView hash,
                                                  base::ByteView rwset) const;
@@ -77,6 +87,10 @@ class Gatherer {
   std::string organization_;
   TransientStore& pushed_;
   PrivateDataLimits limits_;
+  base::KeyValueIndex& index_;
+  std::string channel_;
+  // No set from a Fabric peer's store waits for a lower block. Keeping this saves a search past the removed ones.
+  std::uint64_t imported_from_ = 0;
 };
 
 // Missing sets that are known already, newest blocks first, behind `after` if that is set. Any thread.

@@ -97,7 +97,7 @@ TEST_F(OfflineCommandTest, RolledBackBlocksAreFetchedAndJudgedAgain) {
   EXPECT_EQ(Run({"state", "get", "-c", "mychannel", "s", "a"}).out, value);
 }
 
-// `node import` gives files of a Fabric peer a second name.
+// `node import` of earlier releases gave files of a Fabric peer a second name.
 TEST_F(OfflineCommandTest, ResetLeavesAFileAloneThatIsAFabricPeersToo) {
   Follow("state");
   Stop();

@@ -10,6 +10,7 @@
 
 #include "msp/identities.pb.h"
 #include "msp/serialized_identity.h"
+#include "privatedata/imported_sets.h"
 #include "privatedata/played_chain.h"
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
@@ -55,6 +56,14 @@ class GathererTest : public ::testing::Test {
                                        .sender = {}}};
     EXPECT_TRUE(pushed_->Add(sets).front());
   }
+  // Adds a set from a Fabric peer's store, which happens while the node is stopped.
+  void Import(std::uint64_t block, const std::string& rwset, std::uint64_t transaction = 0) {
+    base::IndexBatch batch;
+    ImportedSets(*index_, "mychannel").Add({block, transaction, kChaincode, kCollection}, rwset, batch);
+    EXPECT_TRUE(index_->Write(batch, true));
+    gatherer_->Reload();
+  }
+  bool HasImportedSets() { return ImportedSets(*index_, "mychannel").FindBlock(0).value().has_value(); }
   // Everything that there is to do.
   Gathered Gather() {
     Gathered all;
@@ -120,6 +129,60 @@ TEST_F(GathererTest, WhatWasPushedIsKeptWithItsBlock) {
   EXPECT_EQ(Held(1), PrivateSet("price"));
   EXPECT_EQ(pushed_->use(), StoreUse());
   EXPECT_EQ(Use(), (CollectionUse{.held = 1, .bytes = PrivateSet("price").size()}));
+}
+
+TEST_F(GathererTest, AnImportedSetWaitsForItsBlock) {
+  Import(2, PrivateSet("price"));
+  chain_.AddUnsigned({});
+  Gather();
+  EXPECT_TRUE(HasImportedSets());
+  chain_.AddUnsigned({testing::TransactionWith("tx", "price")});
+  EXPECT_TRUE(Gather().missing.empty());
+  EXPECT_EQ(Held(2), PrivateSet("price"));
+  EXPECT_FALSE(HasImportedSets());
+}
+
+TEST_F(GathererTest, TheRestOfAnImportedSetIsKeptBeforeItsPurgeIsKnown) {
+  const PrivateWrite a{.key = "a", .value = "A"};
+  const PrivateWrite b{.key = "b", .value = "B"};
+  const std::vector<std::vector<PrivateWrite>> imports = {
+      {b}, {{.key = "b", .value = "wrong"}}, {b, {.key = "c", .value = "C"}}, {b, b}, {}};
+  std::vector<std::string> transactions;
+  for (const auto& writes : imports) {
+    Import(1, WriteSet(writes), transactions.size());
+    transactions.push_back(PrivateTransaction(std::to_string(transactions.size()), {{kCollection, {a, b}}}));
+  }
+  Import(1, WriteSet({{.key = "b", .value = "of no transaction"}}), transactions.size());
+  chain_.AddUnsigned(transactions);
+  EXPECT_EQ(Gather().missing.size(), imports.size() - 1);
+  EXPECT_EQ(Held(1), WriteSet({b}));
+  EXPECT_FALSE(HasImportedSets());
+  EXPECT_EQ(gatherer_->store().TakeGarbage(), (BlockRange{1, 1})) << "the refused sets must leave the disk";
+}
+
+TEST_F(GathererTest, ImportedSetsCompleteWhatWasMissingWithoutItsPurgedKeys) {
+  const std::vector<PrivateWrite> writes = {{.key = "a", .value = "purged value"}, {.key = "b", .value = "B"}};
+  const std::uint64_t blocks = 2 * PrivateDataLimits().max_gathered_blocks + 1;
+  for (std::uint64_t i = 0; i < blocks; ++i) {
+    chain_.AddUnsigned({PrivateTransaction(std::to_string(i), {{kCollection, writes}})});
+  }
+  chain_.AddUnsigned(
+      {PrivateTransaction("purge", {{kCollection, {{.key = "a", .is_delete = true, .is_purge = true}}}})});
+  Gather();
+  EXPECT_EQ(Use().missing, blocks);
+  for (std::uint64_t block = 1; block <= blocks; ++block) Import(block, WriteSet(writes));
+  Gather();
+  EXPECT_EQ(Use().missing, 0U);
+  EXPECT_EQ(Held(blocks), WriteSet({writes[1]}));
+  EXPECT_FALSE(IsAnywhere("purged value"));
+}
+
+TEST_F(GathererTest, AnImportedSetIsKeptBeforeTheDefinitionThatAdmitsTheOrganisation) {
+  Define(ConfigsFor({kOrg2}, kCollection));
+  Import(1, PrivateSet("price"));
+  chain_.AddUnsigned({testing::TransactionWith("tx", "price")});
+  Gather();
+  EXPECT_EQ(Held(1), PrivateSet("price"));
 }
 
 TEST_F(GathererTest, WhatIsMissingIsNotedWithWhoCanHaveIt) {

@@ -9,9 +9,22 @@
 
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
 
+#include "ledger/block_files.h"
+#include "privatedata/imported_sets.h"
 #include "runtime/peer_world.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/storage/block_numbers_file.h"
+#include "runtime/storage/data_folder.h"
+#include "runtime/storage/linked_blocks.h"
+#include "runtime/storage/restored_blocks.h"
+#include "support/kept_log.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {
@@ -24,12 +37,55 @@ constexpr std::uint64_t kHeight = 8;
 constexpr std::uint64_t kImportedSets = 14;
 constexpr const char* kPackage = "labcc_1.ba3c2e660f9536ff861d4a1377a5cd5ef4d474e5aac04e344351bd9275534cc0.tar.gz";
 
+// The real files, with a record of the use of block files, and a disk that can be full.
+class WatchedImportFiles final : public base::FileSystem {
+ public:
+  using Opened = base::Result<std::unique_ptr<base::File>>;
+
+  Opened OpenForAppend(const std::string& path) override {
+    auto file = real_.OpenForAppend(path);
+    if (!file || full_at.empty() || !path.contains(full_at)) return file;
+    return std::make_unique<FullFile>();
+  }
+  Opened OpenForRead(const std::string& path) override {
+    if (path.contains("blockfile_")) read.insert(fs::path(path).filename());
+    return real_.OpenForRead(path);
+  }
+  base::Result<void> Rename(const std::string& from, const std::string& to) override {
+    if (to.contains("blockfile_")) ++copied;
+    return real_.Rename(from, to);
+  }
+  base::Result<void> Remove(const std::string& path) override { return real_.Remove(path); }
+  base::Result<std::vector<std::string>> List(const std::string& folder) override { return real_.List(folder); }
+  base::Result<void> MakeFolder(const std::string& folder) override { return real_.MakeFolder(folder); }
+  base::Result<void> SyncFolder(const std::string& folder) override { return real_.SyncFolder(folder); }
+  base::Result<std::unique_ptr<base::FolderLock>> LockFolder(const std::string& folder) override {
+    return real_.LockFolder(folder);
+  }
+
+  std::set<std::string> read;  // the names of block files
+  std::size_t copied = 0;      // how many block files were put in place
+  std::string full_at;         // writes fail for paths that contain this
+
+ private:
+  struct FullFile final : base::File {
+    base::Result<std::uint64_t> Size() const override { return 0; }
+    base::Result<std::string> ReadAt(std::uint64_t, std::size_t) const override { return ""; }
+    base::Result<void> Append(base::ByteView) override { return Sync(); }
+    base::Result<void> Truncate(std::uint64_t) override { return {}; }
+    base::Result<void> Sync() override { return base::Fail(base::ErrorCode::kIo, "No space left on device"); }
+  };
+
+  PosixFileSystem real_;
+};
+
 class FabricImportTest : public ::testing::Test {
  protected:
   FabricImportTest() { fs::copy(testing::TestData() / "fabric-folder", from_, fs::copy_options::recursive); }
 
-  base::Result<FabricImport> Import() {
-    return ImportFabricFolder(world_.files, from_.string(), to_.string(), "Org1MSP");
+  base::Result<FabricImport> Import(std::function<bool()> stop_asked = {}) {
+    return ImportFabricFolder(files_, from_.string(), to_.string(), "Org1MSP",
+                              {.log = log_.logger(), .stop_asked = std::move(stop_asked), .progress_interval = {}});
   }
   std::string ErrorOfImport() {
     const auto done = Import();
@@ -45,7 +101,55 @@ class FabricImportTest : public ::testing::Test {
     return files;
   }
 
+  static std::string BlockFile(const fs::path& folder, std::uint64_t number) {
+    return ledger::BlockFilePath(ChainsFolder(folder) + "/mychannel", number);
+  }
+  // Returns the records of the Fabric peer's only block file.
+  std::vector<std::string> Records() {
+    ledger::RecordReader reader(world_.files.OpenForRead(BlockFile(from_, 0)).value(), 0, 1U << 20);
+    std::vector<std::string> records;
+    while (records.size() < kHeight) records.emplace_back(reader.Next().value().record);
+    return records;
+  }
+  // Spreads the Fabric peer's blocks over four files.
+  void SplitBlocks() {
+    const std::vector<std::string> records = Records();
+    for (std::size_t i = 0; i < kHeight; i += 2) std::ofstream(BlockFile(from_, i / 2)) << records[i] << records[i + 1];
+  }
+  // Puts a value into a database of the Fabric peer, or deletes it.
+  void Change(const char* database, const std::string& key, std::optional<std::string> value) {
+    ASSERT_TRUE(LevelDbIndex::Open(from_ / "ledgersData" / database).value()->Write({{{key, std::move(value)}}}, true));
+  }
+  // Runs the node and gives it these blocks. Returns whether it comes to hold so many private sets, and miss the
+  // others.
+  bool NodeHolds(std::uint64_t sets, const std::vector<std::string>& blocks = {}) {
+    auto peer = world_.Start(world_.Options(0, 0, "data"));
+    for (std::size_t i = 0; i < blocks.size(); ++i) world_.Offer(*peer, kHeight - blocks.size() + i, blocks[i]);
+    const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+    const auto is_complete = [&] {
+      std::uint64_t held = 0;
+      for (const auto& [collection, use] : data.collections()) held += use.held;
+      return data.gathered_to() == kHeight && held == sets && data.health().missing() == kImportedSets - sets;
+    };
+    const bool holds = world_.loop.RunUntil(is_complete, test::kDeadline);
+    peer.reset();
+    return world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline) && holds;
+  }
+  // Leaves the node's folder as earlier releases did, with links to the Fabric peer's complete block files.
+  void ImportWithLinks() {
+    SplitBlocks();
+    ASSERT_EQ(ErrorOfImport(), "");
+    for (std::uint64_t file = 0; file < 3; ++file) {
+      fs::remove(BlockFile(to_, file));
+      fs::create_hard_link(BlockFile(from_, file), BlockFile(to_, file));
+    }
+    ASSERT_TRUE(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel"));
+  }
+  base::Result<void> CopyLinks() { return CopyLinkedBlocks(files_, to_, {.log = log_.logger()}); }
+
   test::PeerWorld world_;
+  WatchedImportFiles files_;
+  testing::KeptLog log_;
   const fs::path from_ = world_.folder / "fabric";
   const fs::path to_ = world_.folder / "data";
 };
@@ -102,10 +206,172 @@ TEST_F(FabricImportTest, NothingIsTakenFromAPeerThatRuns) {
 
 TEST_F(FabricImportTest, ADamagedFolderLeavesNoHalfOfAChannel) {
   fs::resize_file(from_ / "ledgersData/chains/chains/mychannel/blockfile_000000", 1000);
-  EXPECT_THAT(ErrorOfImport(), HasSubstr("which has private data"));
+  EXPECT_THAT(ErrorOfImport(), HasSubstr("has no complete block"));
   EXPECT_FALSE(fs::exists(to_ / "ledgersData/chains/chains/mychannel"));
   fs::remove_all(from_ / "ledgersData");
   EXPECT_THAT(ErrorOfImport(), HasSubstr("is not the data folder of a Fabric peer"));
+}
+
+TEST_F(FabricImportTest, FabricsResetDoesNotReachTheNodesBlocks) {
+  SplitBlocks();
+  ASSERT_EQ(ErrorOfImport(), "");
+  for (std::uint64_t file = 0; file < 4; ++file) fs::resize_file(BlockFile(from_, file), 0);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(FabricImportTest, SetsAheadOfTheBlocksAreUsedWhenTheirBlocksCome) {
+  const std::vector<std::string> records = Records();
+  fs::resize_file(BlockFile(from_, 0), records[0].size());
+  std::ofstream(fs::path(BlockFile(from_, 0)).replace_filename("__preResetHeight")) << kHeight;
+  const auto done = Import();
+  ASSERT_TRUE(done) << done.error().message;
+  EXPECT_EQ(done->ledgers[0].height, 1U);
+  EXPECT_EQ(done->ledgers[0].private_height, kHeight);
+  EXPECT_EQ(DataFolder::Open(files_, to_).value()->ResetHeight("mychannel"), kHeight);
+  fs::remove_all(from_);
+
+  std::vector<std::string> blocks;
+  ledger::RecordReader reader(files_.OpenForRead(BlockFile(testing::TestData() / "fabric-folder", 0)).value(),
+                              records[0].size(), 1U << 20);
+  while (blocks.size() < kHeight - 1) blocks.push_back(ledger::SerializeBlock(reader.Next().value().block));
+  EXPECT_TRUE(NodeHolds(kImportedSets, blocks));
+}
+
+TEST_F(FabricImportTest, AnImportThatIsStoppedAfterEveryStepDoesNothingTwice) {
+  SplitBlocks();
+  // Each call reaches one step further. The block files that are there count as steps again.
+  std::size_t calls = 0;
+  base::Result<FabricImport> done = base::Fail(base::ErrorCode::kCancelled, "not begun");
+  for (; !done; ++calls) {
+    ASSERT_EQ(done.error().code, base::ErrorCode::kCancelled) << done.error().message;
+    ASSERT_LT(calls, 4 + kHeight + 1);
+    EXPECT_FALSE(fs::exists(BlockFile(to_, 0)));
+    done = Import([steps = std::min<std::size_t>(calls, 5)]() mutable { return steps-- == 0; });
+  }
+  EXPECT_GT(calls, 6U);
+  EXPECT_EQ(files_.copied, 4U);
+  EXPECT_FALSE(log_.With("channel mychannel: copying block file 4 of 4").empty());
+  EXPECT_FALSE(log_.With("channel mychannel: importing the private data of block 7 of 7").empty());
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(FabricImportTest, AStoppedImportFollowsWhatFabricDoesMeanwhile) {
+  const auto first_record = Records()[0].size();
+  SplitBlocks();
+  const auto stop_at = [&](const char* line) { return Import([&] { return !log_.With(line).empty(); }); };
+  ASSERT_FALSE(stop_at("block 7 of 7"));
+  for (std::uint64_t file = 1; file < 4; ++file) fs::remove(BlockFile(from_, file));
+  fs::resize_file(BlockFile(from_, 0), first_record);
+  const fs::path stopped = world_.folder / "stopped";
+  fs::copy(to_, stopped, fs::copy_options::recursive);
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->height(), 1U);
+
+  Change("ledgerProvider", "smychannel", std::nullopt);
+  ASSERT_TRUE(ImportFabricFolder(files_, from_, stopped, "Org1MSP"));
+  EXPECT_TRUE(fs::is_empty(ChainsFolder(stopped)));
+  const auto data = DataFolder::Open(files_, stopped).value();
+  EXPECT_FALSE(privatedata::ImportedSets(data->private_data(), "mychannel").FindBlock(0).value());
+}
+
+TEST_F(FabricImportTest, ALaterImportTakesWhatIsMissingAndReadsOnlyTheLastBlockFile) {
+  using std::string_literals::operator""s;
+  SplitBlocks();
+  std::pair<std::string, std::string> first;
+  ASSERT_TRUE(
+      LevelDbIndex::Open(from_ / "ledgersData/pvtdataStore").value()->Scan("mychannel\0\2"s, [&](auto key, auto value) {
+        first = {std::string(key), std::string(value)};
+        return false;
+      }));
+  Change("pvtdataStore", first.first, std::nullopt);
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_TRUE(NodeHolds(kImportedSets - 1));
+  Change("pvtdataStore", first.first, first.second);
+  files_.read.clear();
+  EXPECT_EQ(Import().value().ledgers[0].private_sets, 1U);
+  EXPECT_THAT(files_.read, ::testing::ElementsAre("blockfile_000003"));
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+  EXPECT_EQ(Import().value().ledgers[0].private_sets, 0U);
+}
+
+TEST_F(FabricImportTest, APausedChannelIsTakenOverAndStaysPaused) {
+  Change("ledgerProvider", "smychannel", "\x08\x01");
+  EXPECT_EQ(Import().value().ledgers[0].left_out, "");
+  EXPECT_THAT(DataFolder::Open(files_, to_).value()->PausedChannels(), ::testing::ElementsAre("mychannel"));
+  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->Resume("mychannel"));
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(FabricImportTest, ChangesOfSnapshotRequestsAreTakenOverOnce) {
+  using Blocks = std::set<std::uint64_t>;
+  const auto key = [](char block) { return std::string("mychannel/2") + '\0' + "s\1" + block; };
+  const auto requests_after_import = [&] {
+    EXPECT_EQ(ErrorOfImport(), "");
+    return ReadBlockNumbers(files_, SnapshotRequestsFolder(to_), "mychannel").value();
+  };
+  for (const char block : {'\x10', '\x20', '\x30'}) Change("bookkeeper", key(block), "");
+  EXPECT_EQ(requests_after_import(), (Blocks{0x10, 0x20, 0x30}));
+  ASSERT_TRUE(WriteBlockNumbers(files_, SnapshotRequestsFolder(to_), "mychannel", {0x20, 0x30, 0x40}));
+  Change("bookkeeper", key('\x20'), std::nullopt);
+  Change("bookkeeper", key('\x50'), "");
+  EXPECT_EQ(requests_after_import(), (Blocks{0x30, 0x40, 0x50}));
+  fs::remove_all(from_ / "ledgersData/bookkeeper");  // as Fabric's rebuild-dbs does
+  EXPECT_EQ(requests_after_import(), (Blocks{0x30, 0x40, 0x50}));
+}
+
+TEST_F(FabricImportTest, AFullDiskIsNamedAndGetsItsSpaceBack) {
+  SplitBlocks();
+  files_.full_at = "blockfile_000002";
+  EXPECT_THAT(ErrorOfImport(), HasSubstr("No space left"));
+  for (const auto& entry : fs::recursive_directory_iterator(ChainsFolder(to_)))
+    EXPECT_TRUE(entry.is_directory()) << entry;
+  files_.full_at.clear();
+  EXPECT_EQ(ErrorOfImport(), "");
+}
+
+TEST_F(FabricImportTest, LinksOfEarlierReleasesBecomeCopiesButThoseOfABackupStay) {
+  ImportWithLinks();
+  const fs::path backup = world_.folder / "backup";
+  fs::copy(to_, backup, fs::copy_options::recursive | fs::copy_options::create_hard_links);
+  files_.full_at = "blockfile_";
+  ASSERT_TRUE(CopyLinks());
+  EXPECT_THAT(log_.With("still links"), ::testing::ElementsAre(HasSubstr("No space left")));
+  files_.full_at.clear();
+  ASSERT_TRUE(CopyLinks());
+  EXPECT_TRUE(fs::equivalent(BlockFile(to_, 3), BlockFile(backup, 3)));
+  for (std::uint64_t file = 0; file < 4; ++file) fs::resize_file(BlockFile(from_, file), 0);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(FabricImportTest, ALinkedFileThatWasCutIsNamedAndCanBeFilledAgain) {
+  const std::vector<std::string> records = Records();
+  ImportWithLinks();
+  fs::resize_file(BlockFile(from_, 0), records[0].size());
+  ASSERT_TRUE(CopyLinks());
+  EXPECT_THAT(log_.With("`peer node reset` or `rollback` has cut it"),
+              ::testing::ElementsAre(HasSubstr("blockfile_000000")));
+
+  // The blocks that the Fabric peer fetches again may have metadata of another length.
+  ledger::RecordReader reader(files_.OpenForRead(BlockFile(from_, 0)).value(), 0, 1U << 20);
+  ledger::BlockView genesis = reader.Next().value().block;
+  genesis.metadata.emplace_back("more");
+  std::string longer;
+  ledger::AppendRecord(longer, genesis);
+  std::ofstream(BlockFile(from_, 0)) << longer << records[1];
+  ASSERT_TRUE(CopyLinks());
+  EXPECT_EQ(fs::hard_link_count(BlockFile(to_, 0)), 1U);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(FabricImportTest, BlocksThatNoFabricPeerListsAreNamed) {
+  Change("ledgerProvider", "smychannel", std::nullopt);
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(log_.With("the Fabric peer does not list this channel").size(), 1U);
+  fs::remove_all(from_ / "ledgersData/ledgerProvider");
+  ASSERT_TRUE(AdoptRestoredBlocks(files_, from_, to_, log_.logger()));
+  EXPECT_EQ(log_.With("restore ledgersData/ledgerProvider").size(), 1U);
+  EXPECT_TRUE(fs::exists(BlockFile(from_, 0)));
 }
 
 }  // namespace

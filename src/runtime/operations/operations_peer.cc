@@ -84,10 +84,7 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .update_metrics = [&peer] { ShowTroubles(peer); }};
 }
 
-base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,
-                                                                    const TlsMaterial& tls, ProgramVersion program) {
-  const config::OperationsConfig& config = peer.configuration().operations;
-  if (config.listen_address.empty()) return nullptr;
+OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {
   OperationsOptions options{.listen_address = config.listen_address, .tls = {}, .limits = {}};
   options.trust_all_hosts = config.trust_all_hosts;
   if (config.tls.enabled) {
@@ -95,7 +92,15 @@ base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop
                                 .client_cas = tls.client_authorities,
                                 .require_client_certificate = config.tls.client_auth_required};
   }
-  return OperationsServer::Listen(loop, std::move(options), ShowPeer(loop, peer, log, std::move(program)));
+  return options;
+}
+
+base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,
+                                                                    const TlsMaterial& tls, ProgramVersion program) {
+  const config::OperationsConfig& config = peer.configuration().operations;
+  if (config.listen_address.empty()) return nullptr;
+  return OperationsServer::Listen(loop, OperationsOptionsOf(config, tls),
+                                  ShowPeer(loop, peer, log, std::move(program)));
 }
 
 }  // namespace grapevine::runtime

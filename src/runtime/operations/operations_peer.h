@@ -30,6 +30,9 @@ struct ProgramVersion {
 // What the endpoint shows of a peer. Loop, peer and log must outlive it.
 OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program);
 
+// Returns the options of the endpoint that `config` describes.
+OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls);
+
 // Null if operations.listenAddress is empty. `tls` is PeerFiles::operations_tls; for renewed certificates destroy the
 // server and listen again. Loop, peer and log must outlive it. Errors as OperationsServer::Listen.
 base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,

@@ -29,6 +29,9 @@ inline std::string SnapshotRequestsFolder(const std::string& data_folder) {
   return data_folder + "/grapevine/snapshot_requests";
 }
 
+// Returns the subfolder that has a folder of block files for each channel.
+inline std::string ChainsFolder(const std::string& data_folder) { return data_folder + "/ledgersData/chains/chains"; }
+
 // Owns the folder against other processes. All methods but state() block on the disk: call them at start or as jobs, on
 // any thread, for each channel one at a time. `files` must outlive it; it must outlive its ledgers and their jobs on
 // the workers.
@@ -58,11 +61,17 @@ class DataFolder {
                                                 const ledger::StopAsked& stop_asked = {});
 
   // The folder of all ledgers.
-  std::string chains_folder() const { return folder_ + "/ledgersData/chains/chains"; }
+  std::string chains_folder() const { return ChainsFolder(folder_); }
   // The snapshot with which the ledger of a channel begins; nothing if it begins with a block.
   std::optional<follower::SnapshotSource> FindSnapshot(const std::string& channel) const;
   // Makes a ledger, not open yet, of the folder with what it begins with. kInvalid if there is one already.
   base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
+  // Moves a folder with durable block files, on the same file system, into the place of a channel that has no ledger.
+  base::Result<void> AdoptLedger(const std::string& channel, const std::string& folder, bool is_paused = false);
+  // Returns the channel's part of the index of blocks.
+  ledger::BlockIndex block_index(const std::string& channel) { return {*index_, channel}; }
+  // Deletes that part. The ledger must not be open; opening it builds the index again.
+  base::Result<void> ForgetIndex(const std::string& channel);
 
   // The index for the private data of all channels. It appears on the disk with its first entry.
   OnDemandIndex& private_data() { return *private_data_; }
@@ -113,7 +122,6 @@ class DataFolder {
         private_data_(std::make_unique<OnDemandIndex>(own_folder() + "/private_data")) {}
   base::Result<void> Prepare();
   base::Result<void> RemoveDrafts();
-  base::Result<void> ForgetIndex(const std::string& channel);
   static base::Result<void> DeleteKeys(base::KeyValueIndex& index, const std::string& channel);
   base::Result<void> RemoveIfThere(const std::string& folder, const std::string& name);
   base::Result<std::vector<std::string>> Ledgers() const;

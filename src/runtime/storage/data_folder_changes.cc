@@ -9,6 +9,7 @@
 #include "base/ascii.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
+#include "runtime/platform/copy_file.h"
 #include "runtime/platform/remove_folder.h"
 #include "runtime/storage/data_folder.h"
 
@@ -27,19 +28,10 @@ constexpr const char* kPausedText =
 constexpr const char* kResetHeightFile = "__preResetHeight";  // Fabric's name
 constexpr std::size_t kMaxNumberBytes = 20;
 
-// A file that was imported may be a Fabric peer's, too (FabricFolder::CopyBlocks), which keeps it as it is.
+// A file may have another name in a backup, or in a Fabric peer's folder (linked_blocks.h), which must keep it whole.
 Result<void> MakeOwn(base::FileSystem& files, const std::string& path) {
   std::error_code error;
-  const auto names = std::filesystem::hard_link_count(path, error);
-  if (!error && names == 1) return {};
-  const std::string copy = path + ".copy";
-  constexpr auto kReplace = std::filesystem::copy_options::overwrite_existing;  // what an interrupted call has left
-  if (!error) std::filesystem::copy_file(path, copy, kReplace, error);
-  if (error) return Fail(ErrorCode::kIo, "cannot copy '{}': {}", path, error.message());
-  const auto file = files.OpenForAppend(copy);
-  if (!file) return std::unexpected(file.error());
-  if (auto synced = (*file)->Sync(); !synced) return synced;
-  return files.Rename(copy, path);
+  return std::filesystem::hard_link_count(path, error) == 1 ? Result<void>() : CopyFile(files, path, path);
 }
 
 // Blocks from `first` up to `end` are in a ledger.
@@ -55,6 +47,14 @@ Result<Extent> MeasureLedger(DataFolder& data, const std::string& channel) {
 }
 
 }  // namespace
+
+Result<void> DataFolder::AdoptLedger(const std::string& channel, const std::string& folder, bool is_paused) {
+  auto done = is_paused ? ledger::WriteFileOnce(files_, folder, kPausedMark, kPausedText) : Result<void>();
+  if (done) done = FinishRemoval(channel);
+  if (done) done = ForgetIndex(channel);
+  if (done) done = files_.Rename(folder, LedgerFolder(channel));
+  return done ? files_.SyncFolder(chains_folder()) : done;
+}
 
 // ---- Paused channels
 

@@ -14,6 +14,7 @@
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "ledger/chain_start.h"
+#include "runtime/platform/copy_file.h"
 #include "runtime/platform/leveldb_index.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
@@ -36,6 +37,10 @@ constexpr const char* kLedgersFormat = "2.0";  // releases 2.0 to 3.1 have it
 constexpr const char* kLedgersPath = "/ledgersData/ledgerProvider";
 constexpr const char* kPrivateDataPath = "/ledgersData/pvtdataStore";
 constexpr const char* kTransientPath = "/transientstore";
+constexpr const char* kBookkeeperPath = "/ledgersData/bookkeeper";
+constexpr const char* kRequestsDatabase = "/2";  // follows the channel's name in the bookkeeper's keys
+constexpr char kRequestKind = 's';               // block -> nothing
+constexpr const char* kHeightBeforeReset = "__preResetHeight";
 constexpr const char* kSnapshotMark = "bootstrappingSnapshot.info";
 
 enum LedgerStatus : std::uint8_t { kLedgerActive, kLedgerPaused, kLedgerJoining, kLedgerLeaving };
@@ -58,23 +63,16 @@ Result<void> PutInto(const std::string& database, std::string key, std::string v
   return (*index)->Write(batch, true);
 }
 
-std::unexpected<base::Error> CannotCopy(const fs::path& from, const std::error_code& error) {
-  return Fail(ErrorCode::kIo, "cannot copy '{}': {}", from.string(), error.message());
-}
-
-// A file that nobody writes to any more may be one file with two names.
-Result<void> CopyFile(base::FileSystem& files, const fs::path& from, const fs::path& to, bool is_final) {
+// A copy gets the modification time of its original, by which a later call knows that it is still good.
+Result<void> CopyUnlessCurrent(base::FileSystem& files, const std::string& from, const std::string& to) {
   std::error_code error;
-  if (is_final) {
-    fs::create_hard_link(from, to, error);
-    if (!error) return {};
-    error.clear();  // another disk
-  }
-  fs::copy_file(from, to, error);
-  if (!error) fs::permissions(to, fs::perms::owner_read | fs::perms::owner_write, fs::perm_options::add, error);
-  if (error) return CannotCopy(from, error);
-  auto copy = files.OpenForAppend(to.string());
-  return copy ? (*copy)->Sync() : std::unexpected(copy.error());
+  const auto modified = fs::last_write_time(from, error);
+  const bool is_current =
+      !error && fs::last_write_time(to, error) == modified && fs::file_size(to, error) == fs::file_size(from, error);
+  if (is_current) return {};
+  auto copied = CopyFile(files, from, to);
+  if (copied) fs::last_write_time(to, modified, error);
+  return copied;
 }
 
 // Reads only the last file that has a complete block.
@@ -132,9 +130,12 @@ Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files
   auto private_data = opened->OpenCopy(kPrivateDataPath, scratch);
   if (!private_data) return std::unexpected(private_data.error());
   opened->private_data_ = std::move(*private_data);
-  auto uncommitted = opened->OpenCopy(kTransientPath, scratch);
-  if (!uncommitted && uncommitted.error().code != ErrorCode::kNotFound) return std::unexpected(uncommitted.error());
-  if (uncommitted) opened->uncommitted_ = std::move(*uncommitted);
+  for (auto [path, database] :
+       {std::pair(kTransientPath, &opened->uncommitted_), std::pair(kBookkeeperPath, &opened->bookkeeper_)}) {
+    auto copy = opened->OpenCopy(path, scratch);
+    if (!copy && copy.error().code != ErrorCode::kNotFound) return std::unexpected(copy.error());
+    if (copy) *database = std::move(*copy);
+  }
   return opened;
 }
 
@@ -150,9 +151,11 @@ Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::s
   for (const std::string& file : *names) {
     if (file == "LOCK" || file == "LOG") continue;
     const bool is_table = file.ends_with(".ldb") || file.ends_with(".sst");
-    if (auto copied = CopyFile(files_, from + "/" + file, to + "/" + file, is_table); !copied) {
+    std::error_code error;
+    if (is_table) fs::create_symlink(fs::absolute(from + "/" + file, error), to + "/" + file, error);
+    if (is_table && !error) continue;
+    if (auto copied = CopyFile(files_, from + "/" + file, to + "/" + file); !copied)
       return std::unexpected(copied.error());
-    }
   }
   return LevelDbIndex::Open(to, LevelDbIndex::Damage::kReport);
 }
@@ -180,8 +183,7 @@ Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
 
 std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metadata) const {
   const std::uint64_t status = FirstNumberIn(metadata);
-  if (status == kLedgerPaused) return "the peer had paused it: `peer node resume` first, or join it";
-  if (status != kLedgerActive) return "the peer was joining or leaving it: join it";
+  if (status != kLedgerActive && status != kLedgerPaused) return "the peer was joining or leaving it: join it";
   std::error_code error;
   if (!fs::exists(BlocksOf(channel) + "/" + kSnapshotMark, error)) return {};
   return "it begins with a snapshot, of which the peer has kept no files: once the node runs, `grapevine channel join "
@@ -199,14 +201,26 @@ std::string FabricFolder::NewestSnapshotOf(const std::string& channel) const {
   return folder + "/" + *std::ranges::max_element(*names, {}, by_number);
 }
 
-Result<void> FabricFolder::CopyBlocks(const std::string& channel, const std::string& to) const {
-  const auto numbers = ledger::ListBlockFiles(files_, BlocksOf(channel));
+// A hard link would not do even for a complete file: the peer's reset and rollback truncate it in place.
+Result<void> FabricFolder::CopyBlocks(const std::string& channel, const std::string& to,
+                                      const BeforeFile& before_file) const {
+  const std::string from = BlocksOf(channel);
+  const auto numbers = ledger::ListBlockFiles(files_, from);
   if (!numbers) return std::unexpected(numbers.error());
+  const auto earlier = files_.List(to);
+  if (!earlier) return std::unexpected(earlier.error());
+  std::error_code error;
+  for (const std::string& name : *earlier) {
+    if (fs::exists(from + "/" + name, error)) continue;
+    if (auto removed = files_.Remove(to + "/" + name); !removed) return removed;
+  }
   for (const std::uint64_t number : *numbers) {
-    const bool is_final = number != numbers->back();
-    auto copied =
-        CopyFile(files_, ledger::BlockFilePath(BlocksOf(channel), number), ledger::BlockFilePath(to, number), is_final);
-    if (!copied) return copied;
+    auto done = before_file ? before_file(number - numbers->front() + 1, numbers->size()) : Result<void>();
+    if (done) done = CopyUnlessCurrent(files_, ledger::BlockFilePath(from, number), ledger::BlockFilePath(to, number));
+    if (!done) return done;
+  }
+  if (const std::string mark = from + "/" + kHeightBeforeReset; fs::exists(mark, error)) {
+    if (auto copied = CopyFile(files_, mark, to + "/" + kHeightBeforeReset); !copied) return copied;
   }
   return files_.SyncFolder(to);
 }
@@ -231,6 +245,31 @@ Result<void> FabricFolder::ForEachPrivateSet(const std::string& channel,
   return scanned ? visited : scanned;
 }
 
+Result<std::optional<std::string>> FabricFolder::FindPrivateSet(const std::string& channel,
+                                                                const privatedata::SetPlace& place) const {
+  std::string key;
+  ledger::AppendOrderPreserving(key, place.block);
+  ledger::AppendOrderPreserving(key, place.transaction);
+  key += place.chaincode + '\0' + place.collection;
+  auto value = private_data_->Get(channel + '\0' + kPrivateSetKind + key);
+  if (!value || !*value) return value;
+  const auto set = ParsePrivateSet(key, **value);
+  return set ? std::optional<std::string>(set->rwset) : std::nullopt;
+}
+
+Result<std::set<std::uint64_t>> FabricFolder::SnapshotRequests(const std::string& channel) const {
+  if (!bookkeeper_) return Fail(ErrorCode::kNotFound, "there is no '{}{}'", folder_, kBookkeeperPath);
+  const std::string prefix = channel + kRequestsDatabase + '\0' + kRequestKind;
+  std::set<std::uint64_t> blocks;
+  const auto scanned = bookkeeper_->Scan(prefix, [&](ByteView key, ByteView) {
+    key.remove_prefix(prefix.size());
+    if (const auto block = ledger::TakeOrderPreserving(key)) blocks.insert(*block);
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return blocks;
+}
+
 Result<std::vector<std::string>> FabricFolder::CopyPackages(const std::string& to) const {
   const std::string from = folder_ + "/lifecycle/chaincodes";
   auto names = files_.List(from);
@@ -241,10 +280,7 @@ Result<std::vector<std::string>> FabricFolder::CopyPackages(const std::string& t
   for (const std::string& name : *names) {
     std::error_code error;
     if (!name.ends_with(".tar.gz") || fs::exists(to + "/" + name, error)) continue;
-    const std::string draft = to + "/" + name + ".unfinished";
-    fs::remove(draft, error);
-    if (auto done = CopyFile(files_, from + "/" + name, draft, false); !done) return std::unexpected(done.error());
-    if (auto renamed = files_.Rename(draft, to + "/" + name); !renamed) return std::unexpected(renamed.error());
+    if (auto done = CopyFile(files_, from + "/" + name, to + "/" + name); !done) return std::unexpected(done.error());
     copied.push_back(name);
   }
   if (auto synced = files_.SyncFolder(to); !synced) return std::unexpected(synced.error());

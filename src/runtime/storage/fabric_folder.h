@@ -1,10 +1,12 @@
 // The data folder of a stopped Fabric peer (its peer.fileSystemPath), to take over what is in it. It stays as it is:
-// its databases are opened as copies, in which files that never change are links.
+// its databases are opened as copies, in which the tables, which never change, are symbolic links.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,7 +40,7 @@ struct FabricPrivateSet {
 // Keeps the Fabric peer from starting while it lives. All calls block on the disk; one thread.
 class FabricFolder {
  public:
-  // `scratch`: an empty folder for the copies, which are as large as the private data if it is on another disk. `files`
+  // `scratch`: an empty folder for the copies, which take a few megabytes. `files`
   // must outlive this. kInvalid if `folder` is no Fabric peer's, kUnavailable while its peer runs.
   static base::Result<std::unique_ptr<FabricFolder>> Open(base::FileSystem& files, std::string folder,
                                                           const std::string& scratch);
@@ -48,13 +50,22 @@ class FabricFolder {
 
   // Returns the ledgers of the channels that the peer has joined, sorted.
   base::Result<std::vector<FabricLedger>> Ledgers() const;
-  // Copies the block files to an empty folder, durably.
-  base::Result<void> CopyBlocks(const std::string& channel, const std::string& to) const;
+  // Is called before each file is copied. Its error ends the copying.
+  using BeforeFile = std::function<base::Result<void>(std::uint64_t number, std::uint64_t total)>;
+  // Makes the folder `to` hold durable copies of the block files and of the height before a rollback, and nothing
+  // else. Copies that an earlier call has made stay if the original is unchanged.
+  base::Result<void> CopyBlocks(const std::string& channel, const std::string& to,
+                                const BeforeFile& before_file = {}) const;
   // Visits the private sets from `first_block` on, in the order of blocks and transactions. An error of `visit` ends
   // it.
   base::Result<void> ForEachPrivateSet(const std::string& channel,
                                        const std::function<base::Result<void>(const FabricPrivateSet&)>& visit,
                                        std::uint64_t first_block = 0) const;
+  // Returns the serialised kvrwset.KVRWSet of one committed set; nothing if the peer lacks it.
+  base::Result<std::optional<std::string>> FindPrivateSet(const std::string& channel,
+                                                          const privatedata::SetPlace& place) const;
+  // Returns the blocks of the pending snapshot requests. kNotFound if the peer has dropped its database of them.
+  base::Result<std::set<std::uint64_t>> SnapshotRequests(const std::string& channel) const;
   // Visits the private sets of transactions that the peer has not committed.
   base::Result<void> ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const {
     return uncommitted_ ? ForEachTransientSet(*uncommitted_, channel, visit) : base::Result<void>();
@@ -78,6 +89,7 @@ class FabricFolder {
   std::unique_ptr<base::KeyValueIndex> ledgers_;
   std::unique_ptr<base::KeyValueIndex> private_data_;
   std::unique_ptr<base::KeyValueIndex> uncommitted_;  // null: the peer has no transient store
+  std::unique_ptr<base::KeyValueIndex> bookkeeper_;   // null after a reset, rollback or rebuild-dbs
 };
 
 // These two change the folder of a Fabric peer that does not run. They block on the disk.

@@ -40,10 +40,10 @@ struct FabricImport {
   std::vector<std::string> packages;  // names of their files
 };
 
-// `from` stays as it was. `to` is the peer.fileSystemPath of a node that does not run, and may have other channels.
-// Private data is as if it had been pushed to the node: it keeps what the blocks confirm and its organisation has a
-// right to, once it judges them. A channel is there with its private data or not at all, and a second call goes on.
-// Takes as long as reading the blocks up to the last one with private data.
+// `from` stays as it was, and shares no file with `to` afterwards. `to` is the peer.fileSystemPath of a node that does
+// not run, and may have other channels. The node checks the private data against the blocks when it validates them. A
+// channel is there with its private data or not at all. A second call continues a stopped one, and adds the private
+// data and snapshot requests that are new since the first. The time is that of copying what is new.
 base::Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
                                               const std::string& organization, const ImportControl& control = {});
 

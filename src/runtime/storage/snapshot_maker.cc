@@ -2,17 +2,15 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <filesystem>
-#include <string_view>
 #include <utility>
 
 #include "follower/snapshot_writer.h"
-#include "ledger/chain_start.h"
 #include "node/channel_peer.h"
 #include "node/config_channel.h"
 #include "runtime/platform/folder_draft.h"
 #include "runtime/platform/posix_files.h"
+#include "runtime/storage/block_numbers_file.h"
 #include "runtime/storage/data_folder.h"
 
 namespace grapevine::runtime {
@@ -76,33 +74,11 @@ void SnapshotStore::RemoveDrafts(const std::string& channel) {
 
 Result<std::set<std::uint64_t>> SnapshotStore::ReadRequests(const std::string& channel) {
   RemoveDrafts(channel);
-  const std::string path = requests_ + "/" + channel;
-  auto file = files_.OpenForRead(path);
-  if (!file && file.error().code == ErrorCode::kNotFound) return std::set<std::uint64_t>();
-  if (!file) return std::unexpected(file.error());
-  const auto size = (*file)->Size();
-  if (!size) return std::unexpected(size.error());
-  const auto text = (*file)->ReadAt(0, *size);
-  if (!text) return std::unexpected(text.error());
-  std::set<std::uint64_t> blocks;
-  for (std::string_view rest = *text; !rest.empty();) {
-    std::uint64_t block = 0;
-    const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), block);
-    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
-    if (error != std::errc() || !rest.starts_with('\n')) {
-      return Fail(ErrorCode::kCorrupt, "'{}' is to have the number of a block in each line", path);
-    }
-    rest.remove_prefix(1);
-    blocks.insert(block);
-  }
-  return blocks;
+  return ReadBlockNumbers(files_, requests_, channel);
 }
 
 Result<void> SnapshotStore::WriteRequests(const std::string& channel, const std::set<std::uint64_t>& blocks) {
-  if (auto made = files_.MakeFolder(requests_); !made) return made;
-  std::string text;
-  for (const std::uint64_t block : blocks) text += fmt::format("{}\n", block);
-  return ledger::WriteFileOnce(files_, requests_, channel, text);
+  return WriteBlockNumbers(files_, requests_, channel, blocks);
 }
 
 bool SnapshotStore::Has(const std::string& channel, std::uint64_t block) {

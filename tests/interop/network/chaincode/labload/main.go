@@ -55,6 +55,7 @@ func main() {
 	c := flag.Int("c", 8, "concurrent senders")
 	size := flag.Int("size", 100, "value bytes (0 with -coll too: 100)")
 	coll := flag.String("coll", "", "private-data collection; empty: public put")
+	keys := flag.Int("keys", 1, "with -coll: keys in each transaction")
 	prefix := flag.String("prefix", fmt.Sprintf("k%d", time.Now().Unix()), "key prefix")
 	rate := flag.Float64("rate", 0, "at most this many transactions a second (0: no limit)")
 	wait := flag.Bool("wait", true, "wait until every ordered transaction is committed on -event, and count valid ones")
@@ -214,7 +215,7 @@ func main() {
 			}
 			for i := range jobs {
 				began := time.Now()
-				if txid, err := one(ctx, sg, ends, st, *ch, *ccname, *coll, fmt.Sprintf("%s-%d", *prefix, i), *size, *pause); err != nil {
+				if txid, err := one(ctx, sg, ends, st, *ch, *ccname, *coll, fmt.Sprintf("%s-%d", *prefix, i), *keys, *size, *pause); err != nil {
 					if atomic.AddInt64(&bad, 1) <= 3 {
 						fmt.Fprintln(os.Stderr, "tx", i, ":", err)
 					}
@@ -273,7 +274,7 @@ func main() {
 	}
 }
 
-func one(ctx context.Context, sg *signer.Signer, ends []pb.EndorserClient, st ab.AtomicBroadcast_BroadcastClient, ch, ccname, coll, key string, size int, pause time.Duration) (string, error) {
+func one(ctx context.Context, sg *signer.Signer, ends []pb.EndorserClient, st ab.AtomicBroadcast_BroadcastClient, ch, ccname, coll, key string, keys, size int, pause time.Duration) (string, error) {
 	if size == 0 {
 		size = 100
 	}
@@ -283,6 +284,9 @@ func one(ctx context.Context, sg *signer.Signer, ends []pb.EndorserClient, st ab
 	var tr map[string][]byte
 	if coll != "" {
 		args = [][]byte{[]byte("putpvt"), []byte(coll), []byte(key)}
+		if keys > 1 {
+			args = [][]byte{[]byte("putpvtn"), []byte(coll), []byte(key), []byte(fmt.Sprint(keys))}
+		}
 		tr = map[string][]byte{"value": val}
 	}
 	if pause > 0 {

@@ -1,0 +1,126 @@
+#!/usr/bin/env bash
+# A node takes over the folder of a Fabric peer as under Kubernetes: it answers probes meanwhile, and heeds SIGTERM.
+# Then the commands of docs/operations.md back up and restore that shared folder, and a folder of the node alone.
+#   take_over_test.sh GRAPEVINE SOURCE_FOLDER
+set -euo pipefail
+grapevine=$1 source=$2
+work=$(mktemp -d)
+node_pid='' orderer_pid=''
+finish() {
+  for pid in $node_pid $orderer_pid; do kill -KILL "$pid" 2> /dev/null || true; done
+  wait 2> /dev/null || true
+  rm -rf "$work"
+}
+trap finish EXIT
+. "$source/tests/processes/common.sh"
+for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
+fail() { echo "$*" >&2; cat "$work/log" >&2; exit 1; }
+
+data=$work/var/lib/grapevine
+mkdir -p "$work/var/lib"
+make_network "$grapevine" 3
+start_orderer "$grapevine"
+write_core_yaml "$work/core.yaml" "$data"
+export FABRIC_CFG_PATH=$work CORE_OPERATIONS_LISTENADDRESS=127.0.0.1:0
+
+start_node() {
+  rm -f "$work/ready"
+  mkfifo "$work/ready"
+  "$grapevine" node start --ready-fd 3 3> "$work/ready" > "$work/out" 2> "$work/log" &
+  node_pid=$!
+  grep -q ready "$work/ready" || fail "the node does not start"
+}
+stop_node() {
+  [ -n "$node_pid" ] || return 0
+  kill "$node_pid"
+  wait "$node_pid" || fail "the node ends with status $?"
+  node_pid=''
+}
+
+# --- The take-over waits at a named pipe among the Fabric peer's files, until the test opens it.
+
+export CORE_GRAPEVINE_SHAREDDATAFOLDER=true
+cp -r "$source/tests/data/fabric-folder" "$data"
+gate=$data/ledgersData/pvtdataStore/LOG.old
+mkfifo "$gate" "$work/lines"
+"$grapevine" node start > "$work/out" 2> "$work/lines" &
+node_pid=$!
+exec 4< "$work/lines"
+: > "$work/log"
+address=''
+while [ -z "$address" ] && read -r -t 60 line <&4; do address=$(sed -n 's|.*/healthz answers at ||p' <<< "$line"); done
+status_of() { curl -s --noproxy '*' --max-time 60 -o "$work/log" -w '%{http_code}' "http://$address$1"; }
+[ "$(status_of /healthz)" = 200 ] || fail "/healthz fails during the take-over"
+[ "$(status_of /troubles)" = 503 ] || fail "/troubles does not say that the node is starting"
+kill "$node_pid"
+exec 5<> "$gate"
+cat <&4 > "$work/log"
+wait "$node_pid" || fail "a stopped take-over ends with status $?"
+exec 4<&- 5<&-
+grep -q 'channel mychannel: copying block file 1 of 1' "$work/log" || fail "the log shows no progress"
+[ ! -e "$data/grapevine-node/ledgersData/chains/chains/mychannel" ] || fail "the take-over went on after SIGTERM"
+rm "$gate"
+start_node
+grep -q 'channels mychannel' "$work/out" || fail "the next start does not finish the take-over"
+
+# --- Backup
+
+# manual NUMBER: runs that block of commands of the section "Backup", below $work.
+manual() {
+  local commands data
+  commands=$(awk -v number="$1" '
+    /^## / { section = $0 == "## Backup" }
+    section && /^```/ { inside = !inside; wanted = inside && ++count == number; next }
+    wanted' "$source/docs/operations.md" | sed -E "s#(/var/lib|/backup)#$work&#g")
+  [ -n "$commands" ] || fail "the manual has no block $1"
+  eval "$commands"
+}
+# shellcheck disable=SC2317  # the manual's commands call them
+systemctl() { "$1_node"; }
+# shellcheck disable=SC2317
+chown() { :; }
+# has_chain LAST_BLOCK: waits until the node has validated that block.
+has_chain() {
+  local tail_pid found=0
+  exec 6< <(exec "$grapevine" channel tail -c mychannel --from "$1")
+  tail_pid=$!
+  read -r -t 60 _ <&6 || found=1
+  kill "$tail_pid" 2> /dev/null || true
+  exec 6<&-
+  [ "$found" = 0 ] || fail "block $1 is not there"
+}
+lose_folder() { stop_node; rm -rf "$data"; }
+
+# backs_up LAST_BLOCK: no orderer or other peer gives the node any block.
+backs_up() {
+  rm -rf "$work/backup"
+  mkdir "$work/backup"
+  for _ in first second; do manual 1; manual 2; done
+  lose_folder
+  manual 3
+  has_chain "$1"
+  lose_folder
+  manual 4
+  has_chain "$1"
+}
+
+has_chain 7
+backs_up 7
+if grep -q 'importing the private data' "$work/log"; then fail "the node's private data store was not restored"; fi
+
+# Here the Fabric peer's part has only the genesis block.
+for CORE_GRAPEVINE_SHAREDDATAFOLDER in true false; do
+  lose_folder
+  [ -n "$orderer_pid" ] || { rm "$work/orderer.out"; start_orderer "$grapevine"; write_core_yaml "$work/core.yaml" "$data"; }
+  start_node
+  "$grapevine" channel join -b "$genesis" > /dev/null
+  has_chain 3
+  kill "$orderer_pid"
+  wait "$orderer_pid" || true
+  orderer_pid=''
+  stop_node
+  start_node
+  backs_up 3
+done
+stop_node
+echo "the take-over answers probes and can be stopped; the manual's backups restore"
