@@ -10,7 +10,9 @@ shift
 ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1 FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static
+# shellcheck source=tests/interop/network/common.sh
 . "$ROOM/network/common.sh"
+# shellcheck source=tests/interop/checks.sh
 . "$ROOM/checks.sh"
 have_cc || { echo "FABRIC_BIN (${FABRIC_BIN:-unset}) has no labcc and labload" >&2; exit 2; }
 finish() {
@@ -22,7 +24,7 @@ trap finish EXIT
 fail() { echo "$*" >&2; exit 1; }
 
 peer=peer0.org1 timeout_seconds=3600
-has_key() { as_admin $peer chaincode query -C $CHANNEL -n $CC -c "{\"Args\":[\"getpvt\",\"colorg1\",\"$1\"]}" 2> /dev/null | grep -q .; }
+has_key() { as_admin $peer chaincode query -C "$CHANNEL" -n "$CC" -c "{\"Args\":[\"getpvt\",\"colorg1\",\"$1\"]}" 2> /dev/null | grep -q .; }
 is_healthy() { http_get "$(ops $peer)" /healthz | grep -q ' 200 '; }
 is_taken_over() { (exec 3<> "/dev/tcp/127.0.0.1/$(port_of $peer)") 2> /dev/null; }
 megabytes() { du -sm "$1" | cut -f1; }
@@ -49,7 +51,8 @@ turn_of_node() { # turn_of_node KEYS TURN: prints a row
   pid=$(pid_of $peer)
   for condition in is_healthy is_taken_over has_key; do
     until $condition "$newest"; do
-      alive $peer && [ $((${EPOCHREALTIME/[.,]/} - began)) -lt $((timeout_seconds * 1000000)) ] || fail "the node does not come to $condition"
+      alive $peer || fail "the node has ended"
+      [ $((${EPOCHREALTIME/[.,]/} - began)) -lt $((timeout_seconds * 1000000)) ] || fail "the node does not come to $condition"
       sample=$(awk '/RssAnon/ {print $2}' "/proc/$pid/status")
       heap=$((sample > heap ? sample : heap))
       if [ $condition = has_key ]; then pause 0.25; else pause 0.02; fi

@@ -18,6 +18,8 @@ const std::string kFormatKey("_\0f", 3);
 constexpr ByteView kFormat = "2.0";
 constexpr ByteView kFilesInfoKey = "blkMgrInfo";
 constexpr ByteView kLastIndexedKey = "indexCheckpointKey";
+// This key sorts first, so that an interrupted deletion of the index does not leave it behind.
+constexpr ByteView kRebuiltToKey = "RebuiltTo";
 constexpr char kNumberKind = 'n';
 constexpr char kHashKind = 'h';
 constexpr char kTransactionIdKind = 't';
@@ -93,8 +95,11 @@ Result<std::optional<BlockFilesInfo>> BlockIndex::FilesInfo() const {
   return BlockFilesInfo{*file, *size, *last, *none == 1};
 }
 
-Result<std::optional<std::uint64_t>> BlockIndex::LastIndexed() const {
-  const std::string key = Key(kLastIndexedKey);
+Result<std::optional<std::uint64_t>> BlockIndex::LastIndexed() const { return FindNumber(Key(kLastIndexedKey)); }
+
+Result<std::optional<std::uint64_t>> BlockIndex::RebuiltTo() const { return FindNumber(Key(kRebuiltToKey)); }
+
+Result<std::optional<std::uint64_t>> BlockIndex::FindNumber(const std::string& key) const {
   const auto value = index_.Get(key);
   if (!value) return std::unexpected(value.error());
   if (!*value) return std::nullopt;
@@ -216,6 +221,13 @@ void BlockIndex::SetInfo(base::IndexBatch& batch, const BlockFilesInfo& info) co
   std::string last;
   AppendVarint(last, info.last_block);
   batch.Put(Key(kLastIndexedKey), std::move(last));
+}
+
+void BlockIndex::SetRebuiltTo(base::IndexBatch& batch, std::optional<std::uint64_t> block) const {
+  if (!block) return batch.Delete(Key(kRebuiltToKey));
+  std::string number;
+  AppendVarint(number, *block);
+  batch.Put(Key(kRebuiltToKey), std::move(number));
 }
 
 }  // namespace grapevine::ledger

@@ -58,6 +58,7 @@ class BlockIndex {
   // Each is nothing if the index does not know it; kCorrupt if the value does not decode.
   base::Result<std::optional<BlockFilesInfo>> FilesInfo() const;
   base::Result<std::optional<std::uint64_t>> LastIndexed() const;
+  base::Result<std::optional<std::uint64_t>> RebuiltTo() const;
   base::Result<std::optional<RecordLocation>> FindBlock(std::uint64_t number) const;
   base::Result<std::optional<RecordLocation>> FindBlock(base::ByteView header_hash) const;
   // The occurrence in the lowest block below `height`.
@@ -71,9 +72,12 @@ class BlockIndex {
   void AddBlock(base::IndexBatch& batch, const BlockView& block, RecordLocation location) const;
   // Adds `info`, and the number of its last block as the last indexed one.
   void SetInfo(base::IndexBatch& batch, const BlockFilesInfo& info) const;
+  // Adds the last block that an unfinished rebuild has indexed, or without one removes that record. Fabric has none.
+  void SetRebuiltTo(base::IndexBatch& batch, std::optional<std::uint64_t> block) const;
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) { return index_.Write(batch, sync); }
 
  private:
+  base::Result<std::optional<std::uint64_t>> FindNumber(const std::string& key) const;
   base::Result<std::optional<RecordLocation>> FindLocation(const std::string& key) const;
   std::string Key(base::ByteView key) const { return prefix_ + std::string(key); }
   std::string NumberKey(char kind, std::uint64_t number) const;

@@ -95,10 +95,12 @@ class Recovery {
     scan_from_ = {numbers_.front(), 0};
     expected_ = start_.first_block;
     previous_hash_ = start_.previous_hash;
-    if (!recorded_ || recorded_->no_blocks) return {};
-    const auto last = index_.LastIndexed();
+    if (recorded_ && recorded_->no_blocks) return {};
+    const auto last = recorded_ ? index_.LastIndexed() : index_.RebuiltTo();
     if (!last) return std::unexpected(last.error());
     if (!*last || **last < start_.first_block) return {};
+    // An index that was being rebuilt is continued, unless the files have changed since.
+    if (!recorded_ && !HashOf(**last)) return {};
     const auto location = index_.FindBlock(**last);
     if (!location) return std::unexpected(location.error());
     if (!*location || (*location)->file < numbers_.front() || (*location)->file > numbers_.back()) return {};
@@ -136,8 +138,10 @@ class Recovery {
       if (!reader) return std::unexpected(reader.error());
       end_ = from;
       while (true) {
-        if (stop_asked_ && stop_asked_())
+        if (stop_asked_ && stop_asked_()) {
+          static_cast<void>(WriteEntries());  // without them the next recovery only takes longer
           return Fail(ErrorCode::kCancelled, "'{}' is not opened: it was given up", folder_);
+        }
         const auto record = (*reader)->Next();
         if (!record) return std::unexpected(record.error());
         if (record->state == ReadState::kEnd) break;
@@ -160,7 +164,13 @@ class Recovery {
     if (stored.header.number < indexed_until_) return {};
     ++out_.report.indexed_blocks;
     index_.AddBlock(batch_, stored, end_);
-    if (batch_.changes.size() < kIndexBatchChanges) return {};
+    return batch_.changes.size() < kIndexBatchChanges ? Result<void>() : WriteEntries();
+  }
+
+  // Rebuilding a whole index may take hours, so it records how far it has come.
+  Result<void> WriteEntries() {
+    if (batch_.changes.empty()) return {};
+    if (!recorded_) index_.SetRebuiltTo(batch_, expected_ - 1);
     return index_.Write(std::exchange(batch_, {}), false);
   }
 
@@ -237,6 +247,7 @@ class Recovery {
     }
     if (auto synced = files_.SyncFolder(folder_); !synced) return synced;
     index_.SetInfo(batch_, out_.info);
+    if (!recorded_) index_.SetRebuiltTo(batch_, std::nullopt);
     return index_.Write(batch_, true);
   }
 

@@ -34,7 +34,7 @@ struct RecoveredFiles {
 };
 
 // Asked between blocks, on any thread: whether a recovery that takes long shall end with kCancelled. The next one
-// begins where this one did.
+// continues a rebuild of the whole index, and otherwise begins where this one did.
 using StopAsked = std::function<bool()>;
 
 // Recovers a ledger, so that its files end with the last block and everything is durable and indexed. Errors: kCorrupt,

@@ -201,6 +201,8 @@ TEST(BlockStore, GivesUpARecoveryWhenItIsAskedTo) {
   }
   ASSERT_EQ(Message(on_disk.Open()), "ok");
   EXPECT_EQ(on_disk.store().height(), 6U);
+  EXPECT_EQ(on_disk.store().recovery().indexed_blocks, 3U) << "the first three are not indexed again";
+  for (std::uint64_t number = 0; number < 6; ++number) EXPECT_TRUE(on_disk.store().reader().Read(number));
 }
 
 TEST(BlockStore, ARecordLargerThanAFileGetsOneOfItsOwn) {

@@ -351,6 +351,16 @@ TEST_F(SnapshotSetsTest, WhatTheWorldStateNamesIsAskedFor) {
   EXPECT_TRUE(Gather().missing.empty());
 }
 
+TEST_F(SnapshotSetsTest, ImportedSetsAreCheckedAgainstTheWorldState) {
+  const std::string right = WriteSet({{.key = "c", .value = "three"}});
+  Import(3, WriteSet({{.key = "a", .value = "one"}, {.key = "b", .value = "wrong"}}), 1);
+  Import(5, right);
+  Gather();
+  EXPECT_EQ(Held(5), right);
+  EXPECT_EQ(Use().missing, 1U);
+  EXPECT_FALSE(HasImportedSets());
+}
+
 TEST_F(SnapshotSetsTest, AKeyThatWasWrittenAgainIsNotNeeded) {
   Gather();
   Write("c", "new", 9, 0);
