@@ -314,7 +314,7 @@ Result<std::optional<std::uint64_t>> Gatherer::FindPassedImport(std::uint64_t he
   const GatherProgress& progress = *store_.progress();
   const std::uint64_t end = std::min(progress.next, height);
   if (imported_from_ >= end) return std::nullopt;
-  const auto block = ImportedSets(index_, channel_).FindBlock(imported_from_);
+  auto block = ImportedSets(index_, channel_).FindBlock(imported_from_);
   if (!block) return block;
   imported_from_ = block->value_or(std::numeric_limits<std::uint64_t>::max());
   const bool is_ahead =

@@ -46,7 +46,7 @@ class SetImporter {
   Result<std::uint64_t> FirstWantedBlock() {
     if (auto loaded = committed_.Load(); !loaded) return std::unexpected(loaded.error());
     const auto progress = committed_.progress().value_or(privatedata::GatherProgress());
-    const auto position = imported_.Position();
+    auto position = imported_.Position();
     if (!position) return position;
     return std::max(*position, progress.older < progress.older_end ? progress.older : progress.next);
   }

@@ -52,7 +52,9 @@ class LinkCopier {
       const auto is_whole = CheckFile(linked[i]);
       if (!is_whole) return std::unexpected(is_whole.error());
       if (!*is_whole) continue;
-      auto copied = CopyFile(files_, path, path, method);
+      // The node appends to its last file, which would change the Fabric peer's.
+      const bool is_last = !files_.OpenForRead(ledger::BlockFilePath(folder_, linked[i] + 1));
+      auto copied = CopyFile(files_, path, path, is_last ? CopyMethod::kAny : method);
       if (!copied && copied.error().code == base::ErrorCode::kUnavailable) {
         return base::Fail(base::ErrorCode::kIo, "No space left on the disk for copies of {} files", linked.size() - i);
       }
