@@ -17,6 +17,8 @@ using base::Result;
 
 namespace {
 
+constexpr std::uint32_t kMaxGroupName = 32;  // PCRE2 takes longer ones from its release 10.44 on
+
 struct Steps {
   Effort& effort;
   std::size_t left;       // before the text counts as no match
@@ -49,9 +51,14 @@ std::string WithFirstCallout(std::string text) {
 void Pattern::Free::operator()(pcre2_real_code_8* code) const { pcre2_code_free(code); }
 
 Result<Pattern> Pattern::Compile(const std::string& text) {
+  const auto older = WithOlderMeaning(text);
+  if (!older) return std::unexpected(older.error());
   const std::unique_ptr<pcre2_compile_context, decltype(&pcre2_compile_context_free)> context(
       pcre2_compile_context_create(nullptr), &pcre2_compile_context_free);
   pcre2_set_character_tables(context.get(), Latin1Tables());
+#if PCRE2_MINOR >= 43
+  pcre2_set_max_varlookbehind(context.get(), 0);  // earlier releases look behind by fixed lengths only
+#endif
   int error = 0;
   std::size_t place = 0;
   Pattern pattern;
@@ -60,7 +67,7 @@ Result<Pattern> Pattern::Compile(const std::string& text) {
                                       &place, context.get()));
     return pattern.code_ != nullptr;
   };
-  const std::string source = compile(text, 0) ? text : WithLiteralsEscaped(text);
+  const std::string source = compile(*older, 0) ? *older : WithLiteralsEscaped(*older);
   if (pattern.code_ != nullptr || compile(source, 0)) {
     pattern.is_long_ = !compile(source, PCRE2_AUTO_CALLOUT);
     if (pattern.is_long_) compile(WithFirstCallout(source), 0);  // takes less room
@@ -69,6 +76,11 @@ Result<Pattern> Pattern::Compile(const std::string& text) {
     PCRE2_UCHAR reason[128] = {};
     pcre2_get_error_message(error, reason, sizeof reason);
     return Fail(ErrorCode::kInvalid, "{} at character {}", reinterpret_cast<const char*>(reason), place);
+  }
+  std::uint32_t name_entry = 0;  // the longest name, two bytes for its number, and a zero
+  pcre2_pattern_info(pattern.code_.get(), PCRE2_INFO_NAMEENTRYSIZE, &name_entry);
+  if (name_entry > kMaxGroupName + 3) {
+    return Fail(ErrorCode::kInvalid, "the name of a group may have {} characters", kMaxGroupName);
   }
   pattern.has_repetition_ = source.find_first_of("*+{") != std::string::npos;
   return pattern;

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "query/pattern_dialect.h"
+
 namespace grapevine::query {
 namespace {
 
@@ -138,6 +140,40 @@ TEST(Find, APatternMayHaveWhatOnlyTheOlderSyntaxTakes) {
   EXPECT_FALSE(Pattern::Compile(R"(^[\w-.]+$)")->Matches("a,b"));
   EXPECT_TRUE(Pattern::Compile(R"(^\y\8[]\R]\Q\y\E\d-$)")->Matches("y8R\\y1-"));
   EXPECT_FALSE(Pattern::Compile(R"([a-\d])"));
+}
+
+// Later releases of PCRE2 read these patterns in another way, unless they are rewritten.
+TEST(Find, APatternMeansTheSameWithEveryReleaseOfTheLibrary) {
+  struct Case {
+    std::string pattern;
+    std::string matched;
+    std::string other;
+  };
+  const Case cases[] = {{"^x{,2}$", "x{,2}", "xx"},
+                        {"^x{1, 2}y{ 1}$", "x{1, 2}y{ 1}", "xy"},
+                        {R"(^x{2}y{1,}\x{7b}[{]\Q{,\E\{$)", "xxy{{{,{", "x{2}y{{{,{"},
+                        {"^(?#[)x{,2}$", "x{,2}", "x"},
+                        {"(?x)^ # [\n x{,2}$", "x{,2}", "x"},
+                        {"^(?x:a)#x{,2}$", "a#x{,2}", "a#x"},
+                        {R"(^\xg$)", std::string("\0g", 2), "xg"},
+                        {R"((?i)^a\p{Lu}$)", "AB", "Ab"},
+                        {R"((?i)^[a\p{Lu}]+$)", "aB", "ab"},
+                        {R"((?i)^[^a\p{Lu}]$)", "b", "B"},
+                        {"(?<=a|bc)d", "bcd", "cd"}};
+  for (const auto& [text, matched, other] : cases) {
+    const auto pattern = Pattern::Compile(text);
+    ASSERT_TRUE(pattern) << text << ": " << pattern.error().message;
+    EXPECT_TRUE(pattern->Matches(matched)) << text;
+    EXPECT_FALSE(pattern->Matches(other)) << text;
+  }
+  EXPECT_EQ(WithOlderMeaning(R"(x{,2}\x)").value(), R"(x\{,2}\x00)");
+  for (const char* newer :
+       {R"(\x{ 41})", R"((a)\g{ 1})", R"(\N{,2})", "(?r)a", "(?aD:a)", "(?[[a]])", "(a)(*scs:(1)a)"}) {
+    EXPECT_THAT(Pattern::Compile(newer).error().message, HasSubstr("newer than PCRE2 10.42")) << newer;
+  }
+  EXPECT_FALSE(Pattern::Compile("(?<=ab?)c"));
+  EXPECT_TRUE(Pattern::Compile("(?<" + std::string(32, 'n') + ">a)"));
+  EXPECT_FALSE(Pattern::Compile("(?<" + std::string(33, 'n') + ">a)"));
 }
 
 TEST(Find, APatternThatTakesTooLongDoesNotMatch) {
