@@ -74,6 +74,8 @@ struct Pkcs11Keys {
   std::string pin;  // must never be shown
   std::string alt_id;
   std::map<std::string, std::string> key_ids;  // SKI in lower-case hex -> CKA_ID
+  base::Duration timeout = 5s;                 // grapevine.token.timeout
+  base::Duration connect_timeout = 60s;        // grapevine.token.connectTimeout
 
   friend bool operator==(const Pkcs11Keys&, const Pkcs11Keys&) = default;
 };

@@ -90,6 +90,10 @@ constexpr ConfigKey kKeys[] = {
     {"peer.BCCSP.PKCS11.Security", kIgnored, "-", {}, "the certificate decides the curve"},
     {"peer.BCCSP.PKCS11.SoftwareVerify", kIgnored, "-", {}, "signatures are always verified in software"},
     {"peer.BCCSP.PKCS11.Immutable", kIgnored, "-", {}, "it concerns new keys, and the node makes none in the token"},
+    {"grapevine.token.connectTimeout", kUnlessPositive, "node", &At<&C::pkcs11, &Pkcs11Keys::connect_timeout>,
+     "wait for the token to open, and to find a key"},
+    {"grapevine.token.timeout", kUnlessPositive, "node", &At<&C::pkcs11, &Pkcs11Keys::timeout>,
+     "wait for a signature of the token"},
     Path({"peer.fileSystemPath", kRaw, "node", &At<&C::data_folder>, "folder of ledgers and other durable data"}),
     {"grapevine.sharedDataFolder", kRaw, "node", &At<&C::shares_data_folder>,
      "peer.fileSystemPath is a Fabric peer's, too: the node takes over what is there when it starts, and gives back "

@@ -140,8 +140,9 @@ class Peer {
   // time to end, new ones wait for the new node, and chaincodes keep running. `done` runs once, as an event of its own,
   // unless Stop, Kill or a later Renew comes before the files are taken up.
   void Renew(PeerFiles files, Done done);
-  // Does beforehand what Reload would wait for on the disk. `done` runs once, as an event of its own; after an error
-  // Reload can be called all the same.
+  // Does beforehand what Reload would wait for on the disk and on a token: within `done`, neither LoadPeerFiles nor
+  // Reload nor Renew waits for a token. `done` runs once, as an event of its own; after an error Reload can be called
+  // all the same.
   void PrepareReload(Done done);
   // When a certificate that is there already begins to be valid, which Reload then takes up. Nothing if there is none.
   const std::optional<base::WallTime>& next_identity_from() const { return next_identity_from_; }
@@ -216,6 +217,7 @@ class Peer {
   std::unique_ptr<node::OrdererServices> MakeRelay();
   void StopNode();
   void PersistIncarnation();
+  void ReserveIncarnation(Done done);
 
   node::NodeConfig MakeNodeConfig(std::uint64_t last_incarnation) const;
 

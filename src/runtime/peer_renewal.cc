@@ -6,6 +6,8 @@
 
 #include "runtime/peer.h"
 #include "runtime/peer_channels.h"
+#include "runtime/token/token.h"
+#include "runtime/token/token_work.h"
 
 namespace grapevine::runtime {
 
@@ -24,6 +26,17 @@ constexpr base::Duration kBetweenLooksAtSuccessor = std::chrono::milliseconds(10
 }  // namespace
 
 void Peer::PrepareReload(Done done) {
+  if (token_work_ == nullptr || !UsesToken(configuration_)) return ReserveIncarnation(std::move(done));
+  token_work_->FindKeys(configuration_, [this, done = std::move(done)](std::vector<crypto::PrivateKey> keys) mutable {
+    ReserveIncarnation([token = Token::Of(configuration_), in_use = std::move(keys),
+                        prepared = std::move(done)](Result<void> written) mutable {
+      const base::Handle no_waiting = token->ForbidWaiting();
+      prepared(std::move(written));
+    });
+  });
+}
+
+void Peer::ReserveIncarnation(Done done) {
   // Somewhat ahead of the clock, to be still in the future when it is needed.
   constexpr base::Duration kAhead = std::chrono::seconds(10);
   const std::int64_t soon = (host_.loop.WallNow() + kAhead).time_since_epoch().count();

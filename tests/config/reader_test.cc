@@ -79,6 +79,8 @@ const std::vector<Row> kRows = {
     {'b', 'S', "peer.discovery.enabled", "true"},
     {'b', 'R', "peer.discovery.orgMembersAllowedAccess", "false"},
     {'b', 'S', "grapevine.validation.enabled", "true"},
+    {'d', 'Z', "grapevine.token.connectTimeout", "1m"},
+    {'d', 'Z', "grapevine.token.timeout", "5s"},
     {'b', 'R', "peer.gossip.useLeaderElection", "false"},
     {'b', 'R', "peer.gossip.orgLeader", "false"},
     {'d', 'Z', "peer.gossip.election.startupGracePeriod", "15s"},

@@ -57,6 +57,42 @@ TEST_F(TokenCallsTest, ADeviceThatHangsGetsNoMoreCallsUntilItAnswers) {
   EXPECT_EQ(key.external()->trouble(), "");
 }
 
+// The device stays slow until a signature that began later has run out of its time.
+TEST_F(TokenCallsTest, ConnectingAndFindingAKeyHaveATimeoutOfTheirOwn) {
+  token_ = std::make_shared<Token>(device_->Plug(), "played", TokenLimits{8, 1ms, 1h, kLongTimeout});
+  const crypto::PrivateKey key = token_->FindKey(test::PublicKeyOf(key_)).value();
+  const std::size_t before = device_->calls();
+  device_->on_connect = [this] {
+    EXPECT_TRUE(device_->Plug()->Sign(test::PublicKeyOf(key_), crypto::Sha256("").view()));
+  };
+  device_->SetHanging(true);
+  const std::jthread connecting([&] { EXPECT_TRUE(token_->Connect()); });
+  const std::jthread finding(
+      [&] { EXPECT_TRUE(token_->FindKey(test::PublicKeyOf(testnet::EcKey::Derive(1, "other")))); });
+  device_->AwaitCalls(before + 2);
+  EXPECT_TRUE(token_->FindKey(test::PublicKeyOf(key_))) << "a key in use does not wait for the search of another";
+  EXPECT_EQ(key.Sign("message").error().message, "token 'played' has not answered within 1ms");
+  device_->SetHanging(false);
+}
+
+TEST_F(TokenCallsTest, AThreadThatMustNotWaitGetsWhatEarlierSearchesFound) {
+  const crypto::PrivateKey key = Open(1, 1h);
+  const crypto::PublicKey missing = test::PublicKeyOf(testnet::EcKey::Derive(1, "missing"));
+  const crypto::PublicKey unknown = test::PublicKeyOf(testnet::EcKey::Derive(1, "unknown"));
+  device_->SetError(base::Error{base::ErrorCode::kNotFound, "no such key"});
+  EXPECT_FALSE(token_->FindKey(missing));
+  device_->SetError(std::nullopt);
+  const std::size_t before = device_->calls();
+  base::Handle no_waiting = token_->ForbidWaiting();
+  EXPECT_TRUE(token_->FindKey(key.public_key()));
+  EXPECT_EQ(token_->FindKey(missing).error().message, "no such key");
+  EXPECT_EQ(token_->FindKey(unknown).error().code, base::ErrorCode::kUnavailable);
+  EXPECT_EQ(device_->calls(), before);
+  std::jthread([&] { EXPECT_TRUE(token_->FindKey(unknown)); }).join();
+  no_waiting.Reset();
+  EXPECT_TRUE(token_->FindKey(missing));
+}
+
 TEST_F(TokenCallsTest, ATokenIsClosedThoughItsDeviceHangs) {
   {
     const crypto::PrivateKey key = Open(2, 1ms);

@@ -1,6 +1,9 @@
 // Peers that have no private key in a file.
 #include <gmock/gmock.h>
 
+#include <latch>
+#include <thread>
+
 #include "runtime/operations/operations_peer.h"
 #include "runtime/peer_check.h"
 #include "runtime/peer_world.h"
@@ -123,6 +126,29 @@ TEST_F(TokenPeerTest, ARenewedCertificateIsTakenUpOnceItsKeyIsInTheToken) {
   EXPECT_TRUE(SeeEachOther(*peer, *neighbour));
 }
 
+// The token changes just before the reload, which shows that the reload does not ask it.
+TEST_F(TokenPeerTest, APreparedReloadDoesNotWaitForTheToken) {
+  const auto peer = StartWithToken();
+  const auto reload_after = [&](const std::function<void()>& change) {
+    std::optional<base::Result<void>> taken;
+    peer->PrepareReload([&](const base::Result<void>&) {
+      change();
+      const auto files = LoadPeerFiles(configuration_);
+      taken = files ? peer->Reload(*files) : std::unexpected(files.error());
+    });
+    EXPECT_TRUE(Until([&] { return taken.has_value(); }));
+    return taken.value() ? "" : taken->error().message;
+  };
+  const testnet::Member renewed = world_.network.Issue(organization_, testnet::Role::kPeer, "renewed");
+  Write("msp/signcerts/cert.pem", renewed.certificate);
+  EXPECT_THAT(reload_after([&] { soft_.Import(renewed.key); }), HasSubstr("has no private key"));
+  soft_.Import(renewed.tls_key);
+  EXPECT_THAT(reload_after([&] { Write("tls/server.crt", renewed.tls_certificate); }), HasSubstr("has changed since"));
+  EXPECT_EQ(reload_after([&] { soft_.PullOut(); }), "");
+  EXPECT_EQ(peer->identity().serialized_identity, renewed.SerializedIdentity());
+  EXPECT_EQ(peer->tls().server->ChainPem(), renewed.tls_certificate);
+}
+
 TEST_F(TokenPeerTest, TheCheckSaysWhatIsMissing) {
   Write("msp/keystore/priv_sk", member_.key.PrivatePem());
   EXPECT_THAT(TokenErrors(), ElementsAre(HasSubstr("names no file, so the key is looked for in the token"),
@@ -166,6 +192,48 @@ TEST_F(TokenPeerTest, TheOperationsEndpointHasItsKeyInTheTokenToo) {
         });
     ASSERT_TRUE(Until([&] { return has_ended; }));
   }
+}
+
+TEST_F(TokenPeerTest, TheLoopGoesOnWhileTheOperationsEndpointWaitsForTheToken) {
+  const auto device = std::make_shared<test::PlayedDevice>(member_.tls_key);
+  const auto token = std::make_shared<Token>(device->Plug(), "played", TokenLimits{.patience = std::chrono::hours(1)});
+  const auto signatures = std::make_shared<std::latch>(2);
+  const auto sign = [key = token->FindKey(test::PublicKeyOf(member_.tls_key)).value(),
+                     signatures](base::ByteView digest) {
+    auto signature = key.SignDigest(digest);
+    signatures->count_down();
+    return signature;
+  };
+  const auto handler = [loops = std::this_thread::get_id()](const base::HttpRequest&, HttpServer::Respond respond) {
+    EXPECT_EQ(std::this_thread::get_id(), loops);
+    respond({});
+    return base::Handle();
+  };
+  auto server = HttpServer::Listen(world_.loop,
+                                   {.listen_address = "127.0.0.1:0",
+                                    .identity = rpc::TlsIdentity::FromSigner(member_.tls_certificate, sign).value()},
+                                   handler)
+                    .value();
+  const std::string command = fmt::format("curl -sf --noproxy '*' --cacert '{}' https://{}/",
+                                          configuration_.tls.root_cert_file, server->address());
+  // Returns curl's status. `meanwhile` runs while the handshake waits for the token.
+  const auto ask = [&](const std::function<void()>& meanwhile) {
+    const std::size_t before = device->calls();
+    device->SetHanging(true);
+    std::optional<int> status;
+    const base::Handle call = world_.workers.Run(
+        base::WorkKind::kDisk, [command] { return std::system(command.c_str()); }, [&](int ended) { status = ended; });
+    device->AwaitCalls(before + 1);
+    test::RunOneTurn(world_.loop);
+    EXPECT_GE(server->connections(), 1U);
+    meanwhile();
+    EXPECT_TRUE(Until([&] { return status.has_value(); }));
+    return status.value();
+  };
+  EXPECT_EQ(ask([&] { device->SetHanging(false); }), 0);
+  EXPECT_NE(ask([&] { server.reset(); }), 0) << "a server is replaced on the loop when its certificate is renewed";
+  device->SetHanging(false);
+  signatures->wait();
 }
 
 // The loop would never turn again if a handshake waited for the token on it.

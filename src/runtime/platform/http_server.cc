@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
 #include <cstdint>
 #include <cstring>
@@ -17,14 +18,19 @@
 #include "base/client_host.h"
 #include "rpc/socket.h"
 #include "runtime/platform/delegating_credentials.h"
+#include "runtime/platform/http_thread.h"
 
 namespace grapevine::runtime {
 
 class HttpServer::Impl {
  public:
   Impl(base::IoLoop& loop, HttpServerOptions options, Handler handler)
-      : loop_(loop), options_(std::move(options)), handler_(std::move(handler)) {}
+      : thread_(options.identity && options.identity->signer() ? std::make_unique<HttpThread>(loop) : nullptr),
+        loop_(thread_ ? thread_->loop() : loop),
+        options_(std::move(options)),
+        handler_(std::move(handler)) {}
   ~Impl() {
+    if (thread_) thread_->Stop();
     watch_.reset();
     for (auto& [connection, exchange] : exchanges_) Resume(connection, exchange);
     if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
@@ -47,7 +53,7 @@ class HttpServer::Impl {
   }
 
   const base::Endpoint& address() const { return address_; }
-  std::size_t connections() const { return exchanges_.size(); }
+  std::size_t connections() const { return connections_; }
 
  private:
   // A connection with its one request.
@@ -64,6 +70,7 @@ class HttpServer::Impl {
   };
 
   base::Result<void> StartDaemon(rpc::Socket listener) {
+    if (auto adapted = thread_ ? thread_->Adapt(options_, handler_) : base::Result<void>(); !adapted) return adapted;
     std::vector<MHD_OptionItem> items = {
         {MHD_OPTION_LISTEN_SOCKET, listener.descriptor(), nullptr},
         {MHD_OPTION_CONNECTION_LIMIT, static_cast<std::intptr_t>(options_.max_connections), nullptr},
@@ -100,6 +107,7 @@ class HttpServer::Impl {
     watch_ =
         loop_.Watch(MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, [this](base::IoReady) { Run(); });
     watch_->SetInterest(true, false);
+    if (thread_) thread_->Start();
     return {};
   }
 
@@ -167,6 +175,7 @@ class HttpServer::Impl {
       impl.exchanges_.erase(connection);
       impl.made_room_ = true;
     }
+    impl.connections_ = impl.exchanges_.size();
     *context = nullptr;
   }
   void Started(MHD_Connection* connection) {
@@ -260,6 +269,7 @@ class HttpServer::Impl {
     return queued;
   }
 
+  const std::unique_ptr<HttpThread> thread_;  // null unless the identity has a signer
   base::IoLoop& loop_;
   HttpServerOptions options_;
   Handler handler_;
@@ -268,6 +278,7 @@ class HttpServer::Impl {
   std::unique_ptr<DelegatingCredentials> credentials_;  // null unless the identity has a signer
   MHD_Daemon* daemon_ = nullptr;
   std::map<MHD_Connection*, Exchange> exchanges_;
+  std::atomic<std::size_t> connections_ = 0;  // counts the exchanges for another thread
   std::unique_ptr<base::IoWatch> watch_;
   base::Handle again_;
   bool made_room_ = false;  // After the limit was reached, the library looks at the listening socket in its next run.

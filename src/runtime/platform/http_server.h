@@ -1,4 +1,5 @@
-// A server of HTTP/1.1 over libmicrohttpd, on the event loop and without threads.
+// A server of HTTP/1.1 over libmicrohttpd, on the event loop. If its TLS key is outside of the process, it serves its
+// connections on a thread of its own instead; its callbacks run on the event loop in either case.
 #pragma once
 
 #include <chrono>

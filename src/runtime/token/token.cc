@@ -22,6 +22,7 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
  public:
   using Clock = std::chrono::steady_clock;
   using Job = std::function<Result<std::string>(TokenDevice&)>;
+  enum class Purpose { kSign, kConnect };
 
   Calls(std::unique_ptr<TokenDevice> device, std::string label, TokenLimits limits)
       : label_(std::move(label)), limits_(limits), device_(std::move(device)) {}
@@ -39,14 +40,15 @@ class Token::Calls : public std::enable_shared_from_this<Calls> {
   }
 
   // A token that hangs gets no further calls, other than the repeated one.
-  Result<std::string> Run(Job job) {
+  Result<std::string> Run(Purpose purpose, Job job) {
     std::unique_lock lock(mutex_);
     if (trouble_ && trouble_->code == ErrorCode::kTimeout) return std::unexpected(*trouble_);
     const auto call = std::make_shared<Call>(std::move(job));
     waiting_.push_back(call);
     if (waiting_.size() > idle_threads_) AddThread();
     work_.notify_one();
-    const base::Duration timeout = timeout_;
+    const base::Duration timeout =
+        purpose == Purpose::kConnect ? std::max(timeout_, limits_.connect_timeout) : timeout_;
     if (call->ended.wait_for(lock, timeout, [&] { return call->result.has_value(); })) return *call->result;
     std::erase(waiting_, call);
     const auto late =
@@ -163,9 +165,9 @@ class Token::Key final : public crypto::ExternalKey {
  public:
   Key(std::shared_ptr<Token> token, crypto::PublicKey key) : token_(std::move(token)), key_(std::move(key)) {}
 
-  Result<std::string> Ask(base::ByteView digest) const {
+  Result<std::string> Ask(Calls::Purpose purpose, base::ByteView digest) const {
     auto signature = token_->calls_->Run(
-        [key = key_, copy = std::string(digest)](TokenDevice& device) { return device.Sign(key, copy); });
+        purpose, [key = key_, copy = std::string(digest)](TokenDevice& device) { return device.Sign(key, copy); });
     const std::scoped_lock lock(mutex_);
     missing_.reset();
     if (!signature && signature.error().code == ErrorCode::kNotFound) {
@@ -180,7 +182,7 @@ class Token::Key final : public crypto::ExternalKey {
     if (const std::scoped_lock lock(mutex_); missing_ && Calls::Clock::now() < next_search_) {
       return std::unexpected(*missing_);
     }
-    return Ask(digest);
+    return Ask(Calls::Purpose::kSign, digest);
   }
 
   std::string trouble() const override {
@@ -208,7 +210,8 @@ std::shared_ptr<Token> Token::Of(const config::Configuration& configuration) {
     if (auto token = weak.lock()) return token;
   }
   const std::string refusal_file = configuration.data_folder.empty() ? "" : configuration.data_folder + "/refused-pin";
-  auto token = std::make_shared<Token>(MakePkcs11Device(settings, refusal_file), settings.label);
+  const TokenLimits limits{.patience = settings.timeout, .connect_timeout = settings.connect_timeout};
+  auto token = std::make_shared<Token>(MakePkcs11Device(settings, refusal_file), settings.label, limits);
   tokens.emplace_back(settings, token);
   return token;
 }
@@ -221,7 +224,7 @@ Token::~Token() { calls_->Stop(); }
 void Token::SetTimeout(base::Duration timeout) { calls_->SetTimeout(timeout); }
 
 Result<void> Token::Connect() {
-  const auto done = calls_->Run([](TokenDevice& device) {
+  const auto done = calls_->Run(Calls::Purpose::kConnect, [](TokenDevice& device) {
     const auto connected = device.Connect();
     return connected ? Result<std::string>() : std::unexpected(connected.error());
   });
@@ -232,17 +235,36 @@ Result<crypto::PrivateKey> Token::FindKey(const crypto::PublicKey& key) {
   if (!IsEcdsa(key.algorithm())) {
     return base::Fail(ErrorCode::kInvalid, "keys in a token must be ECDSA keys, and the certificate has another kind");
   }
-  const std::scoped_lock lock(mutex_);
+  std::unique_lock lock(mutex_);
   std::erase_if(keys_, [](const auto& entry) { return entry.second.expired(); });
   std::shared_ptr<const Key> found = keys_[key.spki_der()].lock();
-  if (found == nullptr) {
-    found = std::make_shared<const Key>(shared_from_this(), key);
-    if (const auto tried = found->Ask(crypto::Sha256("Grapevine tries a key").view()); !tried) {
-      return std::unexpected(tried.error());
-    }
-    keys_[key.spki_der()] = found;
+  if (found != nullptr) return crypto::PrivateKey::FromExternal(key, std::move(found));
+  if (never_waiting_.contains(std::this_thread::get_id())) {
+    const auto failed = failed_searches_.find(key.spki_der());
+    if (failed != failed_searches_.end()) return std::unexpected(failed->second);
+    return base::Fail(ErrorCode::kUnavailable, "the certificate has changed since the token was asked for its key");
   }
+  lock.unlock();
+  found = std::make_shared<const Key>(shared_from_this(), key);
+  const auto tried = found->Ask(Calls::Purpose::kConnect, crypto::Sha256("Grapevine tries a key").view());
+  lock.lock();
+  if (!tried) {
+    failed_searches_.insert_or_assign(key.spki_der(), tried.error());
+    return std::unexpected(tried.error());
+  }
+  failed_searches_.erase(key.spki_der());
+  std::weak_ptr<const Key>& known = keys_[key.spki_der()];
+  if (auto found_meanwhile = known.lock()) found = std::move(found_meanwhile);
+  known = found;
   return crypto::PrivateKey::FromExternal(key, std::move(found));
+}
+
+base::Handle Token::ForbidWaiting() {
+  const std::scoped_lock lock(mutex_);
+  return base::Handle([this, entry = never_waiting_.insert(std::this_thread::get_id())] {
+    const std::scoped_lock ending(mutex_);
+    never_waiting_.erase(entry);
+  });
 }
 
 }  // namespace grapevine::runtime

@@ -7,9 +7,12 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
+#include <thread>
 
 #include "base/executor.h"
+#include "base/handle.h"
 #include "base/result.h"
 #include "config/configuration.h"
 #include "crypto/keys.h"
@@ -21,6 +24,7 @@ struct TokenLimits {
   std::size_t sessions = 8;                           // calls that the device gets at a time
   base::Duration patience = std::chrono::seconds(5);  // a caller waits this long for the device
   base::Duration pause = std::chrono::seconds(1);     // between attempts after a failure
+  base::Duration connect_timeout = {};  // Connect and FindKey wait this long, if that is longer than `patience`
 };
 
 // Any thread may use the token and its keys. After a failure of the whole token, signatures fail at once with that
@@ -42,6 +46,9 @@ class Token : public std::enable_shared_from_this<Token> {
   // Returns the private half of `key`. The device is not asked for a key that is in use. Errors are those of Connect,
   // and kNotFound.
   base::Result<crypto::PrivateKey> FindKey(const crypto::PublicKey& key);
+  // While the handle exists, FindKey does not ask the device when this thread calls it. For a key that is not in use it
+  // returns the error of the last search, or kUnavailable. The handle must not outlive the token.
+  base::Handle ForbidWaiting();
   // Replaces TokenLimits::patience for the calls that begin from now on.
   void SetTimeout(base::Duration timeout);
 
@@ -50,8 +57,10 @@ class Token : public std::enable_shared_from_this<Token> {
   class Key;
 
   std::shared_ptr<Calls> calls_;  // shared with the threads
-  std::mutex mutex_;
+  std::mutex mutex_;              // guards the members below; it is not held while the device is asked
   std::map<std::string, std::weak_ptr<const Key>> keys_;  // by public key
+  std::map<std::string, base::Error> failed_searches_;    // by public key
+  std::multiset<std::thread::id> never_waiting_;
 };
 
 }  // namespace grapevine::runtime

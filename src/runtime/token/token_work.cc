@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "runtime/peer_files.h"
 #include "runtime/token/token.h"
 
 namespace grapevine::runtime {
@@ -11,6 +12,23 @@ TokenWork::TokenWork(base::Executor& executor, base::Logger log)
       log_(std::move(log)),
       endorsements_(executor, TokenLimits().sessions),
       handshakes_(executor, TokenLimits().sessions) {}
+
+// Errors are left to the reload that follows. The job is of the kind that a stopping peer does not wait for.
+void TokenWork::FindKeys(const config::Configuration& configuration,
+                         std::move_only_function<void(std::vector<crypto::PrivateKey>)> found) {
+  auto search = [configuration, now = executor_.WallNow()] {
+    PeerFiles files = ReadPeerFiles(configuration).files;
+    std::vector<crypto::PrivateKey> keys = std::move(files.tls_keys_in_token);
+    const auto find_and_keep = [&](const crypto::PublicKey& public_key) {
+      auto key = files.find_key(public_key);
+      if (key) keys.push_back(*key);
+      return key;
+    };
+    static_cast<void>(msp::LoadLocalMsp(files.msp, configuration.organization, kLocalMspVersion, now, find_and_keep));
+    return keys;
+  };
+  handshakes_.Run(base::WorkKind::kResolve, std::move(search), std::move(found)).Detach();
+}
 
 void TokenWork::Watch(const crypto::PrivateKey& identity, std::vector<crypto::PrivateKey> others) {
   keys_ = std::move(others);

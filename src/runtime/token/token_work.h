@@ -2,11 +2,13 @@
 // Internal to the room.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/executor.h"
 #include "base/log.h"
+#include "config/configuration.h"
 #include "crypto/keys.h"
 #include "runtime/platform/worker_pool.h"
 
@@ -20,6 +22,11 @@ class TokenWork {
 
   base::Workers& endorsements() { return endorsements_; }
   base::Workers& handshakes() { return handshakes_; }
+
+  // Reads the certificates that `configuration` names on a worker, and looks for their keys in the token. `found` runs
+  // once, as an event of its own, and the keys count as in use while its argument exists.
+  void FindKeys(const config::Configuration& configuration,
+                std::move_only_function<void(std::vector<crypto::PrivateKey>)> found);
 
   // Replaces the keys whose failures and recoveries are logged. Keys in files are passed over.
   void Watch(const crypto::PrivateKey& identity, std::vector<crypto::PrivateKey> others);
