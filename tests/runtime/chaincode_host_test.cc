@@ -103,6 +103,37 @@ TEST_F(ChaincodeHostTest, WhatWasFilledInAtTheInstallationServesWhenTheVariableI
   EXPECT_THAT(Launch(id), HasSubstr("no port"));
 }
 
+// Fabric's peer refuses a kept build whose builder is not in its configuration.
+TEST_F(ChaincodeHostTest, WhatWasFilledInIsKeptUnderTheConfiguredNameOfFabricsBuilder) {
+  const auto service = rpc::GrpcServer::Listen(loop_, {}, nullptr).value();
+  const auto builder_of = [&](const std::string& id) {
+    return FindBuild(folder_ / "externalbuilder", id).value().builder;
+  };
+  configuration_.chaincode.service_values = R"({"at": ")" + service->address() + "\"}";
+  Start();
+  const std::string earlier = Install(chaincode::testing::MakePackage("a", R"({"address": "{{.at}}"})"));
+  ASSERT_EQ(builder_of(earlier), "ccaas_builder");  // earlier releases wrote this name under every configuration
+  ASSERT_TRUE(KeepConnection(folder_ / "externalbuilder", "other:00", "{}", "other"));
+
+  configuration_.chaincode.builders = {{.name = "other", .path = folder_ / "other", .variables = {}},
+                                       {.name = "ccaas-builder", .path = folder_ / "ccaas_builder/", .variables = {}}};
+  Start();
+  EXPECT_THAT(log_.With("builds nothing"), ::testing::ElementsAre(HasSubstr("'other'")));
+  const std::string later = Install(chaincode::testing::MakePackage("b", R"({"address": "{{.at}}"})"));
+  EXPECT_EQ(builder_of(later), "ccaas-builder");
+  EXPECT_EQ(builder_of(earlier), "ccaas-builder");
+  EXPECT_EQ(builder_of("other:00"), "other");
+
+  configuration_.chaincode.service_values = "";
+  configuration_.chaincode.builders.pop_back();
+  Start();
+  EXPECT_EQ(Launch(earlier), "dialled");
+  EXPECT_EQ(Launch(later), "dialled");
+  configuration_.chaincode.service_values = R"({"at": "a:1"})";
+  Start();
+  EXPECT_EQ(builder_of(Install(chaincode::testing::MakePackage("c", R"({"address": "{{.at}}"})"))), "other");
+}
+
 TEST_F(ChaincodeHostTest, APackageThatNoBuilderTakesIsRefusedWithItsType) {
   Start();
   EXPECT_THAT(Install(PackageOfType("external")),

@@ -26,6 +26,7 @@ namespace {
 
 constexpr char kRunFolders[] = "run";
 constexpr char kInfoFile[] = "build-info.json";
+constexpr char kInfoDraft[] = "build-info.json.new";
 constexpr char kConnectionFile[] = "release/chaincode/server/connection.json";
 constexpr std::size_t kSourcePartBytes = std::size_t{1} << 20;  // in memory at a time
 constexpr fs::perms kOwnFolder = fs::perms::owner_all;
@@ -92,6 +93,20 @@ void SyncDisk(const std::string& folder) {
   close(descriptor);
 }
 
+Result<void> WriteBuildInfo(const fs::path& file, const std::string& builder) {
+  return WriteFile(file, json({{"builder_name", builder}}).dump(), kOwnFile);
+}
+
+Result<void> ReplaceBuildInfo(const fs::path& build, const std::string& builder) {
+  const fs::path draft = build / kInfoDraft;
+  if (auto written = WriteBuildInfo(draft, builder); !written) return written;
+  SyncDisk(build);
+  std::error_code error;
+  fs::rename(draft, build / kInfoFile, error);
+  if (!error) return {};
+  return Fail(ErrorCode::kIo, "cannot rename '{}': {}", draft.string(), error.message());
+}
+
 }  // namespace
 
 Result<void> FillScratch(const BuildScratch& scratch, const chaincode::Package& package) {
@@ -117,8 +132,7 @@ Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, 
   }
   static_cast<void>(RemoveFolder(scratch.source()));
   static_cast<void>(RemoveFolder(scratch.metadata()));
-  auto written = WriteFile(fs::path(scratch.folder) / kInfoFile, json({{"builder_name", builder}}).dump(), kOwnFile);
-  if (!written) return written;
+  if (auto written = WriteBuildInfo(fs::path(scratch.folder) / kInfoFile, builder); !written) return written;
   const fs::path builds = fs::path(folder) / "builds";
   if (auto made = MakeFolder(builds); !made) return made;
   SyncDisk(scratch.folder);
@@ -131,13 +145,31 @@ Result<void> KeepBuild(const BuildScratch& scratch, const std::string& builder, 
 }
 
 Result<void> KeepConnection(const std::string& folder, const std::string& package_id, const std::string& connection) {
+  return KeepConnection(folder, package_id, connection, kServiceBuilder);
+}
+
+Result<void> KeepConnection(const std::string& folder, const std::string& package_id, const std::string& connection,
+                            const std::string& builder) {
   const BuildScratch scratch{folder + "/unfinished/" + FileNameOf(package_id)};
   const fs::path file = fs::path(scratch.folder) / kConnectionFile;
   for (const fs::path& part : {fs::path(scratch.build()), file.parent_path()}) {
     if (auto made = MakeFolder(part); !made) return made;
   }
   if (auto written = WriteFile(file, connection, kOwnFile); !written) return written;
-  return KeepBuild(scratch, kServiceBuilder, folder, package_id);
+  return KeepBuild(scratch, builder, folder, package_id);
+}
+
+Result<void> RenameServiceBuilder(const std::string& folder, const std::string& builder) {
+  const fs::path builds = fs::path(folder) / "builds";
+  Result<void> outcome;
+  std::error_code error;
+  for (auto entry = fs::directory_iterator(builds, error); !error && entry != fs::end(entry); entry.increment(error)) {
+    const auto build = FindBuild(folder, entry->path().filename());
+    if (!build || build->builder != kServiceBuilder || !build->connection) continue;
+    if (auto replaced = ReplaceBuildInfo(entry->path(), builder); !replaced) outcome = std::move(replaced);
+  }
+  if (!error || error == std::errc::no_such_file_or_directory) return outcome;
+  return Fail(ErrorCode::kIo, "cannot read '{}': {}", builds.string(), error.message());
 }
 
 Result<void> ProtectFile(const std::string& path) {

@@ -44,6 +44,11 @@ base::Result<void> KeepBuild(const BuildScratch& scratch, const std::string& bui
 // Keeps the filled-in connection.json of a service as the build of kServiceBuilder.
 base::Result<void> KeepConnection(const std::string& folder, const std::string& package_id,
                                   const std::string& connection);
+// Keeps it as the build of the builder with this name.
+base::Result<void> KeepConnection(const std::string& folder, const std::string& package_id,
+                                  const std::string& connection, const std::string& builder);
+// Gives the builds of kServiceBuilder to the builder with this name, each completely or not at all.
+base::Result<void> RenameServiceBuilder(const std::string& folder, const std::string& builder);
 // Lets only the own user read and write the file.
 base::Result<void> ProtectFile(const std::string& path);
 // kNotFound if the package was not built.

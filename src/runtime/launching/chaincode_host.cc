@@ -105,12 +105,12 @@ ChaincodeHost::ChaincodeHost(const base::Environment& environment, const Chainco
       builders_(environment, processes_, configuration.chaincode.builders,
                 configuration.data_folder + "/externalbuilder"),
       docker_(MakeDocker()),
-      packages_(
-          environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
-          BuildWith(builders_, BuildInDocker(docker_.get(), BuildAndKeepServices(environment.workers,
-                                                                                 configuration.chaincode.service_values,
-                                                                                 builders_.folder()))),
-          ProtectFile) {}
+      packages_(environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
+                BuildWith(builders_,
+                          BuildInDocker(docker_.get(), BuildAndKeepServices(
+                                                           environment.workers, configuration.chaincode.service_values,
+                                                           builders_.folder(), builders_.service_builder()))),
+                ProtectFile) {}
 
 ChaincodeHost::~ChaincodeHost() = default;
 

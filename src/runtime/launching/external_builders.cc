@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "runtime/launching/package_build.h"
@@ -17,21 +18,47 @@ namespace {
 
 constexpr char kUnfinished[] = "/unfinished";
 
+// Deployments give Fabric's builder of services names of their own, but its folder in Fabric's image is fixed.
+bool IsServiceBuilder(const config::ExternalBuilder& builder) {
+  const std::filesystem::path folder = std::filesystem::path(builder.path + "/").lexically_normal().parent_path();
+  return builder.name == kServiceBuilder || folder.filename() == kServiceBuilder;
+}
+
+// Fabric's peer uses a kept connection.json under the name of any builder that is configured, and under no other. A
+// builder that is missing here is the next best guess: another image had it.
+std::string NameOfServiceBuilder(const std::vector<config::ExternalBuilder>& builders) {
+  auto found = std::ranges::find_if(builders, IsServiceBuilder);
+  if (found == builders.end()) {
+    found = std::ranges::find_if(builders, [](const auto& builder) { return !HasProgram(builder, "detect"); });
+  }
+  return found == builders.end() ? kServiceBuilder : found->name;
+}
+
 }  // namespace
 
 ExternalBuilders::ExternalBuilders(const base::Environment& environment, base::Processes& processes,
                                    const std::vector<config::ExternalBuilder>& builders, std::string folder)
-    : environment_(environment), processes_(processes), folder_(std::move(folder)) {
+    : environment_(environment),
+      processes_(processes),
+      folder_(std::move(folder)),
+      service_builder_(NameOfServiceBuilder(builders)) {
   environment_.log = environment_.log.Named("externalbuilder");
   static_cast<void>(RemoveFolder(folder_ + kUnfinished));
   RemoveRunFolders(folder_);
   for (const config::ExternalBuilder& builder : builders) {
     if (HasProgram(builder, "detect")) {
       builders_.push_back(builder);
-    } else if (builder.name != kServiceBuilder) {
+    } else if (!IsServiceBuilder(builder)) {
       environment_.log.Warn("chaincode.externalBuilders: '{}' builds nothing, '{}/bin/detect' cannot be executed",
                             builder.name, builder.path);
     }
+  }
+  // Earlier releases wrote kServiceBuilder whatever the configuration said, and Fabric's peer refuses such builds.
+  const bool is_known = std::ranges::count(builders, kServiceBuilder, &config::ExternalBuilder::name) > 0;
+  if (is_known || service_builder_ == kServiceBuilder) return;
+  if (const auto renamed = RenameServiceBuilder(folder_, service_builder_); !renamed) {
+    environment_.log.Warn("a Fabric peer will refuse the builds that name the builder '{}' instead of '{}': {}",
+                          kServiceBuilder, service_builder_, renamed.error().message);
   }
 }
 

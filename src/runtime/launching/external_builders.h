@@ -24,8 +24,8 @@ struct BuiltPackage {
 // One executor.
 class ExternalBuilders {
  public:
-  // Blocks on the disk: looks which of the builders are there, and removes what an earlier process has not finished in
-  // `folder`. `processes` must outlive it.
+  // Blocks on the disk: looks which of the builders are there, removes what an earlier process has not finished in
+  // `folder`, and gives the kept builds of services the name service_builder(). `processes` must outlive it.
   ExternalBuilders(const base::Environment& environment, base::Processes& processes,
                    const std::vector<config::ExternalBuilder>& builders, std::string folder);
 
@@ -36,12 +36,15 @@ class ExternalBuilders {
   // Finds what an earlier Build has made of a package. kNotFound if there is nothing.
   base::Handle Find(const std::string& package_id, std::move_only_function<void(base::Result<BuiltPackage>)> found);
   const std::string& folder() const { return folder_; }
+  // Returns the name that the configuration has for Fabric's builder of services, whose work the peer does itself.
+  const std::string& service_builder() const { return service_builder_; }
 
  private:
   base::Environment environment_;
   base::Processes& processes_;
   std::vector<config::ExternalBuilder> builders_;
   const std::string folder_;
+  const std::string service_builder_;
   std::uint64_t next_attempt_ = 0;
 };
 

@@ -34,9 +34,9 @@ Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values,
   auto package = chaincode::ParsePackage(bytes);
   if (!package) return std::unexpected(package.error());
   auto connection = FindConnection(*package, values);
-  if (!connection) {
+  if (!connection && chaincode::IsService(*package)) {
     const auto kept = FindBuild(folder, package->id);
-    if (kept && kept->builder == kServiceBuilder && kept->connection) {
+    if (kept && kept->connection) {
       connection = chaincode::ParseConnection(*kept->connection, {});
     }
   }
@@ -47,15 +47,20 @@ Result<ParsedPackage> Parse(const std::string& bytes, const std::string& values,
 }  // namespace
 
 chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder) {
-  return [&workers, values = std::move(values), folder = std::move(folder)](
+  return BuildAndKeepServices(workers, std::move(values), std::move(folder), kServiceBuilder);
+}
+
+chaincode::Build BuildAndKeepServices(base::Workers& workers, std::string values, std::string folder,
+                                      std::string builder) {
+  return [&workers, values = std::move(values), folder = std::move(folder), builder = std::move(builder)](
              const std::shared_ptr<const Package>& package, chaincode::Built built) {
     return workers.Run(
         base::WorkKind::kDisk,
-        [package, values, folder]() -> Result<void> {
+        [package, values, folder, builder]() -> Result<void> {
           const auto connection = FindConnection(*package, values);
           if (!connection) return std::unexpected(connection.error());
           if (chaincode::ConnectionOf(*package, {})) return {};  // it has no places
-          return KeepConnection(folder, package->id, chaincode::FormatConnection(*connection));
+          return KeepConnection(folder, package->id, chaincode::FormatConnection(*connection), builder);
         },
         std::move(built));
   };
