@@ -258,6 +258,19 @@ TEST_F(DockerTest, WhatAnotherPeerHasLeftIsTakenOverAndTheContainerLivesAsLongAs
   EXPECT_TRUE(NoContainerIsLeft());
 }
 
+TEST_F(DockerTest, LeftoversAreListedAgainUntilDockerGivesTheList) {
+  world_.peer_loop = &world_.manual_time;
+  docker_.containers["build-peer0-crashed"] = {.settings = {{"Labels", {}}}};
+  docker_.faults["GET /containers/json"] = {.status = 500, .body = R"({"message": "starting"})"};
+  Start();
+  EXPECT_TRUE(host_->CheckDocker());
+  ASSERT_TRUE(Asked("GET /containers/json"));
+  docker_.faults.clear();
+  world_.manual_time.Advance(2s);
+  EXPECT_TRUE(NoContainerIsLeft());
+  EXPECT_THAT(docker_.Requests("GET /containers/json"), SizeIs(2));
+}
+
 TEST_F(DockerTest, AnImageThatWasRemovedIsBuiltAgainAtTheLaunch) {
   Start();
   Install();

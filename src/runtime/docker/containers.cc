@@ -191,10 +191,13 @@ base::Handle Containers::Run(ContainerPlan plan, Ended ended) {
 }
 
 void Containers::RemoveLeftovers(const std::string& label) {
+  if (!std::exchange(needs_listing_, false)) return;
   const std::string filters = nlohmann::json({{"label", {label}}}).dump();
   listing_ = client_.Call({.method = "GET", .target = "/containers/json?all=1&filters=" + EscapeArgument(filters)},
                           [this](const Result<std::string>& listed) {
                             const auto all = nlohmann::json::parse(listed.value_or(""), nullptr, false);
+                            needs_listing_ = !all.is_array();
+                            if (needs_listing_) return;
                             const nlohmann::json::json_pointer name("/Names/0");
                             for (const auto& one : all) {
                               if (!one.contains(name) || !one[name].is_string()) continue;

@@ -33,7 +33,8 @@ class Containers {
   // Creates and starts a container, in the place of any other of its name. `ended` runs once, as an event of its own.
   // Destroying the handle removes the container, running or not; if Docker is away, that happens when it is back.
   base::Handle Run(ContainerPlan plan, Ended ended);
-  // Removes the containers with this label (NAME=VALUE) that an earlier process has left.
+  // Removes the containers with this label (NAME=VALUE) that an earlier process has left. The call does nothing while
+  // Docker is being asked for their list, or once it has given it.
   void RemoveLeftovers(const std::string& label);
   // Passes the last lines of a container's output to `read`, or why Docker does not give them.
   base::Handle ReadLastLines(const std::string& name, std::move_only_function<void(std::string)> read);
@@ -53,6 +54,7 @@ class Containers {
   DockerClient& client_;
   std::map<std::string, std::unique_ptr<Slot>> slots_;  // by the container's name
   base::Task idle_;
+  bool needs_listing_ = true;
   base::Handle listing_;
   base::Lifetime lifetime_;
 };

@@ -168,9 +168,7 @@ void DockerChaincodes::Ping() {
                        [this](const Result<std::string>& answer) {
                          last_ping_ = {};
                          if (!answer) last_ping_ = base::Wrap(answer.error(), "failed to ping to Docker daemon");
-                         if (answer && !std::exchange(has_swept_, true)) {
-                           containers_.RemoveLeftovers(BuilderLabel(configuration_));
-                         }
+                         if (answer) containers_.RemoveLeftovers(BuilderLabel(configuration_));
                          ping_ = environment_.executor.After(kDockerPingInterval, [this] { Ping(); });
                        });
 }

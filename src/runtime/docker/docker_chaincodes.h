@@ -77,7 +77,6 @@ class DockerChaincodes {
   std::map<std::string, Building> buildings_;  // by package id
   std::uint64_t next_waiter_ = 0;
   bool is_stopped_ = false;
-  bool has_swept_ = false;
   bool is_pinging_ = false;
   base::Result<void> last_ping_;
   base::Handle ping_;
