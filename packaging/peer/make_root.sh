@@ -4,6 +4,7 @@
 set -euo pipefail
 program=$1 root=$2
 here=$(dirname "$0")
+PATH=$PATH:/usr/sbin  # has the tools of ICU, and is not in the PATH of users other than root
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -27,6 +28,9 @@ for file in "${files[@]}"; do
   real=$(realpath "$file")
   dpkg-query -S "$real" 2> /dev/null || dpkg-query -S "${real#/usr}"
 done | cut -d: -f1 | sort -u > "$work/packages"
+# Operators start the peer as the last command of `sh -c`. Bash replaces itself by that command; BusyBox would stay
+# process 1, and keep SIGTERM from the node.
+ln -s bash "$root/bin/sh"
 for tool in $(busybox --list); do [ -e "$root/bin/$tool" ] || ln -s busybox "$root/bin/$tool"; done
 
 # Scanners find the packages as in other images without dpkg. Those that are named here are linked into the program.

@@ -28,7 +28,8 @@ add_test(NAME package COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_test.sh ${PROJ
 add_test(NAME off_chain COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/off_chain_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 add_test(NAME files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/files_test.sh $<TARGET_FILE:grapevine> ${CMAKE_SOURCE_DIR})
 add_test(NAME take_over COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/take_over_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
-set_tests_properties(package off_chain files take_over PROPERTIES LABELS loopback)
+add_test(NAME image COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/image_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+set_tests_properties(package off_chain files take_over image PROPERTIES LABELS loopback)
 set_tests_properties(install PROPERTIES LABELS static COST 20)
 if(GRAPEVINE_JOIN_ROOMS AND MOLD)  # The other builds check the order of the libraries, with the system's linker.
   set_tests_properties(install PROPERTIES ENVIRONMENT LDFLAGS=-fuse-ld=mold)
