@@ -35,12 +35,17 @@ check() { # check WHAT COMMAND...
   "$@" >> "$work/log" 2>&1 || { echo "FAIL: $what"; exit 1; }
   echo "pass: $what ($((SECONDS - since)) s)"
 }
-soon() { local end=$((SECONDS + 120)); until "$@"; do [ $SECONDS -lt $end ] || return 1; read -rt 0.5 <> <(:) || true; done; }
+has_started() { # has_started ORGANISATION: waits for the line with which Fabric's peer or a node says so
+  local status=0
+  grep -m 1 -E 'Started peer with ID|^grapevine .* of Org.MSP at ' < <(exec timeout 120 docker logs -f "peer0.org$1.example.com" 2>&1) || status=1
+  kill $! 2> /dev/null || true
+  return $status
+}
 as() ( # as ORGANISATION ARGUMENT...: its administrator's `peer`
   home=$PWD/organizations/peerOrganizations/org$1.example.com
   export FABRIC_CFG_PATH=$work/config CORE_PEER_TLS_ENABLED=true CORE_PEER_LOCALMSPID=Org$1MSP CORE_PEER_ADDRESS=localhost:$((5051 + 2000 * $1)) \
     CORE_PEER_TLS_ROOTCERT_FILE=$home/tlsca/tlsca.org$1.example.com-cert.pem CORE_PEER_MSPCONFIGPATH=$home/users/Admin@org$1.example.com/msp
-  exec "$work/bin/peer" "${@:2}"
+  exec timeout 300 "$work/bin/peer" "${@:2}"
 )
 invoke() { # invoke FUNCTION ARGUMENT...: both organisations endorse, and commit
   local org endorsers=()
@@ -57,6 +62,10 @@ lists_channel() { docker exec "peer0.org$1.example.com" peer channel list | grep
 is_node() { docker exec "peer0.org$1.example.com" grapevine node status; }
 is_fabrics() { lists_channel "$1" && ! is_node "$1"; }
 is_healthy() { docker exec "peer0.org$1.example.com" wget -q -O - "peer0.org$1.example.com:$((9443 + $1))/healthz"; }
+has_caught_up() { # waits for Org2's peer to deliver the newest block of Org1's
+  local height
+  height=$(as 1 channel getinfo -c mychannel | grep -oP '"height":\K\d+') && as 2 channel fetch $((height - 1)) "$work/block" -c mychannel
+}
 same_chain() { [ "$(as 1 channel getinfo -c mychannel)" = "$(as 2 channel getinfo -c mychannel)" ]; }
 chaincode_images() { docker images -q --filter 'reference=dev-peer*' | sort; }
 
@@ -74,14 +83,18 @@ check "InitLedger" invoke InitLedger
 check "TransferAsset" invoke TransferAsset asset1 Ann
 
 check "Org2's image is changed back" change hyperledger/fabric-peer:latest 2
-check "its peer is Fabric's, and in the channel" soon is_fabrics 2
-check "it has the asset" soon owner_is 2 Ann
+check "its peer starts" has_started 2
+check "it is Fabric's, and in the channel" is_fabrics 2
+check "it has all blocks" has_caught_up
+check "it has the asset" owner_is 2 Ann
 check "it has the approval, which is private data of Org2 alone" has_approval 2
 check "it endorses beside the node" invoke TransferAsset asset1 Bob
 
 check "Org2's image is changed again" change "$image" 2
-check "its peer is a node" soon is_node 2
-check "it has the asset" soon owner_is 2 Bob
+check "its peer starts" has_started 2
+check "it is a node" is_node 2
+check "it has all blocks" has_caught_up
+check "it has the asset" owner_is 2 Bob
 check "it endorses" invoke TransferAsset asset1 Eve
 check "the chains are equal" same_chain
 check "no chaincode was built again" test -n "$built" -a "$built" = "$(chaincode_images)"
