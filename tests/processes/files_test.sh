@@ -2,7 +2,7 @@
 # Files and variables as Kubernetes, containers, editors and scripts leave them. `grapevine node check` and `grapevine
 # node start` see the same situations side by side and must agree; a running node must take renewed files up.
 #   files_test.sh GRAPEVINE SOURCE_FOLDER
-set -euo pipefail
+set -Eeuo pipefail
 grapevine=$1 source=$2
 work=$(mktemp -d)
 node_pid='' failures=0
@@ -12,8 +12,9 @@ finish() {
   rm -rf "$work"
 }
 trap finish EXIT
+trap 'echo "$0: \`$BASH_COMMAND\` failed with status $? at line $LINENO${name:+, in the situation: $name}" >&2' ERR
 . "$source/tests/processes/common.sh"
-for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
+for variable in $(compgen -e); do [[ $variable != @(CORE|FABRIC)_* ]] || unset "$variable"; done
 
 make_network "$grapevine" 2
 organization=$work/net/crypto/peerOrganizations/org1.example.com
@@ -24,6 +25,8 @@ export FABRIC_CFG_PATH=$work CORE_PEER_ID=peer0 CORE_PEER_LOCALMSPID=Org1MSP COR
   CORE_PEER_TLS_KEY_FILE=$peer/tls/server.key CORE_PEER_TLS_ROOTCERT_FILE=$peer/tls/ca.crt
 echo 'peer: {gossip: {sendBuffSize: 200}}' > "$work/core.yaml"
 
+# OpenSSL also writes to standard error when all is well, so its words are shown only after a failure.
+openssl() { command openssl "$@" 2> "$work/openssl.$1" || { cat "$work/openssl.$1" >&2; return 1; }; }
 new_peer() { rm -rf "$peer"; cp -r "$peer_folder" "$peer"; cd "$peer"; }
 
 # Starts the node with the variables in $@; status 0 once it takes part, 1 if it ends instead.
@@ -68,22 +71,24 @@ situation 0 'line ends and marks of Windows' '
   sed -i "s/\$/\r/" msp/config.yaml msp/*/*.pem msp/keystore/* tls/*
   printf "\xef\xbb\xbf" | cat - tls/server.key > new; mv new tls/server.key'
 situation 0 'a key as openssl ecparam and ec write it' '
-  { openssl ecparam -name prime256v1; openssl ec -in tls/server.key; } > new 2> /dev/null; mv new tls/server.key'
+  { openssl ecparam -name prime256v1; openssl ec -in tls/server.key; } > new; mv new tls/server.key'
 situation 0 'an Ed25519 identity' '
   openssl genpkey -algorithm ed25519 -out msp/keystore/priv_sk
   openssl req -new -key msp/keystore/priv_sk -subj /OU=peer/CN=peer0 -out request
   openssl x509 -req -in request -CA "$organization"/ca/*.pem -CAkey "$organization/ca/priv_sk" -set_serial 7 -days 9 \
-    -out msp/signcerts/*.pem 2> /dev/null'
+    -out msp/signcerts/*.pem'
+# `openssl x509` takes dates only from release 3.4 on, and a negative -days only before it.
 situation 0 'an expired TLS certificate' '
   openssl req -new -key tls/server.key -subj /CN=peer0 -out request
-  openssl x509 -req -in request -CA "$organization"/tlsca/*.pem -CAkey "$organization/tlsca/priv_sk" -set_serial 7 \
-    -days -1 -out tls/server.crt 2> /dev/null'
+  printf "%s\n" "[ca]" database=issued serial=serial policy=names "[names]" CN=supplied > ca.conf; touch issued
+  openssl ca -batch -notext -config ca.conf -name ca -md sha256 -rand_serial -outdir . -in request -out tls/server.crt \
+    -cert "$organization"/tlsca/*.pem -keyfile "$organization/tlsca/priv_sk" -startdate 20200101000000Z -enddate 20200102000000Z'
 situation 1 'an empty MSP folder' 'rm -r msp/*'
 situation 1 'an RSA identity' '
-  openssl genpkey -algorithm rsa -out msp/keystore/priv_sk 2> /dev/null
+  openssl genpkey -algorithm rsa -out msp/keystore/priv_sk
   openssl req -new -key msp/keystore/priv_sk -subj /OU=peer/CN=peer0 -out request
   openssl x509 -req -in request -CA "$organization"/ca/*.pem -CAkey "$organization/ca/priv_sk" -set_serial 7 -days 9 \
-    -out msp/signcerts/*.pem 2> /dev/null'
+    -out msp/signcerts/*.pem'
 situation 1 'an encrypted key' 'openssl pkcs8 -topk8 -in tls/server.key -passout pass:x -out new; mv new tls/server.key'
 situation 1 'DER instead of PEM' 'openssl x509 -in tls/server.crt -outform der -out new; mv new tls/server.crt'
 situation 1 'the data folder of a Fabric peer' 'mkdir -p data/ledgersData/ledgerProvider'
@@ -93,7 +98,7 @@ situation 1 'one port for two services' ':' "CORE_PEER_LISTENADDRESS=$free_addre
 renewed() {
   openssl req -new -key "${3:-$peer/tls/server.key}" -subj /CN=peer0 -out "$work/request"
   openssl x509 -req -in "$work/request" -CA "$organization"/tlsca/*.pem -CAkey "$organization/tlsca/priv_sk" \
-    -set_serial "$2" -days 90 -out "$1" 2> /dev/null
+    -set_serial "$2" -days 90 -out "$1"
 }
 # renewal LINE COMMANDS: changes files and waits until the node has written such a line.
 renewal() {
@@ -146,5 +151,5 @@ renewal "$taken" 'cat "$work/new.crt" > tls/server.crt'
 serves 23
 stop_node
 
-[ "$failures" = 0 ]
+[ "$failures" = 0 ] || { echo "$failures situations have failed" >&2; exit 1; }
 echo "node check and node start agree; renewed files are taken up"
