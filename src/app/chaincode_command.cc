@@ -124,8 +124,11 @@ using ChaincodeAction = Result<void> (*)(const ChaincodeCaller& caller);
 Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction action, CommandContext& context) {
   auto request = CompleteRequest(options);
   if (!request) return std::unexpected(request.error());
-  const auto chosen = ChooseClient(options.client, runtime::ReadProcessEnvironment(),
-                                   action == &ShowChaincodeStatus ? "Admin" : "User1");
+  ClientArguments client = options.client;
+  client.channel = request->channel;
+  client.chaincode = request->chaincode;
+  const auto chosen =
+      ChooseClient(client, runtime::ReadProcessEnvironment(), action == &ShowChaincodeStatus ? "Admin" : "User1");
   if (!chosen) return std::unexpected(chosen.error());
   runtime::EventLoop loop;
   runtime::WorkerPool workers(loop, 1);

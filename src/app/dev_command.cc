@@ -17,9 +17,10 @@ using base::Result;
 namespace {
 
 struct DevArguments {
-  DevOptions options;
+  DevNetworkOptions options;
+  std::optional<std::string> command;
   std::string block_time;
-  std::string organization = "Org1";  // of env
+  std::string organization;  // of env
   bool json = false;
   std::string state;  // of save and restore
 };
@@ -36,7 +37,7 @@ Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out)
   const auto organization = FindDevOrganization(network->plan, arguments.organization);
   if (!organization) return std::unexpected(organization.error());
   nlohmann::json object;
-  for (const auto& [name, value] : VariablesOf(network->layout, network->plan, *organization)) {
+  for (const auto& [name, value] : VariablesOf(network->layout, network->plan, **organization)) {
     object[name] = value;
     if (!arguments.json) fmt::print(out, "export {}={}\n", name, ShellWord(value));
   }
@@ -56,7 +57,7 @@ Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, s
 }
 
 Result<int> StartDevNetwork(DevArguments& arguments, const CommandContext& context) {
-  DevOptions& options = arguments.options;
+  DevNetworkOptions& options = arguments.options;
   if (!arguments.block_time.empty()) {
     const auto time = base::ParseDuration(arguments.block_time);
     if (!time || base::LacksUnit(arguments.block_time) || *time <= base::Duration::zero()) {
@@ -65,45 +66,52 @@ Result<int> StartDevNetwork(DevArguments& arguments, const CommandContext& conte
     }
     options.block_time = *time;
   }
-  options.version = context.version;
-  options.commit = context.commit;
+  options.program = {.version = context.version, .commit = context.commit};
   // The standard output is the command's, if there is one.
-  return RunDev(options, options.command ? context.err : context.out);
+  return RunDev(options, arguments.command, arguments.command ? context.err : context.out);
 }
 
 void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
-  DevOptions& options = arguments.options;
+  DevNetworkOptions& options = arguments.options;
   const auto each = [&dev](const char* name, std::vector<std::string>& values, const char* form, const char* text) {
-    dev.add_option(name, values, text)->type_name(form)->allow_extra_args(false);
+    return dev.add_option(name, values, text)->type_name(form)->allow_extra_args(false);
   };
-  each("--chaincode", options.chaincodes.chaincodes, "NAME=PATH",
+  each("--chaincode", options.wishes.chaincodes.chaincodes, "NAME[@CHANNEL]=PATH",
        "A folder (Go, JavaScript, TypeScript, Java) or a program; without PATH you start it yourself");
-  each("--policy", options.chaincodes.policies, "[NAME=]POLICY", "Its endorsement policy (default: a majority)");
-  each("--collections", options.chaincodes.collections, "[NAME=]FILE",
+  each("--policy", options.wishes.chaincodes.policies, "[NAME=]POLICY", "Its endorsement policy (default: a majority)");
+  each("--collections", options.wishes.chaincodes.collections, "[NAME=]FILE",
        "Its private data collections (default: collections_config.json in its folder)");
-  each("--debug", options.chaincodes.debugged, "NAME", "Let a debugger attach to it; a transaction may take a day");
+  each("--debug", options.wishes.chaincodes.debugged, "NAME",
+       "Let a debugger attach to it; a transaction may take a day");
+  each("--init-required", options.wishes.chaincodes.init_required, "NAME",
+       "Its first call must be Init: `chaincode invoke --init`");
   dev.add_option("--debug-port", options.debug_port, "First port for debuggers; 0: any that are free")
       ->capture_default_str()
       ->type_name("PORT");
-  dev.add_option("--run", options.command, "Run this in a shell, and end with its status")->type_name("COMMAND");
-  dev.add_option(
-         "--folder", options.wishes.folder,
-         "Keep the network here (default: the working folder if it is called test-network, else a temporary one)")
+  dev.add_option("--run", arguments.command, "Run this in a shell, and end with its status")->type_name("COMMAND");
+  dev.add_option("--file", options.wishes.file,
+                 "The network's description (default: grapevine-dev.yaml, if there is one)")
+      ->type_name("FILE");
+  dev.add_option("--folder", options.wishes.folder,
+                 "Keep the network here (default: beside that file, in a working folder called test-network, or in a "
+                 "temporary one)")
       ->type_name("FOLDER");
   dev.add_flag("--fresh", options.wishes.is_fresh, "Begin a new chain in the folder; keys and saved states stay");
   dev.add_option("--port", options.wishes.first_port,
                  "Take ports from this one on; 0: any that are free (default: 7050, 7051, 9051, ...)")
       ->type_name("FIRST");
-  dev.add_option("-c,--channel", options.wishes.channel, "Name of the channel (default: mychannel)")
-      ->type_name("CHANNEL");
+  each("-c,--channel", options.wishes.channels, "CHANNEL", "Name of a channel; once for each (default: mychannel)");
+  CLI::Option* const msp_ids = each("--org", options.wishes.msp_ids, "MSPID",
+                                    "An organisation with one peer; once for each (default: Org1MSP, Org2MSP)");
   CLI::Option* const organizations =
       dev.add_option("--orgs", options.wishes.organizations, "Organisations, with one peer each (default: 2)")
-          ->check(CLI::Range(std::size_t{1}, kMaxDevOrganizations));
+          ->check(CLI::Range(std::size_t{1}, kMaxDevOrganizations))
+          ->excludes(msp_ids);
   CLI::Option* const couchdb =
       dev.add_flag("--couchdb", options.wishes.wants_couchdb, "Answer rich queries, as peers with CouchDB do");
   dev.add_option("--state", options.wishes.snapshot, "Begin with the state and organisations of a real channel")
       ->type_name("SNAPSHOT")
-      ->excludes(organizations, couchdb);
+      ->excludes(organizations, msp_ids, couchdb);
   dev.add_option("--block-time", arguments.block_time, "Let blocks wait for more transactions, as Fabric's do (2s)")
       ->type_name("DURATION");
 }
@@ -129,6 +137,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
       "  grapevine dev\n"
       "  grapevine dev --chaincode basic=./chaincode\n"
       "  grapevine dev --chaincode basic=./chaincode --port 0 --run 'npm test'\n"
+      "  grapevine dev --org hosp1MSP --org hosp2MSP -c patients -c bills --chaincode basic@bills=./chaincode\n"
       "  grapevine dev --chaincode basic=./chaincode --state snapshots/completed/mychannel/1000");
   dev->callback([&context, arguments, dev] {
     if (!dev->get_subcommands().empty()) return;
@@ -138,7 +147,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
 
   CLI::App* const env =
       AddDevSubcommand(*dev, *arguments, "env", "Print variables for applications and for Fabric's `peer`");
-  env->add_option("ORGANISATION", arguments->organization, "Org1, Org2, ... or an MSP id")->capture_default_str();
+  env->add_option("ORGANISATION", arguments->organization, "Org1, Org2, ... or an MSP id (default: the first one)");
   env->add_flag("--json", arguments->json, "Print JSON");
   env->footer("Example:\n  eval \"$(grapevine dev env Org2)\"");
   context.OnRun(*env, [&context, arguments] { return PrintDevVariables(*arguments, context.out); });

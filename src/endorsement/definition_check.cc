@@ -25,14 +25,6 @@ bool HasOnly(ByteView text, ByteView others) {
   return !text.empty() && std::ranges::all_of(text, [&](char c) { return IsAlphanumeric(c) || others.contains(c); });
 }
 
-// Letters and digits, with single - and _ between them.
-bool IsChaincodeName(ByteView name) {
-  const auto is_separator = [](char c) { return !IsAlphanumeric(c); };
-  return HasOnly(name, "-_") && IsAlphanumeric(name.front()) && IsAlphanumeric(name.back()) &&
-         std::ranges::adjacent_find(name, [&](char a, char b) { return is_separator(a) && is_separator(b); }) ==
-             name.end();
-}
-
 // Checks one identity that a member policy names.
 Result<void> CheckMember(const std::string& collection, const ::common::MSPPrincipal& principal,
                          const msp::MspManager& members) {
@@ -121,7 +113,7 @@ Result<void> CheckCollection(const StaticCollectionConfig& collection, const msp
 
 Result<void> CheckDefinition(const std::string& name, const std::string& version,
                              const protos::CollectionConfigPackage& collections, const msp::MspManager& members) {
-  if (!IsChaincodeName(name)) {
+  if (!validation::IsChaincodeName(name)) {
     return Fail(ErrorCode::kInvalid,
                 "invalid chaincode name '{}'. Names can only consist of alphanumerics, '_', and '-' and can only begin "
                 "with alphanumerics",

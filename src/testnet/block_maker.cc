@@ -43,6 +43,31 @@ Invocation WriteOwnKey(std::uint64_t block, std::size_t index, std::size_t value
   return {.chaincode = chaincode, .arguments = {"put", key}, .results = Encode(results)};
 }
 
+// Returns block 0 with these envelopes and empty metadata.
+common::Block BlockOf(const std::vector<std::string>& envelopes) {
+  common::Block block;
+  crypto::Hasher data;
+  for (const std::string& envelope : envelopes) {
+    data.Update(envelope);
+    block.mutable_data()->add_data(envelope);
+  }
+  block.mutable_header()->set_data_hash(data.Finish().ToString());
+  for (int i = 0; i < kMetadataItems; ++i) block.mutable_metadata()->add_metadata();
+  return block;
+}
+
+std::string GenesisEnvelope(const std::string& channel, const common::Config& config, const std::string& nonce,
+                            base::WallTime time) {
+  common::SignatureHeader anonymous;
+  anonymous.set_nonce(nonce);
+  common::ChannelHeader header = MakeChannelHeader(common::CONFIG, channel, time);
+  header.set_version(1);
+  header.set_tx_id(MakeTransactionId(nonce, {}));
+  common::ConfigEnvelope envelope;
+  *envelope.mutable_config() = config;
+  return MakeEnvelope(header, anonymous, Encode(envelope), nullptr);
+}
+
 }  // namespace
 
 struct BlockMaker::State {
@@ -103,18 +128,11 @@ std::string BlockMaker::State::Metadata(const common::BlockHeader& header) const
 }
 
 std::string BlockMaker::State::Finish(const std::vector<std::string>& envelopes) {
-  common::Block block;
-  crypto::Hasher data;
-  for (const std::string& envelope : envelopes) {
-    data.Update(envelope);
-    block.mutable_data()->add_data(envelope);
-  }
+  common::Block block = BlockOf(envelopes);
   common::BlockHeader& header = *block.mutable_header();
   header.set_number(height);
   header.set_previous_hash(previous_hash);
-  header.set_data_hash(data.Finish().ToString());
-  block.mutable_metadata()->add_metadata(Metadata(header));
-  while (block.metadata().metadata_size() < kMetadataItems) block.mutable_metadata()->add_metadata();
+  block.mutable_metadata()->set_metadata(0, Metadata(header));
   previous_hash = crypto::Sha256(HeaderBytes(header)).ToString();
   ++height;
   return Encode(block);
@@ -122,14 +140,20 @@ std::string BlockMaker::State::Finish(const std::vector<std::string>& envelopes)
 
 void BlockMaker::State::MakeGenesis() {
   *config.mutable_channel_group() = ChannelGroup(network, options);
-  common::SignatureHeader nobody;
-  nobody.set_nonce(MakeNonce(network, options.name + " genesis"));
-  common::ChannelHeader header = MakeChannelHeader(common::CONFIG, options.name, TimeOf(0));
-  header.set_version(1);
-  header.set_tx_id(MakeTransactionId(nobody.nonce(), {}));
-  common::ConfigEnvelope envelope;
-  *envelope.mutable_config() = config;
-  genesis = Finish({MakeEnvelope(header, nobody, Encode(envelope), nullptr)});
+  genesis = Finish({GenesisEnvelope(options.name, config, MakeNonce(network, options.name + " genesis"), TimeOf(0))});
+}
+
+std::string GenesisBlock(const std::string& channel, const common::ConfigGroup& group, base::WallTime time) {
+  common::Config config;
+  *config.mutable_channel_group() = group;
+  const std::string nonce = crypto::Sha256(channel + Encode(group)).ToString();
+  common::Block block = BlockOf({GenesisEnvelope(channel, config, nonce, time)});
+  common::OrdererBlockMetadata value;
+  value.mutable_last_config();
+  common::Metadata metadata;
+  metadata.set_value(Encode(value));
+  block.mutable_metadata()->set_metadata(0, Encode(metadata));
+  return Encode(block);
 }
 
 // `endorsements`: by peers of so many organisations. `index`: its place in the next block.

@@ -28,6 +28,9 @@ struct ConfigChange {
   std::string value;               // serialised, as from AnchorPeersValue
 };
 
+// Returns the serialised block 0 of a channel whose group /Channel is `group`. It is unsigned, as configtxgen's.
+std::string GenesisBlock(const std::string& channel, const common::ConfigGroup& group, base::WallTime time);
+
 // Keeps the state of the chain: every call makes the next block. Blocks are serialised common.Block as orderers send
 // them: five metadata items, validation codes and commit hash empty. Not shared between threads.
 class BlockMaker {

@@ -111,33 +111,11 @@ common::ConfigGroup PeerOrganizationGroup(const Organization& organization, cons
   return group;
 }
 
-std::string ConsensusType(const Network& network, const ChannelOptions& options) {
-  etcdraft::ConfigMetadata metadata;
-  const std::vector<Member>& orderers = network.orderer_organization().nodes;
-  for (std::size_t i = 0; i < orderers.size() && i < options.orderers.size(); ++i) {
-    etcdraft::Consenter& consenter = *metadata.add_consenters();
-    consenter.set_host(options.orderers[i].host);
-    consenter.set_port(options.orderers[i].port);
-    consenter.set_client_tls_cert(orderers[i].tls_certificate);
-    consenter.set_server_tls_cert(orderers[i].tls_certificate);
-  }
-  etcdraft::Options& raft = *metadata.mutable_options();
-  raft.set_tick_interval("100ms");
-  raft.set_election_tick(10);
-  raft.set_heartbeat_tick(1);
-  raft.set_max_inflight_blocks(5);
-  raft.set_snapshot_interval_size(kSnapshotIntervalBytes);
-  orderer::ConsensusType type;
-  type.set_type("etcdraft");
-  type.set_metadata(Encode(metadata));
-  return Encode(type);
-}
-
 common::ConfigGroup OrdererGroup(const Network& network, const ChannelOptions& options) {
   common::ConfigGroup group;
   SetCommonPolicies(group);
   SetImplicitPolicy(group, "BlockValidation", common::ImplicitMetaPolicy::ANY, "Writers");
-  SetValue(group, "ConsensusType", ConsensusType(network, options));
+  SetValue(group, "ConsensusType", ConsensusTypeValue(network.orderer_organization().nodes, options.orderers));
   SetValue(group, "BatchSize", BatchSizeValue(options.max_message_count, options.absolute_max_bytes));
   orderer::BatchTimeout timeout;
   timeout.set_timeout(options.batch_timeout);
@@ -205,6 +183,27 @@ std::string BatchSizeValue(std::uint32_t max_message_count, std::uint32_t absolu
   return Encode(size);
 }
 
+std::string ConsensusTypeValue(const std::vector<Member>& orderers, const std::vector<Endpoint>& endpoints) {
+  etcdraft::ConfigMetadata metadata;
+  for (std::size_t i = 0; i < orderers.size() && i < endpoints.size(); ++i) {
+    etcdraft::Consenter& consenter = *metadata.add_consenters();
+    consenter.set_host(endpoints[i].host);
+    consenter.set_port(endpoints[i].port);
+    consenter.set_client_tls_cert(orderers[i].tls_certificate);
+    consenter.set_server_tls_cert(orderers[i].tls_certificate);
+  }
+  etcdraft::Options& raft = *metadata.mutable_options();
+  raft.set_tick_interval("100ms");
+  raft.set_election_tick(10);
+  raft.set_heartbeat_tick(1);
+  raft.set_max_inflight_blocks(5);
+  raft.set_snapshot_interval_size(kSnapshotIntervalBytes);
+  orderer::ConsensusType type;
+  type.set_type("etcdraft");
+  type.set_metadata(Encode(metadata));
+  return Encode(type);
+}
+
 std::string AnchorPeersValue(const std::vector<Endpoint>& anchor_peers) {
   protos::AnchorPeers anchors;
   for (const Endpoint& endpoint : anchor_peers) {
@@ -223,16 +222,20 @@ std::string MspValue(const Organization& organization, const std::vector<std::st
   for (const std::string& list : revocation_lists) config.add_revocation_list(list);
   config.mutable_crypto_config()->set_signature_hash_family("SHA2");
   config.mutable_crypto_config()->set_identity_identifier_hash_function("SHA256");
-  ::msp::FabricNodeOUs& units = *config.mutable_fabric_node_ous();
-  units.set_enable(true);
-  const auto set_unit = [&](::msp::FabricOUIdentifier& unit, const char* name) {
-    unit.set_certificate(organization.ca.certificate);
-    unit.set_organizational_unit_identifier(name);
-  };
-  set_unit(*units.mutable_client_ou_identifier(), "client");
-  set_unit(*units.mutable_peer_ou_identifier(), "peer");
-  set_unit(*units.mutable_admin_ou_identifier(), "admin");
-  set_unit(*units.mutable_orderer_ou_identifier(), "orderer");
+  if (organization.has_node_ous) {
+    ::msp::FabricNodeOUs& units = *config.mutable_fabric_node_ous();
+    units.set_enable(true);
+    const auto set_unit = [&](::msp::FabricOUIdentifier& unit, const char* name) {
+      unit.set_certificate(organization.ca.certificate);
+      unit.set_organizational_unit_identifier(name);
+    };
+    set_unit(*units.mutable_client_ou_identifier(), "client");
+    set_unit(*units.mutable_peer_ou_identifier(), "peer");
+    set_unit(*units.mutable_admin_ou_identifier(), "admin");
+    set_unit(*units.mutable_orderer_ou_identifier(), "orderer");
+  } else {
+    config.add_admins(organization.admin().certificate);
+  }
   ::msp::MSPConfig wrapper;
   wrapper.set_config(Encode(config));
   return Encode(wrapper);

@@ -46,6 +46,8 @@ common::ConfigGroup ChannelGroup(const Network& network, const ChannelOptions& o
 
 // Values for config updates, serialised as a ConfigValue carries them.
 std::string BatchSizeValue(std::uint32_t max_message_count, std::uint32_t absolute_max_bytes = kAbsoluteMaxBytes);
+// Each orderer is a consenter of etcdraft at the endpoint with the same index.
+std::string ConsensusTypeValue(const std::vector<Member>& orderers, const std::vector<Endpoint>& endpoints);
 std::string AnchorPeersValue(const std::vector<Endpoint>& anchor_peers);
 // The organisation's MSP, with PEM revocation lists.
 std::string MspValue(const Organization& organization, const std::vector<std::string>& revocation_lists = {});

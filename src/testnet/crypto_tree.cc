@@ -1,6 +1,8 @@
 // Files of a network, as cryptogen lays them out.
 #include <fmt/core.h>
 
+#include <utility>
+
 #include "testnet/network.h"
 
 namespace grapevine::testnet {
@@ -22,9 +24,15 @@ std::string NodeOus(const Organization& organization) {
 
 // What every MSP folder of the organisation has.
 MspFolder VerifyingMspFolder(const Organization& organization) {
-  return {{"", {{"config.yaml", NodeOus(organization)}}},
-          {"cacerts", {{fmt::format("ca.{}-cert.pem", organization.domain), organization.ca.certificate}}},
-          {"tlscacerts", {{fmt::format("tlsca.{}-cert.pem", organization.domain), organization.tls_ca.certificate}}}};
+  MspFolder folder;
+  folder["cacerts"][fmt::format("ca.{}-cert.pem", organization.domain)] = organization.ca.certificate;
+  folder["tlscacerts"][fmt::format("tlsca.{}-cert.pem", organization.domain)] = organization.tls_ca.certificate;
+  if (organization.has_node_ous) {
+    folder[""]["config.yaml"] = NodeOus(organization);
+  } else {
+    folder["admincerts"][organization.admin().name + "-cert.pem"] = organization.admin().certificate;
+  }
+  return folder;
 }
 
 void AddMspFolder(const MspFolder& msp, const std::string& folder, Files& files) {
@@ -52,12 +60,9 @@ void AddMember(const Organization& organization, const Member& member, const std
 void AddOrganization(const Organization& organization, Files& files) {
   const std::string folder =
       fmt::format("{}Organizations/{}", organization.of_orderers ? "orderer" : "peer", organization.domain);
-  AddMspFolder(VerifyingMspFolder(organization), folder + "/msp", files);
-  AddAuthority(organization.ca, folder + "/ca", "ca." + organization.domain, files);
-  AddAuthority(organization.tls_ca, folder + "/tlsca", "tlsca." + organization.domain, files);
-  const std::string nodes = folder + (organization.of_orderers ? "/orderers/" : "/peers/");
-  for (const Member& node : organization.nodes) AddMember(organization, node, nodes + node.name, files);
-  for (const Member& user : organization.users) AddMember(organization, user, folder + "/users/" + user.name, files);
+  for (auto& [path, content] : OrganizationTree(organization, "orderers")) {
+    files[folder + "/" + path] = std::move(content);
+  }
 }
 
 }  // namespace
@@ -67,6 +72,19 @@ MspFolder LocalMspFolder(const Organization& organization, const Member& member)
   folder["signcerts"][member.name + "-cert.pem"] = member.certificate;
   folder["keystore"]["priv_sk"] = member.key.PrivatePem();
   return folder;
+}
+
+std::map<std::string, std::string> OrganizationTree(const Organization& organization,
+                                                    const std::string& orderers_folder) {
+  Files files;
+  AddMspFolder(VerifyingMspFolder(organization), "msp", files);
+  AddAuthority(organization.ca, "ca", "ca." + organization.domain, files);
+  AddAuthority(organization.tls_ca, "tlsca", "tlsca." + organization.domain, files);
+  for (const Member& node : organization.nodes) {
+    AddMember(organization, node, (node.role == Role::kOrderer ? orderers_folder : "peers") + "/" + node.name, files);
+  }
+  for (const Member& user : organization.users) AddMember(organization, user, "users/" + user.name, files);
+  return files;
 }
 
 std::map<std::string, std::string> CryptoTree(const Network& network) {

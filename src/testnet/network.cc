@@ -13,6 +13,34 @@ namespace {
 constexpr std::size_t kSerialBytes = 16;
 constexpr std::string_view kLoopback("\x7f\x00\x00\x01", 4);
 
+CertificateRequest RequestOf(const NetworkConfig& config, CertificateKind kind, DistinguishedName subject,
+                             std::string_view label) {
+  CertificateRequest request;
+  request.kind = kind;
+  request.subject = std::move(subject);
+  request.serial =
+      crypto::Sha256(fmt::format("testnet serial {} {}", config.seed, label)).ToString().substr(0, kSerialBytes);
+  request.not_before = config.not_before;
+  request.not_after = config.not_before + config.lifetime;
+  return request;
+}
+
+Authority MakeAuthority(const NetworkConfig& config, const std::string& prefix, const std::string& domain) {
+  const std::string name = prefix + "." + domain;
+  const Issuer self{{.organization = domain, .unit = {}, .common_name = name}, EcKey::Derive(config.seed, name)};
+  return {self, IssueCertificate(RequestOf(config, CertificateKind::kAuthority, self.name, name), self.key, self)};
+}
+
+Organization MakeOrdererOrganization(const NetworkConfig& config) {
+  OrganizationShape shape{.domain = config.domain, .msp_id = "OrdererMSP"};
+  for (std::size_t i = 0; i < config.orderers; ++i) {
+    shape.orderers.push_back(fmt::format("orderer{}.{}", config.orderers == 1 ? "" : std::to_string(i), shape.domain));
+  }
+  Organization organization = MakeOrganization(config, shape);
+  organization.of_orderers = true;
+  return organization;
+}
+
 }  // namespace
 
 const char* ToString(Role role) {
@@ -36,42 +64,29 @@ base::Bytes Member::SerializedIdentity() const {
   return base::Bytes(identity.SerializeAsString());
 }
 
-Network::Network(NetworkConfig config)
-    : config_(std::move(config)), orderers_(MakeOrganization(config_.domain, "OrdererMSP", true)) {
+Network::Network(NetworkConfig config) : config_(std::move(config)), orderers_(MakeOrdererOrganization(config_)) {
   for (std::size_t i = 1; i <= config_.organizations; ++i) {
-    const std::string msp_id = i <= config_.msp_ids.size() ? config_.msp_ids[i - 1] : fmt::format("Org{}MSP", i);
-    organizations_.push_back(MakeOrganization(fmt::format("org{}.{}", i, config_.domain), msp_id, false));
+    OrganizationShape shape{
+        .domain = fmt::format("org{}.{}", i, config_.domain),
+        .msp_id = i <= config_.msp_ids.size() ? config_.msp_ids[i - 1] : fmt::format("Org{}MSP", i)};
+    for (std::size_t k = 0; k < config_.peers; ++k) shape.peers.push_back(fmt::format("peer{}.{}", k, shape.domain));
+    for (std::size_t k = 1; k <= config_.users; ++k) shape.users.push_back(fmt::format("User{}", k));
+    organizations_.push_back(MakeOrganization(config_, shape));
   }
 }
 
-CertificateRequest Network::Request(CertificateKind kind, DistinguishedName subject, std::string_view label) const {
-  CertificateRequest request;
-  request.kind = kind;
-  request.subject = std::move(subject);
-  request.serial =
-      crypto::Sha256(fmt::format("testnet serial {} {}", config_.seed, label)).ToString().substr(0, kSerialBytes);
-  request.not_before = config_.not_before;
-  request.not_after = config_.not_before + config_.lifetime;
-  return request;
-}
-
-Authority Network::MakeAuthority(const std::string& prefix, const std::string& domain) const {
-  const std::string name = prefix + "." + domain;
-  const Issuer self{{.organization = domain, .unit = {}, .common_name = name}, EcKey::Derive(config_.seed, name)};
-  return {self, IssueCertificate(Request(CertificateKind::kAuthority, self.name, name), self.key, self)};
-}
-
-Member Network::Issue(const Organization& organization, Role role, const std::string& name) const {
+Member IssueMember(const NetworkConfig& config, const Organization& organization, Role role, const std::string& name) {
+  const std::string unit = organization.has_node_ous ? ToString(role) : "";
   const CertificateRequest request =
-      Request(CertificateKind::kIdentity, {.organization = {}, .unit = ToString(role), .common_name = name}, name);
+      RequestOf(config, CertificateKind::kIdentity, {.organization = {}, .unit = unit, .common_name = name}, name);
   CertificateRequest tls_request =
-      Request(CertificateKind::kTls, {.organization = {}, .unit = {}, .common_name = name}, "tls " + name);
+      RequestOf(config, CertificateKind::kTls, {.organization = {}, .unit = {}, .common_name = name}, "tls " + name);
   if (role == Role::kPeer || role == Role::kOrderer) {
     tls_request.dns_names = {name, name.substr(0, name.find('.')), "localhost"};
     tls_request.ip_addresses = {std::string(kLoopback)};
   }
-  const EcKey key = EcKey::Derive(config_.seed, name);
-  const EcKey tls_key = EcKey::Derive(config_.seed, "tls " + name);
+  const EcKey key = EcKey::Derive(config.seed, name);
+  const EcKey tls_key = EcKey::Derive(config.seed, "tls " + name);
   return {.name = name,
           .role = role,
           .msp_id = organization.msp_id,
@@ -82,24 +97,23 @@ Member Network::Issue(const Organization& organization, Role role, const std::st
           .tls_certificate = IssueCertificate(tls_request, tls_key, organization.tls_ca.issuer)};
 }
 
-Organization Network::MakeOrganization(const std::string& domain, const std::string& msp_id, bool of_orderers) const {
-  Organization organization{.domain = domain,
-                            .msp_id = msp_id,
-                            .of_orderers = of_orderers,
-                            .ca = MakeAuthority("ca", domain),
-                            .tls_ca = MakeAuthority("tlsca", domain),
+Organization MakeOrganization(const NetworkConfig& config, const OrganizationShape& shape) {
+  const Authority root = MakeAuthority(config, "ca", shape.domain);
+  Organization organization{.domain = shape.domain,
+                            .msp_id = shape.msp_id,
+                            .of_orderers = false,
+                            .ca = root,
+                            .tls_ca = shape.has_one_root ? root : MakeAuthority(config, "tlsca", shape.domain),
                             .nodes = {},
-                            .users = {}};
-  const std::size_t nodes = of_orderers ? config_.orderers : config_.peers;
-  for (std::size_t i = 0; i < nodes; ++i) {
-    const std::string name =
-        of_orderers ? (nodes == 1 ? "orderer" : fmt::format("orderer{}", i)) : fmt::format("peer{}", i);
-    organization.nodes.push_back(Issue(organization, of_orderers ? Role::kOrderer : Role::kPeer, name + "." + domain));
-  }
-  organization.users.push_back(Issue(organization, Role::kAdmin, "Admin@" + domain));
-  for (std::size_t i = 1; i <= (of_orderers ? 0 : config_.users); ++i) {
-    organization.users.push_back(Issue(organization, Role::kClient, fmt::format("User{}@{}", i, domain)));
-  }
+                            .users = {},
+                            .has_node_ous = shape.has_node_ous};
+  const auto add = [&](std::vector<Member>& members, Role role, const std::string& name) {
+    members.push_back(IssueMember(config, organization, role, name));
+  };
+  for (const std::string& name : shape.peers) add(organization.nodes, Role::kPeer, name);
+  for (const std::string& name : shape.orderers) add(organization.nodes, Role::kOrderer, name);
+  add(organization.users, Role::kAdmin, "Admin@" + shape.domain);
+  for (const std::string& name : shape.users) add(organization.users, Role::kClient, name + "@" + shape.domain);
   return organization;
 }
 

@@ -65,9 +65,25 @@ struct Organization {
   Authority tls_ca;
   std::vector<Member> nodes;  // peers or orderers
   std::vector<Member> users;  // Admin first, then User1, User2, ...
+  bool has_node_ous = true;   // false: certificates name no role, and the MSP lists its administrator
 
   const Member& admin() const { return users.front(); }
 };
+
+// Says which certificates an organisation has.
+struct OrganizationShape {
+  std::string domain;
+  std::string msp_id;
+  std::vector<std::string> peers{};  // host names
+  std::vector<std::string> orderers{};
+  std::vector<std::string> users{};  // besides Admin, and without the domain: "User1"
+  bool has_node_ous = true;
+  bool has_one_root = false;  // the root for identities signs TLS certificates, too, as with a Fabric CA
+};
+
+// Both use only the seed and the validity of `config`. A member's keys follow from the seed and its name.
+Organization MakeOrganization(const NetworkConfig& config, const OrganizationShape& shape);
+Member IssueMember(const NetworkConfig& config, const Organization& organization, Role role, const std::string& name);
 
 class Network {
  public:
@@ -83,13 +99,11 @@ class Network {
   }
 
   // One more identity of an organisation of this network; `name` distinguishes it from all others of it.
-  Member Issue(const Organization& organization, Role role, const std::string& name) const;
+  Member Issue(const Organization& organization, Role role, const std::string& name) const {
+    return IssueMember(config_, organization, role, name);
+  }
 
  private:
-  Authority MakeAuthority(const std::string& prefix, const std::string& domain) const;
-  Organization MakeOrganization(const std::string& domain, const std::string& msp_id, bool of_orderers) const;
-  CertificateRequest Request(CertificateKind kind, DistinguishedName subject, std::string_view label) const;
-
   NetworkConfig config_;
   std::vector<Organization> organizations_;
   Organization orderers_;
@@ -103,5 +117,8 @@ MspFolder LocalMspFolder(const Organization& organization, const Member& member)
 // The files of cryptogen's tree, path -> content: "peerOrganizations/org1.example.com/peers/..." with CAs, MSP folders
 // and TLS files. Private keys have names ending in "_sk" or ".key".
 std::map<std::string, std::string> CryptoTree(const Network& network);
+// Returns the files of one organisation, by their paths below its folder. Its orderers lie in `orderers_folder`.
+std::map<std::string, std::string> OrganizationTree(const Organization& organization,
+                                                    const std::string& orderers_folder);
 
 }  // namespace grapevine::testnet

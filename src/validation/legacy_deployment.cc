@@ -31,15 +31,7 @@ bool ConsistsOf(ByteView text, ByteView others) {
          std::ranges::all_of(text, [&](char c) { return IsAlphanumeric(c) || others.find(c) != ByteView::npos; });
 }
 
-// Letters and digits in groups with one '-' or '_' in between.
-bool IsChaincodeName(ByteView name) {
-  bool in_group = false;
-  for (const char c : name) {
-    if (!IsAlphanumeric(c) && (!in_group || (c != '-' && c != '_'))) return false;
-    in_group = IsAlphanumeric(c);
-  }
-  return in_group && !FindSystemName(name).is_reserved;
-}
+bool IsFreeName(ByteView name) { return IsChaincodeName(name) && !FindSystemName(name).is_reserved; }
 
 template <typename Message>
 bool Parse(ByteView bytes, Message& message) {
@@ -78,7 +70,7 @@ std::optional<Invocation> ReadInvocation(ByteView proposal, bool has_private_dat
   }
   invocation.chaincode = deployment.chaincode_spec();
   const std::int32_t type = invocation.chaincode.type();
-  if (type < kGolang || type > kLastType || !IsChaincodeName(invocation.chaincode.chaincode_id().name()) ||
+  if (type < kGolang || type > kLastType || !IsFreeName(invocation.chaincode.chaincode_id().name()) ||
       !ConsistsOf(invocation.chaincode.chaincode_id().version(), "_.+-")) {
     return std::nullopt;
   }

@@ -1,4 +1,4 @@
-// The names under which peers themselves answer.
+// The names that chaincodes can have, and those under which peers themselves answer.
 #pragma once
 
 #include <algorithm>
@@ -33,6 +33,17 @@ inline constexpr std::array kSystemNames = {
     SystemName{"escc", AnsweredBy::kNoPeer, true},
     SystemName{"vscc", AnsweredBy::kNoPeer, true},
 };
+
+// Says whether Fabric allows the name for a chaincode: letters and digits, with single - or _ between them.
+constexpr bool IsChaincodeName(base::ByteView name) {
+  bool is_in_part = false;
+  for (const char c : name) {
+    const bool is_alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+    if (!is_alphanumeric && (!is_in_part || (c != '-' && c != '_'))) return false;
+    is_in_part = is_alphanumeric;
+  }
+  return is_in_part;
+}
 
 // Returns the default values for the chaincode of an application.
 inline SystemName FindSystemName(base::ByteView name) {

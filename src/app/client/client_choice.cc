@@ -1,5 +1,6 @@
 #include "app/client/client_choice.h"
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 
@@ -51,20 +52,38 @@ ClientProfile ProfileOfVariables(const runtime::ProcessEnvironment& environment)
   return profile;
 }
 
+// Returns the channel that is named, else one that has the chaincode, else any; among them one that the organisation
+// has a peer in.
+const DevChannel& ChooseDevChannel(const DevPlan& plan, const ClientArguments& arguments, const std::string& msp_id) {
+  const auto rank = [&](const DevChannel& channel) {
+    const bool has_chaincode = std::ranges::any_of(plan.chaincodes, [&](const DevDefinition& one) {
+      return one.name == arguments.chaincode && one.channel == channel.name;
+    });
+    return std::array{channel.name == arguments.channel, has_chaincode, plan.PeerFor(msp_id, channel).msp_id == msp_id};
+  };
+  return *std::ranges::max_element(plan.channels, {}, rank);
+}
+
 Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArguments& arguments,
                              const std::string& default_user, ChosenClient& chosen) {
-  Result<std::size_t> organization = 0;
-  for (std::size_t i = 0; i < network.plan.organizations.size(); ++i) {
-    if (chosen.profile.address == DevAddress(network.plan.organizations[i].peer_port)) organization = i;
+  const DevPlan& plan = network.plan;
+  const auto addressed =
+      std::ranges::find(plan.peers, chosen.profile.address, [](const DevNode& one) { return DevAddress(one.port); });
+  std::string msp_id = addressed == plan.peers.end() ? "" : addressed->msp_id;
+  if (!arguments.organization.empty()) {
+    const auto named = FindDevOrganization(plan, arguments.organization);
+    if (!named) return std::unexpected(named.error());
+    msp_id = (*named)->msp_id;
   }
-  if (!arguments.organization.empty()) organization = FindDevOrganization(network.plan, arguments.organization);
-  if (!organization) return std::unexpected(organization.error());
-  const ClientProfile own =
-      DevProfile(network.layout, network.plan, *organization, arguments.user.empty() ? default_user : arguments.user);
-  if (!chosen.profile.address.empty() && chosen.profile.address != own.address) return {};
-  FillIn(chosen.profile, own);
-  chosen.channel = network.plan.channel;
-  chosen.admin_socket = network.layout.Node(DevLayout::PeerName(*organization)) + "/data/grapevine/admin.sock";
+  if (!chosen.profile.address.empty() && addressed == plan.peers.end()) return {};
+  const DevChannel& channel = ChooseDevChannel(plan, arguments, msp_id);
+  const DevNode& peer = addressed == plan.peers.end() ? plan.PeerFor(msp_id, channel) : *addressed;
+  const DevOrganization& organization = plan.organization(msp_id.empty() ? peer.msp_id : msp_id);
+  std::string user = arguments.user.empty() ? default_user : arguments.user;
+  if (arguments.user.empty() && std::ranges::count(organization.users, user) == 0) user = organization.default_user();
+  FillIn(chosen.profile, DevProfile(network.layout, plan, peer, organization, user));
+  chosen.channel = channel.name;
+  chosen.admin_socket = network.layout.Node(peer.name) + "/data/grapevine/admin.sock";
   return {};
 }
 

@@ -15,6 +15,8 @@ struct ClientArguments {
   std::string folder;        // of a development network
   std::string organization;  // in it
   std::string user;
+  std::string channel{};  // these two choose among the channels and peers of a development network
+  std::string chaincode{};
 };
 
 struct ChosenClient {
@@ -25,7 +27,8 @@ struct ChosenClient {
 
 // Each setting comes from the first of these that has it: the options; the variables of Fabric's command line; a
 // development network that runs; a node's core.yaml. Options that name a development network or a core.yaml go before
-// the variables. `default_user` acts in a development network. Blocks on the disk; errors say what is missing.
+// the variables. `default_user` acts in a development network, or else the organisation's own default user. Blocks on
+// the disk; errors say what is missing.
 base::Result<ChosenClient> ChooseClient(const ClientArguments& arguments,
                                         const runtime::ProcessEnvironment& environment,
                                         const std::string& default_user);

@@ -68,7 +68,6 @@ class Demo {
   base::Result<void> SetUp();
   base::Result<void> SetUpFolders();
   base::Result<void> SetUpOrderer();
-  base::Result<void> ShowPage();
   base::Result<void> SetUpOrganization(std::size_t organization, std::size_t peers);
   base::Result<void> CheckFaults() const;
   void StartPeer(DemoPeer& peer);
@@ -96,6 +95,7 @@ class Demo {
   base::Random random_{1};
   runtime::WorkerPool workers_{loop_, kDemoWorkers};
   DemoWorld world_{.host = {.loop = loop_, .workers = workers_, .files = files_, .log = log_},
+                   .log = log_,
                    .genesis = {},
                    .genesis_config = {},
                    .anchors = {},
@@ -108,7 +108,6 @@ class Demo {
   base::Handle releases_;
   std::vector<base::SteadyTime> released_;  // by block number, as far as they are
   std::vector<std::unique_ptr<DemoPeer>> peers_;
-  std::unique_ptr<runtime::OperationsServer> page_;
   std::set<const DemoPeer*> first_;  // each organisation's bootstrap peer
   std::set<const DemoPeer*> late_;
   base::Handle tick_;
@@ -188,19 +187,6 @@ base::Result<void> Demo::SetUpOrderer() {
   return {};
 }
 
-base::Result<void> Demo::ShowPage() {
-  if (options_.page.empty()) return {};
-  auto page = runtime::OperationsServer::Listen(
-      loop_, {.listen_address = options_.page, .tls = {}, .limits = {}, .trust_all_hosts = true},
-      runtime::ShowPeer(loop_, peers_.front()->peer(), log_, {}));
-  if (!page) return base::Wrap(page.error(), "--page");
-  page_ = std::move(*page);
-  out_ << fmt::format("To watch them in a browser, as {} sees them: http://{}/\n\n", peers_.front()->name(),
-                      page_->address())
-       << std::flush;
-  return {};
-}
-
 base::Result<void> Demo::SetUpOrganization(std::size_t organization, std::size_t peers) {
   if (peers == 0)
     return base::Fail(ErrorCode::kInvalid, "--peers {} is less than --orgs {}: each needs one", options_.peers,
@@ -209,7 +195,8 @@ base::Result<void> Demo::SetUpOrganization(std::size_t organization, std::size_t
   if (!material) return std::unexpected(material.error());
   base::Endpoint bootstrap;
   for (const auto& files : *material) {
-    auto peer = DemoPeer::Create(world_, files, ledgers_ + "/" + files.name, bootstrap, peers_.size() + 1,
+    auto peer = DemoPeer::Create(world_, files, ledgers_ + "/" + files.name, bootstrap,
+                                 peers_.empty() ? options_.page : "", peers_.size() + 1,
                                  [this](DemoPeer& which, std::uint64_t number) { Committed(which, number); });
     if (!peer) return std::unexpected(peer.error());
     peers_.push_back(std::move(*peer));
@@ -225,7 +212,11 @@ base::Result<void> Demo::SetUpOrganization(std::size_t organization, std::size_t
 base::Result<void> Demo::Run() {
   if (auto ready = SetUp(); !ready) return ready;
   if (auto possible = CheckFaults(); !possible) return possible;
-  if (auto shown = ShowPage(); !shown) return shown;
+  if (!options_.page.empty()) {
+    out_ << fmt::format("To watch them in a browser, as {} sees them: http://{}/\n\n", peers_.front()->name(),
+                        peers_.front()->page())
+         << std::flush;
+  }
   for (auto peer = peers_.rbegin(); late_.size() < options_.late; ++peer) {
     if (!first_.contains(peer->get())) late_.insert(peer->get());
   }

@@ -81,19 +81,26 @@ DemoPeer::DemoPeer(const DemoWorld& world, std::string name)
 
 base::Result<std::unique_ptr<DemoPeer>> DemoPeer::Create(const DemoWorld& world, const NodeFiles& files,
                                                          const std::string& folder, const base::Endpoint& bootstrap,
-                                                         std::uint64_t seed, OnCommitted committed) {
+                                                         const base::Endpoint& page, std::uint64_t seed,
+                                                         OnCommitted committed) {
   std::unique_ptr<DemoPeer> peer(new DemoPeer(world, files.name));
   auto configuration = MakeConfiguration(world, files, folder, bootstrap);
   if (!configuration) return base::Wrap(configuration.error(), "{}", files.name);
+  configuration->operations.listen_address = page;
+  configuration->operations.trust_all_hosts = true;
   auto content = MakeFiles(files);
   if (!content) return base::Wrap(content.error(), "{}", files.name);
-  auto opened = runtime::Peer::Open(world.host, {.configuration = std::move(*configuration),
-                                                 .files = std::move(*content),
-                                                 .hooks = peer->MakeHooks(std::move(committed)),
-                                                 .log_name = "gossip." + files.name,
-                                                 .seed = seed});
-  if (!opened) return base::Wrap(opened.error(), "{}", files.name);
-  peer->peer_ = std::move(*opened);
+  auto opened = HostedPeer::Open(world.host,
+                                 {.configuration = std::move(*configuration),
+                                  .files = std::move(*content),
+                                  .hooks = peer->MakeHooks(std::move(committed)),
+                                  .log_name = "gossip." + files.name,
+                                  .seed = seed},
+                                 {.log = world.log});
+  if (!opened) {
+    return base::Wrap(opened.error(), "{}", opened.error().message.starts_with("operations.") ? "--page" : files.name);
+  }
+  peer->hosted_ = std::move(*opened);
   if (peer->height() > 0) {
     return base::Fail(ErrorCode::kInvalid,
                       "{}: the ledger in '{}' has {} blocks: the demo starts with new ones; name an empty folder",
@@ -123,16 +130,16 @@ runtime::PeerHooks DemoPeer::MakeHooks(OnCommitted committed) {
 }
 
 base::Result<void> DemoPeer::Start() {
-  if (auto started = peer_->Start(); !started) return base::Wrap(started.error(), "{}", name_);
-  if (peer_->FindConfig(world_.genesis_config->channel_id()) != nullptr) return {};
-  peer_->JoinChannel(world_.genesis, [this](const base::Result<std::string>& joined) {
+  if (auto started = peer().Start(); !started) return base::Wrap(started.error(), "{}", name_);
+  if (peer().FindConfig(world_.genesis_config->channel_id()) != nullptr) return {};
+  peer().JoinChannel(world_.genesis, [this](const base::Result<std::string>& joined) {
     if (!joined) join_failure_ = joined.error();
   });
   return {};
 }
 
 void DemoPeer::Kill() {
-  peer_->Kill();
+  peer().Kill();
   cable_.reset();
 }
 
@@ -140,12 +147,12 @@ void DemoPeer::SetCut(bool cut) {
   if (!running()) return;
   cable_->SetCut(cut);
   if (!cut) return;
-  auto& comm = peer_->node()->gossip().comm();
+  auto& comm = peer().node()->gossip().comm();
   for (const auto& peer : comm.Peers()) comm.CloseConn(peer.pki_id);
 }
 
 node::ChannelPeer* DemoPeer::channel() const {
-  return running() ? peer_->node()->FindChannel(world_.genesis_config->channel_id()) : nullptr;
+  return running() ? peer().node()->FindChannel(world_.genesis_config->channel_id()) : nullptr;
 }
 
 bool DemoPeer::leads() const {
@@ -155,7 +162,7 @@ bool DemoPeer::leads() const {
 
 std::optional<base::Error> DemoPeer::trouble() const {
   std::optional<base::Error> found = join_failure_;
-  if (const auto& stopped = peer_->StoppedChannels(); !stopped.empty()) found = stopped.begin()->second;
+  if (const auto& stopped = peer().StoppedChannels(); !stopped.empty()) found = stopped.begin()->second;
   if (const auto* joined = channel(); joined != nullptr && !found) {
     // Nobody here sends bad blocks, so the recorded chain itself is to blame.
     found = joined->last_refusal() ? joined->last_refusal() : joined->status().trouble;
@@ -165,7 +172,7 @@ std::optional<base::Error> DemoPeer::trouble() const {
 }
 
 std::uint64_t DemoPeer::height() const {
-  const auto* ledger = peer_->FindLedger(world_.genesis_config->channel_id());
+  const auto* ledger = peer().FindLedger(world_.genesis_config->channel_id());
   return ledger == nullptr ? 0 : ledger->height();
 }
 
@@ -175,15 +182,15 @@ const follower::Follower* DemoPeer::follower() const {
 }
 
 std::string DemoPeer::current_hash() const {
-  const auto* ledger = peer_->FindLedger(world_.genesis_config->channel_id());
+  const auto* ledger = peer().FindLedger(world_.genesis_config->channel_id());
   return ledger == nullptr ? std::string() : ledger->current_hash();
 }
 
-std::size_t DemoPeer::alive() const { return running() ? peer_->node()->gossip().Peers().size() : 0; }
+std::size_t DemoPeer::alive() const { return running() ? peer().node()->gossip().Peers().size() : 0; }
 
 std::size_t DemoPeer::channel_members() const {
   if (channel() == nullptr) return 0;
-  const auto members = peer_->node()->gossip().PeersOfChannel(world_.genesis_config->channel_id());
+  const auto members = peer().node()->gossip().PeersOfChannel(world_.genesis_config->channel_id());
   return static_cast<std::size_t>(
       std::ranges::count_if(members, [&](const auto& member) { return member.peer.organization == organization(); }));
 }

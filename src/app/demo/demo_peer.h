@@ -10,20 +10,21 @@
 #include <vector>
 
 #include "app/demo/cable.h"
+#include "app/hosted_peer.h"
 #include "app/network_folder.h"
 #include "base/metrics.h"
 #include "follower/follower.h"
 #include "ledger/ledger.h"
 #include "membership/discovery.h"
 #include "msp/channel_config.h"
-#include "runtime/peer.h"
 
 namespace grapevine::app {
 
 // What the nodes of the demo share.
 struct DemoWorld {
   runtime::PeerHost host;
-  base::Bytes genesis;  // serialised common.Block, the administrator's trust anchor
+  runtime::LogOutput& log;  // the one of `host`
+  base::Bytes genesis;      // serialised common.Block, the administrator's trust anchor
   msp::ChannelConfigPtr genesis_config;
   // Instead of those that the recorded configuration names. Set before the first peer is started.
   std::vector<membership::AnchorPeer> anchors;
@@ -36,18 +37,21 @@ class DemoPeer {
   using OnCommitted = std::function<void(DemoPeer& peer, std::uint64_t number)>;
 
   // Loads the identity, opens the ledger in `folder` and listens. `bootstrap`: of its own organisation; empty: it is
-  // the first. Errors name the file or key that is wrong.
+  // the first. `page`: the address of its page; empty: it has none. Errors name the file or key that is wrong.
   static base::Result<std::unique_ptr<DemoPeer>> Create(const DemoWorld& world, const NodeFiles& files,
                                                         const std::string& folder, const base::Endpoint& bootstrap,
-                                                        std::uint64_t seed, OnCommitted committed);
+                                                        const base::Endpoint& page, std::uint64_t seed,
+                                                        OnCommitted committed);
   DemoPeer(const DemoPeer&) = delete;
   DemoPeer& operator=(const DemoPeer&) = delete;
 
   const std::string& name() const { return name_; }
-  const std::string& organization() const { return peer_->configuration().organization; }
+  const std::string& organization() const { return peer().configuration().organization; }
   // Where others dial it; the same port after a restart.
-  const base::Endpoint& endpoint() const { return peer_->endpoint(); }
-  runtime::Peer& peer() { return *peer_; }
+  const base::Endpoint& endpoint() const { return peer().endpoint(); }
+  runtime::Peer& peer() const { return hosted_->peer(); }
+  // Precondition: it has a page.
+  const base::Endpoint& page() const { return hosted_->operations()->address(); }
 
   // Takes part from now on, again after Kill, with the ledger that it has.
   base::Result<void> Start();
@@ -55,7 +59,7 @@ class DemoPeer {
   void Kill();
   // Pulls its cable out, or puts it back.
   void SetCut(bool cut);
-  bool running() const { return peer_->running(); }
+  bool running() const { return peer().running(); }
   bool cut() const { return cable_ != nullptr && cable_->cut(); }
   // Whether it leads its organisation: pulls blocks from the orderer.
   bool leads() const;
@@ -89,7 +93,7 @@ class DemoPeer {
   std::uint64_t last_height_ = 0;
   std::optional<base::Error> join_failure_;
   std::unique_ptr<Cable> cable_;  // exists while the node runs
-  std::unique_ptr<runtime::Peer> peer_;
+  std::unique_ptr<HostedPeer> hosted_;
 };
 
 }  // namespace grapevine::app

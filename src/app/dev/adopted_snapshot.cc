@@ -9,7 +9,6 @@
 #include "follower/snapshot_state_writer.h"
 #include "msp/block.h"
 #include "state/block_step.h"
-#include "testnet/block_maker.h"
 
 namespace grapevine::app {
 
@@ -69,26 +68,26 @@ Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& fold
   if (!info) return base::Wrap(info.error(), "--state");
   const auto config = follower::ReadSnapshotConfig(snapshot, info->channel);
   if (!config) return base::Wrap(config.error(), "--state");
-  DevPlan plan{.channel = info->channel,
-               .has_couchdb_rules = info->database == state::StateDatabase::kCouchDb,
-               .snapshot_hash = follower::SnapshotHash(*info)};
-  for (const auto& [msp_id, unused] : (*config)->application_organizations())
-    plan.organizations.push_back({.msp_id = msp_id});
-  if (plan.organizations.empty() || plan.organizations.size() > kMaxDevOrganizations) {
+  std::vector<std::string> msp_ids;
+  for (const auto& [msp_id, unused] : (*config)->application_organizations()) msp_ids.push_back(msp_id);
+  if (msp_ids.empty() || msp_ids.size() > kMaxDevOrganizations) {
     return base::Fail(ErrorCode::kInvalid,
-                      "--state: the channel has {} organisations; a development network has 1 to {}",
-                      plan.organizations.size(), kMaxDevOrganizations);
+                      "--state: the channel has {} organisations; a development network has 1 to {}", msp_ids.size(),
+                      kMaxDevOrganizations);
   }
+  DevPlan plan = TestNetworkPlan(msp_ids, {info->channel});
+  plan.has_couchdb_rules = info->database == state::StateDatabase::kCouchDb;
+  plan.snapshot_hash = follower::SnapshotHash(*info);
   return plan;
 }
 
 Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& from, const std::string& to,
-                                  const testnet::Network& identities, const testnet::ChannelOptions& channel) {
+                                  const std::string& channel, const std::string& genesis) {
   const SnapshotSource original{.files = &files, .folder = from};
   const SnapshotSource copy{.files = &files, .folder = to};
   auto info = follower::ReadSnapshotInfo(original);
   if (!info) return std::unexpected(info.error());
-  const common::Block block = FollowingBlock(testnet::BlockMaker(identities, channel).genesis(), *info);
+  const common::Block block = FollowingBlock(genesis, *info);
   common::Envelope envelope;
   common::Payload payload;
   envelope.ParseFromString(block.data().data(0));
@@ -108,7 +107,7 @@ Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& fr
   if (done) done = RewriteState(original, copy, follower::kPublicStatePair, with_configuration, *info);
   if (done) done = RewriteState(original, copy, follower::kHashedStatePair, without_approvals, *info);
   std::string serialized = block.SerializeAsString();
-  info->channel = channel.name;
+  info->channel = channel;
   info->last_block = block.header().number();
   info->previous_block_hash =
       std::exchange(info->last_block_hash, msp::ParseBlock(serialized)->header.Hash().ToString());

@@ -1,14 +1,16 @@
 #include "app/dev/chaincode_choice.h"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
+#include <functional>
+#include <map>
 #include <utility>
 
 #include "app/client/collections_file.h"
 #include "app/client/policy_text.h"
-#include "app/dev/running_networks.h"
+#include "app/dev/dev_files.h"
 #include "runtime/platform/read_file.h"
+#include "validation/system_chaincodes.h"
 
 namespace grapevine::app {
 
@@ -18,55 +20,110 @@ using base::Result;
 
 namespace {
 
-// Fabric's rule: letters and digits, in parts that single dashes or underscores join.
-bool CanNameChaincode(const std::string& name) {
-  bool is_in_part = false;
-  for (const char letter : name) {
-    const bool is_joint = letter == '-' || letter == '_';
-    if (is_joint ? !is_in_part : !std::isalnum(static_cast<unsigned char>(letter))) return false;
-    is_in_part = !is_joint;
-  }
-  return is_in_part;
-}
-
 // Shells leave a tilde behind an equals sign as it is.
 std::string UserPath(const std::string& typed) {
   const char* const home = std::getenv("HOME");
   return FullPath(typed.starts_with("~/") && home != nullptr ? home + typed.substr(1) : typed);
 }
 
-Result<ChaincodeChoice> ChooseOne(const std::string& argument) {
-  const std::size_t equals = argument.find('=');
-  const std::string path = argument.substr(equals + 1);
-  ChaincodeChoice choice{.name = argument.substr(0, equals), .source = path.empty() ? "" : UserPath(path)};
-  if (equals == std::string::npos) choice.name = std::filesystem::path(choice.source).filename();
-  if (!CanNameChaincode(choice.name)) {
-    return Fail(ErrorCode::kInvalid,
-                "'{}' is no name of a chaincode, which has letters, digits, and single - or _ between them; write "
-                "NAME=PATH",
-                choice.name);
-  }
-  if (choice.source.empty()) return choice;
-  std::error_code error;
-  if (!std::filesystem::exists(choice.source, error) || choice.source.contains('\n')) {
-    return Fail(ErrorCode::kNotFound, "there is no folder or program '{}'; write NAME=PATH", choice.source);
-  }
-  const std::string collections = choice.source + "/collections_config.json";
-  if (std::filesystem::exists(collections, error)) choice.collections_file = collections;
-  return choice;
+bool IsMeant(const DevDefinition& chaincode, const std::string& name) {
+  return name == chaincode.name || name == chaincode.name + "@" + chaincode.channel;
 }
 
-// Returns the chaincode that an option is about, and the option's value.
-Result<std::pair<ChaincodeChoice*, std::string>> Addressee(std::vector<ChaincodeChoice>& choices, const char* option,
-                                                           const std::string& argument) {
+// `sources` has the paths of the options so far, by the chaincode's name.
+Result<void> AddChaincode(const std::string& argument, std::map<std::string, std::string>& sources, DevPlan& plan) {
   const std::size_t equals = argument.find('=');
-  if (equals == std::string::npos && choices.size() == 1) return std::pair(&choices.front(), argument);
-  const auto choice = std::ranges::find(choices, argument.substr(0, equals), &ChaincodeChoice::name);
-  if (choice != choices.end() && equals != std::string::npos) return std::pair(&*choice, argument.substr(equals + 1));
-  return Fail(ErrorCode::kInvalid, "{} {}: begin it with NAME=, the name of a --chaincode", option, argument);
+  const std::string path = argument.substr(equals + 1);
+  const std::string source = path.empty() ? "" : UserPath(path);
+  const std::string meant =
+      equals == std::string::npos ? std::filesystem::path(source).filename().string() : argument.substr(0, equals);
+  const std::size_t at = meant.find('@');
+  const std::string name = meant.substr(0, at);
+  const std::string channel = at == std::string::npos ? plan.channels.front().name : meant.substr(at + 1);
+  if (!validation::IsChaincodeName(name)) {
+    return Fail(ErrorCode::kInvalid, "'{}' {}; write NAME=PATH", name, kChaincodeNameRule);
+  }
+  if (std::ranges::count(plan.channels, channel, &DevChannel::name) == 0) {
+    return Fail(ErrorCode::kInvalid, "the network has no channel '{}'; add it with -c", channel);
+  }
+  if (sources.emplace(name, source).first->second != source) {
+    return Fail(ErrorCode::kInvalid, "the name '{}' is given twice, with different paths", name);
+  }
+  if (std::ranges::none_of(plan.chaincodes, [&](const DevDefinition& one) { return IsMeant(one, meant); })) {
+    plan.chaincodes.push_back({.name = name, .channel = channel});
+  }
+  for (DevDefinition& chaincode : plan.chaincodes) {
+    if (chaincode.name != name) continue;
+    chaincode.source = source;
+    chaincode.place = "--chaincode " + argument;
+  }
+  return {};
+}
+
+using ChaincodeChange = std::function<Result<void>(DevDefinition& chaincode, const std::string& value)>;
+
+// Applies each argument of an option to the chaincodes that it is about. An option with a value is NAME=VALUE.
+Result<void> ChangeChaincodes(DevPlan& plan, const char* option, const std::vector<std::string>& arguments,
+                              bool has_value, const ChaincodeChange& change) {
+  const auto is_like_first = [&](const DevDefinition& one) { return one.name == plan.chaincodes.front().name; };
+  for (const std::string& argument : arguments) {
+    const std::size_t equals = has_value ? argument.find('=') : std::string::npos;
+    const bool means_all =
+        has_value && equals == std::string::npos && std::ranges::all_of(plan.chaincodes, is_like_first);
+    bool is_applied = false;
+    for (DevDefinition& chaincode : plan.chaincodes) {
+      if (!means_all && !IsMeant(chaincode, argument.substr(0, equals))) continue;
+      if (auto changed = change(chaincode, argument.substr(equals + 1)); !changed) {
+        return base::Wrap(changed.error(), "{}", option);
+      }
+      is_applied = true;
+    }
+    if (is_applied) continue;
+    return Fail(ErrorCode::kInvalid, "{} {}: {}", option, argument,
+                has_value ? "begin it with NAME=, the name of a --chaincode" : "no --chaincode has this name");
+  }
+  return {};
+}
+
+Result<void> CompleteChaincode(const DevPlan& plan, DevDefinition& chaincode) {
+  std::error_code error;
+  if (!chaincode.source.empty()) {
+    if (!std::filesystem::exists(chaincode.source, error) || chaincode.source.contains('\n')) {
+      return Fail(ErrorCode::kNotFound, "there is no folder or program '{}'; {}", chaincode.source,
+                  chaincode.place.starts_with("--chaincode ") ? "write NAME=PATH" : "correct its `path`");
+    }
+    const std::string own = chaincode.source + "/collections_config.json";
+    if (!chaincode.collections && chaincode.collections_file.empty() && std::filesystem::exists(own, error)) {
+      chaincode.collections_file = own;
+    }
+  }
+  if (!chaincode.collections_file.empty()) {
+    if (auto read = ReadCollectionsFile(chaincode.collections_file); !read) return std::unexpected(read.error());
+  }
+  const DevChannel& channel = plan.channel(chaincode.channel);
+  for (DevCall& call : chaincode.calls) {
+    if (call.msp_id.empty()) call.msp_id = plan.PeerFor("", channel).msp_id;
+    const DevOrganization& organization = plan.organization(call.msp_id);
+    if (call.user.empty()) call.user = organization.default_user();
+    if (std::ranges::count(organization.users, call.user) == 0) {
+      return Fail(ErrorCode::kInvalid, "a call names the user {}: add it to the `users` of {}", call.user, call.msp_id);
+    }
+  }
+  return {};
 }
 
 }  // namespace
+
+Result<std::string> ParseApplicationPolicy(const std::string& text) {
+  common::ApplicationPolicy policy;
+  policy.set_channel_config_policy_reference(text);
+  if (!text.starts_with('/')) {
+    auto signatures = ParsePolicyText(text);
+    if (!signatures) return std::unexpected(signatures.error());
+    *policy.mutable_signature_policy() = std::move(*signatures);
+  }
+  return policy.SerializeAsString();
+}
 
 Result<std::string> ReadCollectionsFile(const std::string& path) {
   auto text = runtime::ReadFile(path, "the collections");
@@ -76,43 +133,42 @@ Result<std::string> ReadCollectionsFile(const std::string& path) {
   return collections;
 }
 
-Result<std::vector<ChaincodeChoice>> ChooseChaincodes(const ChaincodeArguments& arguments) {
-  std::vector<ChaincodeChoice> choices;
+Result<void> ChooseChaincodes(const ChaincodeArguments& arguments, DevPlan& plan) {
+  std::map<std::string, std::string> sources;
   for (const std::string& argument : arguments.chaincodes) {
-    auto choice = ChooseOne(argument);
-    if (!choice) return base::Wrap(choice.error(), "--chaincode {}", argument);
-    if (std::ranges::count(choices, choice->name, &ChaincodeChoice::name) > 0) {
-      return Fail(ErrorCode::kInvalid, "--chaincode {}: the name '{}' is given twice", argument, choice->name);
+    if (auto added = AddChaincode(argument, sources, plan); !added) {
+      return base::Wrap(added.error(), "--chaincode {}", argument);
     }
-    choices.push_back(std::move(*choice));
   }
-  for (const std::string& argument : arguments.policies) {
-    const auto given = Addressee(choices, "--policy", argument);
-    if (!given) return std::unexpected(given.error());
-    common::ApplicationPolicy policy;
-    policy.set_channel_config_policy_reference(given->second);
-    if (!given->second.starts_with('/')) {
-      auto signatures = ParsePolicyText(given->second);
-      if (!signatures) return base::Wrap(signatures.error(), "--policy");
-      *policy.mutable_signature_policy() = std::move(*signatures);
+  const auto set_policy = [](DevDefinition& chaincode, const std::string& text) {
+    auto policy = ParseApplicationPolicy(text);
+    if (policy) chaincode.policy = std::move(*policy);
+    return policy ? Result<void>() : std::unexpected(policy.error());
+  };
+  const auto set_collections = [](DevDefinition& chaincode, const std::string& path) {
+    chaincode.collections_file = UserPath(path);
+    return Result<void>();
+  };
+  const auto set = [](bool DevDefinition::* flag) {
+    return [flag](DevDefinition& chaincode, const std::string&) {
+      chaincode.*flag = true;
+      return Result<void>();
+    };
+  };
+  Result<void> done = ChangeChaincodes(plan, "--policy", arguments.policies, true, set_policy);
+  if (done) done = ChangeChaincodes(plan, "--collections", arguments.collections, true, set_collections);
+  if (done) done = ChangeChaincodes(plan, "--debug", arguments.debugged, false, set(&DevDefinition::is_debugged));
+  if (done) {
+    done = ChangeChaincodes(plan, "--init-required", arguments.init_required, false,
+                            set(&DevDefinition::is_init_required));
+  }
+  if (!done) return done;
+  for (DevDefinition& chaincode : plan.chaincodes) {
+    if (auto completed = CompleteChaincode(plan, chaincode); !completed) {
+      return base::Wrap(completed.error(), "{}", chaincode.place);
     }
-    given->first->policy = policy.SerializeAsString();
   }
-  for (const std::string& argument : arguments.collections) {
-    const auto given = Addressee(choices, "--collections", argument);
-    if (!given) return std::unexpected(given.error());
-    given->first->collections_file = UserPath(given->second);
-  }
-  for (const std::string& name : arguments.debugged) {
-    const auto choice = std::ranges::find(choices, name, &ChaincodeChoice::name);
-    if (choice == choices.end()) return Fail(ErrorCode::kInvalid, "--debug {}: no --chaincode has this name", name);
-    choice->is_debugged = true;
-  }
-  for (const ChaincodeChoice& choice : choices) {
-    if (choice.collections_file.empty()) continue;
-    if (auto read = ReadCollectionsFile(choice.collections_file); !read) return std::unexpected(read.error());
-  }
-  return choices;
+  return {};
 }
 
 }  // namespace grapevine::app

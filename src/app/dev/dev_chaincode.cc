@@ -4,14 +4,14 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <ranges>
 #include <utility>
 
-#include "app/client/policy_text.h"
+#include "app/dev/chaincode_choice.h"
 #include "app/dev/dev_files.h"
 #include "app/dev/dev_package.h"
 #include "chaincode/package.h"
 #include "runtime/configuration_file.h"
+#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 
@@ -24,10 +24,11 @@ namespace {
 // The peers give up earlier, and say why.
 constexpr base::Duration kLaunchTimeout = std::chrono::minutes(10);
 
-std::string DefaultPolicy() {
-  common::ApplicationPolicy policy;
-  policy.set_channel_config_policy_reference("/Channel/Application/Endorsement");
-  return policy.SerializeAsString();
+constexpr char kDefaultPolicy[] = "/Channel/Application/Endorsement";
+
+// This file exists while the network imposes a policy on the chaincode, and has the policy from before.
+std::string EarlierPolicyFile(const DevLayout& layout, const DevDefinition& planned) {
+  return fmt::format("{}/{}/{}.policy", layout.definitions(), planned.channel, planned.name);
 }
 
 bool AreEqual(const ChaincodeTerms& one, const ChaincodeTerms& other) {
@@ -36,30 +37,50 @@ bool AreEqual(const ChaincodeTerms& one, const ChaincodeTerms& other) {
 
 }  // namespace
 
-DevChaincode::DevChaincode(const DevWorld& world, base::Processes& processes, ChaincodeChoice choice,
+DevChaincode::DevChaincode(const DevWorld& world, base::Processes& processes, const std::string& name,
                            std::uint16_t debug_port)
-    : world_(world), processes_(processes), choice_(std::move(choice)), debug_port_(debug_port) {
-  for (const std::string& path : {choice_.source, choice_.collections_file}) {
+    : world_(world), processes_(processes), debug_port_(debug_port) {
+  std::set<std::string> paths;
+  for (const DevDefinition& planned : world_.plan.chaincodes) {
+    if (planned.name != name) continue;
+    definitions_.push_back({.planned = &planned, .collections = planned.collections});
+    paths.insert({planned.source, planned.collections_file});
+  }
+  for (const std::string& path : paths) {
     if (!path.empty()) watches_.push_back(std::make_unique<SourceWatch>(world_.waiter.loop(), world_.workers, path));
   }
 }
 
+bool DevChaincode::is_debugged() const {
+  return std::ranges::any_of(definitions_, [](const Definition& one) { return one.planned->is_debugged; });
+}
+
 bool DevChaincode::has_changed() const { return std::ranges::any_of(watches_, &SourceWatch::has_changed); }
 
-std::vector<std::string> DevChaincode::Describe() const {
-  const DevOrganization& first = world_.plan.organizations.front();
-  if (!is_managed()) {
-    return {"is defined; start it yourself, in a debugger if you like:",
-            fmt::format("CORE_CHAINCODE_ID_NAME={}:{} CORE_PEER_LOCALMSPID={} CORE_PEER_TLS_ENABLED=false PROGRAM "
-                        "--peer.address 127.0.0.1:{}",
-                        name(), version_, first.msp_id, first.chaincode_port)};
+std::set<std::size_t> DevChaincode::Peers(const DevNodes& nodes) const {
+  std::set<std::size_t> peers;
+  for (const Definition& definition : definitions_) {
+    for (const std::size_t i : nodes.PeersIn(definition.planned->channel)) peers.insert(i);
   }
-  std::vector<std::string> lines = {choice_.source};
-  if (choice_.is_debugged && debug_port_ != 0) {
+  return peers;
+}
+
+std::vector<std::string> DevChaincode::Describe() const {
+  std::vector<std::string> lines = {first().source};
+  if (!is_managed()) {
+    lines = {"is defined; start it yourself, in a debugger if you like:",
+             fmt::format("CORE_CHAINCODE_ID_NAME={}:{} CORE_PEER_LOCALMSPID={} CORE_PEER_TLS_ENABLED=false PROGRAM "
+                         "--peer.address 127.0.0.1:{}",
+                         name(), definitions_.front().version, first_peer().msp_id, first_peer().chaincode_port)};
+    if (!first().calls.empty()) lines.emplace_back("its first calls are left to you, too");
+  } else if (is_debugged() && debug_port_ != 0) {
     lines.push_back(
         fmt::format("debuggers of Node.js and Java attach to 127.0.0.1:{} for {}, to the next ports for the others",
-                    debug_port_, first.msp_id));
+                    debug_port_, world_.plan.peers.front().name));
   }
+  if (world_.plan.channels.size() == 1) return lines;
+  lines.emplace_back("in channel " + first().channel);
+  for (std::size_t i = 1; i < definitions_.size(); ++i) lines.back() += ", " + definitions_[i].planned->channel;
   return lines;
 }
 
@@ -69,11 +90,11 @@ Result<void> DevChaincode::WriteDebugPorts() const {
   std::filesystem::create_directories(folder, error);
   if (!error) std::filesystem::remove(folder + "/debug", error);
   if (error) return Fail(ErrorCode::kIo, "cannot write in '{}': {}", folder, error.message());
-  if (!choice_.is_debugged) return {};
+  if (!is_debugged()) return {};
   std::string ports;
   int port = debug_port_;
-  for (const DevOrganization& organization : world_.plan.organizations) {
-    ports += fmt::format("{} {}\n", organization.msp_id, port == 0 ? 0 : port++);
+  for (const DevNode& peer : world_.plan.peers) {
+    ports += fmt::format("{} {}\n", peer.chaincode_port, port == 0 ? 0 : port++);
   }
   return PutFile(folder + "/debug", ports);
 }
@@ -84,7 +105,7 @@ void DevChaincode::BeginBuild() {
   if (!is_managed() || !*built_) return;
   built_.reset();
   base::Program compile{.path = world_.layout.builder() + "/bin/compile",
-                        .arguments = {choice_.source, world_.layout.Chaincode(name())},
+                        .arguments = {first().source, world_.layout.Chaincode(name())},
                         .variables = {}};
   for (const auto& [variable, unused] : runtime::ReadProcessEnvironment()) compile.variables.push_back(variable);
   build_ = processes_.Start(
@@ -97,101 +118,152 @@ void DevChaincode::BeginBuild() {
         built_ = ended ? ended
                        : Fail(ErrorCode::kInvalid,
                               "chaincode {} cannot be built ({}): mend what the lines above say of '{}'", name(),
-                              ended.error().message, choice_.source);
+                              ended.error().message, first().source);
       });
 }
 
 Result<void> DevChaincode::AwaitBuild() {
+  const base::Handle notes =
+      NoteWhileWaiting(world_.waiter.loop(), [this] { world_.Say("Waiting for the build of chaincode " + name()); });
   const auto waited = world_.waiter.Until([this] { return built_.has_value(); }, Waiter::kForever, "the build");
   build_.Reset();
   if (!waited) return waited;
   if (!*built_) return *built_;
-  if (!choice_.collections_file.empty()) {
-    auto collections = ReadCollectionsFile(choice_.collections_file);
+  for (Definition& definition : definitions_) {
+    if (definition.planned->collections_file.empty()) continue;
+    auto collections = ReadCollectionsFile(definition.planned->collections_file);
     if (!collections) return std::unexpected(collections.error());
-    collections_ = std::move(*collections);
+    definition.collections = std::move(*collections);
   }
   if (!is_managed()) return {};
-  auto package = MakeDevPackage(name(), choice_.source, world_.layout.Chaincode(name()));
+  auto package = MakeDevPackage(name(), first().source, world_.layout.Chaincode(name()));
   if (!package) return base::Wrap(package.error(), "chaincode {}", name());
   package_ = std::move(*package);
   package_id_ = chaincode::PackageId(name(), package_);
   return {};
 }
 
-Result<ChaincodeTerms> DevChaincode::ChooseTerms(const std::optional<LifecycleClient::Committed>& committed) const {
+// Returns nothing if the network imposes no policy.
+Result<std::optional<std::string>> DevChaincode::ChoosePolicy(const DevDefinition& planned) const {
+  if (planned.policy || is_managed()) return planned.policy;
+  // One process cannot serve several peers.
+  const DevOrganization& organization = world_.plan.organization(first_peer().msp_id);
+  return ParseApplicationPolicy(
+      fmt::format("OR('{}.{}')", organization.msp_id, organization.has_node_ous ? "peer" : "member"));
+}
+
+Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
+                                                 const std::optional<LifecycleClient::Committed>& committed) const {
+  const DevDefinition& planned = *definition.planned;
   ChaincodeTerms terms;
   terms.set_name(name());
   terms.set_version("1.0");
   terms.set_endorsement_plugin("escc");
   terms.set_validation_plugin("vscc");
-  terms.set_validation_parameter(DefaultPolicy());
+  terms.set_validation_parameter(*ParseApplicationPolicy(kDefaultPolicy));
   if (committed) terms = committed->terms;
-  if (!is_managed()) {  // one process cannot serve several peers
-    auto first = ParsePolicyText(fmt::format("OR('{}.peer')", world_.plan.organizations.front().msp_id));
-    if (!first) return std::unexpected(first.error());
-    common::ApplicationPolicy policy;
-    *policy.mutable_signature_policy() = std::move(*first);
-    terms.set_validation_parameter(policy.SerializeAsString());
-  }
-  if (choice_.policy) terms.set_validation_parameter(*choice_.policy);
-  if (collections_) terms.set_collections(*collections_);
+  const auto imposed = ChoosePolicy(planned);
+  if (!imposed) return std::unexpected(imposed.error());
+  const std::string file = EarlierPolicyFile(world_.layout, planned);
+  const std::string earlier = runtime::ReadFile(file, "a policy").value_or(terms.validation_parameter());
+  if (auto kept = *imposed ? PutFile(file, earlier) : Result<void>(); !kept) return std::unexpected(kept.error());
+  terms.set_validation_parameter(imposed->value_or(earlier));
+  if (!planned.version.empty()) terms.set_version(planned.version);
+  if (definition.collections) terms.set_collections(*definition.collections);
+  if (planned.is_init_required || world_.plan.snapshot_hash.empty()) terms.set_init_required(planned.is_init_required);
   if (!committed || !AreEqual(terms, committed->terms)) terms.set_sequence(terms.sequence() + 1);
   return terms;
 }
 
-Result<void> DevChaincode::DefineAt(DevAdministrators& administrators) {
-  LifecycleClient first(*administrators.front(), world_.plan.channel);
-  const auto committed = first.FindCommitted(name());
-  if (!committed) return std::unexpected(committed.error());
-  const auto terms = ChooseTerms(*committed);
-  if (!terms) return std::unexpected(terms.error());
-  version_ = terms->version();
-  std::vector<std::string> organizations;
-  for (const auto& administrator : administrators) {
-    LifecycleClient lifecycle(*administrator, world_.plan.channel);
-    organizations.push_back(administrator->profile().msp_id);
-    const auto installed = lifecycle.Installed();
-    if (!installed) return std::unexpected(installed.error());
-    if (is_managed() && std::ranges::count(*installed, package_id_) == 0) {
-      if (auto done = lifecycle.Install(package_); !done) return done;
-    }
-    const auto approved = lifecycle.FindApproved(name(), terms->sequence());
-    if (!approved) return std::unexpected(approved.error());
-    if (*approved && AreEqual((*approved)->terms, *terms) && (*approved)->package_id == package_id_) continue;
-    if (auto done = lifecycle.Approve(*terms, package_id_); !done) return done;
+// `terms` is null if another peer of the organisation has approved them.
+Result<void> DevChaincode::InstallAndApprove(PeerClient& administrator, const std::string& channel,
+                                             const ChaincodeTerms* terms) const {
+  LifecycleClient lifecycle(administrator, channel);
+  const auto installed = lifecycle.Installed();
+  if (!installed) return std::unexpected(installed.error());
+  if (is_managed() && std::ranges::count(*installed, package_id_) == 0) {
+    if (auto done = lifecycle.Install(package_); !done) return done;
   }
-  if (*committed && AreEqual(*terms, (*committed)->terms)) return {};
-  return first.Commit(*terms, std::move(organizations));
+  if (terms == nullptr) return {};
+  const auto approved = lifecycle.FindApproved(name(), terms->sequence());
+  if (!approved) return std::unexpected(approved.error());
+  if (*approved && AreEqual((*approved)->terms, *terms) && (*approved)->package_id == package_id_) return {};
+  return lifecycle.Approve(*terms, package_id_);
 }
 
-Result<void> DevChaincode::Define(DevAdministrators& administrators) {
-  auto defined = DefineAt(administrators);
-  if (defined || defined.error().code == ErrorCode::kCancelled) return defined;
-  return base::Wrap(defined.error(), "chaincode {} cannot be defined", name());
+Result<void> DevChaincode::DefineIn(Definition& definition, const DevNodes& nodes,
+                                    const DevAdministrators& administrators) {
+  const DevDefinition& planned = *definition.planned;
+  const std::vector<std::size_t> peers = nodes.PeersIn(planned.channel);
+  if (peers.empty()) return Fail(ErrorCode::kUnavailable, "no peer is in the channel; --fresh begins a new chain");
+  const auto leading = administrators(peers.front());
+  if (!leading) return std::unexpected(leading.error());
+  LifecycleClient lifecycle(**leading, planned.channel);
+  const auto committed = lifecycle.FindCommitted(name());
+  if (!committed) return std::unexpected(committed.error());
+  const auto terms = ChooseTerms(definition, *committed);
+  if (!terms) return std::unexpected(terms.error());
+  definition.version = terms->version();
+  std::vector<std::string> organizations;
+  for (const std::size_t i : peers) {
+    const auto administrator = administrators(i);
+    if (!administrator) return std::unexpected(administrator.error());
+    const bool approves = std::ranges::count(organizations, world_.plan.peers[i].msp_id) == 0;
+    if (approves) organizations.push_back(world_.plan.peers[i].msp_id);
+    if (auto done = InstallAndApprove(**administrator, planned.channel, approves ? &*terms : nullptr); !done)
+      return done;
+  }
+  if (!*committed || !AreEqual(*terms, (*committed)->terms)) {
+    if (auto done = lifecycle.Commit(*terms, std::move(organizations)); !done) return done;
+  }
+  std::error_code ignored;  // a file that stays has the policy that is in force now
+  if (is_managed() && !planned.policy) std::filesystem::remove(EarlierPolicyFile(world_.layout, planned), ignored);
+  return {};
 }
 
-Result<void> DevChaincode::Relaunch(DevNetwork& network) {
+Result<void> DevChaincode::Define(const DevNodes& nodes, const DevAdministrators& administrators) {
+  for (Definition& definition : definitions_) {
+    const std::string& channel = definition.planned->channel;
+    const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [&] {
+      world_.Say(fmt::format("Waiting for chaincode {} to be approved and committed in channel {}", name(), channel));
+    });
+    auto defined = DefineIn(definition, nodes, administrators);
+    if (defined) continue;
+    if (defined.error().code == ErrorCode::kCancelled) return defined;
+    return base::Wrap(defined.error(), "chaincode {} cannot be defined in channel {}", name(), channel);
+  }
+  return {};
+}
+
+Result<void> DevChaincode::Relaunch(const DevNodes& nodes) {
   if (!is_managed()) return {};
   // All peers change in one event, so that no transaction is endorsed by old and new code.
-  const auto peers = std::views::iota(std::size_t{0}, world_.plan.organizations.size());
-  const auto is_busy = [&](std::size_t i) { return network.peer(i).running_chaincodes()->IsBusy(package_id_); };
+  const std::set<std::size_t> peers = Peers(nodes);
+  const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [this] {
+    world_.Say("Waiting for the transactions that the old code of chaincode " + name() + " executes");
+  });
+  const auto is_busy = [&](std::size_t i) { return nodes.peer(i).running_chaincodes()->IsBusy(package_id_); };
   auto idle = world_.waiter.Until([&] { return std::ranges::none_of(peers, is_busy); }, kLaunchTimeout,
                                   "the transactions that the old code executes");
   if (!idle) return idle;
   for (const std::size_t i : peers) {
     // Changed indexes make another package, which the peer launches by itself once it is installed and approved.
-    const auto* const invocable = network.peer(i).chaincodes()->Find(world_.plan.channel);
-    if (invocable == nullptr || !invocable->contains(name()) || invocable->at(name()).package_id != package_id_)
-      continue;
-    network.peer(i).running_chaincodes()->Relaunch(package_id_);
+    const auto runs_package = [&](const Definition& definition) {
+      const auto* const invocable = nodes.peer(i).chaincodes()->Find(definition.planned->channel);
+      return invocable != nullptr && invocable->contains(name()) && invocable->at(name()).package_id == package_id_;
+    };
+    if (std::ranges::none_of(definitions_, runs_package)) continue;
+    nodes.peer(i).running_chaincodes()->Relaunch(package_id_);
   }
   return {};
 }
 
-Result<void> DevChaincode::AwaitRunning(DevNetwork& network) {
-  for (std::size_t i = 0; is_managed() && i < world_.plan.organizations.size(); ++i) {
-    const chaincode::Chaincodes& running = *network.peer(i).running_chaincodes();
+Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
+  if (!is_managed()) return {};
+  const base::Handle notes = NoteWhileWaiting(
+      world_.waiter.loop(), [this] { world_.Say("Waiting for chaincode " + name() + " to connect to its peers"); });
+  for (const std::size_t i : Peers(nodes)) {
+    const chaincode::Chaincodes& running = *nodes.peer(i).running_chaincodes();
     auto waited =
         world_.waiter.Until([&] { return running.IsRunning(package_id_) || !running.FailureOf(package_id_).empty(); },
                             kLaunchTimeout, "the chaincode");

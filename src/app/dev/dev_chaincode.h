@@ -1,32 +1,35 @@
-// One chaincode of a development network, from its source to processes at all peers.
+// One chaincode of a development network, from its source to processes at the peers of all its channels.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "app/client/lifecycle_client.h"
-#include "app/dev/chaincode_choice.h"
-#include "app/dev/dev_network.h"
+#include "app/dev/dev_nodes.h"
 #include "app/dev/source_watch.h"
 #include "base/processes.h"
 
 namespace grapevine::app {
 
-// The administrators of all organisations, each at its own peer, in the order of the plan.
-using DevAdministrators = std::vector<std::unique_ptr<PeerClient>>;
+// Returns the connection of a peer's administrator to that peer, by its index in the plan.
+using DevAdministrators = std::function<base::Result<PeerClient*>(std::size_t peer)>;
 
 // Methods other than BeginBuild block while they run the waiter's loop. Errors name the chaincode and the remedy.
 class DevChaincode {
  public:
-  // `processes` must outlive it. If it is debugged, its processes have `debug_port` and the following ones.
-  DevChaincode(const DevWorld& world, base::Processes& processes, ChaincodeChoice choice, std::uint16_t debug_port);
+  // It has all definitions of the plan with this name. `processes` must outlive it. If it is debugged, its processes
+  // have `debug_port` and the following ones.
+  DevChaincode(const DevWorld& world, base::Processes& processes, const std::string& name, std::uint16_t debug_port);
 
-  const std::string& name() const { return choice_.name; }
-  // Whether the network starts it; else its developer does, at the first organisation's peer.
-  bool is_managed() const { return !choice_.source.empty(); }
+  const std::string& name() const { return first().name; }
+  // Whether the network starts it; else its developer does, at the first peer of its first channel.
+  bool is_managed() const { return !first().source.empty(); }
+  bool is_debugged() const;
   // Whether the source, or the file of its collections, has changed since the last build began.
   bool has_changed() const;
   // Returns lines that tell the developer where it comes from, and how to debug or start it.
@@ -35,28 +38,40 @@ class DevChaincode {
   // Lets the build run beside everything else; its output goes to the terminal.
   void BeginBuild();
   base::Result<void> AwaitBuild();
-  // Installs, approves and commits what is not so already. What the choice leaves open stays as the channel has it.
-  base::Result<void> Define(DevAdministrators& administrators);
+  // Installs, approves and commits what is not so already. What the plan leaves open is as the channel had it before
+  // the network changed it.
+  base::Result<void> Define(const DevNodes& nodes, const DevAdministrators& administrators);
   // Replaces its processes by new ones; proposals wait for them.
-  base::Result<void> Relaunch(DevNetwork& network);
-  base::Result<void> AwaitRunning(DevNetwork& network);
+  base::Result<void> Relaunch(const DevNodes& nodes);
+  base::Result<void> AwaitRunning(const DevNodes& nodes);
 
  private:
+  struct Definition {
+    const DevDefinition* planned;
+    std::optional<std::string> collections{};  // as of the last build that succeeded
+    std::string version{};                     // in the channel
+  };
+
+  const DevDefinition& first() const { return *definitions_.front().planned; }
+  const DevNode& first_peer() const { return world_.plan.PeerFor("", world_.plan.channel(first().channel)); }
+  std::set<std::size_t> Peers(const DevNodes& nodes) const;
   base::Result<void> WriteDebugPorts() const;
-  base::Result<ChaincodeTerms> ChooseTerms(const std::optional<LifecycleClient::Committed>& committed) const;
-  base::Result<void> DefineAt(DevAdministrators& administrators);
+  base::Result<std::optional<std::string>> ChoosePolicy(const DevDefinition& planned) const;
+  base::Result<ChaincodeTerms> ChooseTerms(const Definition& definition,
+                                           const std::optional<LifecycleClient::Committed>& committed) const;
+  base::Result<void> InstallAndApprove(PeerClient& administrator, const std::string& channel,
+                                       const ChaincodeTerms* terms) const;
+  base::Result<void> DefineIn(Definition& definition, const DevNodes& nodes, const DevAdministrators& administrators);
 
   const DevWorld world_;
   base::Processes& processes_;
-  const ChaincodeChoice choice_;
+  std::vector<Definition> definitions_;
   const std::uint16_t debug_port_;
   std::vector<std::unique_ptr<SourceWatch>> watches_;
   base::Handle build_;
   std::optional<base::Result<void>> built_;
   std::string package_;  // as of the last build that succeeded
-  std::optional<std::string> collections_;
   std::string package_id_;
-  std::string version_;  // of the definition
 };
 
 }  // namespace grapevine::app

@@ -3,12 +3,12 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
-#include <map>
 #include <nlohmann/json.hpp>
-#include <random>
+#include <set>
+#include <utility>
 
 #include "app/dev/builder_script.h"
 #include "app/printable.h"
@@ -22,59 +22,33 @@ using base::Result;
 
 namespace {
 
-constexpr std::filesystem::perms kSecret{0600};
 constexpr std::filesystem::perms kExecutable{0755};
 
-// The keys let their holder install chaincodes, and so run programs as this user: no two folders have the same.
-Result<std::uint64_t> KeepSeed(const DevLayout& layout) {
-  const std::string path = layout.own() + "/seed";
-  std::uint64_t seed = 0;
-  const auto text = runtime::ReadFile(path, "the seed of the network's keys");
-  if (text && std::from_chars(text->data(), text->data() + text->size(), seed).ec == std::errc()) return seed;
-  std::random_device device;
-  seed = (std::uint64_t{device()} << 32) | device();
-  if (auto put = PutFile(path, fmt::format("{}\n", seed), kSecret); !put) return std::unexpected(put.error());
-  return seed;
-}
-
-// JSON is YAML, too, so that one text serves as both.
-std::string ConnectionProfile(const DevPlan& plan, const testnet::Organization& organization, std::size_t index) {
-  const std::string name = fmt::format("Org{}", index + 1);
-  const std::string peer = DevLayout::PeerName(index);
-  nlohmann::ordered_json profile = {{"name", fmt::format("test-network-org{}", index + 1)}, {"version", "1.0.0"}};
-  profile["client"]["organization"] = name;
-  profile["client"]["connection"]["timeout"]["peer"]["endorser"] = "300";
-  profile["organizations"][name] = {{"mspid", organization.msp_id}, {"peers", nlohmann::ordered_json::array({peer})}};
-  profile["peers"][peer] = {{"url", "grpcs://" + DevAddress(plan.organizations[index].peer_port)},
-                            {"tlsCACerts", {{"pem", organization.tls_ca.certificate}}},
-                            {"grpcOptions", {{"ssl-target-name-override", peer}, {"hostnameOverride", peer}}}};
-  return profile.dump(4) + "\n";
-}
-
-std::string DevCoreYaml(const DevLayout& layout, const DevPlan& plan, std::size_t index) {
-  const DevOrganization& organization = plan.organizations[index];
+std::string DevCoreYaml(const DevLayout& layout, const DevPlan& plan, const DevNode& peer) {
+  const auto own_peers = std::ranges::count(plan.peers, peer.msp_id, &DevNode::msp_id);
+  const std::string files = fmt::format("../../../{}/peers/{}", plan.organization(peer.msp_id).folder, peer.name);
   return fmt::format(
-      R"(# `grapevine dev` writes this file anew at each start. `grapevine node start --config` runs this peer by itself.
+      R"(# `grapevine dev` writes this file again at each start. `grapevine node start --config` runs this peer by itself.
 peer:
   id: {name}
   localMspId: {msp_id}
   address: localhost:{port}
   listenAddress: 127.0.0.1:{port}
   chaincodeListenAddress: 127.0.0.1:{chaincode_port}
-  mspConfigPath: {files}/msp
+  mspConfigPath: {msp}
   fileSystemPath: data
   tls:
-    enabled: true
-    cert: {{file: {files}/tls/server.crt}}
-    key: {{file: {files}/tls/server.key}}
-    rootcert: {{file: {files}/tls/ca.crt}}
+    enabled: {has_tls}
+    cert: {{file: {certificate}}}
+    key: {{file: {key}}}
+    rootcert: {{file: {root}}}
   gossip:
     externalEndpoint: localhost:{port}
     useLeaderElection: false
     orgLeader: true
     maxPropagationBurstLatency: 1ms
     pvtData:
-      implicitCollectionDisseminationPolicy: {{requiredPeerCount: 0, maxPeerCount: 1}}
+      implicitCollectionDisseminationPolicy: {{requiredPeerCount: 0, maxPeerCount: {other_peers}}}
 chaincode:
   mode: dev
   startuptimeout: 300s
@@ -93,12 +67,37 @@ grapevine:
   discovery:
     alwaysListed: true
 )",
-      fmt::arg("name", DevLayout::PeerName(index)), fmt::arg("msp_id", CompactJson(organization.msp_id)),
-      fmt::arg("port", organization.peer_port), fmt::arg("chaincode_port", organization.chaincode_port),
-      fmt::arg("operations_port", organization.operations_port), fmt::arg("builder", CompactJson(layout.builder())),
-      fmt::arg("database", plan.has_couchdb_rules ? "CouchDB" : "goleveldb"),
-      fmt::arg("files", fmt::format("../../../organizations/peerOrganizations/{}/peers/{}", DevLayout::Domain(index),
-                                    DevLayout::PeerName(index))));
+      fmt::arg("name", CompactJson(peer.name)), fmt::arg("msp_id", CompactJson(peer.msp_id)),
+      fmt::arg("port", peer.port), fmt::arg("chaincode_port", peer.chaincode_port),
+      fmt::arg("operations_port", peer.operations_port), fmt::arg("msp", CompactJson(files + "/msp")),
+      fmt::arg("has_tls", plan.has_tls), fmt::arg("certificate", CompactJson(files + "/tls/server.crt")),
+      fmt::arg("key", CompactJson(files + "/tls/server.key")), fmt::arg("root", CompactJson(files + "/tls/ca.crt")),
+      fmt::arg("other_peers", std::max<std::ptrdiff_t>(own_peers - 1, 1)),
+      fmt::arg("builder", CompactJson(layout.builder())),
+      fmt::arg("database", plan.has_couchdb_rules ? "CouchDB" : "goleveldb"));
+}
+
+// Returns what a copy is to write.
+Result<DevFiles> ReadCopied(const DevLayout& layout, const DevCopy& copy) {
+  const std::string from = layout.root + "/" + copy.from;
+  std::vector<std::string> sources;
+  std::error_code error;
+  if (auto inside = CheckInside(layout, from); !inside) return std::unexpected(inside.error());
+  if (!std::filesystem::is_directory(from, error)) sources.push_back(from);
+  for (std::filesystem::recursive_directory_iterator entry(from, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (std::error_code ignored; !entry->is_directory(ignored)) sources.push_back(entry->path());
+    if (sources.size() <= kMaxCopiedFiles) continue;
+    return Fail(ErrorCode::kInvalid, "'{}' has more than {} files: name a smaller folder", from, kMaxCopiedFiles);
+  }
+  DevFiles files;
+  for (const std::string& source : sources) {
+    if (auto inside = CheckInside(layout, source); !inside) return std::unexpected(inside.error());
+    auto content = runtime::ReadFile(source, "what is to be copied");
+    if (!content) return std::unexpected(content.error());
+    files[layout.root + "/" + copy.to + source.substr(from.size())] = std::move(*content);
+  }
+  return files;
 }
 
 }  // namespace
@@ -109,7 +108,8 @@ Result<void> PutFile(const std::string& path, const std::string& content, std::f
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);
   if (error) return Fail(ErrorCode::kIo, "cannot make the folder of '{}': {}", path, error.message());
   const std::string draft = path + ".new";
-  const int file = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, static_cast<mode_t>(mode));
+  unlink(draft.c_str());  // a link of that name must not be followed
+  const int file = open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, static_cast<mode_t>(mode));
   std::string_view rest = content;
   while (file >= 0 && !rest.empty()) {
     const ssize_t written = write(file, rest.data(), rest.size());
@@ -124,58 +124,73 @@ Result<void> PutFile(const std::string& path, const std::string& content, std::f
   return Fail(ErrorCode::kIo, "cannot write '{}': {}", path, std::strerror(cause));
 }
 
-Result<testnet::Network> MakeIdentities(const DevLayout& layout, const DevPlan& plan) {
-  const auto seed = KeepSeed(layout);
-  if (!seed) return std::unexpected(seed.error());
-  testnet::NetworkConfig config{.seed = *seed, .organizations = plan.organizations.size(), .peers = 1};
-  for (const DevOrganization& organization : plan.organizations) config.msp_ids.push_back(organization.msp_id);
-  testnet::Network identities(config);
-  const auto root = runtime::ReadFile(layout.TlsRoot(0), "a certificate");
-  if (root && *root != identities.organizations().front().tls_ca.certificate) {
-    return Fail(ErrorCode::kInvalid,
-                "'{}' has the keys of another network, which stay untouched: remove its peerOrganizations and "
-                "ordererOrganizations (`./network.sh down` does), or name another --folder",
-                layout.organizations());
-  }
-  return identities;
-}
-
-testnet::ChannelOptions DevChannel(const DevPlan& plan) {
-  testnet::ChannelOptions options{.name = plan.channel,
-                                  .orderers = {{.host = "localhost", .port = plan.orderer_port}},
-                                  .anchor_peers = {},
-                                  .batch_timeout = "2s",
-                                  .absolute_max_bytes = 99U << 20,
-                                  .application_capability = "V2_5"};
-  for (const DevOrganization& organization : plan.organizations) {
-    options.anchor_peers[organization.msp_id] = {{.host = "localhost", .port = organization.peer_port}};
-  }
-  return options;
-}
-
-Result<void> WriteNetworkFiles(const DevLayout& layout, const DevPlan& plan, const testnet::Network& identities) {
-  for (const auto& [name, content] : testnet::CryptoTree(identities)) {
-    const std::string path = layout.organizations() + "/" + name;
-    const bool is_key = name.ends_with("_sk") || name.ends_with(".key");
-    if (auto put = is_key ? PutFile(path, content, kSecret) : PutFile(path, content); !put) return put;
-  }
-  std::map<std::string, std::string> files = {{layout.own() + "/.gitignore", "*\n"}};
-  for (std::size_t i = 0; i < plan.organizations.size(); ++i) {
-    const std::string profile = fmt::format("{}/connection-org{}", layout.Organization(i), i + 1);
-    files[profile + ".json"] = files[profile + ".yaml"] = ConnectionProfile(plan, identities.organizations()[i], i);
-    // Applications that were written for a test network with certificate authorities look for this name.
-    for (const testnet::Member& user : identities.organizations()[i].users) {
-      files[fmt::format("{}/users/{}/msp/signcerts/cert.pem", layout.Organization(i), user.name)] = user.certificate;
+Result<void> PutFiles(const DevLayout& layout, const DevFiles& files) {
+  std::set<std::string> folders;
+  std::vector<const DevFiles::value_type*> changed;
+  for (const auto& file : files) {
+    const auto [folder, is_new] = folders.insert(std::filesystem::path(file.first).parent_path());
+    if (auto inside = is_new ? CheckInside(layout, *folder) : Result<void>(); !inside) return inside;
+    const auto present = runtime::ReadFile(file.first, "a file");
+    if (present == file.second) continue;
+    if (present && IsPrivateKey(*present)) {
+      return Fail(ErrorCode::kInvalid, "'{}' is a key of another network, which stays untouched: move it away",
+                  file.first);
     }
-    files[layout.Node(DevLayout::PeerName(i)) + "/core.yaml"] = DevCoreYaml(layout, plan, i);
+    changed.push_back(&file);
   }
-  for (const auto& [path, content] : files) {
-    if (auto put = PutFile(path, content); !put) return put;
-  }
-  for (const char* program : {"detect", "build", "run", "compile"}) {
-    if (auto put = PutFile(layout.builder() + "/bin/" + program, kBuilderScript, kExecutable); !put) return put;
+  for (const auto* file : changed) {
+    const auto& [path, content] = *file;
+    if (auto put = IsPrivateKey(content) ? PutFile(path, content, kSecretFile) : PutFile(path, content); !put)
+      return put;
   }
   return {};
+}
+
+bool IsPrivateKey(const std::string& content) { return content.contains("PRIVATE KEY-----"); }
+
+Result<void> CheckInside(const DevLayout& layout, const std::string& path) {
+  if (!layout.is_project) return {};
+  const std::string full = FullPath(path);
+  if ((full + "/").starts_with(layout.root + "/")) return {};
+  return Fail(ErrorCode::kInvalid,
+              "a link leads '{}' to '{}', which is outside the project's folder: remove the link, or name another path",
+              path, full);
+}
+
+Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan) {
+  DevFiles files = {{layout.own() + "/.gitignore", "*\n"}};
+  for (const DevNode& peer : plan.peers) files[layout.Node(peer.name) + "/core.yaml"] = DevCoreYaml(layout, plan, peer);
+  if (auto put = PutFiles(layout, files); !put) return put;
+  for (const char* program : {"detect", "build", "run", "compile"}) {
+    const std::string path = layout.builder() + "/bin/" + program;
+    if (auto put = PutFile(path, kBuilderScript, kExecutable); !put) return put;
+    std::error_code ignored;  // a copy of the folder may have lost the mode
+    std::filesystem::permissions(path, kExecutable, ignored);
+  }
+  return {};
+}
+
+Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPlan& plan) {
+  std::vector<std::string> notes;
+  for (const DevCopy& copy : plan.copies) {
+    const auto files = ReadCopied(layout, copy);
+    if (!files) return base::Wrap(files.error(), "{}", copy.place);
+    const auto replaced = std::ranges::count_if(*files, [](const DevFiles::value_type& file) {
+      return runtime::ReadFile(file.first, "a file").value_or(file.second) != file.second;
+    });
+    if (auto put = PutFiles(layout, *files); !put) return base::Wrap(put.error(), "{}", copy.place);
+    if (replaced == 0) continue;
+    notes.push_back(fmt::format("{}: the copy to '{}' has replaced {} file{}", copy.place, copy.to, replaced,
+                                replaced == 1 ? "" : "s"));
+  }
+  return notes;
+}
+
+std::string FullPath(const std::string& path) {
+  std::error_code error;
+  std::string full = std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error).string();
+  if (full.size() > 1 && full.ends_with('/')) full.pop_back();
+  return error ? path : full;
 }
 
 }  // namespace grapevine::app

@@ -2,26 +2,39 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "app/dev/dev_layout.h"
-#include "testnet/channel_config.h"
-#include "testnet/network.h"
 
 namespace grapevine::app {
+
+inline constexpr std::filesystem::perms kSecretFile{0600};
+inline constexpr std::size_t kMaxCopiedFiles = 100'000;
+
+using DevFiles = std::map<std::string, std::string>;  // the content by the path
 
 // Writes a file with its folders, whole or not at all. A file that has this content already stays as it is.
 base::Result<void> PutFile(const std::string& path, const std::string& content,
                            std::filesystem::perms mode = std::filesystem::perms{0644});
 
-// Returns the organisations with their keys and certificates, which are the same at each start in one folder and
-// different in every other. kInvalid if the folder has the files of another network, or of a peer.
-base::Result<testnet::Network> MakeIdentities(const DevLayout& layout, const DevPlan& plan);
+// Writes files below the network's folder; only their owner can read private keys. Nothing is written if CheckInside
+// refuses one of their folders, or if a file would replace another private key: kInvalid.
+base::Result<void> PutFiles(const DevLayout& layout, const DevFiles& files);
 
-// Returns the channel of the plan, with the batch sizes and capabilities of Fabric's test network.
-testnet::ChannelOptions DevChannel(const DevPlan& plan);
+bool IsPrivateKey(const std::string& content);
 
-// Writes keys, certificates, connection profiles, each peer's core.yaml, and the builder of chaincodes.
-base::Result<void> WriteNetworkFiles(const DevLayout& layout, const DevPlan& plan, const testnet::Network& identities);
+// Fails with kInvalid if the network is a project's, and a link leads `path` out of its folder.
+base::Result<void> CheckInside(const DevLayout& layout, const std::string& path);
+
+// Writes each peer's core.yaml, and the builder of chaincodes.
+base::Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan);
+
+// Makes the plan's copies, and returns a sentence for each that has replaced files.
+base::Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPlan& plan);
+
+// Returns the absolute path without links, as far as it exists.
+std::string FullPath(const std::string& path);
 
 }  // namespace grapevine::app

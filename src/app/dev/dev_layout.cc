@@ -1,54 +1,63 @@
 #include "app/dev/dev_layout.h"
 
-#include <fmt/ranges.h>
-#include <strings.h>
+#include <cctype>
+#include <filesystem>
 
 namespace grapevine::app {
 
-ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, std::size_t organization,
-                         const std::string& user) {
-  return {.address = DevAddress(plan.organizations[organization].peer_port),
-          .msp_id = plan.organizations[organization].msp_id,
+namespace {
+
+// Returns "PEER0_ORG1", which is a word of the shell whatever the names are.
+std::string VariableOfPeer(const DevNode& peer, const DevOrganization& organization) {
+  std::string name = peer.name.substr(0, peer.name.find('.')) + "_" + organization.name;
+  for (char& letter : name) {
+    const auto byte = static_cast<unsigned char>(letter);
+    letter = std::isalnum(byte) != 0 ? static_cast<char>(std::toupper(byte)) : '_';
+  }
+  return std::isdigit(static_cast<unsigned char>(name.front())) != 0 ? "PEER" + name : name;
+}
+
+}  // namespace
+
+std::string OrderersFolder(const DevOrganization& organization) {
+  const std::filesystem::path folder = organization.folder;
+  return folder.parent_path().filename() == "peerOrganizations" ? "peers" : "orderers";
+}
+
+ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const DevNode& peer,
+                         const DevOrganization& organization, const std::string& user) {
+  return {.address = DevAddress(peer.port),
+          .msp_id = organization.msp_id,
           .msp_folder = layout.UserMsp(organization, user),
-          .tls_root_file = layout.TlsRoot(organization)};
+          .tls_root_file = plan.has_tls ? layout.TlsRoot(plan.organization(peer.msp_id)) : ""};
 }
 
-base::Result<std::size_t> FindDevOrganization(const DevPlan& plan, const std::string& name) {
-  std::vector<std::string> known;
-  for (const DevOrganization& organization : plan.organizations) {
-    if (strcasecmp(organization.msp_id.c_str(), name.c_str()) == 0) return known.size();
-    known.push_back(organization.msp_id);
-  }
-  for (std::size_t i = 0; i < known.size(); ++i) {
-    if (strcasecmp(fmt::format("Org{}", i + 1).c_str(), name.c_str()) == 0) return i;
-  }
-  return base::Fail(base::ErrorCode::kNotFound, "the network has no organisation '{}', but {}", name,
-                    fmt::join(known, ", "));
-}
-
-DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, std::size_t organization) {
-  const ClientProfile admin = DevProfile(layout, plan, organization, "Admin");
-  const std::string user = layout.UserMsp(organization, "User1");
+DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const DevOrganization& organization) {
+  const DevChannel& channel = plan.ChannelFor(organization.msp_id);
+  const DevNode& peer = plan.PeerFor(organization.msp_id, channel);
+  const std::string tls_root = layout.TlsRoot(plan.organization(peer.msp_id));
+  const std::string user = layout.UserMsp(organization, organization.default_user());
   DevVariables variables = {{"GRAPEVINE_DEV", layout.root},
-                            {"CHANNEL_NAME", plan.channel},
-                            {"MSP_ID", admin.msp_id},
-                            {"PEER_ENDPOINT", admin.address},
-                            {"PEER_HOST_ALIAS", DevLayout::PeerName(organization)},
+                            {"CHANNEL_NAME", channel.name},
+                            {"MSP_ID", organization.msp_id},
+                            {"PEER_ENDPOINT", DevAddress(peer.port)},
+                            {"PEER_HOST_ALIAS", peer.name},
                             {"CRYPTO_PATH", layout.Organization(organization)},
-                            {"TLS_CERT_PATH", admin.tls_root_file},
+                            {"TLS_CERT_PATH", tls_root},
                             {"CERT_DIRECTORY_PATH", user + "/signcerts"},
                             {"KEY_DIRECTORY_PATH", user + "/keystore"},
-                            {"CORE_PEER_ADDRESS", admin.address},
-                            {"CORE_PEER_LOCALMSPID", admin.msp_id},
-                            {"CORE_PEER_MSPCONFIGPATH", admin.msp_folder},
-                            {"CORE_PEER_TLS_ENABLED", "true"},
-                            {"CORE_PEER_TLS_ROOTCERT_FILE", admin.tls_root_file},
-                            {"ORDERER_ADDRESS", DevAddress(plan.orderer_port)},
+                            {"CORE_PEER_ADDRESS", DevAddress(peer.port)},
+                            {"CORE_PEER_LOCALMSPID", organization.msp_id},
+                            {"CORE_PEER_MSPCONFIGPATH", layout.UserMsp(organization, kDevAdmin)},
+                            {"CORE_PEER_TLS_ENABLED", plan.has_tls ? "true" : "false"},
+                            {"CORE_PEER_TLS_ROOTCERT_FILE", tls_root},
+                            {"ORDERER_ADDRESS", DevAddress(plan.orderer().port)},
                             {"ORDERER_ADMIN_ADDRESS", DevAddress(plan.orderer_admin_port)},
-                            {"ORDERER_CA", layout.orderer_tls_root()}};
-  for (std::size_t i = 0; i < plan.organizations.size(); ++i) {
-    variables.emplace_back(fmt::format("PEER0_ORG{}_ADDRESS", i + 1), DevAddress(plan.organizations[i].peer_port));
-    variables.emplace_back(fmt::format("PEER0_ORG{}_CA", i + 1), layout.TlsRoot(i));
+                            {"ORDERER_CA", layout.TlsRoot(plan.organization(plan.orderer().msp_id))}};
+  for (const DevNode& other : plan.peers) {
+    const DevOrganization& owner = plan.organization(other.msp_id);
+    variables.emplace_back(VariableOfPeer(other, owner) + "_ADDRESS", DevAddress(other.port));
+    variables.emplace_back(VariableOfPeer(other, owner) + "_CA", layout.TlsRoot(owner));
   }
   return variables;
 }

@@ -1,10 +1,9 @@
-// Where the files of a development network are. What applications use lies where Fabric's test network has it; all
-// else lies below grapevine-dev. Pure functions.
+// Where the files of a development network are. What applications use lies where the plan says; all else lies below
+// grapevine-dev. Pure functions.
 #pragma once
 
 #include <fmt/core.h>
 
-#include <cstddef>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,47 +13,50 @@
 
 namespace grapevine::app {
 
-// Organisations are counted from 0 on.
 struct DevLayout {
-  static constexpr char kOrdererName[] = "orderer.example.com";
-  static std::string Domain(std::size_t organization) { return fmt::format("org{}.example.com", organization + 1); }
-  static std::string PeerName(std::size_t organization) { return "peer0." + Domain(organization); }
+  std::string root;         // an absolute path without links
+  bool is_project = false;  // the plan is a file's, which may be a stranger's: no link may lead a write out of the root
 
-  std::string root;  // an absolute path
-
-  std::string organizations() const { return root + "/organizations"; }
-  std::string Organization(std::size_t index) const { return organizations() + "/peerOrganizations/" + Domain(index); }
-  std::string TlsRoot(std::size_t index) const {
-    return fmt::format("{}/tlsca/tlsca.{}-cert.pem", Organization(index), Domain(index));
+  std::string Organization(const DevOrganization& organization) const { return root + "/" + organization.folder; }
+  std::string TlsRoot(const DevOrganization& organization) const {
+    return fmt::format("{}/tlsca/tlsca.{}-cert.pem", Organization(organization), organization.domain());
   }
-  std::string UserMsp(std::size_t index, const std::string& user) const {
-    return fmt::format("{}/users/{}@{}/msp", Organization(index), user, Domain(index));
+  std::string UserMsp(const DevOrganization& organization, const std::string& user) const {
+    return fmt::format("{}/users/{}@{}/msp", Organization(organization), user, organization.domain());
   }
-  std::string orderer_tls_root() const {
-    return organizations() + "/ordererOrganizations/example.com/tlsca/tlsca.example.com-cert.pem";
+  // Returns the path without .json and .yaml.
+  std::string ConnectionProfile(const DevOrganization& organization) const {
+    return Organization(organization) + "/connection-" + organization.label();
   }
-  std::string FirstBlock(const std::string& channel) const { return root + "/channel-artifacts/" + channel + ".block"; }
+  // A project's own channel-artifacts belong to its scripts.
+  std::string FirstBlock(const std::string& channel) const {
+    return (is_project ? own() : root) + "/channel-artifacts/" + channel + ".block";
+  }
 
   std::string own() const { return root + "/grapevine-dev"; }
   std::string plan_file() const { return own() + "/network.json"; }
+  // A new chain begins with an empty folder here.
   std::string nodes() const { return own() + "/nodes"; }
   std::string Node(const std::string& name) const { return nodes() + "/" + name; }
+  // These two are part of a saved state. No node has a name that begins with an underscore.
+  std::string authorities() const { return nodes() + "/_authorities"; }
+  std::string definitions() const { return nodes() + "/_definitions"; }
   std::string Log(const std::string& name) const { return own() + "/logs/" + name + ".log"; }
   std::string builder() const { return own() + "/builder"; }
   std::string Chaincode(const std::string& name) const { return own() + "/chaincodes/" + name; }
   std::string states() const { return own() + "/states"; }
 };
 
-// Describes `user` ("User1" or "Admin") of an organisation at that organisation's peer.
-ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, std::size_t organization,
-                         const std::string& user);
+// Returns "orderers", or "peers" if cryptogen would list the organisation's orderers among its peers.
+std::string OrderersFolder(const DevOrganization& organization);
 
-// Finds an organisation by its MSP id or as "Org2", in any case. kNotFound lists those that there are.
-base::Result<std::size_t> FindDevOrganization(const DevPlan& plan, const std::string& name);
+// Describes a user of an organisation, such as "User1", who calls a peer.
+ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const DevNode& peer,
+                         const DevOrganization& organization, const std::string& user);
 
 // Returns the variables with which Fabric's command line, and the applications of Fabric's samples, act for an
 // organisation (docs/development.md#variables).
 using DevVariables = std::vector<std::pair<std::string, std::string>>;
-DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, std::size_t organization);
+DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const DevOrganization& organization);
 
 }  // namespace grapevine::app

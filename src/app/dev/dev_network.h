@@ -1,98 +1,91 @@
-// The nodes of a development network: an ordering node and a peer for each organisation, on one event loop.
+// A whole development network as an object: one call starts it, and destroying it leaves no process and no open port.
+// `grapevine dev` adds signals, a greeting and a socket for commands; tests use it as it is.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <functional>
+#include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <ostream>
 #include <string>
-#include <vector>
 
-#include "app/admin_service.h"
-#include "app/client/waiter.h"
-#include "app/dev/dev_layout.h"
-#include "app/dev/dev_log.h"
-#include "runtime/operations/operations_peer.h"
-#include "runtime/ordering/orderer.h"
-#include "runtime/peer.h"
-#include "runtime/platform/worker_pool.h"
-#include "testnet/network.h"
+#include "app/dev/dev_chaincode.h"
+#include "app/dev/dev_setup.h"
+#include "app/dev/saved_states.h"
+#include "app/dev/transaction_ticker.h"
+#include "runtime/platform/posix_files.h"
+#include "runtime/platform/posix_processes.h"
+#include "runtime/platform/throwaway_data.h"
 
 namespace grapevine::app {
 
-// What the parts of `grapevine dev` share; all of it must outlive them.
-struct DevWorld {
-  Waiter& waiter;
-  runtime::WorkerPool& workers;
-  base::FileSystem& files;
-  std::ostream& terminal;
-  const DevLayout& layout;
-  const DevPlan& plan;
-};
-
 struct DevNetworkOptions {
-  std::optional<base::Duration> block_time;  // nothing: a transaction is in a block at once
-  bool is_debugging = false;                 // a chaincode may take as long as its developer does
-  runtime::ProgramVersion program;
+  DevWishes wishes{};
+  std::optional<base::Duration> block_time{};  // nothing: a transaction is in a block at once
+  std::uint16_t debug_port = 9229;
+  TransactionTicker::Shown shown = TransactionTicker::Shown::kAll;
+  runtime::ProgramVersion program{};
 };
 
-// Methods block while they run the waiter's loop. Destroying it stops the nodes and their chaincodes.
+// The network serves while the waiter's loop runs, and its methods block while they run that loop. Errors name the
+// remedy; kCancelled means that the waiter was interrupted.
 class DevNetwork {
  public:
-  // The folder has the files of WriteNetworkFiles. `identities` must outlive it.
-  DevNetwork(const DevWorld& world, const testnet::Network& identities, DevNetworkOptions options);
-  ~DevNetwork();
-  DevNetwork(const DevNetwork&) = delete;
-  DevNetwork& operator=(const DevNetwork&) = delete;
+  // Returns when the first transaction will succeed. `terminal` gets warnings, the output of chaincodes, and a line for
+  // each transaction. It and `waiter` must outlive the network.
+  static base::Result<std::unique_ptr<DevNetwork>> Start(Waiter& waiter, DevNetworkOptions options,
+                                                         std::ostream& terminal);
 
-  // Starts all nodes with the ledgers that they have.
-  base::Result<void> Start();
-  // Lets all nodes join the channel. The ordering node begins with `block`; the peers do, too, unless `snapshot` names
-  // a folder.
-  base::Result<void> Join(const std::string& block, const std::string& snapshot);
-  // Waits until each peer has judged all blocks and knows the other peers, and that they have these chaincodes: from
-  // then on a transaction succeeds at the first attempt.
-  base::Result<void> AwaitReady(const std::vector<std::string>& chaincodes);
-  // Closes all ledgers, calls `change`, and opens them again, also if that fails. Clients stay connected, and their
-  // calls wait; chaincodes keep running. The caller lets the calls go with ReleaseCalls of each peer.
-  // After an error of opening the network is broken, and the loop must not turn any more.
-  base::Result<void> WhileClosed(const std::function<base::Result<void>()>& change);
-  // The block time does not count while the handle lives.
-  base::Handle Hurry();
-  bool is_broken() const { return is_broken_; }
+  const DevSetup& setup() const { return setup_; }
+  const DevWorld& world() const { return world_; }
+  const DevNodes& nodes() const { return *nodes_; }
+  const std::list<DevChaincode>& chaincodes() const { return chaincodes_; }
 
-  runtime::Peer& peer(std::size_t organization) { return *peers_[organization]->peer; }
-  // Returns null while the peer is not in the channel.
-  follower::Follower* FindFollower(std::size_t organization);
-  std::uint64_t height() const { return orderer_ ? orderer_->height(world_.plan.channel) : 0; }
+  // Connects a user to its organisation's peer. The organisation is named as for FindDevOrganization; an empty user is
+  // its default one. The client must not outlive the network.
+  base::Result<std::unique_ptr<PeerClient>> Connect(const std::string& organization, const std::string& user);
+
+  bool has_changed_source() const { return std::ranges::any_of(chaincodes_, &DevChaincode::has_changed); }
+  // Builds and starts the chaincodes whose source has changed. A failure goes to the terminal.
+  void RebuildChanged();
+
+  // Both return when the network is ready again.
+  base::Result<void> Save(const std::string& name);
+  base::Result<void> Restore(const std::string& name);
+  // One of these two has failed halfway: the loop must not turn any more. The next start finishes a restore.
+  bool is_broken() const { return nodes_->is_broken() || is_half_restored_; }
 
  private:
-  struct DevPeer {
-    std::unique_ptr<DevLog> log;
-    std::unique_ptr<runtime::Peer> peer;
-    std::unique_ptr<AdminService> admin;
-    std::unique_ptr<runtime::OperationsServer> operations;
-  };
+  DevNetwork(Waiter& waiter, DevNetworkOptions options, std::ostream& terminal);
+  base::Result<void> WriteFiles();
+  void BeginBuilds();
+  base::Result<void> StartNodes();
+  base::Result<void> RemoveChain() const;
+  base::Result<void> BeginChannel(const DevChannel& channel);
+  base::Result<void> StartChaincodes();
+  base::Result<void> DefineChaincodes();
+  base::Result<void> CallChaincodes();
+  void StartTickers();
+  base::Result<void> ChangeData(const std::function<base::Result<void>()>& change);
+  SavedStates states() const { return {setup_.layout, setup_.plan}; }
 
-  base::Result<std::unique_ptr<DevLog>> OpenLog(const std::string& node, const std::string& shown);
-  runtime::PeerHost HostOf(DevLog& log) const;
-  base::Result<void> StartOrderer();
-  base::Result<void> StartPeer(std::size_t organization);
-  base::Result<void> Serve(std::size_t organization);
-  // Both say what a peer still lacks, and are empty if it lacks nothing.
-  std::string FindOwnObstacle(std::size_t organization, const std::vector<std::string>& chaincodes);
-  std::string FindUnknownPeer(std::size_t organization, const std::vector<std::string>& chaincodes);
-  base::Result<void> AwaitEach(const std::function<std::string(std::size_t)>& find_obstacle, base::Duration limit);
-
-  const DevWorld world_;
-  const testnet::Network& identities_;
+  // The members are in the order in which they are made, and end in the opposite one.
   const DevNetworkOptions options_;
-  bool shows_warnings_ = false;  // nodes that come and go warn of each other for no reason
-  bool is_broken_ = false;
-  bool is_hurried_ = false;
-  std::unique_ptr<DevLog> orderer_log_;
-  std::unique_ptr<runtime::Orderer> orderer_;
-  std::vector<std::unique_ptr<DevPeer>> peers_;
+  runtime::PosixFileSystem files_;
+  DevSetup setup_;
+  DevKeys keys_;
+  std::map<std::string, std::string> genesis_blocks_;  // by channel, until the nodes have joined
+  runtime::WorkerPool workers_;
+  const DevWorld world_;
+  runtime::PosixProcesses processes_;
+  std::list<DevChaincode> chaincodes_;
+  bool is_half_restored_ = false;
+  std::optional<runtime::ThrowawayData> throwaway_;
+  std::optional<DevNodes> nodes_;
+  std::list<TransactionTicker> tickers_;
 };
 
 }  // namespace grapevine::app

@@ -1,136 +1,118 @@
 #include "app/dev/dev_plan.h"
 
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <fmt/ranges.h>
+#include <strings.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <limits>
-#include <nlohmann/json.hpp>
+#include <cctype>
+#include <utility>
 
 namespace grapevine::app {
 
-using base::ErrorCode;
-using base::Fail;
-using base::Result;
-
 namespace {
 
-constexpr int kPlanFormat = 1;
+constexpr std::size_t kMaxDevName = 100;
 
-std::vector<std::uint16_t*> PortsOf(DevPlan& plan) {
-  std::vector<std::uint16_t*> ports = {&plan.orderer_port};
-  for (DevOrganization& organization : plan.organizations) {
-    ports.insert(ports.end(), {&organization.peer_port, &organization.chaincode_port, &organization.operations_port});
-  }
-  ports.push_back(&plan.orderer_admin_port);
-  return ports;
-}
-
-// Fabric's test network has peers at 7051, 9051 and 11051. Further ones follow the third.
-void AssignTestNetworkPorts(DevPlan& plan) {
-  constexpr std::size_t kWideSteps = 2;
-  plan.orderer_port = 7050;
-  plan.orderer_admin_port = 7053;
-  for (std::size_t i = 0; i < plan.organizations.size(); ++i) {
-    const std::size_t wide = std::min(i, kWideSteps);
-    DevOrganization& organization = plan.organizations[i];
-    organization.peer_port = static_cast<std::uint16_t>(7051 + 2000 * wide + 10 * (i - wide));
-    organization.chaincode_port = organization.peer_port + 1;
-    organization.operations_port = static_cast<std::uint16_t>(9444 + i);
-  }
+// The test network spreads the ports of its first organisations widely. Further ones follow the third.
+std::uint16_t TestNetworkPort(std::initializer_list<std::size_t> first_ones, std::size_t index) {
+  const std::size_t wide = std::min(index, first_ones.size() - 1);
+  return static_cast<std::uint16_t>(first_ones.begin()[wide] + 10 * (index - wide));
 }
 
 }  // namespace
 
-Result<void> AssignPorts(std::optional<std::uint16_t> first, DevPlan& plan) {
-  if (!first) {
-    AssignTestNetworkPorts(plan);
-    return {};
-  }
-  const std::vector<std::uint16_t*> ports = PortsOf(plan);
-  if (*first + ports.size() - 1 > std::numeric_limits<std::uint16_t>::max()) {
-    return Fail(ErrorCode::kInvalid, "--port {}: the network needs {} ports from there on; name a lower one", *first,
-                ports.size());
-  }
-  std::uint16_t next = *first;
-  for (std::uint16_t* port : ports) *port = *first == 0 ? 0 : next++;
-  return {};
+const DevOrganization& DevPlan::organization(const std::string& msp_id) const {
+  return *std::ranges::find(organizations, msp_id, &DevOrganization::msp_id);
 }
 
-Result<std::unique_ptr<PortReservation>> PortReservation::Make(DevPlan& plan) {
-  std::unique_ptr<PortReservation> reservation(new PortReservation);
-  for (std::uint16_t* port : PortsOf(plan)) {
-    if (auto reserved = reservation->Reserve(*port); !reserved) return std::unexpected(reserved.error());
+const DevChannel& DevPlan::channel(const std::string& name) const {
+  return *std::ranges::find(channels, name, &DevChannel::name);
+}
+
+std::size_t DevPlan::PeerIndex(const std::string& name) const {
+  return static_cast<std::size_t>(std::ranges::find(peers, name, &DevNode::name) - peers.begin());
+}
+
+const DevNode& DevPlan::PeerFor(const std::string& msp_id, const DevChannel& in) const {
+  for (const std::string& name : in.peers) {
+    if (const DevNode& peer = peers[PeerIndex(name)]; peer.msp_id == msp_id) return peer;
   }
-  return reservation;
+  return peers[PeerIndex(in.peers.front())];
 }
 
-// A socket that is bound with SO_REUSEADDR and does not listen lets a server have its port, but nobody by chance.
-Result<void> PortReservation::Reserve(std::uint16_t& port) {
-  const int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return Fail(ErrorCode::kIo, "no socket can be opened: {}", std::strerror(errno));
-  sockets_.push_back(descriptor);
-  const int on = 1;
-  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(port);
-  socklen_t size = sizeof address;
-  if (bind(descriptor, reinterpret_cast<sockaddr*>(&address), size) != 0) {
-    const int error = errno;
-    return Fail(ErrorCode::kUnavailable,
-                "port {} {}: stop the network or program that has it, or take other ports with --port FIRST, or any "
-                "free ones with --port 0",
-                port, error == EADDRINUSE ? "is taken" : fmt::format("cannot be had ({})", std::strerror(error)));
+const DevChannel& DevPlan::ChannelFor(const std::string& msp_id) const {
+  for (const DevChannel& one : channels) {
+    if (PeerFor(msp_id, one).msp_id == msp_id) return one;
   }
-  getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size);
-  port = ntohs(address.sin_port);
-  return {};
+  return channels.front();
 }
 
-PortReservation::~PortReservation() {
-  for (const int descriptor : sockets_) close(descriptor);
+DevPlan TestNetworkPlan(const std::vector<std::string>& msp_ids, const std::vector<std::string>& channels) {
+  DevPlan plan{.orderer_admin_port = 7053};
+  std::vector<std::string> peers;
+  for (std::size_t i = 0; i < msp_ids.size(); ++i) {
+    const std::string label = fmt::format("org{}", i + 1);
+    const std::string domain = label + ".example.com";
+    plan.organizations.push_back({.msp_id = msp_ids[i],
+                                  .name = fmt::format("Org{}", i + 1),
+                                  .folder = "organizations/peerOrganizations/" + domain,
+                                  .users = {kDevAdmin, "User1"},
+                                  .ca = DevAuthority{.name = "ca-" + label,
+                                                     .host = "ca." + domain,
+                                                     .port = TestNetworkPort({7054, 8054, 11054}, i),
+                                                     .home = "organizations/fabric-ca/" + label}});
+    peers.push_back("peer0." + domain);
+    plan.peers.push_back({.name = peers.back(),
+                          .msp_id = msp_ids[i],
+                          .port = TestNetworkPort({7051, 9051, 11051}, i),
+                          .chaincode_port = TestNetworkPort({7052, 9052, 11052}, i),
+                          .operations_port = static_cast<std::uint16_t>(9444 + i)});
+  }
+  AddTestNetworkOrderer(plan);
+  for (const std::string& name : channels) plan.channels.push_back({.name = name, .members = msp_ids, .peers = peers});
+  return plan;
 }
 
-std::string PlanText(const DevPlan& plan) {
-  nlohmann::json text = {{"format", kPlanFormat},
-                         {"channel", plan.channel},
-                         {"ordererPort", plan.orderer_port},
-                         {"ordererAdminPort", plan.orderer_admin_port},
-                         {"couchdb", plan.has_couchdb_rules},
-                         {"snapshot", plan.snapshot_hash}};
+void AddTestNetworkOrderer(DevPlan& plan) {
+  std::string msp_id = "OrdererMSP";
+  while (std::ranges::count(plan.organizations, msp_id, &DevOrganization::msp_id) > 0) msp_id.insert(0, "Dev");
+  plan.orderers.push_back({.name = "orderer.example.com", .msp_id = msp_id, .port = 7050});
+  plan.organizations.push_back({.msp_id = std::move(msp_id),
+                                .name = "Orderer",
+                                .folder = "organizations/ordererOrganizations/example.com",
+                                .ca = DevAuthority{.name = "ca-orderer",
+                                                   .host = "ca.example.com",
+                                                   .port = 9054,
+                                                   .has_tls = plan.has_tls,
+                                                   .home = "organizations/fabric-ca/ordererOrg"}});
+}
+
+base::Result<const DevOrganization*> FindDevOrganization(const DevPlan& plan, const std::string& name) {
+  if (name.empty()) return &plan.organization(plan.peers[plan.PeerIndex(plan.channels.front().peers.front())].msp_id);
+  if (std::ranges::count(plan.organizations, name, &DevOrganization::msp_id) > 0) return &plan.organization(name);
+  const auto is_named = [&](const std::string& text) { return strcasecmp(text.c_str(), name.c_str()) == 0; };
+  for (const auto member : {&DevOrganization::msp_id, &DevOrganization::name}) {
+    const auto found = std::ranges::find_if(plan.organizations, is_named, member);
+    if (found != plan.organizations.end()) return &*found;
+  }
+  std::vector<std::string> known;
+  std::size_t with_peers = 0;
   for (const DevOrganization& organization : plan.organizations) {
-    text["organizations"].push_back({{"mspId", organization.msp_id},
-                                     {"peerPort", organization.peer_port},
-                                     {"chaincodePort", organization.chaincode_port},
-                                     {"operationsPort", organization.operations_port}});
+    known.push_back(organization.msp_id);
+    if (std::ranges::count(plan.peers, organization.msp_id, &DevNode::msp_id) == 0) continue;
+    if (is_named(fmt::format("Org{}", ++with_peers))) return &organization;
   }
-  return text.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  return base::Fail(base::ErrorCode::kNotFound, "the network has no organisation '{}', but {}", name,
+                    fmt::join(known, ", "));
 }
 
-std::optional<DevPlan> ParsePlan(const std::string& text) {
-  try {
-    const auto read = nlohmann::json::parse(text);
-    DevPlan plan{.channel = read.at("channel"),
-                 .orderer_port = read.at("ordererPort"),
-                 .orderer_admin_port = read.at("ordererAdminPort"),
-                 .has_couchdb_rules = read.at("couchdb"),
-                 .snapshot_hash = read.at("snapshot")};
-    for (const nlohmann::json& organization : read.at("organizations")) {
-      plan.organizations.push_back({.msp_id = organization.at("mspId"),
-                                    .peer_port = organization.at("peerPort"),
-                                    .chaincode_port = organization.at("chaincodePort"),
-                                    .operations_port = organization.at("operationsPort")});
-    }
-    if (read.at("format") == kPlanFormat && !plan.organizations.empty()) return plan;
-    return std::nullopt;
-  } catch (const nlohmann::json::exception&) {
-    return std::nullopt;
-  }
+bool IsDevName(const std::string& text) {
+  const auto is_alphanumeric = [](unsigned char letter) { return letter < 0x80 && std::isalnum(letter) != 0; };
+  const auto is_allowed = [&](char letter) {
+    return is_alphanumeric(static_cast<unsigned char>(letter)) || letter == '.' || letter == '-' || letter == '_';
+  };
+  return !text.empty() && text.size() <= kMaxDevName && is_alphanumeric(static_cast<unsigned char>(text.front())) &&
+         std::ranges::all_of(text, is_allowed);
 }
 
 std::string DevAddress(std::uint16_t port) { return fmt::format("localhost:{}", port); }

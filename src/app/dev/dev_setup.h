@@ -6,30 +6,41 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "app/dev/chaincode_choice.h"
 #include "app/dev/dev_layout.h"
+#include "app/dev/dev_ports.h"
 #include "app/dev/running_networks.h"
+#include "app/project/configtx.h"
 #include "base/files.h"
 
 namespace grapevine::app {
 
-// What the developer leaves open is as the folder's chain has it, or else as in Fabric's test network.
+// What the developer leaves open is as the plan's file says. Without a file it is as the folder's chain has it, or else
+// as in Fabric's test network.
 struct DevWishes {
-  std::string folder;  // empty: the working folder if it is called test-network, else a temporary one
-  std::optional<std::string> channel;
-  std::optional<std::size_t> organizations;
-  std::optional<std::uint16_t> first_port;  // 0: any that are free
+  std::string file{};  // empty: grapevine-dev.yaml in `folder`, else in the working folder, if there is one
+  // Empty: that of the file, else the working folder if it is called test-network, else a temporary one.
+  std::string folder{};
+  std::vector<std::string> channels{};
+  std::vector<std::string> msp_ids{};
+  std::optional<std::size_t> organizations{};
+  std::optional<std::uint16_t> first_port{};  // 0: any that are free
   bool wants_couchdb = false;
-  std::string snapshot;   // the folder of one; empty: none
-  bool is_fresh = false;  // the folder's chain is removed
+  std::string snapshot{};  // the folder of one; empty: none
+  bool is_fresh = false;   // the folder's chain is removed
+  ChaincodeArguments chaincodes{};
 };
 
 // Holds ports and folder against other networks.
 struct DevSetup {
-  DevPlan plan;
+  DevPlan plan;  // complete; the paths that it only reads are absolute
   DevLayout layout;
+  project::Configtx configtx;
   bool is_kept = false;       // the folder stays when the network ends
-  bool is_continued = false;  // the nodes have the channel already
+  bool is_continued = false;  // the nodes have the channels already
+  std::vector<std::string> warnings;
   std::unique_ptr<PortReservation> ports;
   std::unique_ptr<NetworkEntry> entry;
   std::unique_ptr<base::FolderLock> lock;

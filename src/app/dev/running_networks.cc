@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "app/dev/dev_files.h"
+#include "app/dev/stored_plan.h"
 #include "runtime/platform/read_file.h"
 #include "runtime/platform/remove_folder.h"
 
@@ -74,7 +75,7 @@ std::vector<RunningNetwork> ListRunning(const std::string& entries) {
       close(unused);
       continue;
     }
-    const DevLayout layout{*folder};
+    const DevLayout layout{.root = *folder};
     const auto plan = ParsePlan(runtime::ReadFile(layout.plan_file(), "the plan").value_or(""));
     if (plan) running.push_back({.layout = layout, .plan = *plan, .socket = entry + kControlSocket});
   }
@@ -166,13 +167,6 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder) {
   if (running.empty()) return Fail(ErrorCode::kNotFound, "no development network runs: start one with `grapevine dev`");
   return Fail(ErrorCode::kInvalid, "several development networks run; name one with --folder or GRAPEVINE_DEV: {}",
               fmt::join(folders, ", "));
-}
-
-std::string FullPath(const std::string& path) {
-  std::error_code error;
-  std::string full = std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error).string();
-  if (full.size() > 1 && full.ends_with('/')) full.pop_back();
-  return error ? path : full;
 }
 
 }  // namespace grapevine::app

@@ -49,7 +49,4 @@ struct RunningNetwork {
 // else the only one. kNotFound if there is none, kInvalid if there are several to choose from.
 base::Result<RunningNetwork> FindRunningNetwork(std::string folder);
 
-// Returns the absolute path without links, as far as it exists.
-std::string FullPath(const std::string& path);
-
 }  // namespace grapevine::app

@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "app/dev/dev_files.h"
+#include "app/dev/stored_plan.h"
 #include "runtime/platform/read_file.h"
 #include "runtime/platform/remove_folder.h"
 
@@ -67,10 +68,12 @@ Result<void> SavedStates::CheckName(const std::string& name) {
 }
 
 std::vector<std::string> SavedStates::Parts() const {
-  std::vector<std::string> parts = {std::string(DevLayout::kOrdererName) + "/data"};
-  for (std::size_t i = 0; i < plan_.organizations.size(); ++i) {
-    parts.push_back(DevLayout::PeerName(i) + "/data/ledgersData");
-    parts.push_back(DevLayout::PeerName(i) + "/data/grapevine/private_data");
+  const std::size_t prefix = layout_.nodes().size() + 1;
+  std::vector<std::string> parts = {plan_.orderer().name + "/data", layout_.authorities().substr(prefix),
+                                    layout_.definitions().substr(prefix)};
+  for (const DevNode& peer : plan_.peers) {
+    parts.push_back(peer.name + "/data/ledgersData");
+    parts.push_back(peer.name + "/data/grapevine/private_data");
   }
   return parts;
 }
@@ -108,11 +111,13 @@ Result<void> SavedStates::PrepareRestore(const std::string& name) const {
     return Fail(ErrorCode::kNotFound, "no state '{}' is saved, but {}", name, fmt::join(names, ", "));
   }
   if (!plan) return std::unexpected(plan.error());
-  if (ParsePlan(*plan) != plan_) {
+  const auto saved = ParsePlan(*plan);
+  if (const std::string difference = saved ? FindDifference(*saved, plan_) : "they cannot be read";
+      !difference.empty()) {
     return Fail(ErrorCode::kInvalid,
-                "the state '{}' is of a network with other ports, organisations or channel: start the network with "
-                "--fresh and the settings in '{}{}'",
-                name, state, kStatePlan);
+                "the state '{}' is of a network with other settings ({}): start the network with --fresh and the "
+                "settings in '{}{}'",
+                name, difference, state, kStatePlan);
   }
   return Copy(state, prepared());
 }

@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::size_t kShownIdCharacters = 8;
 
-std::string LinesOf(const follower::JudgedBlocks& blocks, std::uint64_t number, TransactionTicker::Shown shown) {
+std::string LinesOf(const follower::JudgedBlocks& blocks, std::uint64_t number, TransactionTicker::Shown shown,
+                    const std::string& prefix) {
   const auto block = blocks.Read(number);
   if (!block) return {};
   const auto view = ledger::ParseBlock(*block);
@@ -30,7 +31,8 @@ std::string LinesOf(const follower::JudgedBlocks& blocks, std::uint64_t number, 
                                  ? fmt::format("{} {}", transaction.chaincode->name, FunctionOf(transaction))
                                  : "configuration";
     lines += fmt::format(
-        "block {}  {}  {}  {}\n", number, Printable(transaction.id.substr(0, kShownIdCharacters)), Printable(call),
+        "{}block {}  {}  {}  {}\n", prefix, number, Printable(transaction.id.substr(0, kShownIdCharacters)),
+        Printable(call),
         code == 0 ? "valid" : fmt::format("{}: {}", validation::CodeName(code), validation::DescribeOutcome(code)));
   }
   return lines;
@@ -38,8 +40,9 @@ std::string LinesOf(const follower::JudgedBlocks& blocks, std::uint64_t number, 
 
 }  // namespace
 
-TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, std::ostream& terminal, Shown shown)
-    : find_(std::move(find)), terminal_(terminal), shown_(shown) {
+TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, std::ostream& terminal, Shown shown,
+                                     std::string prefix)
+    : find_(std::move(find)), terminal_(terminal), shown_(shown), prefix_(std::move(prefix)) {
   follower::Follower* const follower = find_();
   if (follower == nullptr) return;
   next_ = follower->height();
@@ -50,8 +53,8 @@ void TransactionTicker::Read() {
   const follower::Follower* const follower = find_();  // the peer may have left the channel during a read
   if (is_reading_ || follower == nullptr || next_ >= follower->height()) return;
   is_reading_ = true;
-  read_ = follower->Read([number = next_++, shown = shown_](
-                             const follower::JudgedBlocks& blocks) { return LinesOf(blocks, number, shown); },
+  read_ = follower->Read([number = next_++, shown = shown_, prefix = prefix_](
+                             const follower::JudgedBlocks& blocks) { return LinesOf(blocks, number, shown, prefix); },
                          [this](const std::string& lines) {
                            terminal_ << lines << std::flush;
                            is_reading_ = false;

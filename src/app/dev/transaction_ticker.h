@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <ostream>
+#include <string>
 
 #include "follower/follower.h"
 
@@ -14,8 +15,9 @@ class TransactionTicker {
  public:
   enum class Shown : std::uint8_t { kAll, kInvalid };
 
-  // `find` returns the follower, or null while there is none. `terminal` must outlive the ticker.
-  TransactionTicker(std::function<follower::Follower*()> find, std::ostream& terminal, Shown shown);
+  // `find` returns the follower, or null while there is none. `terminal` must outlive the ticker. Each line begins with
+  // `prefix`.
+  TransactionTicker(std::function<follower::Follower*()> find, std::ostream& terminal, Shown shown, std::string prefix);
   TransactionTicker(const TransactionTicker&) = delete;
   TransactionTicker& operator=(const TransactionTicker&) = delete;
 
@@ -25,6 +27,7 @@ class TransactionTicker {
   const std::function<follower::Follower*()> find_;
   std::ostream& terminal_;
   const Shown shown_;
+  const std::string prefix_;
   std::uint64_t next_ = 0;  // block
   bool is_reading_ = false;
   base::Handle growth_;

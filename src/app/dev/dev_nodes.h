@@ -1,0 +1,94 @@
+// The nodes of a development network: one ordering node and all peers, on one event loop.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "app/dev/dev_log.h"
+#include "app/dev/dev_world.h"
+#include "app/hosted_peer.h"
+#include "runtime/ordering/orderer.h"
+
+namespace grapevine::app {
+
+struct DevNodesOptions {
+  std::optional<base::Duration> block_time;  // nothing: a transaction is in a block at once
+  bool is_debugging = false;                 // a chaincode may take as long as its developer does
+  runtime::ProgramVersion program;
+};
+
+// A peer is known by its index in the plan. Methods block while they run the waiter's loop. Destroying it stops the
+// nodes and their chaincodes.
+class DevNodes {
+ public:
+  // The folder has the files of WriteKeys and WriteNodeFiles.
+  DevNodes(const DevWorld& world, DevNodesOptions options);
+  ~DevNodes();
+  DevNodes(const DevNodes&) = delete;
+  DevNodes& operator=(const DevNodes&) = delete;
+
+  // Starts all nodes with the ledgers that they have.
+  base::Result<void> Start();
+  // Lets the orderer and the channel's peers join it. The orderer begins with `block`; the peers do, too, unless
+  // `snapshot` names a folder.
+  base::Result<void> Join(const DevChannel& channel, const std::string& block, const std::string& snapshot);
+  // Waits until, in each channel, each peer has committed all blocks and knows the other peers; with `has_chaincodes`
+  // also that they have the plan's chaincodes. From then on a transaction succeeds at the first attempt.
+  base::Result<void> AwaitReady(bool has_chaincodes);
+  // Closes all ledgers, calls `change`, and opens them again, also if that fails. Clients stay connected, and their
+  // calls wait; chaincodes keep running. The caller lets the calls go with ReleaseCalls of each peer.
+  // After an error of opening the network is broken, and the loop must not turn any more.
+  base::Result<void> WhileClosed(const std::function<base::Result<void>()>& change);
+  // The block time does not count while the handle lives.
+  base::Handle Hurry();
+  bool is_broken() const { return is_broken_; }
+
+  runtime::Peer& peer(std::size_t index) const { return peers_[index]->hosted->peer(); }
+  // Returns the plan's peers of a channel, without those that have left it or whose organisation was removed from it.
+  std::vector<std::size_t> PeersIn(const std::string& channel) const;
+  // Returns null while the peer is not in the channel.
+  follower::Follower* FindFollower(std::size_t index, const std::string& channel) const;
+  std::uint64_t height(const std::string& channel) const { return orderer_ ? orderer_->height(channel) : 0; }
+
+ private:
+  struct DevPeer {
+    std::string last_warning;
+    std::unique_ptr<DevLog> log;
+    std::unique_ptr<HostedPeer> hosted;
+  };
+  // Says what a peer still lacks, and is empty if it lacks nothing.
+  using FindObstacle = std::function<std::string(std::size_t index)>;
+
+  base::Result<std::unique_ptr<DevLog>> OpenLog(const std::string& node, const std::string& shown, DevPeer* of);
+  runtime::PeerHost HostOf(DevLog& log) const;
+  base::Result<void> StartOrderer();
+  base::Result<void> StartPeer(std::size_t index);
+  void ShowTransactions(std::size_t index, runtime::OperationsSources& sources) const;
+  // Says why a peer of the plan takes no part in a channel, and is empty if it does.
+  std::string FindAbsence(std::size_t index, const std::string& channel) const;
+  std::string FindTrouble(std::size_t index, const std::string& channel) const;
+  std::string FindOwnObstacle(std::size_t index, const std::string& channel, bool has_chaincodes) const;
+  std::string FindUnmetPeer(std::size_t index, const std::vector<std::size_t>& others) const;
+  std::string FindUnknownPeer(std::size_t index, const std::vector<std::size_t>& others, const std::string& channel,
+                              bool has_chaincodes) const;
+  base::Result<void> AwaitEach(const std::string& channel, const FindObstacle& find_obstacle, base::Duration limit);
+  base::Result<void> AwaitBlocks(const std::string& channel, bool has_chaincodes);
+
+  const DevWorld world_;
+  const DevNodesOptions options_;
+  std::map<std::string, std::vector<std::size_t>> planned_;  // the peers of each channel
+  std::set<std::string> told_absences_;
+  bool shows_warnings_ = false;  // nodes that come and go warn of each other for no reason
+  bool is_broken_ = false;
+  bool is_hurried_ = false;
+  std::unique_ptr<DevLog> orderer_log_;
+  std::unique_ptr<runtime::Orderer> orderer_;
+  std::vector<std::unique_ptr<DevPeer>> peers_;
+};
+
+}  // namespace grapevine::app
