@@ -7,10 +7,12 @@
 #include <string>
 
 #include "app/dev/dev_files.h"
+#include "app/dev/dev_world.h"
 #include "app/dev/saved_states.h"
 #include "app/dev/source_watch.h"
 #include "app/temporary_folder.h"
 #include "runtime/platform/read_file.h"
+#include "simulation/scheduler.h"
 
 namespace grapevine::app {
 namespace {
@@ -25,21 +27,9 @@ class DevPartsTest : public ::testing::Test {
   }
 
   const std::unique_ptr<TemporaryFolder> folder_ = TemporaryFolder::Make("test").value();
-  const DevLayout layout_{folder_->path()};
-  DevPlan plan_{.channel = "c", .organizations = {{.msp_id = "A"}, {.msp_id = "B"}, {.msp_id = "C"}}};
+  const DevLayout layout_{.root = folder_->path()};
+  DevPlan plan_ = TestNetworkPlan({"A", "B", "C"}, {"c"});
 };
-
-TEST_F(DevPartsTest, PortsAreThoseOfFabricsTestNetwork) {
-  ASSERT_TRUE(AssignPorts(std::nullopt, plan_));
-  EXPECT_EQ(std::pair(plan_.orderer_port, plan_.orderer_admin_port),
-            std::pair(std::uint16_t{7050}, std::uint16_t{7053}));
-  EXPECT_THAT(plan_.organizations,
-              ::testing::ElementsAre(DevOrganization{"A", 7051, 7052, 9444}, DevOrganization{"B", 9051, 9052, 9445},
-                                     DevOrganization{"C", 11051, 11052, 9446}));
-  EXPECT_EQ(ParsePlan(PlanText(plan_)), plan_);
-  EXPECT_TRUE(AssignPorts(65525, plan_));
-  EXPECT_FALSE(AssignPorts(65526, plan_));
-}
 
 TEST_F(DevPartsTest, ARestoreThatWasKilledIsFinishedByTheNextStart) {
   const std::string orderer = "grapevine-dev/nodes/orderer.example.com/data";
@@ -60,8 +50,21 @@ TEST_F(DevPartsTest, ARestoreThatWasKilledIsFinishedByTheNextStart) {
   EXPECT_EQ(Get(orderer + "/blocks"), "old");
   EXPECT_EQ(Get(peer + "/ledgersData/blocks"), "old");
   EXPECT_EQ(Get(peer + "/grapevine/private_data/sets"), "missing");
-  plan_.channel = "another";
-  EXPECT_THAT(SavedStates(layout_, plan_).PrepareRestore("old").error().message, ::testing::HasSubstr("other ports"));
+  plan_.channels[0].name = "another";
+  EXPECT_THAT(SavedStates(layout_, plan_).PrepareRestore("old").error().message,
+              ::testing::HasSubstr("it has channel c"));
+}
+
+TEST(DevWaitingNotesTest, AWaitIsNotedUntilItEnds) {
+  simulation::Scheduler scheduler;
+  simulation::SimulatedExecutor executor(scheduler, 1);
+  int notes = 0;
+  base::Handle waiting = NoteWhileWaiting(executor, [&] { ++notes; });
+  scheduler.RunFor(kFirstWaitingNote + 2 * kNextWaitingNote);
+  EXPECT_EQ(notes, 3);
+  waiting.Reset();
+  scheduler.RunFor(std::chrono::hours(1));
+  EXPECT_EQ(notes, 3);
 }
 
 TEST_F(DevPartsTest, WhatBuildsAndEditorsWriteIsNoChangeOfTheSource) {

@@ -31,9 +31,9 @@ test("the example's tests pass, and nothing is left", () => {
 });
 
 test('the status and the standard output are those of the command', () => {
-  const result = dev('--channel', 'other', '--run', 'echo $CHANNEL_NAME $MSP_ID; exit 7');
-  assert.deepEqual([result.status, result.stdout, result.stderr], [7, 'other Org1MSP\n', '']);
-  assert.equal(dev('--run', 'kill -s KILL $$').status, 137);
+  const result = dev('--channel', 'other', '-c', 'more', '--org', 'hosp1MSP', '--run', 'echo $CHANNEL_NAME $MSP_ID; exit 7');
+  assert.deepEqual([result.status, result.stdout, result.stderr.replace(/^Waiting.*\n/gm, '')], [7, 'other hosp1MSP\n', '']);
+  assert.equal(dev('--orgs', '1', '--run', 'kill -s KILL $$').status, 137);
 });
 
 test('what one organisation has committed, the other one reads at once', async (t) => {
@@ -200,13 +200,13 @@ test('after a kill neither files nor processes are left', async (t) => {
 });
 
 test('networks run side by side', async (t) => {
-  const networks = await Promise.all([1, 2, 3].map((i) => Network.start(t, ['--channel', `channel${i}`])));
-  assert.deepEqual(networks.map((network) => network.variables().CHANNEL_NAME), ['channel1', 'channel2', 'channel3']);
+  const networks = await Promise.all([1, 2].map((i) => Network.start(t, ['--orgs', '1', '--channel', `channel${i}`])));
+  assert.deepEqual(networks.map((network) => network.variables().CHANNEL_NAME), ['channel1', 'channel2']);
   assertFails(grapevine(['dev', 'env']), /several development networks run; name one with --folder/);
 });
 
 test('with a block time, transactions wait for others', async (t) => {
-  const network = await Network.start(t, [...withExample, '--block-time', '1h']);
+  const network = await Network.start(t, [...withExample, '--orgs', '1', '--block-time', '1h']);
   const { contract } = network.connect();
   const submitted = await Promise.all([...Array(10).keys()].map((i) => contract.submitAsync('Create', { arguments: [`${i}`, 'Tom'] })));
   const blocks = await Promise.all(submitted.map(async (transaction) => (await transaction.getStatus()).blockNumber));

@@ -22,8 +22,6 @@
 #include "base/random.h"
 #include "msp/pem.h"
 #include "runtime/operations/log_output.h"
-#include "runtime/operations/operations_peer.h"
-#include "runtime/operations/operations_server.h"
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/read_file.h"

@@ -14,11 +14,11 @@ inline constexpr char kChaincodeNameRule[] =
 // The options as they were typed. NAME may be followed by @CHANNEL. "NAME=" may be left out of a policy and of
 // collections if there is one chaincode.
 struct ChaincodeArguments {
-  std::vector<std::string> chaincodes;     // NAME=PATH, PATH, or NAME= for a chaincode that the developer starts
-  std::vector<std::string> policies;       // NAME=POLICY
-  std::vector<std::string> collections;    // NAME=FILE
-  std::vector<std::string> debugged;       // NAME
-  std::vector<std::string> init_required;  // NAME
+  std::vector<std::string> chaincodes{};     // NAME=PATH, PATH, or NAME= for a chaincode that the developer starts
+  std::vector<std::string> policies{};       // NAME=POLICY
+  std::vector<std::string> collections{};    // NAME=FILE
+  std::vector<std::string> debugged{};       // NAME
+  std::vector<std::string> init_required{};  // NAME
 };
 
 // Adds the chaincodes of the arguments to the plan, or changes those that it has. Then it checks all of them and their

@@ -18,7 +18,6 @@ using base::Result;
 
 namespace {
 
-// The order is that in which ports are reserved.
 enum class PortKind : std::uint8_t { kRequired, kAuthority, kAuxiliary };
 
 struct PortUse {
@@ -67,8 +66,12 @@ void KeepPorts(const DevPlan& earlier, bool replaces, DevPlan& plan) {
 
 Result<std::unique_ptr<PortReservation>> PortReservation::Make(DevPlan& plan) {
   std::unique_ptr<PortReservation> reservation(new PortReservation);
-  std::vector<PortUse> uses = PortsOf(plan);
-  std::ranges::stable_sort(uses, {}, &PortUse::kind);
+  std::vector<PortUse> uses;
+  for (const PortKind kind : {PortKind::kRequired, PortKind::kAuthority, PortKind::kAuxiliary}) {
+    for (PortUse& use : PortsOf(plan)) {
+      if (use.kind == kind) uses.push_back(std::move(use));
+    }
+  }
   std::vector<std::pair<const PortUse*, std::string>> open;  // with the reason, if the developer should know it
   for (const PortUse& use : uses) {
     if (*use.port == 0 || reservation->reserved_.contains(*use.port)) {

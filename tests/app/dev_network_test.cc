@@ -1,0 +1,185 @@
+// Whole development networks in this process, with the chaincode of tests/peer.
+#include "app/dev/dev_network.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <memory>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "app/client/policy_text.h"
+#include "app/dev/dev_files.h"
+#include "app/dev/plan_file.h"
+#include "app/temporary_folder.h"
+#include "common/configtx.pb.h"
+#include "support/paths.h"
+#include "testnet/transactions.h"
+
+namespace grapevine::app {
+namespace {
+
+class DevNetworkTest : public ::testing::Test {
+ protected:
+  // Returns the error, or an empty text.
+  std::string Start(DevWishes wishes = {}) {
+    network_.reset();
+    terminal_.str("");
+    wishes.folder = folder_->path();
+    wishes.first_port = 0;
+    auto network = DevNetwork::Start(waiter_, {.wishes = std::move(wishes)}, terminal_);
+    if (network) network_ = std::move(*network);
+    return network ? "" : network.error().message;
+  }
+
+  void Put(const std::string& name, const std::string& text) const {
+    ASSERT_TRUE(PutFile(folder_->path() + "/" + name, text));
+  }
+
+  // Both return the error in place of the result.
+  std::string Submit(const std::string& organization, const ChaincodeRequest& request) {
+    const auto committed = network_->Connect(organization, "").value()->Submit(request);
+    return committed ? fmt::format("code {}", committed->code) : committed.error().message;
+  }
+  std::string Query(const std::string& organization, const ChaincodeRequest& request) {
+    const auto result = network_->Connect(organization, "").value()->Evaluate(request);
+    return result ? *result : result.error().message;
+  }
+
+  common::ApplicationPolicy PolicyOf(const std::string& chaincode) {
+    const auto client = network_->Connect("", kDevAdmin).value();
+    common::ApplicationPolicy policy;
+    policy.ParseFromString(
+        LifecycleClient(*client, "mychannel").FindCommitted(chaincode).value()->terms.validation_parameter());
+    return policy;
+  }
+
+  // Removes Org2MSP from mychannel by an update that both administrators sign.
+  void RemoveSecondOrganization() {
+    const DevWorld& world = network_->world();
+    common::ConfigUpdate update;
+    update.set_channel_id("mychannel");
+    common::ConfigGroup& group = (*update.mutable_read_set()->mutable_groups())["Application"];
+    (*group.mutable_groups())["Org1MSP"];
+    (*group.mutable_values())["Capabilities"];
+    for (const char* name : {"Readers", "Writers", "Admins", "Endorsement", "LifecycleEndorsement"}) {
+      (*group.mutable_policies())[name];
+    }
+    common::ConfigGroup& written = (*update.mutable_write_set()->mutable_groups())["Application"] = group;
+    written.set_version(1);
+    written.set_mod_policy("Admins");
+    common::ConfigUpdateEnvelope envelope;
+    envelope.set_config_update(update.SerializeAsString());
+    common::SignatureHeader header;
+    const testnet::Member* admin = nullptr;
+    for (const char* id : {"Org2MSP", "Org1MSP"}) {
+      admin = &world.keys.organizations.at(id).admin();
+      header.set_creator(admin->SerializedIdentity().ToString());
+      header.set_nonce(id);
+      common::ConfigSignature& signature = *envelope.add_signatures();
+      signature.set_signature_header(header.SerializeAsString());
+      signature.set_signature(admin->key.Sign(signature.signature_header() + envelope.config_update()));
+    }
+    const DevNode& node = world.plan.orderer();
+    const auto orderer = ClientConnection::Dial(
+        waiter_, world.workers,
+        {.address = DevAddress(node.port), .root_file = world.layout.TlsRoot(world.plan.organization(node.msp_id))});
+    ASSERT_TRUE(orderer.value()->Call(
+        "/orderer.AtomicBroadcast/Broadcast",
+        testnet::MakeEnvelope(testnet::MakeChannelHeader(common::CONFIG_UPDATE, "mychannel", loop_.WallNow()), header,
+                              envelope.SerializeAsString(), admin),
+        kLimit));
+    ASSERT_TRUE(
+        waiter_.Until([&] { return network_->nodes().PeersIn("mychannel").size() == 1; }, kLimit, "the update"));
+  }
+
+  static constexpr base::Duration kLimit = std::chrono::minutes(1);
+  const std::string store_ = testing::BuildFolder() / "tests/peer/store_chaincode";
+  const std::unique_ptr<TemporaryFolder> folder_ = TemporaryFolder::Make("test").value();
+  const runtime::ThrowawayData throwaway_;
+  runtime::EventLoop loop_;
+  Waiter waiter_{loop_};
+  std::ostringstream terminal_;
+  std::unique_ptr<DevNetwork> network_;
+};
+
+TEST_F(DevNetworkTest, AProjectWithoutTlsHasItsChannelsChaincodesAndFirstCalls) {
+  const std::string yaml = R"(tls: false
+organizations:
+  - {msp_id: farm, node_ous: false, peers: [peer0.farm.test, peer1.farm.test], orderers: [orderer.farm.test]}
+  - {msp_id: PressMSP, peers: [peer0.press.test]}
+channels: [harvest, {name: own, members: [farm], peers: [peer1.farm.test]}]
+chaincodes:
+  - name: store
+    path: store
+    collections: [{name: prices, policy: OR('PressMSP.member'), memberOnlyRead: true}]
+    calls: [{args: [put, a, first], org: PressMSP}]
+  - {name: store, path: store, channel: own, init_required: true, calls: [[Init], [put, a, own]]}
+)";
+  Put(kPlanFileName, yaml);
+  std::filesystem::create_symlink(store_, folder_->path() + "/store");
+  ASSERT_EQ(Start(), "");
+  EXPECT_EQ(Query("farm", {"harvest", "store", {"get", "a"}}), "first");
+  EXPECT_THAT(Query("farm", {"harvest", "store", {"getpvt", "prices", "a"}}), ::testing::HasSubstr("read access"));
+  EXPECT_THAT(network_->nodes().PeersIn("own"), ::testing::ElementsAre(1));
+  ASSERT_TRUE(network_->Save("first"));
+  EXPECT_EQ(Submit("Press", {"harvest", "store", {"put", "a", "second"}}), "code 0");
+  EXPECT_EQ(network_->nodes().height("own"), 5U);
+
+  ASSERT_EQ(Start(), "");
+  EXPECT_EQ(Query("farm", {"harvest", "store", {"get", "a"}}), "second");
+  ASSERT_TRUE(network_->Restore("first"));
+  EXPECT_EQ(Query("farm", {"harvest", "store", {"get", "a"}}), "first");
+  EXPECT_EQ(network_->nodes().height("own"), 5U);
+  EXPECT_THAT(terminal_.str(), ::testing::Not(::testing::HasSubstr("Warning")));
+  Put(kPlanFileName, yaml.substr(yaml.find('\n')));
+  EXPECT_THAT(Start(), ::testing::ContainsRegex("it has plaintext connections.*--fresh"));
+}
+
+TEST_F(DevNetworkTest, PoliciesAndAclsAreThoseOfTheProjectsConfigtx) {
+  const std::string configtx = R"(Profiles:
+  Bread:
+    Orderer: {Organizations: [{Name: Orderer, ID: OrdererMSP}]}
+    Application:
+      Organizations: [{Name: Mill, ID: MillMSP}]
+      ACLs: {qscc/GetChainInfo: /Channel/Application/Admins}
+)";
+  Put("configtx.yaml", configtx);
+  Put(kPlanFileName, R"(configtx: configtx.yaml
+organizations: [{msp_id: MillMSP, peers: mill}, {msp_id: LaterMSP, peers: later}]
+channels: [{name: bread, profile: Bread}]
+)");
+  ASSERT_EQ(Start(), "");
+  EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("configtx.yaml:5: Application gets default policies"));
+  EXPECT_THAT(network_->nodes().PeersIn("bread"), ::testing::ElementsAre(0));
+  const ChaincodeRequest info{"bread", "qscc", {"GetChainInfo", "bread"}};
+  EXPECT_TRUE(network_->Connect("Mill", kDevAdmin).value()->Propose(info));
+  EXPECT_FALSE(network_->Connect("Mill", "User1").value()->Propose(info));
+
+  Put("configtx.yaml", configtx + "      Policies: {Readers: {Type: Signature, Rule: OR(}}\n");
+  EXPECT_THAT(Start({.is_fresh = true}), ::testing::HasSubstr("configtx.yaml:7: Readers"));
+  ASSERT_EQ(Start(), "");
+  EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("configtx.yaml has changed since this chain began"));
+}
+
+TEST_F(DevNetworkTest, APolicyThatAnOptionImposedEndsWithThatOption) {
+  ASSERT_EQ(Start({.msp_ids = {"hosp1MSP"}, .chaincodes = {.chaincodes = {"a="}}}), "");
+  EXPECT_EQ(PolicyText(PolicyOf("a").signature_policy()), "OR('hosp1MSP.peer')");
+  ASSERT_EQ(Start({.chaincodes = {.chaincodes = {"a=" + store_}}}), "");
+  EXPECT_EQ(PolicyOf("a").channel_config_policy_reference(), "/Channel/Application/Endorsement");
+}
+
+TEST_F(DevNetworkTest, ItGetsReadyWithoutAnOrganisationThatWasRemoved) {
+  ASSERT_EQ(Start(), "");
+  EXPECT_EQ(network_->nodes().peer(1).configuration().chaincode.service_values, R"({"peername":"peer0org2"})");
+  ASSERT_NO_FATAL_FAILURE(RemoveSecondOrganization());
+  ASSERT_EQ(Start({.chaincodes = {.chaincodes = {"store=" + store_}}}), "");
+  EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("Org2MSP is no longer a member; --fresh"));
+  EXPECT_EQ(Submit("Org1", {"mychannel", "store", {"put", "a", "b"}}), "code 0");
+}
+
+}  // namespace
+}  // namespace grapevine::app
