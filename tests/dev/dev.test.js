@@ -206,7 +206,7 @@ test('networks run side by side', async (t) => {
 });
 
 test('with a block time, transactions wait for others', async (t) => {
-  const network = await Network.start(t, [...withExample, '--orgs', '1', '--block-time', '1h']);
+  const network = await Network.start(t, [...withExample, '--block-time', '1h']);
   const { contract } = network.connect();
   const submitted = await Promise.all([...Array(10).keys()].map((i) => contract.submitAsync('Create', { arguments: [`${i}`, 'Tom'] })));
   const blocks = await Promise.all(submitted.map(async (transaction) => (await transaction.getStatus()).blockNumber));
