@@ -17,7 +17,7 @@ inline constexpr std::size_t kMaxDevNodes = 200;  // peers, and likewise orderer
 inline constexpr std::size_t kMaxDevChannels = 100;
 inline constexpr char kDevAdmin[] = "Admin";
 
-// In all these types a port 0 means any free one, and a folder is relative to that of the network.
+// A port 0 in these types means any free one, and a folder is relative to that of the network.
 
 // The certificate authority of an organisation.
 struct DevAuthority {
