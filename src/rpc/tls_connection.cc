@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "rpc/tls_native.h"
+#include "rpc/tls_refusal.h"
 
 namespace grapevine::rpc {
 
@@ -44,6 +45,19 @@ int AcceptAnyChain(X509_STORE_CTX* /*chain*/, void* /*unused*/) { return 1; }
 
 bool DependsOnClock(long verdict) {  // NOLINT: OpenSSL's type
   return verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID;
+}
+
+bool IsCertificateAlert(int cause) {
+  return cause == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE || cause == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN ||
+         cause == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED || cause == SSL_R_TLSV1_ALERT_UNKNOWN_CA ||
+         cause == SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE || cause == SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED;
+}
+
+std::string DescribeOwnCertificate(const SSL* ssl) {
+  const X509* const own = SSL_get_certificate(ssl);
+  if (own == nullptr) return "none";
+  return fmt::format("'{}', issued by '{}'", SubjectText(X509_get_subject_name(own)),
+                     SubjectText(X509_get_issuer_name(own)));
 }
 
 bool IsAddress(const std::string& host) {
@@ -93,6 +107,7 @@ struct TlsConnection::Native {
   std::string* output = nullptr;  // only during a call that writes
   bool client = false;
   bool is_http1 = false;
+  std::string refusal;  // why the other side's certificate is refused
 
   static int WriteBio(BIO* bio, const char* data, int size) {
     auto* native = static_cast<Native*>(BIO_get_data(bio));
@@ -127,6 +142,7 @@ struct TlsConnection::Native {
   }
   void Attach(SSL_CTX* context) {
     ssl.reset(SSL_new(context));
+    SSL_set_app_data(ssl.get(), &refusal);
     BIO* bio = BIO_new(Method());
     BIO_set_data(bio, this);
     BIO_set_init(bio, 1);
@@ -220,15 +236,20 @@ std::unexpected<Error> TlsConnection::Failure(const char* what, int result) cons
   if (const std::string own = TakeSignerError(); !own.empty()) {
     return Fail(ErrorCode::kUnavailable, "{}: the own key cannot sign: {}", what, own);
   }
-  if (cause == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE || cause == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN ||
-      cause == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED || cause == SSL_R_TLSV1_ALERT_UNKNOWN_CA) {
-    reason += native_->client ? " (the server wants a valid client certificate from a CA that it trusts)"
-                              : " (the client does not accept this server's certificate: it must be valid, name the "
-                                "host that the client dials, and come from a CA that the client trusts)";
+  if (IsCertificateAlert(cause) && native_->client) {
+    reason += fmt::format(" (the server wants a valid client certificate from a CA that it trusts; this client has {})",
+                          DescribeOwnCertificate(ssl));
+  } else if (IsCertificateAlert(cause)) {
+    reason +=
+        " (the client does not accept this server's certificate: it must be valid, name the host that the client "
+        "dials, and come from a CA that the client trusts)";
+  } else if (cause == SSL_R_WRONG_VERSION_NUMBER && native_->client) {
+    reason += " (the server's answer is not TLS: it may have TLS switched off)";
   }
   if (const auto verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK) {
     reason += fmt::format(" ({}{})", X509_verify_cert_error_string(verdict),
                           DependsOnClock(verdict) ? ", or this machine's clock is wrong" : "");
+    if (!native_->refusal.empty()) reason += ": " + native_->refusal;
   }
   return Fail(ErrorCode::kDenied, "{}: {}", what, reason);
 }

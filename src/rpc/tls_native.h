@@ -42,7 +42,8 @@ struct TlsTrust::Native {
 };
 
 // Callbacks for SSL_set_verify that accept what only OpenSSL objects to in a server or client: a star for all names of
-// a top-level domain (*.local), a key usage that does not fit, and "any" as extended key usage.
+// a top-level domain (*.local), a key usage that does not fit, and "any" as extended key usage. If the
+// connection has application data, that is a std::string, which gets the description of a refusal.
 using VerifyCallback = int (*)(int good, X509_STORE_CTX* verification);
 VerifyCallback AcceptServerAsGo();
 VerifyCallback AcceptClientAsGo();

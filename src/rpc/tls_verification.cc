@@ -7,6 +7,7 @@
 
 #include "rpc/socket.h"
 #include "rpc/tls_native.h"
+#include "rpc/tls_refusal.h"
 
 namespace grapevine::rpc {
 
@@ -40,6 +41,14 @@ bool HasUsage(X509* certificate, std::uint32_t usages) {
   return (X509_get_extended_key_usage(certificate) & (usages | XKU_ANYEKU)) != 0;
 }
 
+// The certificate is only at hand during the verification, so a connection gets the description here.
+void RecordRefusal(X509_STORE_CTX* verification, TlsRole role) {
+  const auto* const ssl =
+      static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  auto* const refusal = static_cast<std::string*>(ssl != nullptr ? SSL_get_app_data(ssl) : nullptr);
+  if (refusal != nullptr) *refusal = DescribeRefusal(verification, role);
+}
+
 // A role's key usage and Netscape's certificate type are nothing to Go.
 template <std::uint32_t kUsages>
 int AcceptAsGo(int good, X509_STORE_CTX* verification) {
@@ -51,14 +60,12 @@ int AcceptAsGo(int good, X509_STORE_CTX* verification) {
     const char* const host = X509_VERIFY_PARAM_get0_host(X509_STORE_CTX_get0_param(verification), 0);
     accepted = host != nullptr && NamesHost(certificate, host);
   }
-  if (accepted) X509_STORE_CTX_set_error(verification, X509_V_OK);
-  return accepted ? 1 : 0;
-}
-
-std::string SubjectText(const X509_NAME* name) {
-  char text[256] = "";
-  X509_NAME_oneline(name, text, sizeof(text));
-  return text;
+  if (accepted) {
+    X509_STORE_CTX_set_error(verification, X509_V_OK);
+    return 1;
+  }
+  RecordRefusal(verification, kUsages == XKU_SSL_SERVER ? TlsRole::kServer : TlsRole::kClient);
+  return 0;
 }
 
 // Explains why a certificate is refused.

@@ -83,12 +83,14 @@ TEST(TlsIdentityTest, IsCheckedForItsUse) {
 class GoCertificates : public RpcFixture {
  protected:
   base::Result<std::unique_ptr<base::Connection>> DialServerWith(const msp::TestIdentity& leaf,
-                                                                 const std::vector<std::string>& trusted) {
+                                                                 const std::vector<std::string>& trusted,
+                                                                 const std::string& server_name = {}) {
     ServerOptions server = SecureServer();
     server.tls->identity = [identity = IdentityOf(leaf)] { return identity; };
     server_ = Listen(server);
     ClientOptions client = SecureClient();
     client.tls->trust = [trust = TrustIn(trusted)] { return trust; };
+    client.tls->server_name = server_name;
     transport_ = Transport(client);
     return TryDial(*transport_, "localhost:" + std::to_string(PortOf(server_->address())));
   }
@@ -116,6 +118,29 @@ TEST_F(GoCertificates, WhatOnlyOpenSslMindsIsAccepted) {
   const auto client_only =
       msp::Issue(root, ServerSpec({{"subjectAltName", "DNS:localhost"}, {"extendedKeyUsage", "clientAuth"}}));
   EXPECT_FALSE(DialServerWith(client_only, {root.pem()}));
+}
+
+TEST_F(GoCertificates, ARefusalSaysWhatWasComparedWithWhat) {
+  const auto root = msp::MakeRoot(msp::CaSpec("root"));
+  const auto refusal = [&](const msp::CertificateSpec& spec, const msp::TestIdentity& trusted, const char* name = "") {
+    const auto connection = DialServerWith(msp::Issue(root, spec), {trusted.pem()}, name);
+    return connection ? "accepted" : connection.error().message;
+  };
+  const auto named = ServerSpec({{"subjectAltName", "DNS:localhost,DNS:a\x1b,IP:10.0.0.7"}});
+  EXPECT_THAT(refusal(named, root, "peer1"),
+              HasSubstr("'/CN=peer0' is valid for localhost, a?, IP 10.0.0.7, not for peer1"));
+  EXPECT_THAT(refusal(named, root, "10.0.0.8"), HasSubstr("IP 10.0.0.7, not for IP 10.0.0.8"));
+  EXPECT_THAT(refusal(ServerSpec({}), root), HasSubstr("no subject alternative names, and needs one for localhost"));
+  EXPECT_THAT(refusal(named, msp::MakeRoot(msp::CaSpec("other"))),
+              HasSubstr("is issued by '/CN=root', but the trusted CAs are '/CN=other'"));
+  EXPECT_THAT(refusal(named, msp::MakeRoot(msp::CaSpec("root"))),
+              HasSubstr("the trusted CA of that name has another key"));
+  auto expired = named;
+  expired.lifetime = std::chrono::hours(24);
+  EXPECT_THAT(refusal(expired, root),
+              HasSubstr("is valid from 2025-02-01T00:00:00Z to 2025-02-02T00:00:00Z, not at 20"));
+  EXPECT_THAT(refusal(ServerSpec({{"subjectAltName", "DNS:localhost"}, {"extendedKeyUsage", "clientAuth"}}), root),
+              HasSubstr("has no serverAuth"));
 }
 
 // Certificates that openssl issues without an authority key identifier do not tell the two apart.
