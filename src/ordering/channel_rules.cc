@@ -26,7 +26,6 @@ constexpr std::string_view kOrdererKeys[] = {kConsensusTypeValue,   "BatchSize",
                                              "ChannelRestrictions", "Orderers",  kCapabilitiesValue};
 constexpr std::string_view kOrdererCapabilities[] = {"V1_1", "V1_4_2", "V2_0"};
 constexpr std::string_view kChannelCapabilities[] = {"V1_1", "V1_3", "V1_4_2", "V1_4_3", "V2_0", "V3_0"};
-constexpr char kRaft[] = "etcdraft";
 constexpr char kBft[] = "BFT";
 
 Result<BatchSize> ReadBatchSize(const ::common::ConfigGroup& group) {
@@ -122,7 +121,7 @@ Result<msp::ChannelConfigPtr> ReadMembers(const std::string& channel, const ::co
 std::vector<std::string> ConsentersOf(const ::common::ConfigGroup& group) {
   std::vector<std::string> certificates;
   const auto consensus = ValueOf<::orderer::ConsensusType>(group, kConsensusTypeValue);
-  if (::etcdraft::ConfigMetadata raft; consensus.type() == kRaft && Decode(consensus.metadata(), raft)) {
+  if (::etcdraft::ConfigMetadata raft; consensus.type() == kRaftType && Decode(consensus.metadata(), raft)) {
     for (const auto& consenter : raft.consenters()) certificates.push_back(consenter.server_tls_cert());
   } else if (consensus.type() == kBft) {
     const auto orderers = ValueOf<::common::Orderers>(group, "Orderers");
@@ -176,7 +175,7 @@ Result<ChannelRulesPtr> RulesOfBlock(base::ByteView block) {
 
 Result<void> CheckSingleConsenter(const ChannelRules& rules) {
   const std::string& type = rules.config->consensus_type();
-  if (type != kRaft && type != kBft) {
+  if (type != kRaftType && type != kBft) {
     return Fail(ErrorCode::kInvalid, "the consensus type is '{}'; use etcdraft with one consenter", type);
   }
   if (rules.consenters.empty()) return Fail(ErrorCode::kInvalid, "empty consenter set");

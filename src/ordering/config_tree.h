@@ -11,6 +11,7 @@ inline constexpr char kOrdererGroup[] = "Orderer";
 inline constexpr char kApplicationGroup[] = "Application";
 inline constexpr char kCapabilitiesValue[] = "Capabilities";
 inline constexpr char kConsensusTypeValue[] = "ConsensusType";
+inline constexpr char kRaftType[] = "etcdraft";
 
 // Returns an empty group if there is no such child.
 inline const ::common::ConfigGroup& ChildOf(const ::common::ConfigGroup& group, const std::string& name) {

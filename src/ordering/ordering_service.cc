@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "ordering/join_block.h"
+#include "ordering/raft_metadata.h"
 
 namespace grapevine::ordering {
 
@@ -17,15 +18,23 @@ std::unexpected<ChannelRefusal> Refusal(ChannelRefusal::Kind kind, std::string m
   return std::unexpected(ChannelRefusal{.kind = kind, .message = std::move(message)});
 }
 
-std::expected<ChannelRulesPtr, ChannelRefusal> CheckJoin(const msp::Block& block, const OrderingConfig& config) {
+std::expected<ChannelRulesPtr, ChannelRefusal> CheckJoin(const msp::Block& block, const OrderingConfig& config,
+                                                         base::WallTime now) {
   auto rules = ReadJoinBlock(block);
   if (!rules) return Refusal(ChannelRefusal::Kind::kInvalid, "invalid join block: " + rules.error().message);
+  if (const auto raft = CheckRaftMetadata(**rules, now); !raft) {
+    return Refusal(ChannelRefusal::Kind::kInvalid,
+                   "cannot join: failed to determine cluster membership from join-block: failed to validate config "
+                   "metadata of ordering config: " +
+                       raft.error().message);
+  }
   const auto allowed = CheckMayOrder(**rules, config.identity, config.tls_certificate);
   if (!allowed) return Refusal(ChannelRefusal::Kind::kInvalid, "cannot join: " + allowed.error().message);
   return std::move(*rules);
 }
 
-// The TLS certificate is not compared again, since it may have been renewed.
+// The TLS certificate is not compared again, since it may have been renewed. Raft's metadata is not checked,
+// since earlier releases have stored configurations that would fail.
 Result<ChannelRulesPtr> RulesOfStored(const ledger::OpenedLedger& opened, const SigningIdentity& orderer) {
   if (!opened.config_block) return base::Fail(base::ErrorCode::kCorrupt, "its ledger has no configuration block");
   auto rules = RulesOfBlock(opened.config_block->block);
@@ -63,7 +72,8 @@ OrderingService::OrderingService(const base::Environment& environment, base::Ser
 void OrderingService::Join(const msp::Block& block, Done done) {
   environment_.workers
       .Run(
-          base::WorkKind::kBlock, [block, config = config_] { return CheckJoin(block, config); },
+          base::WorkKind::kBlock,
+          [block, config = config_, now = environment_.executor.WallNow()] { return CheckJoin(block, config, now); },
           lifetime_.Guard(
               [this, block, done = std::move(done)](std::expected<ChannelRulesPtr, ChannelRefusal> rules) mutable {
                 if (!rules) return done(std::unexpected(rules.error()));

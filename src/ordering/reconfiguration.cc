@@ -10,6 +10,7 @@
 #include "ordering/config_tree.h"
 #include "ordering/config_update.h"
 #include "ordering/decode.h"
+#include "ordering/raft_metadata.h"
 
 namespace grapevine::ordering {
 
@@ -55,10 +56,16 @@ Result<void> CheckSuccession(const ChannelRules& current, const ChannelRules& ne
                 "cannot migrate",
                 current.config->consensus_type(), next.config->consensus_type());
   }
-  if (const auto single = CheckSingleConsenter(next); !single) {
-    return base::Wrap(single.error(),
-                      "consensus metadata update for channel config update is invalid: invalid new config metadata");
-  }
+  return {};
+}
+
+Result<void> CheckConsensusMetadata(const ChannelRules& current, const ChannelRules& next, base::WallTime now) {
+  constexpr char kRefusal[] = "consensus metadata update for channel config update is invalid";
+  auto usable = CheckRaftMetadata(next, now);
+  if (usable) usable = CheckSingleConsenter(next);
+  if (!usable) return base::Wrap(usable.error(), "{}: invalid new config metadata", kRefusal);
+  if (const auto added = CheckAddedConsenters(current, next, now); !added)
+    return base::Wrap(added.error(), "{}", kRefusal);
   return {};
 }
 
@@ -84,8 +91,8 @@ Result<void> CheckMaintenance(const ChannelRules& current, const ChannelRules& n
 }
 
 // Decodes `update` from the message, and returns the rules that follow from it.
-Result<ChannelRulesPtr> NextRules(const ChannelRules& current, const Message& message, const SigningIdentity& orderer,
-                                  ::common::ConfigUpdate& update) {
+Result<ChannelRulesPtr> NextRules(const ChannelRules& current, const Message& message, base::WallTime now,
+                                  const SigningIdentity& orderer, ::common::ConfigUpdate& update) {
   const auto data = msp::TransactionData(message.envelope);
   ::common::ConfigUpdateEnvelope envelope;
   if (!data || !Decode(*data, envelope)) {
@@ -101,6 +108,7 @@ Result<ChannelRulesPtr> NextRules(const ChannelRules& current, const Message& me
   auto next = MakeRules(message.channel, std::move(*tree), &current);
   if (!next) return next;
   auto usable = CheckSuccession(current, **next);
+  if (usable) usable = CheckConsensusMetadata(current, **next, now);
   if (usable) usable = CheckMaySignBlocks(**next, orderer);
   if (!usable) return std::unexpected(usable.error());
   return next;
@@ -118,7 +126,7 @@ Checked<Reconfiguration> Reconfigure(const ChannelRules& current, const Message&
   KnownSenders known;
   if (const auto sent = CheckWriter(current, message, now, known); !sent) return DidNotPass("initial", sent.error());
   ::common::ConfigUpdate update;
-  auto next = NextRules(current, message, orderer, update);
+  auto next = NextRules(current, message, now, orderer, update);
   if (!next) {
     return Refuse(Status::kBadRequest, fmt::format("error applying config update to existing channel '{}': {}",
                                                    message.channel, next.error().message));

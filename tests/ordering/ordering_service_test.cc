@@ -357,10 +357,10 @@ TEST_F(Ordering, AChannelThatThisNodeCannotOrderAloneIsRefused) {
 
 TEST_F(Ordering, AnUpdateThatWouldShutTheOrdererOutIsRefused) {
   Begin();
-  const testnet::Network other{{.seed = 2, .organizations = 1, .peers = 1}};
+  testnet::Organization other = testnet::Network({.seed = 2, .organizations = 1, .peers = 1}).orderer_organization();
+  other.tls_ca = TestChannel::network().orderer_organization().tls_ca;
   const auto group = RulesOfBlock(channel.blocks.genesis()).value()->config->orderer_organizations().begin()->first;
-  channel.blocks.NextConfig(
-      {{.group = {"Orderer", group}, .key = "MSP", .value = testnet::MspValue(other.orderer_organization())}});
+  channel.blocks.NextConfig({{.group = {"Orderer", group}, .key = "MSP", .value = testnet::MspValue(other)}});
   EXPECT_THAT(Broadcast(channel.blocks.last_update()).info, HasSubstr("peers would refuse this orderer's blocks"));
 }
 
