@@ -16,11 +16,9 @@ std::vector<std::string> Application::TakeNext(std::size_t bytes) {
 void Application::Propose(std::size_t bytes) {
   const std::vector<EndorsingPeer*> endorsers = find_endorsers_();
   if (endorsers.empty()) return;
-  TransactionMaker::Proposal proposal = transactions_.Propose(bytes);
-  base::Bytes request(std::move(proposal.request));
+  const base::Bytes proposal = transactions_.Propose(bytes);
   endorsers[random_.Below(endorsers.size())]->Endorse(
-      channel_, std::move(request),
-      lifetime_.Guard([this, proposal = std::move(proposal)](const base::UnaryResult& answer) {
+      channel_, proposal, lifetime_.Guard([this, proposal](const base::UnaryResult& answer) {
         if (auto transaction = transactions_.Complete(proposal, answer)) ready_.push_back(std::move(*transaction));
       }));
 }

@@ -15,6 +15,7 @@
 #include "peer/proposal.pb.h"
 #include "peer/transaction.pb.h"
 #include "scenario/shop.h"
+#include "services/gateway/prepared_transaction.h"
 #include "testnet/chaincode_definition.h"
 #include "testnet/encoding.h"
 #include "testnet/results.h"
@@ -135,16 +136,14 @@ std::string TransactionMaker::Public(std::size_t bytes) {
   return Make({.chaincode = Shop::kName, .arguments = {Shop::kOrder}, .results = Encode(results)});
 }
 
-TransactionMaker::Proposal TransactionMaker::Propose(std::size_t bytes) {
+base::Bytes TransactionMaker::Propose(std::size_t bytes) {
   ++made_;
-  Proposal proposal{.channel = testnet::MakeChannelHeader(::common::ENDORSER_TRANSACTION, channel_, {}),
-                    .creator = testnet::MakeSignatureHeader(Signers(), Client(), NonceLabel()),
-                    .payload = {},
-                    .request = {}};
+  ::common::ChannelHeader channel = testnet::MakeChannelHeader(::common::ENDORSER_TRANSACTION, channel_, {});
+  const ::common::SignatureHeader creator = testnet::MakeSignatureHeader(Signers(), Client(), NonceLabel());
   protos::ChaincodeHeaderExtension extension;
   extension.mutable_chaincode_id()->set_name(Shop::kName);
-  proposal.channel.set_extension(Encode(extension));
-  proposal.channel.set_tx_id(testnet::MakeTransactionId(proposal.creator.nonce(), proposal.creator.creator()));
+  channel.set_extension(Encode(extension));
+  channel.set_tx_id(testnet::MakeTransactionId(creator.nonce(), creator.creator()));
 
   protos::ChaincodeInvocationSpec invocation;
   protos::ChaincodeSpec& spec = *invocation.mutable_chaincode_spec();
@@ -155,34 +154,26 @@ TransactionMaker::Proposal TransactionMaker::Propose(std::size_t bytes) {
   }
   protos::ChaincodeProposalPayload payload;
   payload.set_input(Encode(invocation));
-  proposal.payload = Encode(payload);
 
   ::common::Header header;
-  header.set_channel_header(Encode(proposal.channel));
-  header.set_signature_header(Encode(proposal.creator));
+  header.set_channel_header(Encode(channel));
+  header.set_signature_header(Encode(creator));
   protos::Proposal content;
   content.set_header(Encode(header));
-  content.set_payload(proposal.payload);
+  content.set_payload(Encode(payload));
   protos::SignedProposal request;
   request.set_proposal_bytes(Encode(content));
   request.set_signature(Client().key.Sign(request.proposal_bytes()));
-  proposal.request = Encode(request);
-  return proposal;
+  return base::Bytes(Encode(request));
 }
 
-std::optional<std::string> TransactionMaker::Complete(const Proposal& proposal, const base::UnaryResult& answer) const {
+std::optional<std::string> TransactionMaker::Complete(base::ByteView proposal, const base::UnaryResult& answer) const {
   protos::ProposalResponse response;
   if (!answer.status.ok() || !response.ParseFromString(answer.response.ToString())) return std::nullopt;
   if (response.response().status() >= kFirstFailure) return std::nullopt;
-  protos::ChaincodeActionPayload action;
-  action.set_chaincode_proposal_payload(proposal.payload);
-  action.mutable_action()->set_proposal_response_payload(response.payload());
-  *action.mutable_action()->add_endorsements() = response.endorsement();
-  protos::Transaction transaction;
-  protos::TransactionAction& entry = *transaction.add_actions();
-  entry.set_header(Encode(proposal.creator));
-  entry.set_payload(Encode(action));
-  return testnet::MakeEnvelope(proposal.channel, proposal.creator, Encode(transaction), &Client());
+  auto envelope = services::PrepareTransaction(proposal, response.payload(), {response.endorsement()});
+  envelope.set_signature(Client().key.Sign(envelope.payload()));
+  return Encode(envelope);
 }
 
 std::string TransactionMaker::NonceLabel() const { return fmt::format("{} {}", channel_, made_); }

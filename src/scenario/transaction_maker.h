@@ -33,16 +33,10 @@ class TransactionMaker {
 
   std::string Public(std::size_t bytes);  // endorsed elsewhere
 
-  // One with private data.
-  struct Proposal {
-    ::common::ChannelHeader channel;
-    ::common::SignatureHeader creator;
-    std::string payload;  // serialised protos.ChaincodeProposalPayload
-    std::string request;  // serialised protos.SignedProposal
-  };
-  Proposal Propose(std::size_t bytes);
+  // Returns the serialised protos.SignedProposal of a transaction with private data.
+  base::Bytes Propose(std::size_t bytes);
   // Completes a transaction with an endorser's answer. Returns nothing if that is no endorsement.
-  std::optional<std::string> Complete(const Proposal& proposal, const base::UnaryResult& answer) const;
+  std::optional<std::string> Complete(base::ByteView proposal, const base::UnaryResult& answer) const;
 
  private:
   std::string Make(testnet::Invocation invocation) const;
