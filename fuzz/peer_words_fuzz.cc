@@ -1,13 +1,15 @@
-// Command lines of `peer`, a word in each line, and the texts that its flags carry.
+// Command lines of `peer`, a word in each line, and the texts that its flags and variables carry.
 #include <cstddef>
 #include <cstdint>
 #include <sstream>
 #include <string>
 #include <vector>
 
+#include "app/client/grpc_target.h"
 #include "app/peer/chaincode_input.h"
 #include "app/peer/command_help.h"
 #include "app/peer/go_format.h"
+#include "app/peer/log_pattern.h"
 #include "app/peer/peer_program.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -16,6 +18,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string text(reinterpret_cast<const char*>(data), size);
   static_cast<void>(app::ParseChaincodeArguments(text));
   static_cast<void>(app::ParseTransientMap(text));
+  static_cast<void>(app::EndpointOfTarget(text));
+  app::HostOfOverride(text);
+  static_cast<void>(app::FormatLogLine(text, {.message = "message"}));
   protos::Response response;
   response.set_payload(text);
   app::GoText(response);

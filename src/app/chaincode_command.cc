@@ -1,4 +1,4 @@
-// `grapevine chaincode invoke`, `query` and `status`: calls chaincodes at any peer, as a user.
+// `grapevine chaincode invoke`, `query`, `outcome` and `status`: calls chaincodes at any peer, as a user.
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
 
@@ -6,10 +6,12 @@
 #include <cctype>
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "app/admin_protocol.h"
 #include "app/client/chaincode_status.h"
 #include "app/client/client_choice.h"
+#include "app/client/unknown_outcome.h"
 #include "app/printable.h"
 #include "app/subcommands.h"
 #include "peer/endorser.pb.h"
@@ -30,6 +32,7 @@ struct ChaincodeOptions {
   ClientArguments client;
   ChaincodeRequest request;
   std::string function;
+  std::string transaction_id;
   std::vector<std::string> transient;  // KEY=VALUE or KEY=@FILE
   bool json = false;
 };
@@ -86,7 +89,10 @@ Result<void> QueryChaincode(const ChaincodeCaller& caller) {
 }
 
 Result<void> InvokeChaincode(const ChaincodeCaller& caller) {
-  const auto committed = caller.peer.Submit(caller.request);
+  std::optional<InterruptNotice> notice;
+  const auto committed = caller.peer.Submit(caller.request, [&](const std::string& id) {
+    notice.emplace(UnknownTransactionAdvice(caller.request.channel, id));
+  });
   if (!committed) return std::unexpected(committed.error());
   const auto code = static_cast<std::uint8_t>(committed->code);
   if (code == 0 || caller.options.json) {
@@ -103,6 +109,28 @@ Result<void> InvokeChaincode(const ChaincodeCaller& caller) {
   if (!caller.options.json)
     fmt::print(caller.context.err, "transaction {} is valid in block {}\n", committed->id, committed->block);
   return {};
+}
+
+Result<void> ShowTransactionOutcome(const ChaincodeCaller& caller) {
+  const std::string id = Printable(caller.options.transaction_id);
+  const auto found = caller.peer.FindOutcome(caller.request.channel, caller.options.transaction_id);
+  if (!found) return std::unexpected(found.error());
+  if (!*found) {
+    return Fail(ErrorCode::kNotFound,
+                "{} has no transaction {} in channel {}. It may still come while the peer is behind, or the ordering "
+                "service is not at work",
+                caller.peer.profile().address, id, caller.request.channel);
+  }
+  const auto code = static_cast<std::uint8_t>(**found);
+  if (caller.options.json) {
+    fmt::print(caller.context.out, "{}\n",
+               PrintableJson({{"id", id}, {"valid", code == 0}, {"codeName", validation::CodeName(code)}}));
+  } else if (code == 0) {
+    fmt::print(caller.context.out, "transaction {} is valid\n", id);
+  }
+  if (code == 0) return {};
+  return Fail(ErrorCode::kInvalid, "transaction {} is invalid, {}: {}", id, validation::CodeName(code),
+              validation::DescribeOutcome(code));
 }
 
 Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
@@ -144,15 +172,34 @@ Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction acti
       {.peer = **peer, .chosen = *chosen, .options = options, .request = std::move(*request), .context = context});
 }
 
+void AddClientOptions(CLI::App& command, ClientArguments& client) {
+  command.add_option("--org", client.organization, "Organisation of a development network (default: Org1)")
+      ->type_name("ORG");
+  command.add_option("--user", client.user, "Its user: User1 or Admin")->type_name("NAME");
+  command.add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
+  command.add_option("--config", client.config, "core.yaml of a node on this machine")->type_name("FILE");
+  command.add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
+      ->type_name("HOST:PORT");
+  command.add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")
+      ->type_name("FILE");
+  command.add_option("--msp", client.given.msp_folder, "The user's MSP folder (default: $CORE_PEER_MSPCONFIGPATH)")
+      ->type_name("FOLDER");
+  command.add_option("--msp-id", client.given.msp_id, "The user's organisation (default: $CORE_PEER_LOCALMSPID)")
+      ->type_name("MSPID");
+}
+
 CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* text, ChaincodeAction action,
                              CommandContext& context) {
   CLI::App* const command = chaincode.add_subcommand(name, text);
   const auto options = std::make_shared<ChaincodeOptions>();
-  CLI::Option* const named = command->add_option("CHAINCODE", options->request.chaincode, "Name of the chaincode");
+  CLI::Option* const named =
+      action == &ShowTransactionOutcome
+          ? command->add_option("ID", options->transaction_id, "Id of the transaction")
+          : command->add_option("CHAINCODE", options->request.chaincode, "Name of the chaincode");
+  named->required(action != &ShowChaincodeStatus);
   command->add_option("-c,--channelID", options->request.channel, "Name of the channel (default: the peer's only one)")
       ->type_name("CHANNEL");
-  if (action != &ShowChaincodeStatus) {
-    named->required();
+  if (action == &InvokeChaincode || action == &QueryChaincode) {
     command->add_option("FUNCTION", options->function, "What it is to do")->required();
     // CLI11 would take an argument in brackets, such as a JSON array, for a list of its own.
     command->allow_extras();
@@ -172,21 +219,8 @@ CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* 
   }
   if (action == &InvokeChaincode)
     command->add_flag("--init", options->request.is_init, "Call Init, if the definition requires that");
-  ClientArguments& client = options->client;
   command->add_flag("--json", options->json, "Print JSON");
-  command->add_option("--org", client.organization, "Organisation of a development network (default: Org1)")
-      ->type_name("ORG");
-  command->add_option("--user", client.user, "Its user: User1 or Admin")->type_name("NAME");
-  command->add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
-  command->add_option("--config", client.config, "core.yaml of a node on this machine")->type_name("FILE");
-  command->add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
-      ->type_name("HOST:PORT");
-  command->add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")
-      ->type_name("FILE");
-  command->add_option("--msp", client.given.msp_folder, "The user's MSP folder (default: $CORE_PEER_MSPCONFIGPATH)")
-      ->type_name("FOLDER");
-  command->add_option("--msp-id", client.given.msp_id, "The user's organisation (default: $CORE_PEER_LOCALMSPID)")
-      ->type_name("MSPID");
+  AddClientOptions(*command, options->client);
   command->callback([&context, options, action, command] {
     bool are_all_arguments = false;
     for (const std::string& argument : command->remaining()) {
@@ -223,6 +257,12 @@ void AddChaincodeCommand(CLI::App& app, CommandContext& context) {
           "Examples:\n"
           "  grapevine chaincode query basic ReadAsset asset7\n"
           "  grapevine chaincode query basic GetAllAssets --config /etc/grapevine/core.yaml --msp ./user/msp");
+  AddChaincodeAction(*chaincode, "outcome", "Ask a peer whether a transaction is committed as valid",
+                     &ShowTransactionOutcome, context)
+      ->footer(
+          "The exit status is 0 only if it is.\n"
+          "Example:\n"
+          "  grapevine chaincode outcome 8e3dd2ea9ff3da70862a52621f7c1dc81c2b184cb886a324a3f430ec11efd3f2");
   AddChaincodeAction(*chaincode, "status", "Show what is installed, approved, committed and running",
                      &ShowChaincodeStatus, context)
       ->footer("Example:\n  grapevine chaincode status basic");

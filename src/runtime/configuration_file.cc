@@ -47,6 +47,11 @@ void CheckLogging(const ProcessEnvironment& environment, config::ConfigFindings&
   };
   check("FABRIC_LOGGING_SPEC", ParseLogSpec, "set it to a level, as info, or levels by logger, as gossip=debug:info");
   check("FABRIC_LOGGING_FORMAT", ParseLogFormat, "remove it, or set it to json or logfmt");
+  if (const std::string pattern = ReadVariable(environment, "FABRIC_LOGGING_FORMAT"); pattern.contains("%{")) {
+    findings.push_back({config::Severity::kWarning, "FABRIC_LOGGING_FORMAT", pattern,
+                        "is a pattern, which only the commands of a client follow; the peer's log has its own layout",
+                        "remove it, or set it to json or logfmt"});
+  }
 }
 
 // Reads the proxy variables as Go programs do: the upper-case names first.

@@ -29,6 +29,20 @@ TEST(PolicyText, IsReadInAnyCaseWithEitherQuote) {
             "OutOf(2,'A.admin',OR('B.client','C.orderer'),'D.peer')");
 }
 
+TEST(PolicyText, HasTheSameBytesInTheOtherSpellingsOfFabric) {
+  const std::string plain = ParsePolicyText("OutOf(2,'A.peer',OR('B.peer'),'C.peer')")->SerializeAsString();
+  for (const char* text :
+       {"OutOf(2,'A.peer',OR('B.peer',),'C.peer', )", "OutOf(2,`A.peer`,OR('B.peer'),'C.peer');",
+        "((OutOf((2),('A.peer'),(OR('B.peer')),'C.peer')))", "OutOf('2','A.peer',OR('B.peer'),'C.peer')",
+        "OutOf(+2.5,\u00a0'A.peer',OR('B.peer'),'C.peer')",
+        "/* all */ OutOf(2, // first\n'A.peer',OR('B.peer'),'C.peer') // last"}) {
+    const auto policy = ParsePolicyText(text);
+    ASSERT_TRUE(policy) << policy.error().message;
+    EXPECT_EQ(policy->SerializeAsString(), plain) << text;
+  }
+  EXPECT_EQ(ReadAndWritten("OutOf(2, 'A.peer')"), "OutOf(2,'A.peer')");
+}
+
 TEST(PolicyText, NumbersThePrincipalsOfInnerGatesFirstAsFabricDoes) {
   const auto policy = ParsePolicyText("OR('A.peer', AND('B.peer', 'C.peer'), 'D.peer')");
   ASSERT_TRUE(policy);
@@ -45,8 +59,13 @@ TEST(PolicyText, SaysWhereItStopsMakingSense) {
   EXPECT_THAT(ReadAndWritten("OR('A.peer"), HasSubstr("and a quote"));
   EXPECT_THAT(ReadAndWritten("OR('A.peer'"), HasSubstr("a comma or ) at character 12"));
   EXPECT_THAT(ReadAndWritten("OR('A.peer'))"), HasSubstr("the end at character 13"));
-  EXPECT_THAT(ReadAndWritten("OutOf(2, 'A.peer')"), HasSubstr("OutOf needs 2 choices"));
-  EXPECT_THAT(ReadAndWritten("OutOf(99999999999, 'A.peer')"), HasSubstr("a number"));
+  EXPECT_THAT(ReadAndWritten("OutOf(3, 'A.peer')"), HasSubstr("OutOf needs 3 choices"));
+  EXPECT_THAT(ReadAndWritten("OR('A.peer',,)"), HasSubstr("at character 13"));
+  EXPECT_THAT(ReadAndWritten("OR(('A.peer', 'B.peer'))"), HasSubstr(") at character 13"));
+  EXPECT_THAT(ReadAndWritten("OR('A.peer') /* open"), HasSubstr("the end"));
+  EXPECT_THAT(ReadAndWritten("OR('A.peer' || 'B.peer')"), HasSubstr("operators and escapes are not supported"));
+  EXPECT_THAT(ReadAndWritten("OR('A' + '.peer')"), HasSubstr("operators and escapes are not supported"));
+  EXPECT_THAT(ReadAndWritten("OutOf(99999999999, 'A.peer')"), HasSubstr("a decimal number"));
 }
 
 TEST(PolicyText, NestsUpToItsBound) {
@@ -73,6 +92,17 @@ TEST(CollectionsFile, HasFabricsDefaultsAndNamesInAnyCase) {
             std::tuple(2, 3, 5'000'000'000U));
   EXPECT_TRUE(all.member_only_read() && all.member_only_write());
   EXPECT_EQ(PolicyText(all.endorsement_policy().signature_policy()), "OR('B.peer')");
+}
+
+TEST(CollectionsFile, IsReadAsGoReadsJson) {
+  const auto with = [](const std::string& members) {
+    return ParseCollections(R"js([{"name": "a", "policy": "OR('A.member')")js" + members + "}]").value();
+  };
+  EXPECT_EQ(ParseCollections("null"), "");
+  EXPECT_EQ(with(R"(, "maxPeerCount": 2, "MaxPeerCount": 3)"), with(R"(, "maxPeerCount": 3)"));
+  EXPECT_EQ(with(", \"note\": \"M\xfcller\""), with(""));
+  EXPECT_EQ(with(", \"deep\": " + std::string(50'000, '[') + std::string(50'000, ']') + R"(, "b": 1, "c": 2)"),
+            with(""));
 }
 
 TEST(CollectionsFile, NamesWhatIsWrong) {

@@ -5,9 +5,11 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "app/client/grpc_target.h"
 #include "app/client/package_archive.h"
 #include "app/command_line.h"
 #include "app/peer/chaincode_input.h"
+#include "app/peer/client_log.h"
 #include "app/peer/connection_profile.h"
 #include "app/peer/go_format.h"
 #include "app/peer/user_files.h"
@@ -99,6 +101,75 @@ TEST(PeerInput, KeepsEmptyArgumentsAndShowsNoPrivateText) {
   EXPECT_THAT(ParseTransientMap(R"({"a":"secret)").error().message, ::testing::Not(HasSubstr("secret")));
 }
 
+TEST(PeerInput, TakesNullAndListsOfBytesAsTransientData) {
+  EXPECT_EQ(ParseTransientMap("null").value().size(), 0U);
+  EXPECT_EQ(ParseTransientMap(R"({"a":[104,255,null]})").value().at("a"), std::string("h\xff\0", 3));
+  for (const char* wrong : {R"({"a":[256]})", R"({"a":[-1]})", R"({"a":[1.0]})", R"({"a":1})", R"({"a":{}})"}) {
+    EXPECT_THAT(ParseTransientMap(wrong).error().message, HasSubstr("'a' is not base64 or a list of bytes")) << wrong;
+  }
+}
+
+TEST(PeerInput, NamesTheCauseOfASyntaxError) {
+  const auto complaint = [](const std::string& argument) {
+    return ParseChaincodeArguments(R"({"Args":[")" + argument + R"("]})").error().message;
+  };
+  EXPECT_THAT(complaint("M\xfcller"), HasSubstr("byte 12 is not UTF-8"));
+  EXPECT_THAT(complaint(R"(\ud800)"), HasSubstr("surrogate"));
+  EXPECT_THAT(complaint("a\nb"), HasSubstr("line ends"));
+  EXPECT_THAT(complaint(R"(C:\data)"), HasSubstr("backslash"));
+  EXPECT_THAT(complaint(R"({"a":1})"), HasSubstr("quotes"));
+}
+
+TEST(PeerAddresses, HaveTheFormsOfGrpc) {
+  for (const auto& [target, endpoint] : std::map<std::string, std::string>{{"a:1", "a:1"},
+                                                                           {"dns:///a:1", "a:1"},
+                                                                           {"DNS:a:1", "a:1"},
+                                                                           {"passthrough:///a:1", "a:1"},
+                                                                           {"dns:///a", "a:443"},
+                                                                           {"dns:///::1", "[::1]:443"},
+                                                                           {"dns:///[::1]:1", "[::1]:1"},
+                                                                           {":1", "localhost:1"},
+                                                                           {"dns:///:1", "localhost:1"},
+                                                                           {"dns:7051", "dns:7051"},
+                                                                           {"", ""}}) {
+    EXPECT_EQ(EndpointOfTarget(target), endpoint);
+  }
+  for (const char* target : {"dns://a:1", "dns://10.0.0.1/a:1"}) {
+    EXPECT_THAT(EndpointOfTarget(target).error().message, HasSubstr("DNS server"));
+  }
+  for (const char* name : {"a.b", "a.b:7050", "a.b:"}) EXPECT_EQ(HostOfOverride(name), "a.b");
+  for (const char* name : {"::1", "[::1]", "[::1]:7050"}) EXPECT_EQ(HostOfOverride(name), "::1");
+}
+
+TEST(PeerLog, FillsPatternsInAsGoDoes) {
+  LogFields fields{
+      .nanoseconds = 120'000'000, .id = 26, .level = "ERROR", .module = "m", .function = "f", .message = "text"};
+  const std::time_t seconds = 1'772'723'049;
+  gmtime_r(&seconds, &fields.time);
+  fields.time.tm_zone = "UTC";
+  EXPECT_EQ(FormatLogLine(kDefaultLogPattern, fields), "2026-03-05 15:04:09.120 UTC 001a ERRO [m] f -> text");
+  EXPECT_EQ(FormatLogLine("%{color:bold}%{time} %{id} %{level:-6s}|%{module:3s} %{other} 5%{", fields),
+            "2026-03-05T15:04:09.12Z 26 ERROR |  m %{other} 5%{");
+  fields.time.tm_gmtoff = -9000;
+  fields.nanoseconds = 0;
+  EXPECT_EQ(FormatLogLine("%{time:Mon Jan _2 3:04PM 1/2/06 05.999 -0700 Z07:00}", fields),
+            "Thu Mar  5 3:04PM 3/5/26 09 -0230 -02:30");
+  for (const char* wrong : {"%{message:q}", "%{id:s}", "%{level:99999999s}", "%{level:#s}"}) {
+    EXPECT_THAT(FormatLogLine(wrong, fields).error().message, HasSubstr(wrong));
+  }
+}
+
+TEST(PeerLog, FollowsThePatternOfTheVariableOrSaysWhyNot) {
+  const auto logged = [](const char* pattern) {
+    std::ostringstream lines;
+    ClientLog({{"FABRIC_LOGGING_FORMAT", pattern}}, lines).Info("m", "f", "text");
+    return lines.str();
+  };
+  EXPECT_EQ(logged("%{message}"), "text\n");
+  EXPECT_THAT(logged("%{message:q}"), ::testing::AllOf(HasSubstr("FABRIC_LOGGING_FORMAT: the format of %{message:q}"),
+                                                       HasSubstr("0002 INFO [m] f -> text\n")));
+}
+
 TEST(PeerOutput, EscapesAsGoDoes) {
   protos::Response response;
   response.set_payload("\x01\x7f\xff\xc3\xa9\xc2\x85\\\t\xc3");
@@ -111,9 +182,13 @@ TEST(PeerOutput, EscapesAsGoDoes) {
 TEST(ConnectionProfile, IsReadAsApplicationsHaveIt) {
   const std::string text = R"({"peers": {"p": {"url": "grpcs://a:1", "tlsCACerts": {"pem": "PEM"}}}, "channels": 1})";
   const auto peers = ReadConnectionProfile("\xef\xbb\xbf" + text, "", "p");
-  ASSERT_TRUE(peers && peers->size() == 1);
-  EXPECT_EQ(peers->front().address + " " + peers->front().root_pem, "a:1 PEM");
-  EXPECT_TRUE(ReadConnectionProfile(text, "mychannel", "")->empty());
+  ASSERT_TRUE(peers && peers->chosen.size() == 1);
+  EXPECT_EQ(peers->chosen.front().address + " " + peers->chosen.front().root_pem, "a:1 PEM");
+  EXPECT_TRUE(ReadConnectionProfile(text, "mychannel", "")->chosen.empty());
+  EXPECT_TRUE(ReadConnectionProfile("peers: {p: {url: 'dns:///A:1'}}", "", "")->Names("a:1"));
+  EXPECT_THAT(ReadConnectionProfile("peers: {p: {url: 'grpcs://'}}", "", "p").error().message, HasSubstr("with a url"));
+  EXPECT_THAT(ReadConnectionProfile("channels: {c: {peers: [p]}}", "c", "").error().message,
+              HasSubstr("endorsingPeer"));
   EXPECT_THAT(ReadConnectionProfile(text, "", "q").error().message, HasSubstr("peer 'q'"));
   EXPECT_THAT(ReadConnectionProfile("{", "", "p").error().message, HasSubstr("YAML"));
   EXPECT_THAT(ReadConnectionProfile("peers:\n\tp: 1\n", "", "p").error().message, HasSubstr("indented with a tab"));

@@ -1,12 +1,16 @@
-// Tests the commands of `peer` that submit a transaction, against mock peers and orderers of which one differs.
+// Tests the commands of both command lines that submit a transaction, against mock peers and orderers of which one
+// differs.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <list>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <thread>
@@ -14,8 +18,10 @@
 #include <vector>
 
 #include "app/client/client_user.h"
+#include "app/client/unknown_outcome.h"
 #include "app/command_line.h"
 #include "app/commands.h"
+#include "gateway/gateway.pb.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
 #include "peer/proposal.pb.h"
@@ -23,11 +29,18 @@
 #include "rpc/server.h"
 #include "runtime/platform/event_loop.h"
 #include "testnet/network.h"
+#include "testnet/transactions.h"
 #include "validation/validation_code.h"
 #include "wire/decode.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::app {
 namespace {
+
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::Not;
+using ::testing::StartsWith;
 
 enum class NodeFault {
   kNone,
@@ -37,7 +50,9 @@ enum class NodeFault {
   kInvalidates,
   kDeliverBreaks,
   kDeliverForbidden,
-  kBroadcastRefused
+  kBroadcastRefused,
+  kBroadcastUnavailable,
+  kBroadcastBreaks
 };
 
 // Sends fixed responses after the client's message, which it records, and then ends the stream.
@@ -79,6 +94,8 @@ class MockFabricNode {
   }
   const std::string& address() const { return server_->address(); }
   const std::list<FixedResponses>& broadcasts() const { return broadcasts_; }
+  // Returns the id of the last proposal; it is empty if none has come.
+  const std::string& tx_id() const { return tx_id_; }
 
  private:
   void Endorse(base::UnaryCall& call) {
@@ -119,8 +136,11 @@ class MockFabricNode {
 
   void Order(std::unique_ptr<base::Stream> stream) {
     orderer::BroadcastResponse response;
-    response.set_status(fault_ == NodeFault::kBroadcastRefused ? common::SERVICE_UNAVAILABLE : common::SUCCESS);
-    broadcasts_.emplace_back(std::move(stream), std::vector{response.SerializeAsString()}, base::Status{});
+    response.set_status(fault_ == NodeFault::kBroadcastRefused ? common::FORBIDDEN : common::SUCCESS);
+    if (fault_ == NodeFault::kBroadcastUnavailable) response.set_status(common::SERVICE_UNAVAILABLE);
+    std::vector responses = {response.SerializeAsString()};
+    if (fault_ == NodeFault::kBroadcastBreaks) responses.clear();
+    broadcasts_.emplace_back(std::move(stream), std::move(responses), StatusFor(NodeFault::kBroadcastBreaks));
   }
 
   static std::string FilteredBlock(const std::string& tx_id, bool is_valid) {
@@ -143,12 +163,10 @@ class MockFabricNode {
   std::string tx_id_;
 };
 
-// The parameter is the command with the flags that only it has.
-class PeerSubmission : public ::testing::TestWithParam<std::vector<std::string>> {
+// Gives the commands a user and a core.yaml.
+class ClientOfMocks : public ::testing::Test {
  protected:
-  static constexpr std::size_t kPeers = 3;
-
-  PeerSubmission() {
+  ClientOfMocks() {
     const testnet::Network network{{.organizations = 1, .peers = 1}};
     const testnet::Organization& organization = network.organizations().front();
     for (const auto& [subfolder, files] : testnet::LocalMspFolder(organization, organization.admin())) {
@@ -159,9 +177,31 @@ class PeerSubmission : public ::testing::TestWithParam<std::vector<std::string>>
         << "peer: {localMspId: Org1MSP, mspConfigPath: msp, client: {connTimeout: 5m}}\n";
     setenv("FABRIC_CFG_PATH", folder_.path().c_str(), 1);
   }
-  ~PeerSubmission() override { unsetenv("FABRIC_CFG_PATH"); }
+  ~ClientOfMocks() override { unsetenv("FABRIC_CFG_PATH"); }
 
-  // Returns the exit status, a colon and the output. The nodes can be examined afterwards.
+  // Serves the mocks while the command runs. Returns the exit status, a colon and the output.
+  std::string RunClient(const std::vector<std::string>& words) {
+    const std::jthread serving([this] { loop_->Run(); });
+    std::ostringstream output;
+    const int status = RunCommandLine({.version = "1.0.0", .commit = ""}, words, output, output);
+    loop_->Stop();
+    return std::to_string(status) + ":" + output.str();
+  }
+  static auto IsUnknownOutcome(const std::string& id) {
+    return AllOf(StartsWith("1:"), HasSubstr("The outcome of transaction " + id + " is unknown"),
+                 HasSubstr("`grapevine chaincode outcome " + id + " -c mychannel`"), Not(HasSubstr("not ordered")));
+  }
+
+  ScratchFolder folder_;
+  std::unique_ptr<runtime::EventLoop> loop_ = std::make_unique<runtime::EventLoop>();
+};
+
+// The parameter is the command with the flags that only it has.
+class PeerSubmission : public ClientOfMocks, public ::testing::WithParamInterface<std::vector<std::string>> {
+ protected:
+  static constexpr std::size_t kPeers = 3;
+
+  // Returns what RunClient does. The nodes can be examined afterwards.
   std::string Submit(const std::vector<NodeFault>& peers, const std::vector<NodeFault>& orderers = {NodeFault::kNone}) {
     peers_.clear();
     orderers_.clear();
@@ -173,11 +213,7 @@ class PeerSubmission : public ::testing::TestWithParam<std::vector<std::string>>
     words.emplace_back("--orderer=");
     for (const NodeFault fault : orderers) words.back() += orderers_.emplace_back(*loop_, fault).address() + ",";
     words.back().pop_back();
-    const std::jthread serving([this] { loop_->Run(); });
-    std::ostringstream output;
-    const int status = RunCommandLine({.version = "1.0.0", .commit = ""}, words, output, output);
-    loop_->Stop();
-    return std::to_string(status) + ":" + output.str();
+    return RunClient(words);
   }
 
   // Gives the fault to each peer in turn.
@@ -186,20 +222,18 @@ class PeerSubmission : public ::testing::TestWithParam<std::vector<std::string>>
       SCOPED_TRACE(fmt::format("'{}' at peer {}", error, position));
       std::vector<NodeFault> peers(kPeers, NodeFault::kNone);
       peers[position] = fault;
-      EXPECT_THAT(Submit(peers), ::testing::AllOf(::testing::StartsWith("1:"), ::testing::HasSubstr(error)));
+      EXPECT_THAT(Submit(peers), AllOf(StartsWith("1:"), HasSubstr(error)));
       EXPECT_EQ(orderers_.front().broadcasts().size(), broadcasts);
     }
   }
 
-  ScratchFolder folder_;
-  std::unique_ptr<runtime::EventLoop> loop_;
   std::list<MockFabricNode> peers_;
   std::list<MockFabricNode> orderers_;
 };
 
 TEST_P(PeerSubmission, SendsAllEndorsementsAndWaitsForAllPeers) {
   const std::string outcome = Submit(std::vector(kPeers, NodeFault::kNone));
-  ASSERT_THAT(outcome, ::testing::StartsWith("0:"));
+  ASSERT_THAT(outcome, StartsWith("0:"));
   ASSERT_EQ(orderers_.front().broadcasts().size(), 1U);
   const auto envelope = wire::Decode<common::Envelope>(orderers_.front().broadcasts().front().request()).value();
   const auto payload = wire::Decode<common::Payload>(envelope.payload()).value();
@@ -209,7 +243,7 @@ TEST_P(PeerSubmission, SendsAllEndorsementsAndWaitsForAllPeers) {
   int position = 0;
   for (const MockFabricNode& peer : peers_) {
     EXPECT_EQ(action.action().endorsements(position++).endorser(), peer.address());
-    EXPECT_THAT(outcome, ::testing::HasSubstr("committed with status (VALID) at " + peer.address() + "\n"));
+    EXPECT_THAT(outcome, HasSubstr("committed with status (VALID) at " + peer.address() + "\n"));
   }
 }
 
@@ -228,11 +262,32 @@ TEST_P(PeerSubmission, FailsIfAnyPeerDoesNotReportAValidCommit) {
 TEST_P(PeerSubmission, SendsToAllOrderersAndSucceedsIfAnyAccepts) {
   using enum NodeFault;
   for (const auto& orderers : {std::vector{kNone, kBroadcastRefused}, std::vector{kBroadcastRefused, kNone}}) {
-    EXPECT_THAT(Submit({kNone}, orderers), ::testing::StartsWith("0:"));
+    EXPECT_THAT(Submit({kNone}, orderers), StartsWith("0:"));
     for (const MockFabricNode& node : orderers_) EXPECT_EQ(node.broadcasts().size(), 1U);
   }
   EXPECT_THAT(Submit({kNone}, {kBroadcastRefused, kBroadcastRefused}),
-              ::testing::AllOf(::testing::StartsWith("1:"), ::testing::HasSubstr("SERVICE_UNAVAILABLE")));
+              AllOf(StartsWith("1:"), HasSubstr("FORBIDDEN"), Not(HasSubstr("unknown"))));
+}
+
+TEST_P(PeerSubmission, CallsTheOutcomeUnknownUnlessAllOrderersRefuseForGood) {
+  using enum NodeFault;
+  for (const auto& orderers :
+       {std::vector{kBroadcastBreaks}, std::vector{kBroadcastUnavailable},
+        std::vector{kBroadcastBreaks, kBroadcastRefused}, std::vector{kBroadcastRefused, kBroadcastUnavailable}}) {
+    const std::string outcome = Submit({kNone}, orderers);
+    EXPECT_THAT(outcome, IsUnknownOutcome(peers_.front().tx_id()));
+  }
+}
+
+TEST_P(PeerSubmission, CallsTheOutcomeUnknownUnlessSomePeerHasReportedIt) {
+  using enum NodeFault;
+  for (const NodeFault fault : {kDeliverBreaks, kDeliverForbidden}) {
+    const std::string outcome = Submit({fault});
+    EXPECT_THAT(outcome, IsUnknownOutcome(peers_.front().tx_id()));
+  }
+  EXPECT_THAT(Submit({kDeliverBreaks, kNone}),
+              AllOf(StartsWith("1:"), HasSubstr("is committed as valid at"), Not(HasSubstr("unknown"))));
+  EXPECT_THAT(Submit({kDeliverBreaks, kInvalidates}), AllOf(HasSubstr("invalidated"), Not(HasSubstr("unknown"))));
 }
 
 INSTANTIATE_TEST_SUITE_P(Commands, PeerSubmission,
@@ -241,6 +296,134 @@ INSTANTIATE_TEST_SUITE_P(Commands, PeerSubmission,
                                            std::vector<std::string>{"peer", "lifecycle", "chaincode", "commit",
                                                                     "--version=1", "--sequence=1"}),
                          [](const auto& test) { return test.param[1]; });
+
+TEST_F(ClientOfMocks, AnUpdateWithoutAnAnswerHasAnUnknownOutcome) {
+  const MockFabricNode orderer(*loop_, NodeFault::kBroadcastBreaks);
+  const std::string file = folder_.path() / "update";
+  std::ofstream(file) << testnet::MakeEnvelope(testnet::MakeChannelHeader(common::CONFIG_UPDATE, "mychannel", {}), {},
+                                               "", nullptr);
+  EXPECT_THAT(
+      RunClient(
+          {"peer", "channel", "update", "-f", file, "-c", "mychannel", "-o", orderer.address(), "--connTimeout=5m"}),
+      AllOf(StartsWith("1:"), HasSubstr("outcome of the update is unknown"), HasSubstr("fetch config -c mychannel")));
+}
+
+TEST(InterruptNoticeDeathTest, IsWrittenBeforeTheSignalEndsTheProcess) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto interrupt = [](bool is_waiting) {
+    std::signal(SIGTERM, SIG_DFL);
+    std::optional<InterruptNotice> notice(std::in_place, "look it up");
+    if (!is_waiting) notice.reset();
+    std::raise(SIGTERM);
+  };
+  EXPECT_EXIT(interrupt(true), ::testing::KilledBySignal(SIGTERM), HasSubstr("interrupted\nlook it up\n"));
+  EXPECT_EXIT(interrupt(false), ::testing::KilledBySignal(SIGTERM), Not(HasSubstr("look it up")));
+}
+
+// The flags name a peer, which the profile may name, too.
+class ProfileAndFlags : public ClientOfMocks {
+ protected:
+  std::string Query(const std::string& profile, const std::string& transient) {
+    const std::string file = folder_.path() / "profile.yaml";
+    std::ofstream(file) << profile;
+    return RunClient({"peer", "chaincode", "query", "-C", "mychannel", "-n", "assets", "-c", R"({"Args":["Get"]})",
+                      "--peerAddresses", "dns:///" + peer_.address(), "--connectionProfile", file, "--transient",
+                      transient});
+  }
+
+  static constexpr char kSecret[] = R"({"secret":"eA=="})";
+  MockFabricNode peer_{*loop_, NodeFault::kNone};
+};
+
+TEST_F(ProfileAndFlags, NothingIsSentIfTheChannelsPeersHaveNoRole) {
+  EXPECT_THAT(Query("{channels: {mychannel: {peers: {a: {}}}}, peers: {a: {url: 'a:1'}}}", ""),
+              AllOf(StartsWith("1:"), HasSubstr("no endorser clients retrieved")));
+  EXPECT_EQ(peer_.tx_id(), "");
+}
+
+TEST_F(ProfileAndFlags, TransientDataGoesToNoPeerThatTheProfileLacks) {
+  EXPECT_THAT(Query("peers: {a: {url: 'a:1'}}", kSecret),
+              AllOf(StartsWith("1:"), HasSubstr("transient data is not sent")));
+  EXPECT_EQ(peer_.tx_id(), "");
+}
+
+TEST_F(ProfileAndFlags, TransientDataGoesToAPeerThatTheProfileHasWithoutAChannel) {
+  EXPECT_THAT(Query("peers: {a: {url: 'grpc://" + peer_.address() + "'}}", kSecret), StartsWith("0:"));
+}
+
+TEST_F(ProfileAndFlags, OtherProposalsFollowTheFlagsIfTheProfileLacksTheChannel) {
+  EXPECT_THAT(Query("peers: {a: {url: 'a:1'}}", ""), StartsWith("0:"));
+}
+
+// Runs `grapevine chaincode` against a gateway whose answers the test sets.
+class GatewaySubmission : public ClientOfMocks {
+ protected:
+  std::string Run(std::vector<std::string> words) {
+    loop_ = std::make_unique<runtime::EventLoop>();
+    const auto server = rpc::GrpcServer::Listen(*loop_, {}).value();
+    const auto answer = [&](const char* method, const base::UnaryResult& result) {
+      return server->ServeUnary(method, [result](auto call) { call->Respond(result); });
+    };
+    const std::array served = {
+        answer("/gateway.Gateway/Endorse", {}),
+        answer("/gateway.Gateway/CommitStatus", {.status = commit_, .response = {}}),
+        answer(kProcessProposalMethod, {.status = {}, .response = base::Bytes(lookup_.SerializeAsString())}),
+        server->ServeUnary("/gateway.Gateway/Submit", [this](auto call) {
+          id_ = wire::Decode<::gateway::SubmitRequest>(call->request().view()).value().transaction_id();
+          call->Respond({.status = submit_, .response = {}});
+        })};
+    words.insert(words.end(), {"-c", "mychannel", "--config", folder_.path(), "--address", server->address(),
+                               "--msp-id", "Org1MSP", "--msp", folder_.path() / "msp"});
+    return RunClient(words);
+  }
+  std::string Invoke() { return Run({"chaincode", "invoke", "assets", "Put"}); }
+
+  base::Status submit_;
+  base::Status commit_;
+  protos::ProposalResponse lookup_;
+  std::string id_;
+};
+
+TEST_F(GatewaySubmission, SaysNotOrderedOnlyAfterAFinalRefusal) {
+  using enum base::StatusCode;
+  const std::string refusal = "received unsuccessful response from orderer: status=";
+  for (const base::Status& status : {base::Status{kAborted, refusal + "FORBIDDEN, info=no", ""},
+                                     base::Status{kFailedPrecondition, "no such channel", ""}}) {
+    submit_ = status;
+    EXPECT_THAT(Invoke(),
+                AllOf(StartsWith("1:"), HasSubstr("was not ordered: " + status.message), Not(HasSubstr("unknown"))));
+  }
+  for (const base::Status& status :
+       {base::Status{kUnavailable, "no orderers could successfully process transaction", ""},
+        base::Status{kDeadlineExceeded, "submit timeout expired", ""}, base::Status{kInternal, "stream reset", ""},
+        base::Status{kAborted, refusal + "SERVICE_UNAVAILABLE, info=full", ""}}) {
+    submit_ = status;
+    const std::string outcome = Invoke();
+    EXPECT_THAT(outcome, AllOf(IsUnknownOutcome(id_), HasSubstr(status.message)));
+  }
+}
+
+TEST_F(GatewaySubmission, HasAnUnknownOutcomeWithoutACommitStatus) {
+  EXPECT_THAT(Invoke(), AllOf(StartsWith("0:"), HasSubstr("is valid in block")));
+  commit_ = {base::StatusCode::kPermissionDenied, "access denied", ""};
+  const std::string outcome = Invoke();
+  EXPECT_THAT(outcome, IsUnknownOutcome(id_));
+}
+
+TEST_F(GatewaySubmission, OutcomeTellsValidFromInvalidAndMissing) {
+  const auto look_up = [&](int status, const std::string& message, const std::string& payload) {
+    lookup_.mutable_response()->set_status(status);
+    lookup_.mutable_response()->set_message(message);
+    lookup_.mutable_response()->set_payload(payload);
+    return Run({"chaincode", "outcome", "abc"});
+  };
+  EXPECT_EQ(look_up(200, "", wire::FieldWriter().Bytes(1, "envelope").Take()), "0:transaction abc is valid\n");
+  EXPECT_THAT(look_up(200, "", wire::FieldWriter().Bytes(1, "envelope").Integer(2, 11).Take()),
+              StartsWith("1:Error: transaction abc is invalid, MVCC_READ_CONFLICT"));
+  EXPECT_THAT(look_up(500, "Failed to get transaction with id abc, error no such transaction ID [abc] in index", ""),
+              AllOf(StartsWith("1:"), HasSubstr("has no transaction abc in channel mychannel")));
+  EXPECT_EQ(look_up(500, "access denied", ""), "1:Error: access denied\n");
+}
 
 }  // namespace
 }  // namespace grapevine::app

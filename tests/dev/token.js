@@ -100,13 +100,17 @@ test('a node endorses the same with a token as with files, and again after the t
   await withToken.connect(tlsRoot);
   assert.deepEqual(await endorseAll(withToken), expected);
 
-  // The command line signs with the token too, and shows a TLS certificate whose key is in it.
+  // Both command lines sign with the token too, and show a TLS certificate whose key is in it.
   const asPeer = (more) => grapevine(['channel', 'getinfo', '-c', 'mychannel'], { argv0: 'peer',
     env: { ...variables, FABRIC_CFG_PATH: config, CORE_PEER_ADDRESS: `localhost:${withToken.port}`, CORE_PEER_TLS_CLIENTAUTHREQUIRED: 'true',
       CORE_PEER_TLS_CLIENTCERT_FILE: path.join(own, 'tls/server.crt'), ...more } });
   const queried = asPeer({});
   assert.match(queried.stdout, /Blockchain info: /, queried.output);
   assert.match(asPeer({ CORE_PEER_BCCSP_PKCS11_LABEL: 'Other' }).stderr, /no token with the label 'Other'/);
+  const lookedUp = grapevine(['chaincode', 'outcome', 'absent'], { env: { ...variables, CORE_PEER_ADDRESS: `localhost:${withToken.port}`,
+    CORE_PEER_LOCALMSPID: 'Org1MSP', CORE_PEER_MSPCONFIGPATH: path.join(own, 'msp'), CORE_PEER_TLS_ROOTCERT_FILE: path.join(own, 'tls/ca.crt'),
+    CORE_PEER_TLS_CLIENTCERT_FILE: path.join(own, 'tls/server.crt') } });
+  assert.match(lookedUp.stderr, /has no transaction absent in channel mychannel/);
 
   fs.renameSync(path.join(folder, 'tokens'), path.join(folder, 'away'));
   fs.mkdirSync(path.join(folder, 'tokens'));

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "app/dev/running_networks.h"
+#include "config/source.h"
 
 namespace grapevine::app {
 
@@ -100,6 +101,17 @@ void ChooseAtNode(const config::Configuration& node, ChosenClient& chosen) {
   chosen.admin_socket = node.admin_socket;
 }
 
+// The variables name a token even if there is no core.yaml.
+std::optional<config::Pkcs11Keys> FindUserToken(const std::string& path,
+                                                const runtime::ProcessEnvironment& environment) {
+  config::ConfigValues variables;
+  config::OverrideFromEnvironment(environment, variables);
+  const auto loaded = runtime::LoadConfiguration(path, environment);
+  const config::Configuration settings =
+      loaded ? loaded->reading.configuration : config::ReadConfiguration(variables).configuration;
+  return config::UsesToken(settings) ? std::optional(settings.pkcs11) : std::nullopt;
+}
+
 }  // namespace
 
 Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtime::ProcessEnvironment& environment,
@@ -134,6 +146,7 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
     return Fail(ErrorCode::kNotFound, "which user calls {}? Set {} or {}", chosen.profile.address, setting.option,
                 setting.variable);
   }
+  chosen.profile.token = FindUserToken(arguments.config, environment);
   return chosen;
 }
 

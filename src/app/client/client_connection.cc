@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "app/client/grpc_target.h"
 #include "crypto/hash.h"
 #include "runtime/platform/read_file.h"
 
@@ -29,7 +30,7 @@ Result<rpc::TlsClientConfig> LoadTls(const DialSettings& settings) {
   }
   return rpc::TlsClientConfig{.identity = [own = *identity] { return own; },
                               .trust = [trusted = *trust] { return trusted; },
-                              .server_name = settings.server_name,
+                              .server_name = HostOfOverride(settings.server_name),
                               .time_shift = settings.time_shift};
 }
 
@@ -37,6 +38,8 @@ Result<rpc::TlsClientConfig> LoadTls(const DialSettings& settings) {
 
 Result<std::unique_ptr<ClientConnection>> ClientConnection::Dial(Waiter& waiter, base::Workers& workers,
                                                                  const DialSettings& settings) {
+  const auto endpoint = EndpointOfTarget(settings.address);
+  if (!endpoint) return std::unexpected(endpoint.error());
   std::unique_ptr<ClientConnection> client(new ClientConnection(waiter, settings.address));
   rpc::ClientOptions options;
   options.limits = settings.limits;
@@ -50,8 +53,7 @@ Result<std::unique_ptr<ClientConnection>> ClientConnection::Dial(Waiter& waiter,
   client->transport_ = std::make_unique<rpc::GrpcTransport>(waiter.loop(), workers, std::move(options));
   auto connection = waiter.For<std::unique_ptr<base::Connection>>(
       [&](auto done) {
-        return client->transport_->DialOnce(settings.address, std::min(settings.timeout, Waiter::kForever),
-                                            std::move(done));
+        return client->transport_->DialOnce(*endpoint, std::min(settings.timeout, Waiter::kForever), std::move(done));
       },
       Waiter::kForever, "a connection");
   if (!connection) return std::unexpected(connection.error());

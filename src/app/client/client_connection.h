@@ -14,7 +14,7 @@
 namespace grapevine::app {
 
 struct DialSettings {
-  std::string address;
+  std::string address;  // host:port, or another form of grpc_target.h
   // TLS is on if one of these two names the server's authorities.
   std::string root_file{};
   std::string root_pem{};

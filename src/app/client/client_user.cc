@@ -60,9 +60,7 @@ Result<std::string> ClientUser::MakeProposal(const ChaincodeRequest& request, co
   return channel.tx_id();
 }
 
-Result<std::string> ClientUser::SignPayload(const common::Payload& payload) const {
-  common::Envelope envelope;
-  envelope.set_payload(payload.SerializeAsString());
+Result<std::string> ClientUser::SignEnvelope(common::Envelope envelope) const {
   auto signature = Sign(envelope.payload());
   if (!signature) return signature;
   envelope.set_signature(std::move(*signature));
@@ -77,7 +75,9 @@ Result<std::string> ClientUser::MakeEnvelope(common::HeaderType type, const std:
   payload.mutable_header()->set_channel_header(header.SerializeAsString());
   payload.mutable_header()->set_signature_header(MakeSignatureHeader().SerializeAsString());
   payload.set_data(std::move(data));
-  return SignPayload(payload);
+  common::Envelope envelope;
+  envelope.set_payload(payload.SerializeAsString());
+  return SignEnvelope(std::move(envelope));
 }
 
 }  // namespace grapevine::app

@@ -41,7 +41,7 @@ class ClientUser {
   base::Result<std::string> MakeProposal(const ChaincodeRequest& request, const std::string& certificate_hash,
                                          protos::SignedProposal& signed_proposal) const;
   // Both return a serialised common.Envelope.
-  base::Result<std::string> SignPayload(const common::Payload& payload) const;
+  base::Result<std::string> SignEnvelope(common::Envelope envelope) const;
   base::Result<std::string> MakeEnvelope(common::HeaderType type, const std::string& channel, std::string data,
                                          const std::string& certificate_hash) const;
 

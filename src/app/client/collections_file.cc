@@ -1,14 +1,14 @@
 #include "app/client/collections_file.h"
 
-#include <strings.h>
-
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <type_traits>
 #include <utility>
 
 #include "app/client/policy_text.h"
-#include "base/text.h"
+#include "app/client/user_json.h"
+#include "base/ascii.h"
+#include "chaincode/json_members.h"
 #include "peer/collection.pb.h"
 
 namespace grapevine::app {
@@ -16,26 +16,25 @@ namespace grapevine::app {
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
-using nlohmann::json;
+using nlohmann::ordered_json;
 
 namespace {
 
 // Reads the members of one object, and keeps the first complaint.
 class MemberReader {
  public:
-  explicit MemberReader(const json& object) : object_(object) {}
+  explicit MemberReader(const ordered_json& object) : object_(object) {}
 
-  const json& Find(const char* name) const {
-    static const json absent;
-    for (auto member = object_.begin(); object_.is_object() && member != object_.end(); ++member) {
-      if (strcasecmp(member.key().c_str(), name) == 0) return *member;
-    }
-    return absent;
+  const ordered_json& Find(const char* name) const {
+    static const ordered_json absent;
+    const ordered_json* const found =
+        object_.is_object() ? chaincode::FindMember(object_, base::ToLower(name)) : nullptr;
+    return found != nullptr ? *found : absent;
   }
 
   template <typename T>
   T Read(const char* name, T absent) {
-    const json& value = Find(name);
+    const ordered_json& value = Find(name);
     if (value.is_null()) return absent;
     const char* wanted = "a text";
     if constexpr (std::is_same_v<T, bool>) {
@@ -56,11 +55,11 @@ class MemberReader {
   }
 
  private:
-  const json& object_;
+  const ordered_json& object_;
   std::string complaint_;
 };
 
-Result<void> ReadEndorsementPolicy(const json& described, protos::StaticCollectionConfig& collection) {
+Result<void> ReadEndorsementPolicy(const ordered_json& described, protos::StaticCollectionConfig& collection) {
   if (described.is_null()) return {};
   MemberReader members(described);
   const std::string signature = members.Read("signaturePolicy", std::string());
@@ -77,7 +76,7 @@ Result<void> ReadEndorsementPolicy(const json& described, protos::StaticCollecti
   return {};
 }
 
-Result<void> ReadCollection(const json& described, protos::StaticCollectionConfig& collection) {
+Result<void> ReadCollection(const ordered_json& described, protos::StaticCollectionConfig& collection) {
   MemberReader members(described);
   collection.set_name(members.Read("name", std::string()));
   collection.set_required_peer_count(members.Read("requiredPeerCount", 0));
@@ -97,16 +96,18 @@ Result<void> ReadCollection(const json& described, protos::StaticCollectionConfi
 }  // namespace
 
 Result<std::string> ParseCollections(std::string text) {
-  json list;
+  text = chaincode::DecodeJson(text);
+  ordered_json list;
   try {
-    list = json::parse(base::DecodeText(std::move(text)));
-  } catch (const json::exception& error) {
+    list = ParseUserJson(text);
+  } catch (const ordered_json::exception& error) {
     const std::string_view reason = error.what();
     return Fail(ErrorCode::kInvalid, "it is no JSON: {}", reason.substr(reason.find("] ") + 2));
   }
-  if (!list.is_array()) return Fail(ErrorCode::kInvalid, "it must be a list of collections: [{{\"name\": ...}}]");
+  if (!list.is_array() && !list.is_null())
+    return Fail(ErrorCode::kInvalid, "it must be a list of collections: [{{\"name\": ...}}]");
   protos::CollectionConfigPackage package;
-  for (const json& described : list) {
+  for (const ordered_json& described : list) {
     protos::StaticCollectionConfig& collection = *package.add_config()->mutable_static_collection_config();
     if (auto read = ReadCollection(described, collection); !read) {
       return base::Wrap(read.error(), "collection {} ('{}')", package.config_size(), collection.name());

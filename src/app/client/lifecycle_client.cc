@@ -12,8 +12,6 @@ using base::Result;
 
 namespace {
 
-constexpr char kLifecycleChaincode[] = "_lifecycle";
-
 // Several messages of the lifecycle have the same fields under other numbers.
 template <typename To, typename From>
 To CopyTerms(const std::string& name, const From& from) {
@@ -40,19 +38,15 @@ std::string ApprovalArgument(const ChaincodeTerms& terms, const std::string& pac
 
 template <typename Answer>
 Result<Answer> LifecycleClient::Ask(const std::string& channel, const char* function, std::string argument) {
-  const auto payload = peer_.Propose(
-      {.channel = channel, .chaincode = kLifecycleChaincode, .arguments = {function, std::move(argument)}});
+  const auto payload = peer_.Propose(LifecycleRequest(channel, function, std::move(argument)));
   if (!payload) return std::unexpected(payload.error());
-  Answer answer;
-  if (!answer.ParseFromString(*payload)) return Fail(ErrorCode::kInvalid, "the answer to {} cannot be read", function);
-  return answer;
+  return ReadLifecycleAnswer<Answer>(function, *payload);
 }
 
 Result<void> LifecycleClient::Submit(const char* function, std::string argument, std::vector<std::string> endorsers) {
-  const auto committed = peer_.Submit({.channel = channel_,
-                                       .chaincode = kLifecycleChaincode,
-                                       .arguments = {function, std::move(argument)},
-                                       .organizations = std::move(endorsers)});
+  ChaincodeRequest request = LifecycleRequest(channel_, function, std::move(argument));
+  request.organizations = std::move(endorsers);
+  const auto committed = peer_.Submit(request);
   if (!committed) return std::unexpected(committed.error());
   if (committed->code == 0) return {};
   return Fail(ErrorCode::kInvalid, "{} is invalid in block {}: {}", function, committed->block,

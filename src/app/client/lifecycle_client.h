@@ -20,6 +20,18 @@ using ChaincodeTerms = ::lifecycle::CheckCommitReadinessArgs;
 // but runs nothing itself.
 std::string ApprovalArgument(const ChaincodeTerms& terms, const std::string& package_id);
 
+inline ChaincodeRequest LifecycleRequest(std::string channel, const char* function, std::string argument) {
+  return {.channel = std::move(channel), .chaincode = "_lifecycle", .arguments = {function, std::move(argument)}};
+}
+
+// Decodes what the lifecycle's `function` has returned.
+template <typename Answer>
+base::Result<Answer> ReadLifecycleAnswer(const char* function, const std::string& payload) {
+  Answer answer;
+  if (answer.ParseFromString(payload)) return answer;
+  return base::Fail(base::ErrorCode::kInvalid, "the answer to {} cannot be read", function);
+}
+
 // Calls block, and fail, as those of PeerClient.
 class LifecycleClient {
  public:

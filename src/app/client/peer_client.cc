@@ -1,7 +1,10 @@
 #include "app/client/peer_client.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
+#include "app/client/unknown_outcome.h"
 #include "common/common.pb.h"
 #include "gateway/gateway.pb.h"
 #include "runtime/peer_files.h"
@@ -36,6 +39,59 @@ std::string WithPeersFailures(const base::Status& status) {
   return text;
 }
 
+base::Error ErrorOfStatus(const base::Status& status) {
+  const bool is_passing = status.code == base::StatusCode::kUnavailable;
+  return {is_passing ? ErrorCode::kUnavailable : ErrorCode::kInvalid, WithPeersFailures(status)};
+}
+
+// Tells whether a gateway's answer to Submit proves that no orderer has accepted the transaction. Any other failure may
+// have come after an orderer got it, and an orderer's SERVICE_UNAVAILABLE does not mean that it has dropped it.
+bool IsFinalRefusal(const base::Status& status) {
+  using enum base::StatusCode;
+  if (status.code != kAborted) {
+    return status.code == kInvalidArgument || status.code == kFailedPrecondition || status.code == kNotFound;
+  }
+  return std::ranges::any_of(
+      std::array{"BAD_REQUEST", "FORBIDDEN", "NOT_FOUND", "REQUEST_ENTITY_TOO_LARGE"},
+      [&](const char* name) { return status.message.contains(fmt::format("status={},", name)); });
+}
+
+// Returns the settings with which the loaders of core.yaml's keys find the user's keys in the profile's token.
+config::Configuration TokenSettingsOf(const ClientProfile& profile) {
+  config::Configuration settings;
+  settings.organization = profile.msp_id;
+  settings.msp_folder = profile.msp_folder;
+  settings.tls.client_cert_file = profile.tls_certificate_file;
+  settings.tls.client_key_file = profile.tls_key_file;
+  settings.key_provider = "PKCS11";
+  settings.pkcs11 = *profile.token;
+  return settings;
+}
+
+// A key in a file goes first, because the token may be that of a node whose core.yaml was only named for its address.
+Result<msp::LocalMsp> LoadUserOf(const ClientProfile& profile, base::WallTime now) {
+  const auto folder = runtime::ReadMspFolder(profile.msp_folder);
+  if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
+  auto user = msp::LoadLocalMsp(*folder, profile.msp_id, runtime::kLocalMspVersion, now);
+  if (!user && profile.token) user = runtime::LoadLocalMsp(TokenSettingsOf(profile), now);
+  if (!user) return base::Wrap(user.error(), "the user's MSP folder '{}'", profile.msp_folder);
+  return user;
+}
+
+Result<DialSettings> DialSettingsOf(const ClientProfile& profile) {
+  DialSettings settings{
+      .address = profile.address, .root_file = profile.tls_root_file, .server_name = profile.server_name};
+  if (!profile.token || profile.tls_root_file.empty() || profile.tls_certificate_file.empty()) {
+    settings.certificate_file = profile.tls_certificate_file;
+    settings.key_file = profile.tls_key_file;
+    return settings;
+  }
+  auto identity = runtime::LoadClientTlsIdentity(TokenSettingsOf(profile));
+  if (!identity) return std::unexpected(identity.error());
+  settings.identity = std::move(*identity);
+  return settings;
+}
+
 // Returns what the chaincode has answered in an endorsed transaction.
 std::string ResultIn(const common::Envelope& envelope) {
   common::Payload payload;
@@ -57,16 +113,11 @@ PeerClient::PeerClient(ClientProfile profile, ClientUser user, std::unique_ptr<C
 
 Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Workers& workers,
                                                         const ClientProfile& profile) {
-  const auto folder = runtime::ReadMspFolder(profile.msp_folder);
-  if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
-  auto user = msp::LoadLocalMsp(*folder, profile.msp_id, runtime::kLocalMspVersion, waiter.loop().WallNow());
-  if (!user) return base::Wrap(user.error(), "the user's MSP folder '{}'", profile.msp_folder);
-  auto connection = ClientConnection::Dial(waiter, workers,
-                                           {.address = profile.address,
-                                            .root_file = profile.tls_root_file,
-                                            .certificate_file = profile.tls_certificate_file,
-                                            .key_file = profile.tls_key_file,
-                                            .server_name = profile.server_name});
+  auto user = LoadUserOf(profile, waiter.loop().WallNow());
+  if (!user) return std::unexpected(user.error());
+  const auto settings = DialSettingsOf(profile);
+  if (!settings) return std::unexpected(settings.error());
+  auto connection = ClientConnection::Dial(waiter, workers, *settings);
   if (!connection) {
     return base::Wrap(connection.error(), "cannot reach the peer at {} {} TLS", profile.address,
                       profile.tls_root_file.empty() ? "without" : "with");
@@ -78,10 +129,7 @@ template <typename Response, typename Request>
 Result<Response> PeerClient::Call(const char* method, const Request& request) {
   const auto result = connection_->Call(method, request.SerializeAsString(), kCallTimeout);
   if (!result) return std::unexpected(result.error());
-  if (!result->status.ok()) {
-    const bool is_passing = result->status.code == base::StatusCode::kUnavailable;
-    return Fail(is_passing ? ErrorCode::kUnavailable : ErrorCode::kInvalid, "{}", WithPeersFailures(result->status));
-  }
+  if (!result->status.ok()) return std::unexpected(ErrorOfStatus(result->status));
   Response response;
   if (response.ParseFromString(result->response.ToString())) return response;
   return Fail(ErrorCode::kInvalid, "{} is no peer: its answer to {} cannot be read", profile_.address, method);
@@ -110,7 +158,37 @@ Result<std::string> PeerClient::Evaluate(const ChaincodeRequest& request) {
   return answer->result().payload();
 }
 
-Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request) {
+Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, const std::string& id) {
+  constexpr std::uint32_t kValidationCode = 2;  // of protos.ProcessedTransaction
+  const auto found =
+      Propose({.channel = channel, .chaincode = "qscc", .arguments = {"GetTransactionByID", channel, id}});
+  // Peers have no status of its own for a transaction that is not there.
+  if (!found && found.error().message.contains("no such transaction ID")) return std::nullopt;
+  if (!found) return std::unexpected(found.error());
+  int code = 0;
+  for (wire::FieldReader fields(*found); fields.Next();) {
+    if (fields.field().IsVarint(kValidationCode)) code = static_cast<int>(fields.field().integer);
+  }
+  return code;
+}
+
+Result<void> PeerClient::Order(const std::string& channel, const std::string& id, common::Envelope transaction) {
+  ::gateway::SubmitRequest submit;
+  submit.set_transaction_id(id);
+  submit.set_channel_id(channel);
+  *submit.mutable_prepared_transaction() = std::move(transaction);
+  const auto result = connection_->Call("/gateway.Gateway/Submit", submit.SerializeAsString(), kCallTimeout);
+  if (result && result->status.ok()) return {};
+  const base::Error cause = result ? ErrorOfStatus(result->status) : result.error();
+  if (result && IsFinalRefusal(result->status)) {
+    return base::Wrap(cause, "transaction {} is endorsed, but was not ordered", id);
+  }
+  return WithAdvice(base::Wrap(cause, "the ordering service has not confirmed the transaction").error(),
+                    UnknownTransactionAdvice(channel, id));
+}
+
+Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
+                                                const std::function<void(const std::string& id)>& before_sending) {
   ::gateway::EndorseRequest endorse;
   const auto id = user_.MakeProposal(request, connection_->certificate_hash(), *endorse.mutable_proposed_transaction());
   if (!id) return std::unexpected(id.error());
@@ -131,16 +209,15 @@ Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request)
   if (!questions_signature) return std::unexpected(questions_signature.error());
   signed_question.set_signature(*questions_signature);
 
-  ::gateway::SubmitRequest submit;
-  submit.set_transaction_id(*id);
-  submit.set_channel_id(request.channel);
-  submit.mutable_prepared_transaction()->set_payload(endorsed->prepared_transaction().payload());
-  submit.mutable_prepared_transaction()->set_signature(*signature);
-  if (auto submitted = Call<::gateway::SubmitResponse>("/gateway.Gateway/Submit", submit); !submitted) {
-    return base::Wrap(submitted.error(), "transaction {} is endorsed, but was not ordered", *id);
-  }
+  common::Envelope transaction = endorsed->prepared_transaction();
+  transaction.set_signature(*signature);
+  if (before_sending) before_sending(*id);
+  if (auto sent = Order(request.channel, *id, std::move(transaction)); !sent) return std::unexpected(sent.error());
   const auto status = Call<::gateway::CommitStatusResponse>("/gateway.Gateway/CommitStatus", signed_question);
-  if (!status) return base::Wrap(status.error(), "transaction {} is submitted, but its outcome is not known", *id);
+  if (!status) {
+    return WithAdvice(base::Wrap(status.error(), "the transaction is submitted, but no commit was reported").error(),
+                      UnknownTransactionAdvice(request.channel, *id));
+  }
   return CommittedTransaction{.id = *id,
                               .block = status->block_number(),
                               .code = status->result(),

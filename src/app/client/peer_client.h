@@ -3,11 +3,14 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "app/client/client_connection.h"
 #include "app/client/client_user.h"
+#include "config/configuration.h"
 
 namespace grapevine::app {
 
@@ -20,6 +23,8 @@ struct ClientProfile {
   std::string tls_certificate_file{};  // CORE_PEER_TLS_CLIENTCERT_FILE; empty: the client shows none
   std::string tls_key_file{};          // CORE_PEER_TLS_CLIENTKEY_FILE
   std::string server_name{};           // CORE_PEER_TLS_SERVERHOSTOVERRIDE
+  // The token of CORE_PEER_BCCSP_PKCS11_... has those of the user's keys that are not in files.
+  std::optional<config::Pkcs11Keys> token{};
 };
 
 struct CommittedTransaction {
@@ -44,8 +49,12 @@ class PeerClient {
   base::Result<std::string> Propose(const ChaincodeRequest& request);
   // Lets the gateway choose the peer that answers.
   base::Result<std::string> Evaluate(const ChaincodeRequest& request);
-  // Has the request endorsed and ordered, and waits until the peer has judged it. An invalid transaction is no error.
-  base::Result<CommittedTransaction> Submit(const ChaincodeRequest& request);
+  // Has the request endorsed and ordered, and waits until the peer has validated it. An invalid transaction is no
+  // error. An error says so if the transaction may still be committed. `before_sending` gets the transaction's id.
+  base::Result<CommittedTransaction> Submit(const ChaincodeRequest& request,
+                                            const std::function<void(const std::string& id)>& before_sending = {});
+  // Returns the validation code of a transaction in this peer's ledger, or nothing if it is not there.
+  base::Result<std::optional<int>> FindOutcome(const std::string& channel, const std::string& id);
 
   const ClientProfile& profile() const { return profile_; }
 
@@ -53,6 +62,7 @@ class PeerClient {
   PeerClient(ClientProfile profile, ClientUser user, std::unique_ptr<ClientConnection> connection);
   template <typename Response, typename Request>
   base::Result<Response> Call(const char* method, const Request& request);
+  base::Result<void> Order(const std::string& channel, const std::string& id, common::Envelope transaction);
 
   const ClientProfile profile_;
   const ClientUser user_;

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -23,7 +25,10 @@ class PolicyParser {
   explicit PolicyParser(std::string_view text) : text_(text) {}
 
   Result<common::SignaturePolicyEnvelope> Parse() {
+    const std::size_t parentheses = TakeOpening();
     if (auto read = ReadGate(*policy_.mutable_rule(), 0); !read) return std::unexpected(read.error());
+    if (!TakeClosing(parentheses)) return Expected(")");
+    Take(';');
     SkipSpace();
     if (next_ < text_.size()) return Expected("the end");
     return std::move(policy_);
@@ -42,29 +47,42 @@ class PolicyParser {
       return Expected("AND, OR or OutOf");
     }
     if (!Take('(')) return Expected("(");
-    int needed = 1;
-    if (gate == "outof") {
-      SkipSpace();
-      needed = base::ParseNumber<int>(ReadWord()).value_or(-1);
-      if (needed < 0 || !Take(',')) return Expected("a number and a comma");
-    }
+    const std::optional<int> needed = gate == "outof" ? ReadThreshold() : 1;
+    if (!needed) return Expected("a decimal number and a comma");
     common::SignaturePolicy::NOutOf& rules = *rule.mutable_n_out_of();
     Principals principals;
     do {
-      const bool is_principal = Take('\'') || Take('"');
-      auto read =
-          is_principal ? ReadPrincipal(*rules.add_rules(), principals) : ReadGate(*rules.add_rules(), depth + 1);
+      const std::size_t parentheses = TakeOpening();
+      auto read = TakeQuote() ? ReadPrincipal(*rules.add_rules(), principals) : ReadGate(*rules.add_rules(), depth + 1);
       if (!read) return read;
-    } while (Take(','));
+      if (!TakeClosing(parentheses)) return Expected(")");
+    } while (Take(',') && !IsNext(')'));
     // Approvals are compared byte for byte, and Fabric numbers the principals of inner gates first.
     for (auto& [signed_by, principal] : principals) {
       signed_by->set_signed_by(policy_.identities_size());
       policy_.add_identities()->set_principal(std::move(principal));
     }
-    if (needed > rules.rules_size()) return Expected(fmt::format("a comma (OutOf needs {} choices)", needed));
-    if (!Take(')')) return Expected("a comma or )");
-    rules.set_n(gate == "and" ? rules.rules_size() : needed);
+    if (!IsNext(')')) return Expected("a comma or )");
+    // Fabric allows one more than there are choices, which makes a policy that nothing satisfies.
+    if (*needed > rules.rules_size() + 1) return Expected(fmt::format("a comma (OutOf needs {} choices)", *needed));
+    Take(')');
+    rules.set_n(gate == "and" ? rules.rules_size() : *needed);
     return {};
+  }
+
+  // Reads the first argument of OutOf with its comma. The number may be quoted, and a fraction is cut off.
+  std::optional<int> ReadThreshold() {
+    constexpr double kMaxThreshold = 1e9;
+    const std::size_t parentheses = TakeOpening();
+    const char quote = TakeQuote() ? text_[next_ - 1] : '\0';
+    Take('+');
+    double number = 0;
+    const auto [end, error] = std::from_chars(text_.data() + next_, text_.data() + text_.size(), number);
+    const bool is_in_range = error == std::errc() && number >= 0 && number <= kMaxThreshold;
+    if (!is_in_range) return std::nullopt;
+    next_ = static_cast<std::size_t>(end - text_.data());
+    if ((quote != '\0' && !Take(quote)) || !TakeClosing(parentheses) || !Take(',')) return std::nullopt;
+    return static_cast<int>(number);
   }
 
   // The opening quote has been taken.
@@ -96,21 +114,56 @@ class PolicyParser {
     return text_.substr(begin, next_ - begin);
   }
 
-  bool Take(char sign) {
+  bool IsNext(char sign) {
     SkipSpace();
-    if (next_ == text_.size() || text_[next_] != sign) return false;
+    return next_ < text_.size() && text_[next_] == sign;
+  }
+
+  bool Take(char sign) {
+    if (!IsNext(sign)) return false;
     ++next_;
     return true;
   }
 
+  bool TakeQuote() { return Take('\'') || Take('"') || Take('`'); }
+
+  // Any value may stand in parentheses. Returns how many open here.
+  std::size_t TakeOpening() {
+    std::size_t count = 0;
+    while (Take('(')) ++count;
+    return count;
+  }
+
+  bool TakeClosing(std::size_t count) {
+    while (count > 0 && Take(')')) --count;
+    return count == 0;
+  }
+
+  // Comments and no-break spaces count as space, too.
   void SkipSpace() {
-    while (next_ < text_.size() && std::isspace(static_cast<unsigned char>(text_[next_]))) ++next_;
+    constexpr std::string_view kNoBreakSpace = "\xc2\xa0";
+    while (next_ < text_.size()) {
+      const std::string_view rest = text_.substr(next_);
+      if (std::isspace(static_cast<unsigned char>(rest.front())) != 0) {
+        ++next_;
+      } else if (rest.starts_with(kNoBreakSpace)) {
+        next_ += kNoBreakSpace.size();
+      } else if (rest.starts_with("//")) {
+        next_ += std::min(rest.find('\n'), rest.size());
+      } else if (rest.starts_with("/*") && rest.substr(2).contains("*/")) {
+        next_ += rest.find("*/", 2) + 2;
+      } else {
+        return;
+      }
+    }
   }
 
   std::unexpected<base::Error> Expected(std::string_view what) const {
-    return base::Fail(ErrorCode::kInvalid,
-                      "the policy \"{}\" needs {} at character {}; write it like \"OR('Org1MSP.peer','Org2MSP.peer')\"",
-                      text_, what, next_ + 1);
+    const bool has_operator = text_.find_first_of("+|&?=<>![\\", next_) != std::string_view::npos;
+    return base::Fail(
+        ErrorCode::kInvalid,
+        "the policy \"{}\" needs {} at character {}{}; write it like \"OR('Org1MSP.peer','Org2MSP.peer')\"", text_,
+        what, next_ + 1, has_operator ? " (operators and escapes are not supported)" : "");
   }
 
   const std::string_view text_;

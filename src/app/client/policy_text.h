@@ -13,7 +13,8 @@ namespace grapevine::app {
 // Gates may be nested this deep.
 inline constexpr std::size_t kMaxPolicyDepth = 32;
 
-// Reads AND(...), OR(...) and OutOf(N, ...) in any case, over principals 'MSPID.ROLE' in single or double quotes.
+// Reads AND(...), OR(...) and OutOf(N, ...) in any case, over principals 'MSPID.ROLE' in any quotes. As in the
+// expressions of Fabric 3.1 there may be trailing commas, parentheses and comments; operators are refused.
 // kInvalid says at which character the text stops making sense, and what is expected there.
 base::Result<common::SignaturePolicyEnvelope> ParsePolicyText(std::string_view text);
 

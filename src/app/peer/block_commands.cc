@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "app/client/unknown_outcome.h"
 #include "app/peer/client_stream.h"
 #include "app/peer/commands.h"
 #include "app/peer/orderers.h"
@@ -139,7 +140,9 @@ Result<void> SendUpdateFile(PeerSession& session) {
   if (!envelope) return std::unexpected(envelope.error());
   const auto orderers = Orderers::Connect(session);
   if (!orderers) return std::unexpected(orderers.error());
-  return orderers->Broadcast(*envelope);
+  const std::string advice = UnknownUpdateAdvice(session.channel());
+  const InterruptNotice notice(advice);
+  return orderers->Broadcast(*envelope, advice);
 }
 
 Result<void> RunUpdate(PeerSession& session) {
@@ -148,13 +151,8 @@ Result<void> RunUpdate(PeerSession& session) {
   return {};
 }
 
-Result<void> RunCreate(PeerSession& session) {
+Result<void> SaveFirstBlock(PeerSession& session, const std::string& address) {
   constexpr base::Duration kPause = std::chrono::milliseconds(200);
-  const std::string address = session.flags().String("orderer");
-  if (!NamesOneOrderer(session)) {
-    return Fail(ErrorCode::kInvalid, "ordering service endpoint {} is not valid or missing", address);
-  }
-  if (auto sent = SendUpdateFile(session); !sent) return sent;
   Waiter& waiter = session.waiter();
   const base::SteadyTime deadline =
       waiter.loop().Now() + std::min(session.flags().Duration("timeout"), Waiter::kForever);
@@ -169,6 +167,21 @@ Result<void> RunCreate(PeerSession& session) {
     (void)waiter.Until([] { return false; }, kPause, "the next attempt");
   }
   return Fail(ErrorCode::kTimeout, "timeout waiting for channel creation");
+}
+
+Result<void> RunCreate(PeerSession& session) {
+  const std::string address = session.flags().String("orderer");
+  if (!NamesOneOrderer(session)) {
+    return Fail(ErrorCode::kInvalid, "ordering service endpoint {} is not valid or missing", address);
+  }
+  if (auto sent = SendUpdateFile(session); !sent) return sent;
+  const std::string advice = fmt::format(
+      "The orderer has accepted the request, so the channel may exist. Get its first block with `peer channel fetch 0 "
+      "-c {}` and the same flags for the orderer",
+      session.channel());
+  const InterruptNotice notice(advice);
+  if (auto saved = SaveFirstBlock(session, address); !saved) return WithAdvice(saved.error(), advice);
+  return {};
 }
 
 }  // namespace

@@ -1,50 +1,95 @@
 #include "app/peer/chaincode_input.h"
 
-#include <nlohmann/json.hpp>
+#include <algorithm>
+#include <climits>
+#include <optional>
 #include <utility>
 
-#include "base/ascii.h"
+#include "app/client/user_json.h"
 #include "base/base64.h"
+#include "base/characters.h"
+#include "chaincode/json_members.h"
 
 namespace grapevine::app {
 
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
+using nlohmann::ordered_json;
 
 namespace {
 
-// The error leaves the text out, since it may be private.
-Result<nlohmann::json> ParseInputObject(const std::string& text) try {
-  nlohmann::json parsed = nlohmann::json::parse(text);
+// Fabric's `peer` sends U+FFFD in place of such a byte, and so changes the user's data without a word.
+Result<void> CheckInputEncoding(std::string_view text) {
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::size_t position = text.size() - rest.size() + 1;
+    if (base::TakeCharacter(rest)) continue;
+    return Fail(ErrorCode::kInvalid, "byte {} is not UTF-8; convert the script or the input to that encoding",
+                position);
+  }
+  return {};
+}
+
+// The parser's own message is not shown, since it quotes the text.
+const char* RemedyOfSyntaxError(std::string_view reason) {
+  reason = reason.substr(0, reason.find("last read"));
+  if (reason.contains("surrogate")) return R"(a \u escape there is only half of a UTF-16 surrogate pair)";
+  if (reason.contains("control character")) return R"(write line ends and tabs in a string as \n and \t)";
+  if (reason.contains("backslash") || reason.contains("hex digits")) return R"(write a backslash in a string as \\)";
+  return "mind the quotes of the shell";
+}
+
+// Null counts as an empty object, as in Go. The error leaves the text out, since it may be private.
+Result<ordered_json> ParseInputObject(const std::string& text) try {
+  if (auto encoded = CheckInputEncoding(text); !encoded) return std::unexpected(encoded.error());
+  ordered_json parsed = ParseUserJson(text);
+  if (parsed.is_null()) return ordered_json::object();
   if (!parsed.is_object()) return Fail(ErrorCode::kInvalid, "it is no JSON object");
   return parsed;
-} catch (const nlohmann::json::parse_error& error) {
-  return Fail(ErrorCode::kInvalid, "it is no JSON at character {}; mind the quotes of the shell", error.byte);
-} catch (const nlohmann::json::exception&) {
+} catch (const ordered_json::parse_error& error) {
+  return Fail(ErrorCode::kInvalid, "it is no JSON at character {}; {}", error.byte, RemedyOfSyntaxError(error.what()));
+} catch (const ordered_json::exception&) {
   return Fail(ErrorCode::kInvalid, "it has a number that is too large; write numbers in quotes");
+}
+
+// Go reads bytes from base64, from a list of numbers, and from null.
+std::optional<std::string> ReadTransientValue(const ordered_json& value) {
+  if (value.is_string()) {
+    std::string encoded = value.get<std::string>();
+    std::erase_if(encoded, [](char letter) { return letter == '\r' || letter == '\n'; });
+    return base::DecodeBase64(encoded);
+  }
+  if (!value.is_array() && !value.is_null()) return std::nullopt;
+  std::string bytes;
+  for (const ordered_json& byte : value) {
+    if (!byte.is_null() && (!byte.is_number_unsigned() || byte.get<std::uint64_t>() > UCHAR_MAX)) return std::nullopt;
+    bytes += static_cast<char>(byte.is_null() ? 0 : byte.get<int>());
+  }
+  return bytes;
 }
 
 }  // namespace
 
 Result<std::vector<std::string>> ParseChaincodeArguments(const std::string& text) {
-  auto input = ParseInputObject(text);
+  const auto input = ParseInputObject(text);
   if (!input) return base::Wrap(input.error(), "chaincode argument error");
-  std::map<std::string, nlohmann::json> members;
-  for (auto member = input->begin(); member != input->end(); ++member) {
-    members[base::ToLower(member.key())] = std::move(*member);
-  }
-  if (!members.contains("args") || input->size() != 1 + members.count("function")) {
+  const auto has = [&](const char* name) {
+    const auto& members = input->get_ref<const ordered_json::object_t&>();
+    return std::ranges::any_of(members,
+                               [&](const auto& member) { return chaincode::EqualsInAnyCase(member.first, name); });
+  };
+  if (!has("args") || input->size() != (has("function") ? 2U : 1U)) {
     return Fail(ErrorCode::kInvalid,
                 "{}empty JSON chaincode parameters must contain the following keys: 'Args' or 'Function' and 'Args'",
-                members.empty() ? "" : "non-");
+                input->empty() ? "" : "non-");
   }
-  const nlohmann::json& function = members["function"];
-  const nlohmann::json& list = members["args"];
-  bool are_strings = (function.is_null() || function.is_string()) && (list.is_null() || list.is_array());
+  const ordered_json* const function = chaincode::FindMember(*input, "function");
+  const ordered_json* const list = chaincode::FindMember(*input, "args");
+  bool are_strings = (function == nullptr || function->is_string()) && (list == nullptr || list->is_array());
   std::vector<std::string> arguments;
-  if (function.is_string() && function != "") arguments.push_back(function);
-  for (const nlohmann::json& argument : list) {
+  if (are_strings && function != nullptr && *function != "") arguments.push_back(function->get<std::string>());
+  const ordered_json none;
+  for (const ordered_json& argument : list != nullptr ? *list : none) {
     are_strings = are_strings && (argument.is_null() || argument.is_string());
     arguments.push_back(argument.is_string() ? argument.get<std::string>() : std::string());
   }
@@ -58,11 +103,10 @@ Result<std::map<std::string, std::string>> ParseTransientMap(const std::string& 
   const auto input = ParseInputObject(text);
   if (!input) return base::Wrap(input.error(), "error parsing transient string");
   for (auto member = input->begin(); member != input->end(); ++member) {
-    std::string encoded = member->is_string() ? member->get<std::string>() : std::string();
-    std::erase_if(encoded, [](char letter) { return letter == '\r' || letter == '\n'; });
-    auto value = base::DecodeBase64(encoded);
-    if (!value || !(member->is_string() || member->is_null())) {
-      return Fail(ErrorCode::kInvalid, "error parsing transient string: the value of '{}' is not base64", member.key());
+    auto value = ReadTransientValue(*member);
+    if (!value) {
+      return Fail(ErrorCode::kInvalid,
+                  "error parsing transient string: the value of '{}' is not base64 or a list of bytes", member.key());
     }
     transient[member.key()] = std::move(*value);
   }

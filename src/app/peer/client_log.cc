@@ -12,7 +12,10 @@ namespace grapevine::app {
 
 ClientLog::ClientLog(const runtime::ProcessEnvironment& environment, std::ostream& err) : err_(err) {
   const auto spec = runtime::ParseLogSpec(runtime::ReadVariable(environment, "FABRIC_LOGGING_SPEC"));
-  const auto format = runtime::ParseLogFormat(runtime::ReadVariable(environment, "FABRIC_LOGGING_FORMAT"));
+  const std::string pattern = runtime::ReadVariable(environment, "FABRIC_LOGGING_FORMAT");
+  auto format = runtime::ParseLogFormat(pattern);
+  if (const auto sample = FormatLogLine(pattern, {}); !sample) format = std::unexpected(sample.error());
+  if (format == runtime::LogFormat::kConsole && !pattern.empty()) pattern_ = pattern;
   if (spec) spec_ = *spec;
   if (format && *format != runtime::LogFormat::kConsole) {
     structured_ = std::make_unique<runtime::LogOutput>(
@@ -25,17 +28,18 @@ ClientLog::ClientLog(const runtime::ProcessEnvironment& environment, std::ostrea
 void ClientLog::Write(base::LogLevel level, std::string_view logger, std::string_view function, std::string_view text) {
   if (level < spec_.LevelOf(logger)) return;
   if (structured_) return structured_->Write(level, logger, text);
-  constexpr std::array kLevelNames = {"DEBU", "INFO", "WARN", "ERRO"};
+  constexpr std::array kLevelNames = {"DEBUG", "INFO", "WARN", "ERROR"};
   const auto now = std::chrono::system_clock::now();
   const std::time_t seconds = std::chrono::system_clock::to_time_t(now);
-  std::tm local{};
-  localtime_r(&seconds, &local);
-  std::array<char, sizeof "2026-11-22 23:40:09"> time{};
-  std::strftime(time.data(), time.size(), "%F %T", &local);
-  fmt::print(err_, "{}.{:03} {} {:04x} {} [{}] {} -> {}\n", time.data(),
-             std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count() % 1000,
-             local.tm_zone, ++lines_, kLevelNames.at(static_cast<std::size_t>(level)), logger, function,
-             Printable(text));
+  const std::string message = Printable(text);
+  LogFields fields{.nanoseconds = std::chrono::nanoseconds(now.time_since_epoch() % std::chrono::seconds(1)).count(),
+                   .id = ++lines_,
+                   .level = kLevelNames.at(static_cast<std::size_t>(level)),
+                   .module = logger,
+                   .function = function,
+                   .message = message};
+  localtime_r(&seconds, &fields.time);
+  fmt::print(err_, "{}\n", FormatLogLine(pattern_, fields).value_or(message));
 }
 
 }  // namespace grapevine::app

@@ -5,8 +5,10 @@
 
 #include <memory>
 #include <ostream>
+#include <string>
 #include <string_view>
 
+#include "app/peer/log_pattern.h"
 #include "runtime/configuration_file.h"
 #include "runtime/operations/log_output.h"
 
@@ -27,6 +29,7 @@ class ClientLog {
   std::ostream& err_;
   runtime::LogSpec spec_;
   std::unique_ptr<runtime::LogOutput> structured_;  // writes JSON or logfmt; null: lines are for people
+  std::string pattern_ = kDefaultLogPattern;
   unsigned lines_ = 0;
 };
 

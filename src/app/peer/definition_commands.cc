@@ -61,7 +61,7 @@ Result<void> SubmitDefinition(PeerSession& session, const char* function, std::s
   if (!endorsers) return std::unexpected(endorsers.error());
   const auto orderers = Orderers::Connect(session, *endorsers, "cli.lifecycle.chaincode");
   if (!orderers) return std::unexpected(orderers.error());
-  const auto endorsed = endorsers->Propose(LifecycleRequest(session, function, std::move(argument)));
+  const auto endorsed = endorsers->Propose(LifecycleRequest(session.channel(), function, std::move(argument)));
   if (!endorsed) return base::Wrap(endorsed.error(), "failed to endorse proposal");
   if (const protos::Response& first = endorsed->responses.front().response(); first.status() != common::SUCCESS) {
     return Fail(ErrorCode::kInvalid, "proposal failed with status: {} - {}", first.status(), first.message());

@@ -16,22 +16,8 @@ using base::Result;
 
 namespace {
 
-Result<std::vector<PeerTarget>> ChooseEndorsers(const PeerSession& session) {
+Result<std::vector<PeerTarget>> EndorsersOfFlags(const PeerSession& session) {
   const ParsedCommand& flags = session.flags();
-  if (const std::string path = flags.String("connectionProfile"); !path.empty()) {
-    auto text = ReadUserFile(path);
-    if (!text) return base::Wrap(text.error(), "error reading connection profile");
-    auto named = ReadConnectionProfile(std::move(*text), session.channel(), flags.String("targetPeer"));
-    if (!named || !named->empty()) return named;
-    if (session.channel().empty()) {
-      return Fail(ErrorCode::kInvalid,
-                  "--targetPeer must be specified for channel-less operation using connection profile");
-    }
-    // Only `peer chaincode` goes on with the other flags.
-    if (flags.path().contains("lifecycle")) {
-      return Fail(ErrorCode::kInvalid, "'{}' has no endorsing peer of channel {}", path, session.channel());
-    }
-  }
   const std::vector<std::string> addresses = flags.Strings("peerAddresses");
   std::vector<std::string> roots = flags.Strings("tlsRootCertFiles");
   if (session.has_peer_tls() && roots.size() != addresses.size()) {
@@ -46,6 +32,34 @@ Result<std::vector<PeerTarget>> ChooseEndorsers(const PeerSession& session) {
   return targets;
 }
 
+Result<std::vector<PeerTarget>> ChooseEndorsers(const PeerSession& session, bool has_transient_data) {
+  const std::string path = session.flags().String("connectionProfile");
+  if (path.empty()) return EndorsersOfFlags(session);
+  auto text = ReadUserFile(path);
+  if (!text) return base::Wrap(text.error(), "error reading connection profile");
+  auto profile = ReadConnectionProfile(std::move(*text), session.channel(), session.flags().String("targetPeer"));
+  if (!profile) return std::unexpected(profile.error());
+  if (!profile->chosen.empty()) return std::move(profile->chosen);
+  if (session.channel().empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "--targetPeer must be specified for channel-less operation using connection profile");
+  }
+  // Only `peer chaincode` goes on with the other flags.
+  if (session.flags().path().contains("lifecycle")) {
+    return Fail(ErrorCode::kInvalid, "'{}' has no endorsing peer of channel {}", path, session.channel());
+  }
+  auto targets = EndorsersOfFlags(session);
+  if (!targets || !has_transient_data) return targets;
+  for (const PeerTarget& target : *targets) {
+    if (profile->Names(session.AddressOf(target))) continue;
+    return Fail(ErrorCode::kInvalid,
+                "'{}' lists no peer for channel {} and none at {}, so the transient data is not sent there; add the "
+                "channel's peers to the profile, or leave --connectionProfile out",
+                path, session.channel(), session.AddressOf(target));
+  }
+  return targets;
+}
+
 }  // namespace
 
 std::vector<PeerFlag> WithEndorserFlags(std::vector<PeerFlag> flags) {
@@ -57,9 +71,9 @@ std::vector<PeerFlag> WithEndorserFlags(std::vector<PeerFlag> flags) {
   return flags;
 }
 
-Result<Endorsers> Endorsers::Connect(PeerSession& session, Count count) {
+Result<Endorsers> Endorsers::Connect(PeerSession& session, Count count, bool has_transient_data) {
   const std::string_view command = session.flags().command().name;
-  auto targets = ChooseEndorsers(session);
+  auto targets = ChooseEndorsers(session, has_transient_data);
   if (targets && count == Count::kOne && targets->size() > 1) {
     targets = Fail(ErrorCode::kInvalid, "'{}' command supports one peer. {} peers provided", command, targets->size());
   }

@@ -23,8 +23,9 @@ class Endorsers {
  public:
   enum class Count { kOne, kSeveral };
 
-  // Connects to the peers that the flags choose, or else to the one of core.yaml.
-  static base::Result<Endorsers> Connect(PeerSession& session, Count count);
+  // Connects to the peers that the flags choose, or else to the one of core.yaml. With transient data and a connection
+  // profile it fails unless the profile names them all.
+  static base::Result<Endorsers> Connect(PeerSession& session, Count count, bool has_transient_data = false);
 
   // Asks all peers at the same time. Fails if one does not answer; the status of an answer is not looked at.
   base::Result<Endorsed> Propose(const ChaincodeRequest& request) const;

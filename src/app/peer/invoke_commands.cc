@@ -46,7 +46,7 @@ Result<Endorsed> EndorseRequest(const PeerSession& session, const Endorsers& end
 Result<void> RunInvoke(PeerSession& session) {
   const auto request = RequestOfFlags(session);
   if (!request) return std::unexpected(request.error());
-  const auto endorsers = Endorsers::Connect(session, Endorsers::Count::kSeveral);
+  const auto endorsers = Endorsers::Connect(session, Endorsers::Count::kSeveral, !request->transient.empty());
   if (!endorsers) return std::unexpected(endorsers.error());
   const auto orderers = Orderers::Connect(session, *endorsers, "chaincodeCmd");
   if (!orderers) return std::unexpected(orderers.error());
@@ -56,7 +56,8 @@ Result<void> RunInvoke(PeerSession& session) {
   protos::ProposalResponsePayload payload;
   protos::ChaincodeAction action;
   if (!payload.ParseFromString(endorsed->responses.front().payload()) || !action.ParseFromString(payload.extension())) {
-    return Fail(ErrorCode::kInvalid, "the transaction is submitted, but its result cannot be read");
+    return Fail(ErrorCode::kInvalid, "transaction {} is submitted, but its result cannot be read",
+                endorsed->transaction_id);
   }
   session.log().Info("chaincodeCmd", "chaincodeInvokeOrQuery",
                      "Chaincode invoke successful. result: " + GoText(action.response()));
@@ -69,7 +70,7 @@ Result<void> RunQuery(PeerSession& session) {
   if (is_raw && is_hex) return Fail(ErrorCode::kInvalid, "options --raw (-r) and --hex (-x) are not compatible");
   const auto request = RequestOfFlags(session);
   if (!request) return std::unexpected(request.error());
-  const auto endorsers = Endorsers::Connect(session, Endorsers::Count::kOne);
+  const auto endorsers = Endorsers::Connect(session, Endorsers::Count::kOne, !request->transient.empty());
   if (!endorsers) return std::unexpected(endorsers.error());
   const auto endorsed = EndorseRequest(session, *endorsers, *request);
   if (!endorsed) return std::unexpected(endorsed.error());

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "app/client/unknown_outcome.h"
 #include "app/peer/client_stream.h"
 #include "common/configtx.pb.h"
 #include "common/configuration.pb.h"
@@ -38,13 +39,17 @@ std::string FirstOrdererOf(const common::ConfigGroup& channel) {
   return by_organization.empty() ? FirstAddressIn(channel, "OrdererAddresses") : by_organization.begin()->second;
 }
 
+// Only kInvalid proves that the orderer has dropped the envelope. It may order one that it has answered with
+// SERVICE_UNAVAILABLE, as after a timeout on the way to its leader.
 Result<void> ReadAcknowledgement(ClientStream& stream) {
   const auto answer = stream.Next(Waiter::kForever);
   if (!answer) return std::unexpected(answer.error());
   orderer::BroadcastResponse response;
-  if (response.ParseFromString(*answer) && response.status() == common::SUCCESS) return {};
-  return Fail(ErrorCode::kInvalid, "got unexpected status: {} -- {}", common::Status_Name(response.status()),
-              response.info());
+  if (!response.ParseFromString(*answer)) return Fail(ErrorCode::kUnavailable, "the orderer's answer cannot be read");
+  if (response.status() == common::SUCCESS) return {};
+  const bool is_final = response.status() >= common::BAD_REQUEST && response.status() < common::INTERNAL_SERVER_ERROR;
+  return Fail(is_final ? ErrorCode::kInvalid : ErrorCode::kUnavailable, "got unexpected status: {} -- {}",
+              common::Status_Name(response.status()), response.info());
 }
 
 }  // namespace
@@ -84,18 +89,20 @@ Result<Orderers> Orderers::Connect(PeerSession& session, const Endorsers& endors
   return ConnectTo(session, address);
 }
 
-Result<void> Orderers::Broadcast(const std::string& envelope) const {
+Result<void> Orderers::Broadcast(const std::string& envelope, std::string_view if_unknown) const {
   std::list<ClientStream> streams;
   for (const auto& connection : orderers_) {
     streams.emplace_back(*connection, "/orderer.AtomicBroadcast/Broadcast", envelope);
   }
-  Result<void> outcome = Fail(ErrorCode::kInternal, "there is no orderer");
+  Result<void> outcome = Fail(ErrorCode::kInvalid, "there is no orderer");
+  const auto is_refused = [&] { return !outcome && outcome.error().code == ErrorCode::kInvalid; };
   for (ClientStream& stream : streams) {
     Result<void> acknowledged = ReadAcknowledgement(stream);
     stream.Close();
-    if (!outcome) outcome = std::move(acknowledged);
+    if (acknowledged || is_refused()) outcome = std::move(acknowledged);
   }
-  return outcome;
+  if (outcome || is_refused()) return outcome;
+  return WithAdvice(outcome.error(), if_unknown);
 }
 
 }  // namespace grapevine::app

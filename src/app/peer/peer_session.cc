@@ -75,10 +75,14 @@ std::string PeerSession::OrdererFile(const char* flag) const {
   return !given.empty() && std::filesystem::exists(beside, error) ? beside.string() : given;
 }
 
+std::string PeerSession::AddressOf(const PeerTarget& target) const {
+  return target.address.empty() ? Setting("peer.address") : target.address;
+}
+
 Result<std::unique_ptr<ClientConnection>> PeerSession::DialPeer(const PeerTarget& target, std::string_view role) {
   const config::TlsConfig& tls = configuration_.tls;
   const bool is_own = target.address.empty();
-  DialSettings settings{.address = is_own ? Setting("peer.address") : target.address};
+  DialSettings settings{.address = AddressOf(target)};
   if (settings.address.empty()) return Fail(ErrorCode::kInvalid, "peer address must be set: set CORE_PEER_ADDRESS");
   settings.timeout = base::ParseDuration(Setting("peer.client.connTimeout")).value_or(base::Duration::zero());
   settings.limits.max_receive_message_bytes = configuration_.max_receive_bytes;

@@ -44,6 +44,7 @@ class PeerSession {
   const ClientUser& user() const { return *user_; }
   Waiter& waiter() { return waiter_; }
   bool has_peer_tls() const { return configuration_.tls.enabled; }
+  std::string AddressOf(const PeerTarget& target) const;
   // `role` names the client in errors: "endorser client failed to connect to ...".
   base::Result<std::unique_ptr<ClientConnection>> DialPeer(const PeerTarget& target, std::string_view role);
   base::Result<std::unique_ptr<ClientConnection>> DialOrderer(const std::string& address);

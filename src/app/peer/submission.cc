@@ -4,14 +4,16 @@
 #include <cstdint>
 #include <limits>
 #include <list>
+#include <optional>
 #include <set>
 #include <utility>
 
+#include "app/client/unknown_outcome.h"
 #include "app/peer/client_stream.h"
 #include "base/base64.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
-#include "peer/proposal.pb.h"
+#include "services/gateway/prepared_transaction.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {
@@ -22,49 +24,26 @@ using base::Result;
 
 namespace {
 
-Result<protos::ChaincodeEndorsedAction> CombineEndorsements(const std::vector<protos::ProposalResponse>& responses) {
-  protos::ChaincodeEndorsedAction action;
-  action.set_proposal_response_payload(responses.front().payload());
+Result<std::string> AssembleTransaction(const ClientUser& user, const Endorsed& endorsed) {
+  const std::string& payload = endorsed.responses.front().payload();
+  std::vector<protos::Endorsement> endorsements;
   std::set<std::string> endorsers;
-  for (const protos::ProposalResponse& response : responses) {
+  for (const protos::ProposalResponse& response : endorsed.responses) {
     const int status = response.response().status();
     if (status < common::SUCCESS || status >= common::BAD_REQUEST) {
       return Fail(ErrorCode::kInvalid, "proposal response was not successful, error code {}, msg {}", status,
                   response.response().message());
     }
-    if (response.payload() != action.proposal_response_payload()) {
+    if (response.payload() != payload) {
       return Fail(ErrorCode::kInvalid, "ProposalResponsePayloads do not match (base64): '{}' vs '{}'",
-                  base::EncodePaddedBase64(response.payload()),
-                  base::EncodePaddedBase64(action.proposal_response_payload()));
+                  base::EncodePaddedBase64(response.payload()), base::EncodePaddedBase64(payload));
     }
     if (response.has_endorsement() && endorsers.insert(response.endorsement().endorser()).second) {
-      *action.add_endorsements() = response.endorsement();
+      endorsements.push_back(response.endorsement());
     }
   }
   if (endorsers.empty()) return Fail(ErrorCode::kInvalid, "no endorsements");
-  return action;
-}
-
-Result<std::string> AssembleTransaction(const ClientUser& user, const Endorsed& endorsed) {
-  auto action = CombineEndorsements(endorsed.responses);
-  if (!action) return std::unexpected(action.error());
-  protos::Proposal proposal;
-  proposal.ParseFromString(endorsed.proposal.proposal_bytes());
-  protos::ChaincodeProposalPayload input;
-  input.ParseFromString(proposal.payload());
-  input.clear_transientmap();
-  protos::ChaincodeActionPayload action_payload;
-  action_payload.set_chaincode_proposal_payload(input.SerializeAsString());
-  *action_payload.mutable_action() = std::move(*action);
-
-  common::Payload payload;
-  payload.mutable_header()->ParseFromString(proposal.header());
-  protos::Transaction transaction;
-  protos::TransactionAction& only = *transaction.add_actions();
-  only.set_header(payload.header().signature_header());
-  only.set_payload(action_payload.SerializeAsString());
-  payload.set_data(transaction.SerializeAsString());
-  return user.SignPayload(payload);
+  return user.SignEnvelope(services::PrepareTransaction(endorsed.proposal.SerializeAsString(), payload, endorsements));
 }
 
 // Reads the filtered blocks of one peer from its newest on.
@@ -78,7 +57,10 @@ class CommitWatch {
 
   Result<void> Begin() { return stream_.Flush(remaining()); }
 
-  Result<void> WaitFor(const std::string& id) {
+  const std::string& address() const { return address_; }
+
+  // Returns the validation code.
+  Result<std::uint8_t> WaitFor(const std::string& id) {
     while (true) {
       const auto message = stream_.Next(remaining());
       if (!message && message.error().code == ErrorCode::kTimeout) {
@@ -93,11 +75,11 @@ class CommitWatch {
       }
       for (const protos::FilteredTransaction& transaction : response.filtered_block().filtered_transactions()) {
         if (transaction.txid() != id) continue;
-        const char* const code = validation::CodeName(static_cast<std::uint8_t>(transaction.tx_validation_code()));
-        session_.log().Info("chaincodeCmd", "ClientWait",
-                            fmt::format("txid [{}] committed with status ({}) at {}", id, code, address_));
-        if (transaction.tx_validation_code() == 0) return {};
-        return Fail(ErrorCode::kInvalid, "transaction invalidated with status ({})", code);
+        const auto code = static_cast<std::uint8_t>(transaction.tx_validation_code());
+        session_.log().Info(
+            "chaincodeCmd", "ClientWait",
+            fmt::format("txid [{}] committed with status ({}) at {}", id, validation::CodeName(code), address_));
+        return code;
       }
     }
   }
@@ -131,6 +113,26 @@ Result<std::list<CommitWatch>> WatchCommits(PeerSession& session, const Endorser
   return watches;
 }
 
+// One peer's report settles the outcome, even if the wait for another one fails.
+Result<void> WaitForCommits(std::list<CommitWatch>& watches, const std::string& id, std::string_view if_unknown) {
+  std::optional<base::Error> failure;
+  std::uint8_t invalid = 0;
+  std::string valid_at;
+  for (CommitWatch& watch : watches) {
+    const auto code = watch.WaitFor(id);
+    if (!code && !failure) failure = code.error();
+    if (code && *code == 0) valid_at = watch.address();
+    if (code && *code != 0) invalid = *code;
+  }
+  if (invalid != 0) {
+    return Fail(ErrorCode::kInvalid, "transaction invalidated with status ({})", validation::CodeName(invalid));
+  }
+  if (!failure) return {};
+  if (valid_at.empty()) return WithAdvice(*failure, if_unknown);
+  return WithAdvice(*failure,
+                    fmt::format("Transaction {} is committed as valid at {}: do not repeat it", id, valid_at));
+}
+
 }  // namespace
 
 std::vector<PeerFlag> WithWaitFlags(std::vector<PeerFlag> flags, bool waits_by_default) {
@@ -146,17 +148,14 @@ Result<void> SubmitEndorsed(PeerSession& session, const Endorsed& endorsed, cons
   if (!transaction) return base::Wrap(transaction.error(), "could not assemble transaction");
   auto watches = session.flags().Bool("waitForEvent") ? WatchCommits(session, endorsers) : std::list<CommitWatch>();
   if (!watches) return std::unexpected(watches.error());
-  if (auto sent = orderers.Broadcast(*transaction); !sent) {
+  const std::string advice = UnknownTransactionAdvice(session.channel(), endorsed.transaction_id);
+  const InterruptNotice notice(advice);
+  if (auto sent = orderers.Broadcast(*transaction, advice); !sent) {
     const bool is_invoke = session.flags().command().name == "invoke";
     return base::Wrap(sent.error(), "{}",
                       is_invoke ? "error sending transaction for invoke" : "failed to send transaction");
   }
-  Result<void> outcome;
-  for (CommitWatch& watch : *watches) {
-    Result<void> committed = watch.WaitFor(endorsed.transaction_id);
-    if (outcome) outcome = std::move(committed);
-  }
-  return outcome;
+  return WaitForCommits(*watches, endorsed.transaction_id, advice);
 }
 
 }  // namespace grapevine::app

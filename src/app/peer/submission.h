@@ -9,7 +9,8 @@ namespace grapevine::app {
 // Returns `flags` and those that say whether and how long a command waits.
 std::vector<PeerFlag> WithWaitFlags(std::vector<PeerFlag> flags, bool waits_by_default);
 
-// Blocks. With --waitForEvent it fails unless all endorsers commit the transaction as valid in time.
+// Blocks. With --waitForEvent it fails unless all endorsers commit the transaction as valid in time. An error says so
+// if the transaction is committed or may still be.
 base::Result<void> SubmitEndorsed(PeerSession& session, const Endorsed& endorsed, const Endorsers& endorsers,
                                   const Orderers& orderers);
 
