@@ -74,10 +74,6 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          startupProbe:  # it opens its ledgers first
-            httpGet: {path: /healthz, port: operations}
-            periodSeconds: 5
-            failureThreshold: 720
           readinessProbe:
             httpGet: {path: /healthz, port: operations}
           livenessProbe:  # what no restart cures is at /troubles and in the metric grapevine_troubles

@@ -86,8 +86,9 @@ bool IsStopPending() {
 // Everything of a running node, in the order in which it is made.
 class NodeProcess {
  public:
-  NodeProcess(const NodeStartOptions& options, runtime::LogOptions log, std::ostream& out)
-      : options_(options), out_(out), sink_(std::move(log)) {}
+  // The destructor sets `given_back` to an error if a Fabric peer would not find everything in a shared folder.
+  NodeProcess(const NodeStartOptions& options, runtime::LogOptions log, std::ostream& out, Result<void>& given_back)
+      : options_(options), out_(out), given_back_(given_back), sink_(std::move(log)) {}
 
   Result<void> Run() {
     if (auto read = ReadConfiguration(); !read) return read;
@@ -191,10 +192,8 @@ class NodeProcess {
     auto shared = runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder,
                                                   configuration_.organization, log_, IsStopPending);
     if (!shared) return std::unexpected(shared.error());
-    giving_back_ = base::Handle([this, folder = std::move(*shared)] {
-      const auto given = folder->GiveBack();
-      if (!given) log_.Error("a Fabric peer may lack what is new in this folder: {}", given.error().message);
-    });
+    (*shared)->Attach(hooks_);
+    giving_back_ = base::Handle([this, folder = std::move(*shared)] { given_back_ = folder->GiveBack(); });
     return {};
   }
 
@@ -205,7 +204,7 @@ class NodeProcess {
     auto peer = runtime::Peer::Open({.loop = loop_, .workers = workers_, .files = file_system_, .log = sink_},
                                     {.configuration = configuration_,
                                      .files = std::move(*files),
-                                     .hooks = {},
+                                     .hooks = std::move(hooks_),
                                      .seed = {},
                                      .opens_in_background = true});
     if (!peer) return std::unexpected(peer.error());
@@ -380,10 +379,12 @@ class NodeProcess {
 
   const NodeStartOptions& options_;
   std::ostream& out_;
+  Result<void>& given_back_;
   config::Configuration configuration_;
   runtime::LogOutput sink_;
   base::Logger log_{&sink_, "node"};
   runtime::PosixFileSystem file_system_;
+  runtime::PeerHooks hooks_;
   base::Handle giving_back_;  // runs when all below has let go of the data folder, also after a failed start
   runtime::EventLoop loop_;
   // These must be constructed before the first thread starts.
@@ -424,7 +425,9 @@ Result<void> RunNodeStart(const NodeStartOptions& options, std::ostream& out) {
   RaiseDescriptorLimit();
   auto log = ReadLogOptions(runtime::ReadProcessEnvironment());
   if (!log) return std::unexpected(log.error());
-  return NodeProcess(options, std::move(*log), out).Run();
+  Result<void> given_back;
+  const Result<void> ran = NodeProcess(options, std::move(*log), out, given_back).Run();
+  return ran ? given_back : ran;
 }
 
 }  // namespace grapevine::app

@@ -96,8 +96,8 @@ constexpr ConfigKey kKeys[] = {
      "wait for a signature of the token"},
     Path({"peer.fileSystemPath", kRaw, "node", &At<&C::data_folder>, "folder of ledgers and other durable data"}),
     {"grapevine.sharedDataFolder", kRaw, "node", &At<&C::shares_data_folder>,
-     "peer.fileSystemPath is a Fabric peer's, too: the node takes over what is there when it starts, and gives back "
-     "when it stops"},
+     "peer.fileSystemPath is a Fabric peer's, too: the node takes over what is there when it starts, and keeps the "
+     "folder ready for that peer"},
     WithDefault(Path({"grapevine.admin.socket", kRaw, "node", &At<&C::admin_socket>,
                       "Unix socket on which the command line talks to the running peer"}),
                 "peer.fileSystemPath/grapevine/admin.sock",

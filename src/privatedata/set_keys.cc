@@ -62,6 +62,17 @@ std::optional<CollectionName> TakeCollection(ByteView in) {
   return CollectionName(std::move(*chaincode), std::move(*collection));
 }
 
+std::optional<SetPlace> PlaceOfNamedKey(ByteView in) {
+  constexpr std::size_t kKeyHashBytes = 32;
+  auto chaincode = TakeName(in);
+  auto collection = chaincode ? TakeName(in) : std::nullopt;
+  if (!collection || in.size() < kKeyHashBytes) return std::nullopt;
+  in.remove_prefix(kKeyHashBytes);
+  const auto version = TakeVersion(in);
+  if (!version) return std::nullopt;
+  return SetPlace{version->first, version->second, std::move(*chaincode), std::move(*collection)};
+}
+
 std::string ExpiryKey(std::uint64_t block, const SetPlace& place) {
   std::string key;
   state::AppendNumber(key, block);

@@ -35,6 +35,9 @@ std::optional<SetPlace> TakeNewestFirst(base::ByteView in);
 std::string CollectionKey(const CollectionName& name);
 std::optional<CollectionName> TakeCollection(base::ByteView in);
 
+// Returns the place that a key of kKeyKind names, from what follows the kind.
+std::optional<SetPlace> PlaceOfNamedKey(base::ByteView in);
+
 // Returns a set's key below the number of the block with which it expires.
 std::string ExpiryKey(std::uint64_t block, const SetPlace& place);
 

@@ -7,6 +7,7 @@
 #include "ledger/block_index.h"
 #include "privatedata/collection_policy.h"
 #include "privatedata/index_walk.h"
+#include "privatedata/pushed_records.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -97,6 +98,20 @@ std::string AgeValue(const TransientStore::AgeRecord& record) {
   return writer.Integer(5, static_cast<std::uint32_t>(seconds.count())).Take();
 }
 
+std::optional<PushedSet> AssembleSet(ByteView id, ByteView config_record, ByteView content) {
+  auto name = NameIn(id);
+  if (!name) return std::nullopt;
+  PushedSet set{.name = std::move(*name),
+                .rwset = base::Bytes::Copy(content),
+                .collection_configs = {},
+                .height = HeightIn(config_record),
+                .sender = {}};
+  for (wire::FieldReader reader(config_record); reader.Next();) {
+    if (reader.field().IsBytes(1)) set.collection_configs = base::Bytes::Copy(reader.field().bytes);
+  }
+  return set;
+}
+
 std::unexpected<base::Error> CorruptRecord(ByteView key) {
   return Fail(ErrorCode::kCorrupt, "the store of private data has a record that does not decode: {}", base::ToHex(key));
 }
@@ -158,6 +173,41 @@ Result<void> TransientReader::ForEach(const std::function<Result<void>(const Pus
     }
   }
   return {};
+}
+
+std::vector<PushedChange> FindPushedChanges(const std::string& channel, const base::IndexBatch& batch) {
+  const std::string configs = channel + '\0' + kConfigKind;
+  const std::string contents = channel + '\0' + kContentKind;
+  std::vector<PushedChange> changes;
+  ByteView config_record;  // TransientStore::Put writes it just before the content.
+  for (const auto& [key, value] : batch.changes) {
+    if (value && key.starts_with(configs)) config_record = *value;
+    if (!key.starts_with(contents)) continue;
+    PushedChange& change = changes.emplace_back(PushedChange{.id = key.substr(contents.size()), .set = {}});
+    if (value) change.set = AssembleSet(change.id, config_record, *value);
+  }
+  return changes;
+}
+
+Result<std::vector<std::string>> ListPushedSets(const base::KeyValueIndex& index, const std::string& channel) {
+  const std::string configs = channel + '\0' + kConfigKind;
+  std::vector<std::string> ids;
+  const auto scanned = index.Scan(configs, [&](ByteView key, ByteView) {
+    ids.emplace_back(key.substr(configs.size()));
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return ids;
+}
+
+Result<std::optional<PushedSet>> ReadPushedSet(const base::KeyValueIndex& index, const std::string& channel,
+                                               const std::string& id) {
+  const auto config_record = index.Get(channel + '\0' + kConfigKind + id);
+  if (!config_record) return std::unexpected(config_record.error());
+  const auto content = index.Get(channel + '\0' + kContentKind + id);
+  if (!content) return std::unexpected(content.error());
+  if (!*config_record || !*content) return std::nullopt;
+  return AssembleSet(id, **config_record, **content);
 }
 
 // ---- Writing

@@ -50,7 +50,15 @@ struct PeerHost {
   base::LogSink& log;
 };
 
-// Callbacks for demos and tests. All optional; called on the executor.
+// A channel's stores, as the hooks of a peer get them. They stay valid until the peer closes its data folder.
+struct ChannelStorage {
+  std::string channel;
+  base::KeyValueIndex& private_data;
+  ledger::BlockReader blocks;
+  std::stop_token stop;  // It is requested when the peer is destroyed.
+};
+
+// Callbacks for demos, tests and shared folders. All optional; called on the executor unless they say otherwise.
 struct PeerHooks {
   // Puts something between the node and the network. What is returned must live until the peer is stopped.
   std::function<node::NodeParts(node::NodeParts)> network;
@@ -60,6 +68,10 @@ struct PeerHooks {
   std::function<void(const std::string& channel, std::uint64_t number)> committed;
   // Changes how the node works, as times that no test waits for.
   std::function<void(node::NodeConfig&)> node_config = {};
+  // Runs on a worker when a channel is joined, once its ledger has begun. An error fails the join.
+  std::function<base::Result<void>(const ChannelStorage&)> joining = {};
+  // Returns the index through which the channel uses its private data. It must live as long as this hook.
+  std::function<base::KeyValueIndex*(const ChannelStorage&)> private_data = {};
 };
 
 struct PeerOptions {

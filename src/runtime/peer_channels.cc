@@ -325,7 +325,11 @@ void PeerChannels::OpenToJoin(const std::string& name, OpenFolder open, Joined d
         const auto taken = Take(name, std::move(stored));
         if (!taken) return FinishJoin(name, taken, std::move(done));
         Run(
-            name, [&data = parts_.data, name] { return data.UnmarkLeft(name); },
+            name,
+            [&data = parts_.data, &hook = parts_.hooks.joining, storage = StorageOf(name)] {
+              const Result<void> prepared = hook ? hook(storage) : Result<void>();
+              return prepared ? data.UnmarkLeft(storage.channel) : prepared;
+            },
             [this, name, done = std::move(done)](const Result<void>& unmarked) mutable {
               FinishJoin(name, unmarked, std::move(done));
             })
@@ -416,11 +420,19 @@ void PeerChannels::TakePart(const std::string& name) {
              // The hook may leave the channel, which destroys this function and its `name`.
              if (parts_.hooks.committed) parts_.hooks.committed(std::string(name), number);
            },
-       .private_data = &parts_.data.private_data(),
+       .private_data =
+           parts_.hooks.private_data ? parts_.hooks.private_data(StorageOf(name)) : &parts_.data.private_data(),
        .state = parts_.configuration.validation.enabled ? &parts_.data.state(name) : nullptr,
        .stopped = [this, name](const base::Error& reason) { Stop(name, reason); }});
   if (!joined) return log_.Error("channel {}: {}", name, joined.error().message);
   parts_.taking_part(name);
+}
+
+ChannelStorage PeerChannels::StorageOf(const std::string& name) const {
+  return {.channel = name,
+          .private_data = parts_.data.private_data(),
+          .blocks = channels_.at(name).ledger->reader(),
+          .stop = parts_.stop};
 }
 
 node::AppliedConfiguration PeerChannels::Describe(const std::string& name, const msp::ChannelConfigPtr& config) const {

@@ -133,6 +133,7 @@ class PeerChannels {
   base::Result<void> UseConfig(const std::string& name, msp::ChannelConfigPtr config);
   void CheckOwnCertificates(const std::string& name) const;
   void TakePart(const std::string& name);
+  ChannelStorage StorageOf(const std::string& name) const;
   node::AppliedConfiguration Describe(const std::string& name, const msp::ChannelConfigPtr& config) const;
   base::Result<void> Drop(const std::string& name);
   void Stop(const std::string& name, const base::Error& reason);

@@ -82,9 +82,9 @@ chown() { :; }
 # has_chain LAST_BLOCK: waits until the node has validated that block.
 has_chain() {
   local tail_pid found=0
-  exec 6< <(exec "$grapevine" channel tail -c mychannel --from "$1")
+  exec 6< <(exec "$grapevine" channel tail -c mychannel)
   tail_pid=$!
-  read -r -t 60 _ <&6 || found=1
+  timeout 60 grep -q "\"block\":$1[,}]" <&6 || found=1
   kill "$tail_pid" 2> /dev/null || true
   exec 6<&-
   [ "$found" = 0 ] || fail "block $1 is not there"
@@ -107,6 +107,16 @@ backs_up() {
 has_chain 7
 backs_up 7
 if grep -q 'importing the private data' "$work/log"; then fail "the node's private data store was not restored"; fi
+
+# --- A stop ends with status 1 if the Fabric peer could not go on: here it is about to delete the channel.
+stop_node
+"$grapevine" node unjoin -c mychannel > /dev/null
+start_node
+"$grapevine" channel join -b "$genesis" > /dev/null
+kill "$node_pid"
+if wait "$node_pid"; then fail "the stop reports success"; fi
+node_pid=''
+grep -q 'WARN.*channel mychannel: a Fabric peer cannot go on' "$work/log" || fail "no warning names the channel"
 
 # Here the Fabric peer's part has only the genesis block.
 for CORE_GRAPEVINE_SHAREDDATAFOLDER in true false; do

@@ -1,4 +1,4 @@
-// Tests the private data that goes into the transient store of a Fabric peer, and the data that is imported from it.
+// Tests the private data that is imported from the transient store of a Fabric peer.
 #include "runtime/storage/fabric_transient_store.h"
 
 #include <gmock/gmock.h>
@@ -14,7 +14,6 @@
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/data_folder.h"
 #include "runtime/storage/fabric_import.h"
-#include "simulation/simulated_disk.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 
@@ -41,59 +40,8 @@ void PutAsFabricPeer(base::KeyValueIndex& store, const std::string& channel, con
   base::IndexBatch batch;
   batch.Put(fmt::format("{1}{0}P{0}{2}{0}uuid{0}\1\10", '\0', channel, set.name.tx_id),
             '\0' + entry.SerializeAsString());
+  batch.Put(fmt::format("{1}{0}T{0}{2}{0}uuid{0}\1\10", '\0', channel, set.name.tx_id), "");
   EXPECT_TRUE(store.Write(batch, true));
-}
-
-class FabricTransientStore : public ::testing::Test {
- protected:
-  base::Result<void> Give(const std::string& channel, const std::vector<privatedata::PushedSet>& sets) {
-    TransientSetWriter writer(*store_, channel);
-    for (const privatedata::PushedSet& set : sets) {
-      if (auto added = writer.Add(set); !added) return added;
-    }
-    return writer.Flush();
-  }
-  // Returns "channel/transaction" for each set that the store has after a power failure.
-  std::vector<std::string> DurableSets() {
-    disk_.Restart(simulation::Unsynced::kLost, random_);
-    store_ = disk_.OpenIndex("transientstore").value();
-    std::vector<std::string> sets;
-    for (const std::string channel : {"my", "mychannel"}) {
-      const std::string prefix = channel + '\0' + 'P' + '\0';
-      EXPECT_TRUE(store_->Scan(prefix, [&](base::ByteView key, base::ByteView) {
-        key.remove_prefix(prefix.size());
-        sets.push_back(channel + "/" + std::string(key.substr(0, key.find('\0'))));
-        return true;
-      }));
-    }
-    return sets;
-  }
-
-  base::Random random_{1};
-  simulation::SimulatedDisk disk_;
-  std::unique_ptr<base::KeyValueIndex> store_ = disk_.OpenIndex("transientstore").value();
-};
-
-TEST_F(FabricTransientStore, EachChangeSurvivesAPowerFailure) {
-  using ::testing::ElementsAre;
-  PutAsFabricPeer(*store_, "my", PendingSet("fabric"));
-  ASSERT_TRUE(Give("my", {PendingSet("a"), PendingSet("b")}));
-  EXPECT_THAT(DurableSets(), ElementsAre("my/a", "my/b", "my/fabric"));
-  ASSERT_TRUE(Give("mychannel", {PendingSet("a")}));
-  EXPECT_THAT(DurableSets(), ElementsAre("my/a", "my/b", "my/fabric", "mychannel/a"));
-  ASSERT_TRUE(RemoveOwnTransientSets(*store_));
-  EXPECT_THAT(DurableSets(), ElementsAre("my/fabric"));
-}
-
-TEST_F(FabricTransientStore, SetsOfSeveralBatchesAreDurableUnlessAFailedWriteIsReported) {
-  const std::vector sets = {PendingSet("a"), PendingSet("b", std::string(std::size_t{16} << 20, 'x')), PendingSet("c")};
-  for (const std::uint64_t write : {1U, 2U}) {
-    disk_.FailAt(disk_.operations() + write);
-    EXPECT_FALSE(Give("my", sets)) << "write " << write;
-    ASSERT_TRUE(RemoveOwnTransientSets(*store_));
-  }
-  ASSERT_TRUE(Give("my", sets));
-  EXPECT_THAT(DurableSets(), ::testing::ElementsAre("my/a", "my/b", "my/c"));
 }
 
 // Other peers can push anything to a Fabric peer, which stores it unchecked.
@@ -124,8 +72,7 @@ TEST(FabricTransientImport, SkipsMalformedSetsAndTakesTheOthersOfTheChannel) {
     ids.push_back(set.name.tx_id);
     return base::Result<void>();
   }));
-  EXPECT_EQ(ids.size(), kCommittedSets + 2);
-  EXPECT_THAT(ids, ::testing::IsSupersetOf({"pending-2", "pending-4"}));
+  EXPECT_THAT(ids, ::testing::ElementsAre("pending-2", "pending-4"));
 }
 
 }  // namespace

@@ -20,6 +20,7 @@
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/fabric_folder.h"
 #include "runtime/storage/fabric_transient_store.h"
+#include "runtime/storage/way_back.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 
@@ -29,6 +30,8 @@ namespace {
 namespace fs = std::filesystem;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::Pair;
+using ::testing::StartsWith;
 
 class SharedFolderTest : public ::testing::Test {
  protected:
@@ -41,18 +44,19 @@ class SharedFolderTest : public ::testing::Test {
     return SharedFolder::TakeOver(world_.files, folder_.string(), "Org1MSP", base::Logger(&world_.log, "node"));
   }
   // Runs the node until it has judged all blocks, and returns how many private sets it holds and how many wait.
-  std::pair<std::uint64_t, std::uint64_t> RunNode() {
-    const auto peer = world_.Start(world_.Options(0, 0, OwnPartOf("shared")));
+  std::pair<std::uint64_t, std::uint64_t> RunNode(SharedFolder* attached = nullptr) {
+    PeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+    if (attached != nullptr) attached->Attach(options.hooks);
+    const auto peer = world_.Start(std::move(options));
     const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
     EXPECT_TRUE(world_.loop.RunUntil([&] { return data.gathered_to() == kBlocks; }, test::kDeadline));
     std::uint64_t held = 0;
     for (const auto& [collection, use] : data.collections()) held += use.held;
     return {held, data.use().sets};
   }
-  // A node's turn from start to stop.
+  // A turn of a program that leaves it to GiveBack to copy the private data.
   std::pair<std::uint64_t, std::uint64_t> Turn() {
     const auto shared = TakeOver().value();
-    EXPECT_FALSE(fs::exists(folder_ / "transientstore"));
     const auto sets = RunNode();
     EXPECT_TRUE(world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline));
     EXPECT_TRUE(shared->GiveBack());
@@ -101,6 +105,43 @@ TEST_F(SharedFolderTest, AFabricPeerGetsTheChannelAndThePrivateDataThatItLacks) 
   }
 }
 
+TEST_F(SharedFolderTest, ANodeThatIsKilledHasGivenEverythingBack) {
+  ForgetFabricPeer();
+  RunNode(TakeOver().value().get());
+  EXPECT_EQ(FabricLedgers().at(0).height, 1U);
+  EXPECT_EQ(TransientEntries('P').size(), kHeldSets);
+}
+
+TEST_F(SharedFolderTest, AChannelIsGivenBackWhenItIsJoined) {
+  fs::remove_all(folder_);
+  const auto shared = TakeOver().value();
+  PeerOptions options = world_.Options(0, 0, OwnPartOf("shared"));
+  shared->Attach(options.hooks);
+  const auto peer = world_.Start(std::move(options));
+  ASSERT_EQ(world_.Join(*peer, world_.blocks.genesis()), "mychannel");
+  EXPECT_EQ(FabricLedgers().at(0).channel, "mychannel");
+  EXPECT_TRUE(shared->GiveBack());
+}
+
+TEST_F(SharedFolderTest, APausedChannelIsGivenBack) {
+  Turn();
+  ASSERT_TRUE(DataFolder::Open(world_.files, OwnPartOf(folder_)).value()->Pause("mychannel"));
+  fs::remove_all(folder_ / "ledgersData");
+  ASSERT_TRUE(TakeOver());
+  EXPECT_EQ(FabricLedgers().at(0).height, 1U);
+  EXPECT_EQ(TransientEntries('P').size(), kHeldSets);
+  ASSERT_TRUE(RemoveWayBack(folder_, "mychannel"));
+  for (const char kind : {'G', 'P', 'T', 'H'}) EXPECT_EQ(TransientEntries(kind).size(), 0U) << kind;
+}
+
+TEST_F(SharedFolderTest, AChannelThatCannotBeGivenBackIsNamedAtTheStartAndFailsTheStop) {
+  Turn();
+  ASSERT_EQ(UnjoinFabricPeer(folder_, "mychannel"), true);
+  const auto shared = TakeOver().value();
+  EXPECT_THAT(world_.log.lines.back(), HasSubstr("mychannel: a Fabric peer cannot go on with this folder"));
+  EXPECT_THAT(shared->GiveBack().error().message, HasSubstr("would not find everything of channel mychannel"));
+}
+
 TEST_F(SharedFolderTest, WhatIsEndorsedAndNotCommittedGoesBothWays) {
   base::IndexBatch batch;
   transientstore::TxPvtReadWriteSetWithConfigInfo entry;
@@ -114,11 +155,12 @@ TEST_F(SharedFolderTest, WhatIsEndorsedAndNotCommittedGoesBothWays) {
   using std::string_literals::operator""s;
   batch.Put("mychannel\0P\0tx\0uuid\0\1\10"s, '\0' + entry.SerializeAsString());
   batch.Put("mychannel\0P\0damaged\0uuid\0\1\10"s, "\0\xff"s);
+  for (const char* tx_id : {"tx", "damaged"}) batch.Put("mychannel\0T\0"s + tx_id + "\0uuid\0\1\10"s, "");
   ASSERT_TRUE(OpenTransientStore()->Write(batch, false));
   for (int turn = 0; turn < 2; ++turn) {
     EXPECT_EQ(Turn(), std::pair(kHeldSets, 1UL));
     EXPECT_THAT(TransientEntries('P'),
-                ElementsAre(std::pair("mychannel\0P\0tx\0grapevine-0\0\1\10"s, '\0' + entry.SerializeAsString())));
+                ElementsAre(Pair(StartsWith("mychannel\0P\0tx\0grapevine-"s), '\0' + entry.SerializeAsString())));
   }
 }
 
@@ -141,17 +183,12 @@ TEST_F(SharedFolderTest, AChannelThatIsLeftOutIsNamedAndKeepsItsPrivateData) {
   std::ofstream(folder_ / "ledgersData/chains/chains/mychannel/bootstrappingSnapshot.info") << "x";
   using std::string_literals::operator""s;
   const std::string fabrics = "mychannel\0T\0tx\0uuid\0\1\10"s;
-  {
-    const auto store = OpenTransientStore();
-    base::IndexBatch batch;
-    batch.Put(fabrics, "");
-    TransientSetWriter earlier_stop(*store, "mychannel");
-    ASSERT_TRUE(store->Write(batch, false) && earlier_stop.Add({}) && earlier_stop.Flush());
-  }
+  base::IndexBatch batch;
+  batch.Put(fabrics, "");
+  ASSERT_TRUE(OpenTransientStore()->Write(batch, false));
   ASSERT_TRUE(TakeOver());
   EXPECT_THAT(world_.log.lines, ElementsAre(HasSubstr("mychannel: not taken over from the Fabric peer: it begins")));
-  EXPECT_THAT(TransientEntries('T'), ElementsAre(std::pair(fabrics, ""))) << "the node's copies go all the same";
-  EXPECT_TRUE(TransientEntries('P').empty() && TransientEntries('H').empty());
+  EXPECT_THAT(TransientEntries('T'), ElementsAre(std::pair(fabrics, "")));
 }
 
 TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {

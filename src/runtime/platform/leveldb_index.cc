@@ -190,6 +190,23 @@ Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
   return Refused("write to", status);
 }
 
+// LevelDB rewrites a table of its lowest level only when a table above overlaps it. The first pass moves everything
+// down, and the two deletions make a table that spans the range for the second pass.
+Result<void> LevelDbIndex::Erase(base::ByteView first, base::ByteView end) {
+  base::IndexBatch span;
+  span.Delete(std::string(first));
+  span.Delete(std::string(end));
+  const leveldb::Slice from = ToSlice(first);
+  const leveldb::Slice to = ToSlice(end);
+  for (int pass = 0; pass < 2; ++pass) {
+    if (auto written = Write(span, false); !written) return written;
+    const std::shared_lock lock(mutex_);
+    if (database_ == nullptr) return Closed(folder_);
+    database_->CompactRange(&from, &to);
+  }
+  return Write({}, false);  // A failed compaction shows only in the next write.
+}
+
 // The index as it was at one moment.
 class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
  public:

@@ -16,6 +16,7 @@
 #include "ledger/chain_start.h"
 #include "runtime/platform/copy_file.h"
 #include "runtime/platform/leveldb_index.h"
+#include "runtime/storage/fabric_missing_data.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -177,6 +178,9 @@ Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
     if (!last) return std::unexpected(last.error());
     if (*last) ledger.private_height = FirstNumberIn("\x08" + **last) + 1;  // with a tag, a varint is a message
     ledger.height = HeightOfBlockFiles(files_, BlocksOf(ledger.channel));
+    auto missing = ReadMissingSets(*private_data_, ledger.channel);
+    if (!missing) return std::unexpected(missing.error());
+    ledger.missing_sets = std::move(*missing);
   }
   return ledgers;
 }

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/result.h"
+#include "privatedata/missing_set.h"
 #include "runtime/storage/fabric_transient_store.h"
 
 namespace grapevine::runtime {
@@ -26,6 +27,7 @@ struct FabricLedger {
   // after a stop between the two writes of a commit.
   std::uint64_t private_height = 0;
   bool is_paused = false;
+  std::vector<privatedata::SetPlace> missing_sets{};  // The peer has a right to these sets, and lacks them.
 };
 
 // The private data of one collection in a committed transaction.

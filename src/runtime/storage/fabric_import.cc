@@ -43,7 +43,8 @@ class Importer {
                             .was_here = was_here,
                             .is_leaving = ledger.is_leaving,
                             .private_height = ledger.private_height,
-                            .is_paused = ledger.is_paused};
+                            .is_paused = ledger.is_paused,
+                            .missing_sets = ledger.missing_sets};
     if (ledger.is_leaving || (!was_here && !ledger.obstacle.empty())) return imported;
     // The node fetches the newer blocks of a channel that it has, as it always does.
     const auto sets = was_here ? ImportPrivateSets(from_, ledger, to_.private_data(), control_) : AddChannel(ledger);

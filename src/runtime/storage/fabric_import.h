@@ -12,6 +12,7 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "privatedata/missing_set.h"
 
 namespace grapevine::runtime {
 
@@ -24,7 +25,8 @@ struct ImportedLedger {
   bool is_leaving = false;  // the Fabric peer deletes it when it starts
   // The Fabric peer's private store has committed the blocks below this height, which may exceed `height`.
   std::uint64_t private_height = 0;
-  bool is_paused = false;  // the Fabric peer has paused it
+  bool is_paused = false;                             // the Fabric peer has paused it
+  std::vector<privatedata::SetPlace> missing_sets{};  // The Fabric peer has a right to these sets, and lacks them.
 };
 
 // Lets the caller follow and end an import that takes long. Both are used on the calling thread.

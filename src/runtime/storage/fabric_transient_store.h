@@ -1,11 +1,14 @@
-// The transient store of a Fabric peer, in which it looks for the private data of a block before it asks other peers
-// (docs/data-folder.md#beside-a-fabric-peer). Internal to the room.
+// The format of a Fabric peer's transient store, in which it looks for the private data of a block before it asks other
+// peers (docs/data-folder.md#beside-a-fabric-peer). The functions that take a store block on the disk; any thread.
+// Internal to the room.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/files.h"
 #include "base/result.h"
@@ -13,32 +16,40 @@
 
 namespace grapevine::runtime {
 
+// An entry holds private data of one transaction. The Fabric peer keeps it until it commits the transaction, or until
+// its ledger is far above the entry's height.
+struct TransientEntry {
+  std::string tx_id;  // It must not contain a zero byte, which separates the parts of a key.
+  std::string name;   // A Fabric peer uses UUIDs.
+  std::uint64_t height = 0;
+
+  // Returns the entry as a part of a key, and reads it from there.
+  std::string Encode() const;
+  static std::optional<TransientEntry> Decode(base::ByteView encoded);
+};
+
+// The names of all entries that Grapevine writes begin with this.
+inline constexpr base::ByteView kOwnTransientEntry = "grapevine-";
+
 using VisitPushedSet = std::function<base::Result<void>(const privatedata::PushedSet&)>;
 
+// Returns the entries of a channel whose names do not begin with `except`. It reads no private data.
+base::Result<std::vector<TransientEntry>> ListTransientEntries(const base::KeyValueIndex& store,
+                                                               const std::string& channel, base::ByteView except);
+// Returns the sets of an entry, or none if the entry is missing or does not decode.
+base::Result<std::vector<privatedata::PushedSet>> ReadTransientEntry(const base::KeyValueIndex& store,
+                                                                     const std::string& channel,
+                                                                     const TransientEntry& entry);
 // Visits a channel's sets that the Fabric peer has put there itself. An error of `visit` ends it.
 base::Result<void> ForEachTransientSet(const base::KeyValueIndex& store, const std::string& channel,
                                        const VisitPushedSet& visit);
 
-// Removes the sets of all channels that a TransientSetWriter has added.
-base::Result<void> RemoveOwnTransientSets(base::KeyValueIndex& store);
+void PutTransientEntry(base::IndexBatch& batch, const std::string& channel, const TransientEntry& entry,
+                       const privatedata::PushedSet& set);
+void DeleteTransientEntry(base::IndexBatch& batch, const std::string& channel, const TransientEntry& entry);
 
-// Adds sets of one channel. All calls block on the disk; `store` must outlive it.
-class TransientSetWriter {
- public:
-  TransientSetWriter(base::KeyValueIndex& store, const std::string& channel) : store_(store), prefix_(channel + '\0') {}
-
-  // The Fabric peer keeps the set until it commits the transaction, or has gone far beyond the set's height.
-  base::Result<void> Add(const privatedata::PushedSet& set);
-  // Makes all sets durable.
-  base::Result<void> Flush();
-  std::uint64_t count() const { return count_; }
-
- private:
-  base::KeyValueIndex& store_;
-  const std::string prefix_;
-  base::IndexBatch batch_;
-  std::size_t batch_bytes_ = 0;
-  std::uint64_t count_ = 0;
-};
+// Returns the keys that have the private data of all transactions whose ids begin with `tx_id_start`. Neither end of
+// the range is the key of an entry.
+privatedata::KeyRange TransientContentKeys(const std::string& channel, base::ByteView tx_id_start);
 
 }  // namespace grapevine::runtime

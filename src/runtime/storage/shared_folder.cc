@@ -5,20 +5,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <optional>
 #include <vector>
 
-#include "ledger/transaction_id.h"
-#include "privatedata/committed_store.h"
+#include "runtime/peer.h"
 #include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/remove_folder.h"
 #include "runtime/storage/data_folder.h"
-#include "runtime/storage/fabric_folder.h"
-#include "runtime/storage/fabric_transient_store.h"
+#include "runtime/storage/way_back.h"
 
 namespace grapevine::runtime {
 
@@ -27,71 +22,6 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-namespace {
-
-Result<std::vector<std::string>> TransactionIdsOf(const ledger::BlockStore& blocks, std::uint64_t number) {
-  const auto bytes = blocks.reader().Read(number);
-  if (!bytes) return std::unexpected(bytes.error());
-  const auto block = ledger::ParseBlock(*bytes);
-  if (!block) return std::unexpected(block.error());
-  std::vector<std::string> ids;
-  for (const base::ByteView transaction : block->transactions) ids.push_back(ledger::TransactionId(transaction));
-  return ids;
-}
-
-Result<void> GiveCommittedSets(const privatedata::CommittedReader& held, const ledger::BlockStore& blocks,
-                               std::uint64_t first, TransientSetWriter& writer) {
-  std::optional<std::uint64_t> block;
-  Result<std::vector<std::string>> ids;  // of that block's transactions
-  Result<void> given;
-  auto read = held.ForEachHeld(first, blocks.height(), [&](const privatedata::SetPlace& place, base::ByteView rwset) {
-    if (std::exchange(block, place.block) != place.block) ids = TransactionIdsOf(blocks, place.block);
-    if (!ids) {
-      given = std::unexpected(ids.error());
-    } else if (place.transaction < ids->size()) {
-      given = writer.Add({.name = {(*ids)[place.transaction], place.chaincode, place.collection},
-                          .rwset = base::Bytes::Copy(rwset),
-                          .collection_configs = {},
-                          .height = place.block,
-                          .sender = {}});
-    }
-    return given.has_value();
-  });
-  return read ? given : read;
-}
-
-// Returns how many sets were given. `ledger` is the Fabric peer's, or null.
-Result<std::uint64_t> GiveChannel(DataFolder& data, const std::string& channel, const ImportedLedger* ledger,
-                                  const std::function<Result<void>(base::ByteView genesis)>& join,
-                                  base::KeyValueIndex& transient_store) {
-  if (ledger != nullptr && ledger->is_leaving) {
-    return Fail(ErrorCode::kInvalid, "it deletes the channel when it starts; join it there afterwards");
-  }
-  const auto opened = data.OpenLedger(channel);
-  if (!opened) return std::unexpected(opened.error());
-  const ledger::BlockStore& blocks = *opened->store;
-  if (ledger == nullptr) {
-    if (blocks.first_block() > 0) return Fail(ErrorCode::kInvalid, "the genesis block is not here; join it there");
-    const auto genesis = blocks.reader().Read(0);
-    if (!genesis) return std::unexpected(genesis.error());
-    if (auto joined = join(*genesis); !joined) return std::unexpected(joined.error());
-  }
-  const std::uint64_t first = std::max(ledger == nullptr ? 1 : ledger->height, blocks.first_block());
-  TransientSetWriter writer(transient_store, channel);
-  auto given = GiveCommittedSets({data.private_data(), channel}, blocks, first, writer);
-  if (given) {
-    given = privatedata::TransientReader(data.private_data(), channel).ForEach([&](privatedata::PushedSet set) {
-      set.height = std::max(first, blocks.height());
-      return writer.Add(set);
-    });
-  }
-  if (given) given = writer.Flush();
-  if (!given) return std::unexpected(given.error());
-  return writer.count();
-}
-
-}  // namespace
-
 Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& files, const std::string& folder,
                                                              const std::string& organization, base::Logger log,
                                                              const std::function<bool()>& stop_asked) {
@@ -99,11 +29,16 @@ Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& f
   Result<void> done = shared->Lock();
   if (done) done = shared->ShareChaincodes();
   if (done) done = shared->Import(organization, stop_asked);
+  if (done) done = shared->PrepareWayBack(stop_asked);
   if (!done) return base::Wrap(done.error(), "cannot take over '{}'", folder);
   return shared;
 }
 
+SharedFolder::SharedFolder(base::FileSystem& files, std::string folder, base::Logger log)
+    : files_(files), folder_(std::move(folder)), log_(std::move(log)) {}
+
 SharedFolder::~SharedFolder() {
+  way_back_.reset();
   if (against_fabric_ >= 0) close(against_fabric_);
 }
 
@@ -141,48 +76,56 @@ Result<void> SharedFolder::ShareChaincodes() {
 }
 
 Result<void> SharedFolder::Import(const std::string& organization, const std::function<bool()>& stop_asked) {
-  std::error_code error;
-  if (!fs::exists(folder_ + "/ledgersData/ledgerProvider", error)) return {};
-  const auto done =
-      ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, {.log = log_, .stop_asked = stop_asked});
-  if (!done) return std::unexpected(done.error());
-  bool has_all = true;
-  for (const ImportedLedger& ledger : done->ledgers) {
-    fabric_ledgers_[ledger.channel] = ledger;
+  std::vector<ImportedLedger> ledgers;
+  if (std::error_code error; fs::exists(folder_ + "/ledgersData/ledgerProvider", error)) {
+    auto done =
+        ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, {.log = log_, .stop_asked = stop_asked});
+    if (!done) return std::unexpected(done.error());
+    ledgers = std::move(done->ledgers);
+  }
+  for (const ImportedLedger& ledger : ledgers) {
     if (ledger.left_out.empty()) {
       log_.Info("channel {}: taken over from the Fabric peer, {} blocks and {} sets of private data", ledger.channel,
                 ledger.height, ledger.private_sets);
     } else if (!ledger.was_here && !ledger.is_leaving) {
       log_.Warn("channel {}: not taken over from the Fabric peer: {}", ledger.channel, ledger.left_out);
-      has_all = false;
     }
   }
-  // What is purged from now on must not stay in a copy.
-  if (has_all) return RemoveFolder(folder_ + "/transientstore");
-  const auto store = LevelDbIndex::Open(folder_ + "/transientstore", LevelDbIndex::Damage::kReport);
-  return store ? RemoveOwnTransientSets(**store) : std::unexpected(store.error());
+  auto way_back = WayBack::Open(files_, folder_, std::move(ledgers), log_);
+  if (!way_back) return std::unexpected(way_back.error());
+  way_back_ = std::move(*way_back);
+  return {};
+}
+
+Result<void> SharedFolder::PrepareWayBack(const std::function<bool()>& stop_asked) {
+  const auto data = DataFolder::Open(files_, OwnPartOf(folder_));
+  return data ? way_back_->Prepare(**data, stop_asked) : std::unexpected(data.error());
+}
+
+void SharedFolder::Attach(PeerHooks& hooks) {
+  is_attached_ = true;
+  const auto source_of = [](const ChannelStorage& storage) {
+    return MirrorSource{.private_data = storage.private_data,
+                        .read_block = [blocks = storage.blocks](std::uint64_t number) { return blocks.Read(number); },
+                        .stop_asked = [stop = storage.stop] { return stop.stop_requested(); }};
+  };
+  hooks.joining = [this, source_of](const ChannelStorage& storage) {
+    return way_back_->Prepare(storage.channel, source_of(storage));
+  };
+  // The hook owns the indexes, because a peer keeps its hooks until its last job has ended.
+  using Indexes = std::map<std::string, std::unique_ptr<base::KeyValueIndex>>;
+  hooks.private_data = [this, source_of, indexes = std::make_shared<Indexes>()](const ChannelStorage& storage) {
+    auto& index = (*indexes)[storage.channel];
+    if (index == nullptr) index = way_back_->Wrap(storage.channel, source_of(storage));
+    return index.get();
+  };
 }
 
 Result<void> SharedFolder::GiveBack() {
-  const auto data = DataFolder::Open(files_, OwnPartOf(folder_));
-  if (!data) return std::unexpected(data.error());
-  const auto channels = (*data)->Channels();
-  if (!channels) return std::unexpected(channels.error());
-  const auto transient_store = LevelDbIndex::Open(folder_ + "/transientstore", LevelDbIndex::Damage::kReport);
-  if (!transient_store) return std::unexpected(transient_store.error());
-  for (const std::string& channel : *channels) {
-    const auto known = fabric_ledgers_.find(channel);
-    const auto join = [&](base::ByteView genesis) { return JoinFabricPeer(files_, folder_, channel, genesis); };
-    const auto sets = GiveChannel(**data, channel, known == fabric_ledgers_.end() ? nullptr : &known->second, join,
-                                  **transient_store);
-    if (sets) {
-      log_.Info("channel {}: a Fabric peer can go on with this folder, and finds {} sets of private data", channel,
-                *sets);
-    } else {
-      log_.Warn("channel {}: a Fabric peer cannot go on with this folder: {}", channel, sets.error().message);
-    }
+  if (!is_attached_) {
+    if (auto prepared = PrepareWayBack({}); !prepared) return prepared;
   }
-  return {};
+  return way_back_->Report();
 }
 
 }  // namespace grapevine::runtime

@@ -1,6 +1,7 @@
 # A Fabric peer and a node use one data folder in turns (grapevine.sharedDataFolder). Private data is written to the organisation's own
 # collection, of which no other peer has a copy.
 . "$ROOM/cases/endorsing.sh"
+. "$ROOM/cases/turns_random.sh"
 
 case_turns() {
   if ! have_cc; then row turns "" "not checked" "no chaincode"; return; fi
@@ -12,6 +13,10 @@ case_turns() {
   report turns "the Fabric peer keeps a third one" keeps $only third
   report turns "the node goes on, and has all" both turn_of_node $only -- tells $only first second third
   report turns "the Fabric peer again" both turn_of_fabric $only -- tells $only first second third
+  case $fabric_version in
+    2.4.*) row turns "random turns" "not checked" "Fabric 2.4 cannot purge" ;;
+    *) random_turns ;;
+  esac
 
   start_node_in_turn $new
   report turns "a node joins with an empty folder, and gets the package" both join $new -- installed $new

@@ -1,0 +1,205 @@
+// Tests single situations of the copy of private data for a Fabric peer. turns_model_test.cc combines them at random.
+#include "runtime/storage/transient_mirror.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+
+#include "runtime/mirror_world.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/storage/fabric_missing_data.h"
+#include "support/scratch_folder.h"
+
+namespace grapevine::runtime {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class TransientMirrorTest : public ::testing::Test {
+ protected:
+  MirroredTransaction& Submit(std::vector<testing::PrivateWrite> writes, const std::string& collection = "own") {
+    const std::string id = "tx" + std::to_string(transactions_.size());
+    world_.Submit(transactions_.emplace_back(MirroredTransaction{id, collection, std::move(writes)}));
+    return transactions_.back();
+  }
+  void Purge(const std::string& key, const std::string& collection = "own") {
+    Submit({{.key = key, .is_delete = true, .is_purge = true}}, collection);
+  }
+  void Restart(const MirrorTarget& target = {}) {
+    world_.End(simulation::Unsynced::kKept, random_);
+    ASSERT_TRUE(world_.Start(target));
+  }
+
+  base::Random random_{1};
+  MirrorWorld world_;
+  std::deque<MirroredTransaction> transactions_;
+};
+
+TEST_F(TransientMirrorTest, AStartReadsNoCommittedSetAgain) {
+  Restart();
+  for (int i = 0; i < 5; ++i) Submit({{"key", "value"}});
+  // A start that compared the sets would copy this one again.
+  world_.fabric().Purge(transactions_.back().id, 0);
+  world_.blocks_read = 0;
+  Restart();
+  EXPECT_EQ(world_.blocks_read, 0U);
+  EXPECT_EQ(world_.fabric().Count('P'), 4U);
+}
+
+TEST_F(TransientMirrorTest, AStoppedCopyContinuesWhereItWas) {
+  constexpr std::size_t kSets = 10;
+  world_.StartAlone();
+  for (std::size_t i = 0; i < kSets; ++i) Submit({{"key", "value"}});
+  EXPECT_EQ(world_.Start({}, [&] { return world_.blocks_read == 6; }).error().code, base::ErrorCode::kCancelled);
+  EXPECT_EQ(world_.fabric().Count('P'), 6U);
+  Restart();
+  EXPECT_EQ(world_.fabric().Count('P'), kSets);
+  EXPECT_EQ(world_.blocks_read, kSets);
+}
+
+TEST_F(TransientMirrorTest, AChangeThatTheCopyRefusesIsRefused) {
+  Restart();
+  const MirroredTransaction transaction{"tx", "own", {{"key", "value"}}};
+  world_.disk.FailAt(world_.disk.operations() + 1);
+  EXPECT_THAT(world_.Endorse(transaction).error().message, HasSubstr("the copy for the Fabric peer"));
+  const privatedata::TransientReader pushed(*world_.own, "mychannel");
+  EXPECT_THAT(pushed.Find(world_.SetOf(transaction).name, std::nullopt).value(), IsEmpty());
+  EXPECT_TRUE(world_.Endorse(transaction));
+  EXPECT_TRUE(world_.fabric().Has(transaction));
+}
+
+TEST_F(TransientMirrorTest, ASetThatLostOneKeyIsReportedUntilItIsGoneOrFabricHasPassedIt) {
+  Restart();
+  const MirroredTransaction& both = Submit({{"a", "secret-a"}, {"b", "secret-b"}});
+  Submit({{"c", "secret-c"}});
+  Purge("c");
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty()) << "nothing is left of that set";
+  Purge("a");
+  const auto warning = AllOf(HasSubstr("collection 'own' of chaincode 'marbles', first in block 1"),
+                             HasSubstr("write the remaining keys again"));
+  EXPECT_THAT(world_.log.lines, ElementsAre(AllOf(HasSubstr("WARN"), HasSubstr("channel mychannel"), warning)));
+  EXPECT_EQ(world_.fabric().Content(), "");
+  Restart();
+  EXPECT_THAT(world_.mirror->Gaps(), ElementsAre(warning));
+  Restart({.first_block = 2, .missing = {both.place}});
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+  Restart();
+  EXPECT_THAT(world_.mirror->Gaps(), ElementsAre(warning));
+  Purge("b");
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+}
+
+TEST_F(TransientMirrorTest, SetsThatFabricHasPassedAreReported) {
+  world_.StartAlone();
+  const MirroredTransaction& own = Submit({{"key", "value"}});
+  MirroredTransaction remote{"remote", "brief", {{"key", "value"}}};
+  world_.Order({&remote});
+  Restart({.first_block = 3, .missing = {own.place, remote.place}});
+  ASSERT_TRUE(world_.Commit());
+  const auto passed = [](const std::string& name) {
+    return AllOf(HasSubstr("without private data of collection '" + name), HasSubstr("remove `ledgersData`"));
+  };
+  EXPECT_THAT(world_.mirror->Gaps(), ElementsAre(passed("own")));
+  ASSERT_TRUE(world_.Reconcile(remote));
+  EXPECT_THAT(world_.mirror->Gaps(), ElementsAre(passed("brief"), passed("own")));
+  Restart();  // The operator has followed the remedy.
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+  EXPECT_TRUE(world_.fabric().Has(own) && world_.fabric().Has(remote));
+}
+
+TEST_F(TransientMirrorTest, SetsWhoseBlocksWereRolledBackAreReportedAndCopiedLater) {
+  world_.StartAlone();
+  Submit({{"key", "first"}});
+  const MirroredTransaction& second = Submit({{"key", "second"}});
+  world_.ledger_height = 2;
+  Restart();
+  EXPECT_THAT(world_.mirror->Gaps(), ElementsAre(HasSubstr("from block 2 on, first of collection 'own'")));
+  world_.ledger_height.reset();
+  Restart();
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+  EXPECT_TRUE(world_.fabric().Has(second));
+}
+
+TEST_F(TransientMirrorTest, TheCopyOutlivesTheLossOfTheNodesStore) {
+  Restart();
+  const MirroredTransaction& transaction = Submit({{"key", "value"}});
+  world_.disk.RemoveIndex("private_data");
+  Restart();
+  EXPECT_TRUE(world_.fabric().Has(transaction));
+  ASSERT_TRUE(world_.Commit());
+  Purge("key");
+  EXPECT_EQ(world_.fabric().Content(), "");
+}
+
+TEST_F(TransientMirrorTest, EntriesOfTheLastReleaseAreReplaced) {
+  world_.StartAlone();
+  const MirroredTransaction& transaction = Submit({{"key", "value"}});
+  base::IndexBatch batch;
+  PutTransientEntry(batch, "mychannel", {transaction.id, "grapevine-0", 1}, world_.SetOf(transaction));
+  ASSERT_TRUE(world_.transient->Write(batch, true));
+  Restart();
+  EXPECT_TRUE(world_.fabric().Has(transaction));
+  Purge("key");
+  EXPECT_EQ(world_.fabric().Count('P') + world_.fabric().Count('T') + world_.fabric().Count('H'), 0U);
+}
+
+TEST_F(TransientMirrorTest, ACompactionErasesWhatWasRemovedOnceEvenAfterARestart) {
+  Restart();
+  Submit({{"key", "value"}});
+  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  EXPECT_THAT(world_.erased, IsEmpty());
+  Purge("key");
+  Restart();
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  EXPECT_THAT(world_.erased, ElementsAre(TransientContentKeys("mychannel", "")));
+}
+
+TEST(LevelDbErase, DeletedValuesLeaveTheFiles) {
+  const test::ScratchFolder folder;
+  const std::string secret = "Zq8-w3Xv_0pLk7Tn";
+  const auto is_in_a_file = [&] {
+    return std::ranges::any_of(std::filesystem::directory_iterator(folder.path() / "index"), [&](const auto& file) {
+      std::ifstream in(file.path());
+      return std::string(std::istreambuf_iterator<char>(in), {}).contains(secret);
+    });
+  };
+  const auto index = LevelDbIndex::Open(folder.path() / "index").value();
+  base::IndexBatch batch;
+  batch.Put("b-kept", "value");
+  batch.Put("b-removed", secret);
+  batch.Delete("b-removed");
+  ASSERT_TRUE(index->Write(batch, false));
+  ASSERT_TRUE(is_in_a_file());
+  ASSERT_TRUE(index->Erase("b", "c"));
+  EXPECT_FALSE(is_in_a_file());
+  EXPECT_EQ(index->Get("b-kept").value(), "value");
+}
+
+TEST(FabricMissingData, BothListsOfTheReconcilerAreRead) {
+  simulation::SimulatedDisk disk;
+  const auto store = disk.OpenIndex("pvtdataStore").value();
+  const auto put = [&](const std::string& key, const std::string& names, const std::string& bitmap) {
+    base::IndexBatch batch;
+    batch.Put(std::string("mychannel") + '\0' + base::FromHex(key).value() + names, base::FromHex(bitmap).value());
+    ASSERT_TRUE(store->Write(batch, false));
+  };
+  const std::string names = std::string("cc") + '\0' + "own";
+  put("0407fc", names, "00000000000000010000000000000001");
+  put("0806fed3", names, "000000000000004200000000000002000000000000000002");
+  put("0409", names, "00");
+  put("0407fb", "no collection", "00000000000000010000000000000001");
+  using privatedata::SetPlace;
+  EXPECT_THAT(ReadMissingSets(*store, "mychannel").value(),
+              ElementsAre(SetPlace{3, 0, "cc", "own"}, SetPlace{300, 9, "cc", "own"}, SetPlace{300, 65, "cc", "own"}));
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
