@@ -40,6 +40,10 @@ seed_corpus() {
     plan_file) sed -n '/^```yaml/,/^```$/p' docs/development.md | grep -v '```' >"$2/manual" ;;
     policy_text) cp examples/assets/collections_config.json "$2"; printf "OutOf(1, 'A.peer', AND('B.admin', \"C.member\"))" >"$2/policy" ;;
     peer_words) printf '%s\n' chaincode query -C a --name=b -xc '{"Args":["c"]}' >"$2/words"; printf '{"Args":["a"]}' >"$2/input" ;;
+    project)
+      for example in tests/data/projects/*/project; do
+        find "$example" -type f -printf '=== %P\n' -exec cat {} \; -printf '\n' >"$2/$(basename "${example%/*}")"
+      done ;;
     rpc_frame) build/fuzz/fuzz/rpc_frame_seeds "$2" ;;
     block_file) head -c 200000 $data/blocks/peer.blockfile_000000 >"$2/peer"; head -c 200000 $data/blocks/orderer.blockfile_000000 >"$2/orderer" ;;
   esac

@@ -7,6 +7,7 @@
 #include "app/dev/dev_protocol.h"
 #include "app/dev/dev_run.h"
 #include "app/printable.h"
+#include "app/project/init_command.h"
 #include "app/subcommands.h"
 #include "base/duration.h"
 
@@ -131,6 +132,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const dev = app.add_subcommand("dev", "Run a whole network for developing chaincodes and applications");
   const auto arguments = std::make_shared<DevArguments>();
   AddNetworkOptions(*dev, *arguments);
+  project::AddInitCommand(*dev, context);
   dev->require_subcommand(0, 1);
   dev->footer(
       "Examples:\n"

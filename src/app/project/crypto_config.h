@@ -1,0 +1,23 @@
+// The input of Fabric's cryptogen, usually called crypto-config.yaml. Keys are case-sensitive, and unknown ones are
+// ignored, as cryptogen does. Pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace grapevine::app::project {
+
+struct CryptogenOrganization {
+  std::string domain;
+  bool is_of_orderers = false;  // it stands in OrdererOrgs
+  bool has_node_ous = false;
+  std::vector<std::string> nodes;  // their common names
+  std::vector<std::string> users;  // Admin, User1, ...
+};
+
+// kInvalid says "FILE:LINE: ...".
+base::Result<std::vector<CryptogenOrganization>> ReadCryptoConfig(const std::string& text, const std::string& file);
+
+}  // namespace grapevine::app::project

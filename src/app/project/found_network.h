@@ -1,0 +1,98 @@
+// The network that `grapevine dev init` has found in a project: the content of grapevine-dev.yaml, with its comments.
+//
+// Plain values. Paths are relative to the project's folder, and a port of 0 is any free one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace grapevine::app::project {
+
+// The readers refuse a count of nodes or users above this one.
+inline constexpr std::size_t kMaxFoundCount = 200;
+
+// Each note is a comment of its own; it begins with "GUESS: " or "GAP: " if the user should check it.
+using Notes = std::vector<std::string>;
+
+struct FoundNode {
+  std::string name;
+  std::uint16_t port = 0;
+};
+
+struct FoundCa {
+  std::string name;
+  std::uint16_t port = 0;
+  bool has_tls = false;
+  std::string admin = "admin:adminpw";
+  std::string home{};
+  std::optional<std::vector<std::string>> affiliations{};  // nothing: those of a new Fabric CA
+  bool allows_removal = false;
+};
+
+struct FoundOrganization {
+  std::string msp_id;
+  std::string folder;  // its last part is the domain
+  std::string name{};  // its key in connection profiles, if that does not follow from the MSP id
+  bool has_node_ous = true;
+  std::string key_file = "priv_sk";
+  std::vector<std::string> users{};
+  std::vector<FoundNode> peers{};
+  std::vector<FoundNode> orderers{};
+  std::optional<FoundCa> ca{};
+  std::string connection_profile{};
+  Notes notes{};
+};
+
+struct FoundChannel {
+  std::string name;
+  std::string profile{};
+  std::vector<std::string> members{};
+  std::vector<std::string> peers{};  // none: all peers of the members
+  Notes notes{};
+};
+
+// A collection of Fablo, which only its members read and write.
+struct FoundCollection {
+  std::string name;
+  std::string policy;
+  std::size_t required_peers = 0;
+  std::size_t max_peers = 0;
+};
+
+struct FoundChaincode {
+  std::string name;
+  std::string channel{};
+  std::string path{};
+  std::string version{};
+  std::string policy{};
+  std::string collections_file{};
+  std::vector<FoundCollection> collections{};
+  std::vector<std::string> init_call{};  // function and arguments
+  bool is_init_required = false;
+  bool is_started = true;  // otherwise its lines are comments
+  Notes notes{};
+};
+
+// Copies overwrite files, so they are only proposed, as comments.
+struct ProposedCopy {
+  std::string from;
+  std::string to;
+};
+
+struct FoundNetwork {
+  std::string source;    // the configtx.yaml or Fablo file; empty for the test network
+  std::string configtx;  // empty without one
+  std::string root;      // the folder with the network's Compose files and scripts
+  bool has_tls = true;
+  bool has_couchdb = false;
+  std::vector<FoundOrganization> organizations;
+  std::vector<FoundChannel> channels;
+  std::vector<FoundChaincode> chaincodes;
+  std::vector<ProposedCopy> copies;
+  Notes notes;
+};
+
+}  // namespace grapevine::app::project
