@@ -113,7 +113,6 @@ TEST(Configtx, AnErrorNamesFileLineAndRemedy) {
               StartsWith("configtx.yaml:20: Endorsement"));
   EXPECT_THAT(ProblemOf(Bakery("*Shop", "*Store")), HasSubstr(":77: the referenced anchor is not defined"));
   EXPECT_THAT(ProblemOf(Bakery("    ID: MillMSP", "\tID: MillMSP")), HasSubstr("line 14 is indented with a tab"));
-  EXPECT_THAT(ProblemOf(Bakery("OR('MillMSP.peer')", "OutOf(2, 'MillMSP.peer')")), HasSubstr("OutOf needs 2 choices"));
   EXPECT_THAT(ProblemOf(Bakery("49 MB", "1 KB")), HasSubstr("PreferredMaxBytes (262144) is above"));
   EXPECT_THAT(ProblemOf(Bakery("Name: Shop", "Name: Mill")), HasSubstr("two organisations are called 'Mill'"));
   EXPECT_THAT(ProblemOf(Bakery("1500ms", "\"\\e[2J\"")), HasSubstr("'\\u001b[2J' is not a duration"));

@@ -47,32 +47,13 @@ void PutValue(common::ConfigGroup& group, const std::string& key, std::string va
   entry.set_value(std::move(value));
 }
 
-// Removes what Fabric's parser of expressions tolerates: outer parentheses, a last comma, and OutOf('1' or OutOf(1.0.
-std::string PlainRule(std::string_view rule) {
-  std::string plain;
-  bool is_in_number = false;
-  bool is_in_fraction = false;
-  for (const char letter : rule) {
-    if (letter == ',') is_in_number = is_in_fraction = false;
-    if (letter == '.') is_in_fraction = is_in_number;
-    if (letter == ' ' || is_in_fraction || (is_in_number && (letter == '\'' || letter == '"'))) continue;
-    if (letter == ')' && plain.ends_with(',')) plain.pop_back();
-    if (letter == '(') is_in_number = plain.ends_with('f') || plain.ends_with('F');
-    plain += letter;
-  }
-  std::string_view inner = plain;
-  while (inner.starts_with('(') && inner.ends_with(')')) inner = inner.substr(1, inner.size() - 2);
-  return std::string(inner);
-}
-
 void PutPolicy(common::ConfigGroup& group, const std::string& name, const WrittenPolicy& written) {
   common::ConfigPolicy& entry = (*group.mutable_policies())[name];
   entry.set_mod_policy(kModPolicy);
   common::Policy& policy = *entry.mutable_policy();
   if (written.type == kSignatureType) {
-    const auto as_written = ParsePolicyText(written.rule);
-    const auto envelope = as_written ? as_written : ParsePolicyText(PlainRule(written.rule));
-    if (!envelope) throw YamlError(written.line, fmt::format("{}: {}", name, as_written.error().message));
+    const auto envelope = ParsePolicyText(written.rule);
+    if (!envelope) throw YamlError(written.line, fmt::format("{}: {}", name, envelope.error().message));
     policy.set_type(common::Policy::SIGNATURE);
     policy.set_value(testnet::Encode(*envelope));
     return;
