@@ -2,7 +2,9 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "msp/msp.h"
@@ -18,18 +20,6 @@ using base::Result;
 
 bool Contains(const std::vector<CertificatePtr>& certificates, const Certificate& wanted) {
   return std::ranges::any_of(certificates, [&](const CertificatePtr& it) { return it->der() == wanted.der(); });
-}
-
-// The certificates of a repeated field, each once.
-template <typename Field>
-Result<std::vector<CertificatePtr>> ParseCertificates(const Field& field, const char* name) {
-  std::vector<CertificatePtr> certificates;
-  for (int i = 0; i < field.size(); ++i) {
-    auto certificate = Certificate::FromPem(field[i]);
-    if (!certificate) return base::Wrap(certificate.error(), "{}[{}]", name, i);
-    if (!Contains(certificates, **certificate)) certificates.push_back(std::move(*certificate));
-  }
-  return certificates;
 }
 
 class Setup {
@@ -50,6 +40,26 @@ class Setup {
   }
 
  private:
+  // Parsing takes most of the time, and a configuration often has one root in six places.
+  Result<CertificatePtr> Parse(const std::string& pem) {
+    if (const auto known = parsed_.find(pem); known != parsed_.end()) return known->second;
+    auto certificate = Certificate::FromPem(pem);
+    if (certificate) parsed_.emplace(pem, *certificate);
+    return certificate;
+  }
+
+  // Returns the certificates of a repeated field, each once.
+  template <typename Field>
+  Result<std::vector<CertificatePtr>> ParseCertificates(const Field& field, const char* name) {
+    std::vector<CertificatePtr> certificates;
+    for (int i = 0; i < field.size(); ++i) {
+      auto certificate = Parse(field[i]);
+      if (!certificate) return base::Wrap(certificate.error(), "{}[{}]", name, i);
+      if (!Contains(certificates, **certificate)) certificates.push_back(std::move(*certificate));
+    }
+    return certificates;
+  }
+
   Result<void> ReadHashes() {
     const ::msp::FabricCryptoConfig& crypto = config_.crypto_config();
     const std::string& family = crypto.signature_hash_family();
@@ -166,8 +176,15 @@ class Setup {
 
   // Identifies a certificate authority that the configuration names: a root by itself, an intermediate with all
   // certificates above it.
-  Result<std::string> CertifiersIdentifier(const std::string& pem) const {
-    auto certificate = Certificate::FromPem(pem);
+  Result<std::string> CertifiersIdentifier(const std::string& pem) {
+    if (const auto known = certifiers_.find(pem); known != certifiers_.end()) return known->second;
+    auto identifier = FindCertifiersIdentifier(pem);
+    if (identifier) certifiers_.emplace(pem, *identifier);
+    return identifier;
+  }
+
+  Result<std::string> FindCertifiersIdentifier(const std::string& pem) {
+    auto certificate = Parse(pem);
     if (!certificate) return std::unexpected(certificate.error());
     auto sanitised = state_.Sanitise(*certificate, state_.FindChain(*certificate));
     if (!sanitised) return std::unexpected(sanitised.error());
@@ -195,7 +212,7 @@ class Setup {
     return {};
   }
 
-  Result<std::optional<NodeOu>> ReadNodeOu(const ::msp::FabricOUIdentifier& unit, const char* name) const {
+  Result<std::optional<NodeOu>> ReadNodeOu(const ::msp::FabricOUIdentifier& unit, const char* name) {
     if (unit.organizational_unit_identifier().empty()) return std::nullopt;
     NodeOu node_ou{unit.organizational_unit_identifier(), std::nullopt};
     if (!unit.certificate().empty()) {
@@ -258,6 +275,9 @@ class Setup {
 
   const ::msp::FabricMSPConfig& config_;
   Msp::State& state_;
+  // The keys of both are PEM texts of `config_`.
+  std::map<std::string_view, CertificatePtr> parsed_;
+  std::map<std::string_view, std::string> certifiers_;
 };
 
 }  // namespace
