@@ -28,7 +28,6 @@ Result<std::unique_ptr<HostedPeer>> HostedPeer::Open(runtime::PeerHost host, run
   auto peer = runtime::Peer::Open(host, std::move(options));
   if (!peer) return std::unexpected(peer.error());
   hosted->peer_ = std::move(*peer);
-  if (auto listening = hosted->Listen(); !listening) return std::unexpected(listening.error());
   return hosted;
 }
 

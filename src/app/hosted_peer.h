@@ -21,7 +21,7 @@ class HostedPeer {
     std::function<void(runtime::OperationsSources&)> extend{};
   };
 
-  // Opens the peer as runtime::Peer::Open does, and listens. The caller starts the peer.
+  // Opens the peer as runtime::Peer::Open does. The caller then calls Listen, and starts the peer.
   static base::Result<std::unique_ptr<HostedPeer>> Open(runtime::PeerHost host, runtime::PeerOptions options,
                                                         Services services);
 
@@ -30,9 +30,9 @@ class HostedPeer {
   AdminService* admin() const { return admin_.get(); }
   const runtime::OperationsServer* operations() const { return operations_.get(); }
 
+  base::Result<void> Listen();
   // Both services read the ledgers, so they must not listen while those are closed.
   void StopListening();
-  base::Result<void> Listen();
   // Lets the operations endpoint listen again if these certificates are new, or if its last attempt has failed.
   base::Result<void> RenewOperations(const runtime::TlsMaterial& tls);
 

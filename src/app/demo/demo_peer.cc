@@ -97,10 +97,9 @@ base::Result<std::unique_ptr<DemoPeer>> DemoPeer::Create(const DemoWorld& world,
                                   .log_name = "gossip." + files.name,
                                   .seed = seed},
                                  {.log = world.log});
-  if (!opened) {
-    return base::Wrap(opened.error(), "{}", opened.error().message.starts_with("operations.") ? "--page" : files.name);
-  }
+  if (!opened) return base::Wrap(opened.error(), "{}", files.name);
   peer->hosted_ = std::move(*opened);
+  if (auto listening = peer->hosted_->Listen(); !listening) return base::Wrap(listening.error(), "--page");
   if (peer->height() > 0) {
     return base::Fail(ErrorCode::kInvalid,
                       "{}: the ledger in '{}' has {} blocks: the demo starts with new ones; name an empty folder",

@@ -87,7 +87,8 @@ void DevNetwork::BeginBuilds() {
 }
 
 Result<void> DevNetwork::StartNodes() {
-  if (!setup_.is_kept) throwaway_.emplace();
+  // A chain that is lost before it has a transaction is no loss, so joining does not wait for the disk.
+  if (!setup_.is_kept || !setup_.is_continued) throwaway_.emplace();
   const auto may_halt = [](const DevChaincode& chaincode) {
     return chaincode.is_debugged() || !chaincode.is_managed();
   };
@@ -100,6 +101,7 @@ Result<void> DevNetwork::StartNodes() {
   }
   genesis_blocks_.clear();
   if (done) done = nodes_->AwaitReady(false);
+  if (setup_.is_kept) throwaway_.reset();
   if (!done && setup_.is_continued && done.error().code != ErrorCode::kIo) {
     return Fail(done.error().code, "{}; the logs are in '{}/logs', and --fresh begins a new chain",
                 done.error().message, setup_.layout.own());
@@ -189,8 +191,11 @@ void DevNetwork::RebuildChanged() {
     if (done) done = DefineChaincodes();
     if (done) done = chaincode.AwaitRunning(*nodes_);
     if (world_.waiter.is_interrupted()) return;
-    world_.Say(done ? "chaincode " + chaincode.name() + " has changed, and runs anew"
-                    : "Error: " + done.error().message);
+    // An error may have several lines.
+    world_.terminal << (done ? "chaincode " + chaincode.name() + " has changed, and runs anew"
+                             : "Error: " + done.error().message)
+                    << '\n'
+                    << std::flush;
   }
 }
 

@@ -42,6 +42,15 @@ std::string ServiceValuesOf(const DevNode& peer, const DevOrganization& organiza
   return CompactJson(values);
 }
 
+// Two anchor peers that start together would call each other, and TLS handshakes take most of the start of a large
+// network. So of two anchor peers only the later one in the plan calls.
+void DropLaterAnchors(const DevPlan& plan, std::size_t index, std::vector<membership::AnchorPeer>& anchors) {
+  if (std::ranges::count(anchors, DevAddress(plan.peers[index].port), &membership::AnchorPeer::endpoint) == 0) return;
+  std::set<std::string> later;
+  for (std::size_t i = index + 1; i < plan.peers.size(); ++i) later.insert(DevAddress(plan.peers[i].port));
+  std::erase_if(anchors, [&](const membership::AnchorPeer& anchor) { return later.contains(anchor.endpoint); });
+}
+
 }  // namespace
 
 DevNodes::DevNodes(const DevWorld& world, DevNodesOptions options) : world_(world), options_(std::move(options)) {
@@ -127,6 +136,9 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   hooks.node_config = [this](node::NodeConfig& config) {
     config.channel.follower.ordered_height = [this](const std::string& channel) { return height(channel); };
   };
+  hooks.configuration = [this, index](const std::string&, node::AppliedConfiguration& applied) {
+    DropLaterAnchors(world_.plan, index, applied.join.anchor_peers);
+  };
   auto hosted = HostedPeer::Open(
       HostOf(*node.log),
       {.configuration = std::move(configuration), .files = std::move(*files), .hooks = std::move(hooks), .seed = {}},
@@ -135,7 +147,10 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
        .extend = [this, index](runtime::OperationsSources& sources) { ShowTransactions(index, sources); }});
   if (!hosted) return std::unexpected(hosted.error());
   node.hosted = std::move(*hosted);
-  return peer(index).Start();
+  Result<void> started = peer(index).Start();
+  if (started) started = node.hosted->Listen();
+  node.last_warning.clear();  // every start warns of the development mode
+  return started;
 }
 
 // A peer's page has the transactions of its first channel.
