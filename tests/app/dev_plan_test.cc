@@ -103,6 +103,8 @@ TEST_F(DevPlanTest, AWrongFileIsRefusedWithItsLineAndTheRemedy) {
       {"chaincodes: [{name: a, collections: [{name: b}]}]", "7: collections: collection 1 ('b'): it needs"},
       {"chaincodes: [{name: a, calls: [[f, {b: 1}]]}]", "each argument is a text"},
       {"chaincodes: [{name: a, calls: [{args: f, user: Eve}]}]", "7: a call names the user Eve"},
+      {"chaincodes: [{name: a, calls: [Create, a]}]", "7: calls: give each call its own brackets"},
+      {"copies: [{from: keys, to: app\\keys}]", "7: to: write a path with /"},
       {"copies: [{from: keys, to: keys/again}]", "7: to: it lies inside `from`"},
       {"copies: [{from: keys, to: a/.git/hooks}]", "7: to: the folders grapevine-dev and .git"},
       {"configtx: nowhere.yaml", "nowhere.yaml"},

@@ -91,6 +91,7 @@ class PlanReader {
     if (text.empty() || text.size() > kMaxPlannedPath || Printable(text) != text) {
       node.Fail(fmt::format("a path has 1 to {} characters, and no control characters", kMaxPlannedPath));
     }
+    if (text.contains('\\')) node.Fail("write a path with / between its parts");
     return text;
   }
 
@@ -98,7 +99,7 @@ class PlanReader {
     const std::filesystem::path path = std::filesystem::path(Path(node)).lexically_normal();
     std::string text = path;
     if (text.ends_with('/')) text.pop_back();
-    if (path.is_absolute() || text == "." || *path.begin() == "..") {
+    if (path.is_absolute() || text == "." || *path.begin() == ".." || *path.begin() == "~") {
       node.Fail(
           fmt::format("'{}' is not inside the project's folder: write a path below that of this file", node.text));
     }
@@ -330,7 +331,11 @@ class PlanReader {
     } else if (collections) {
       chaincode.collections = InlineCollections(collections);
     }
-    for (const YamlNode* call : node["calls"].Elements()) chaincode.calls.push_back(ReadCall(*call));
+    const std::vector<const YamlNode*> calls = node["calls"].Elements();
+    if (calls.size() > 1 && std::ranges::all_of(calls, [](const YamlNode* call) { return call->children.empty(); })) {
+      node["calls"].Fail("give each call its own brackets: [[Create, a], [Create, b]]");
+    }
+    for (const YamlNode* call : calls) chaincode.calls.push_back(ReadCall(*call));
     plan_.chaincodes.push_back(std::move(chaincode));
   }
 
