@@ -46,6 +46,8 @@ peer:
     externalEndpoint: localhost:{port}
     useLeaderElection: false
     orgLeader: true
+    # A peer that a push leaves out would learn of new peers and chaincodes only seconds later.
+    propagatePeerNum: {push_peers}
     maxPropagationBurstLatency: 1ms
     pvtData:
       implicitCollectionDisseminationPolicy: {{requiredPeerCount: 0, maxPeerCount: {other_peers}}}
@@ -70,7 +72,8 @@ grapevine:
       fmt::arg("name", CompactJson(peer.name)), fmt::arg("msp_id", CompactJson(peer.msp_id)),
       fmt::arg("port", peer.port), fmt::arg("chaincode_port", peer.chaincode_port),
       fmt::arg("operations_port", peer.operations_port), fmt::arg("msp", CompactJson(files + "/msp")),
-      fmt::arg("has_tls", plan.has_tls), fmt::arg("certificate", CompactJson(files + "/tls/server.crt")),
+      fmt::arg("has_tls", plan.has_tls), fmt::arg("push_peers", std::max<std::size_t>(plan.peers.size(), 3)),
+      fmt::arg("certificate", CompactJson(files + "/tls/server.crt")),
       fmt::arg("key", CompactJson(files + "/tls/server.key")), fmt::arg("root", CompactJson(files + "/tls/ca.crt")),
       fmt::arg("other_peers", std::max<std::ptrdiff_t>(own_peers - 1, 1)),
       fmt::arg("builder", CompactJson(layout.builder())),
