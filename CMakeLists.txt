@@ -28,7 +28,7 @@ include(GrapevineComponent)
 include(GrapevineInstall)
 include(GrapevineJoin)
 
-# The rooms of the house, each linking only what stands above it (ARCHITECTURE.md, "Rooms").
+# The rooms of the house, each linking only what stands above it (ARCHITECTURE.md, "Libraries").
 add_subdirectory(src)
 
 # Where tests and benchmarks find their data.

@@ -93,7 +93,7 @@ class NodeProcess {
   Result<void> Run() {
     if (auto read = ReadConfiguration(); !read) return read;
     if (auto prepared = PrepareDataFolder(); !prepared) {
-      return prepared.error().code == ErrorCode::kCancelled ? StopDuringStart(prepared.error()) : prepared;
+      return IsStopPending() ? StopDuringStart(prepared.error()) : prepared;
     }
     if (auto opened = OpenPeer(); !opened) return opened;
     if (auto started = StartServices(); !started) return started;
@@ -180,9 +180,10 @@ class NodeProcess {
 
   // Reads the pending signal, which would otherwise kill the process when its watch is destroyed.
   Result<void> StopDuringStart(const base::Error& reason) {
-    log_.Info("{}; the next start continues there", reason.message);
     stopping_ = true;
     loop_.Run();
+    if (reason.code != ErrorCode::kCancelled) return std::unexpected(reason);
+    log_.Info("{}; the next start continues there", reason.message);
     log_.Info("stopped");
     return {};
   }

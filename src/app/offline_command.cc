@@ -17,8 +17,7 @@
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/data_folder.h"
-#include "runtime/storage/fabric_folder.h"
-#include "runtime/storage/way_back.h"
+#include "runtime/storage/shared_folder.h"
 
 namespace grapevine::app {
 
@@ -63,8 +62,7 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
   // The next start would take the Fabric peer's channel over again.
   const std::string& shared = loaded->reading.configuration.shared_folder;
   if (!shared.empty() && command.name == std::string_view("unjoin")) {
-    if (auto removed = runtime::RemoveWayBack(shared, options.channel); !removed) return removed;
-    const auto had_it = runtime::UnjoinFabricPeer(shared, options.channel);
+    const auto had_it = runtime::SharedFolder::Unjoin(files, shared, options.channel);
     if (!had_it) return std::unexpected(had_it.error());
     if (*had_it && !(*data)->HasLedger(options.channel)) return {};
   }

@@ -15,8 +15,7 @@ using base::Result;
 
 namespace {
 
-// These kinds of keys are in the same store as those of set_keys.h.
-constexpr char kImportedKind = 'i';        // place -> private read-write set
+// This kind of key follows kImportedKind in the store.
 constexpr char kImportPositionKind = 'j';  // -> the block at which the next import continues
 constexpr std::size_t kMaxClearedSets = 10'000;
 

@@ -17,6 +17,9 @@
 
 namespace grapevine::privatedata {
 
+// Keys of this kind have a place, and their values are private read-write sets. set_keys.h has the other kinds.
+inline constexpr char kImportedKind = 'i';
+
 // A view of one channel's keys in the private data store, which must outlive it. Any thread; reads block on the disk,
 // and fail with the errors of the store. Changes are added to a batch that the caller writes.
 class ImportedSets {

@@ -182,6 +182,11 @@ class MirrorWorld {
     }
     return {};
   }
+  // Commits a set that was pushed after its block.
+  base::Result<void> CommitLatePush(const MirroredTransaction& transaction) {
+    const auto looked = gatherer_->LookAgain(*chain.View(chain.height()), transaction.id, {});
+    return looked ? base::Result<void>() : Failed(looked.error());
+  }
   // Another peer supplies a set that the node is missing.
   base::Result<void> Reconcile(const MirroredTransaction& transaction) {
     privatedata::MissingSet wanted;

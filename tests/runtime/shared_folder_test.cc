@@ -20,7 +20,6 @@
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/fabric_folder.h"
 #include "runtime/storage/fabric_transient_store.h"
-#include "runtime/storage/way_back.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 
@@ -130,7 +129,7 @@ TEST_F(SharedFolderTest, APausedChannelIsGivenBack) {
   ASSERT_TRUE(TakeOver());
   EXPECT_EQ(FabricLedgers().at(0).height, 1U);
   EXPECT_EQ(TransientEntries('P').size(), kHeldSets);
-  ASSERT_TRUE(RemoveWayBack(folder_, "mychannel"));
+  ASSERT_EQ(SharedFolder::Unjoin(world_.files, folder_, "mychannel"), true);
   for (const char kind : {'G', 'P', 'T', 'H'}) EXPECT_EQ(TransientEntries(kind).size(), 0U) << kind;
 }
 
@@ -140,6 +139,16 @@ TEST_F(SharedFolderTest, AChannelThatCannotBeGivenBackIsNamedAtTheStartAndFailsT
   const auto shared = TakeOver().value();
   EXPECT_THAT(world_.log.lines.back(), HasSubstr("mychannel: a Fabric peer cannot go on with this folder"));
   EXPECT_THAT(shared->GiveBack().error().message, HasSubstr("would not find everything of channel mychannel"));
+}
+
+TEST_F(SharedFolderTest, BlocksThatTheFabricPeerDoesNotListAreNotOverwritten) {
+  ASSERT_TRUE(TakeOver());
+  fs::remove_all(folder_ / "ledgersData/ledgerProvider");
+  const fs::path blocks = folder_ / "ledgersData/chains/chains/mychannel/blockfile_000000";
+  const auto size = fs::file_size(blocks);
+  EXPECT_FALSE(TakeOver().value()->GiveBack());
+  EXPECT_THAT(world_.log.lines.back(), HasSubstr("has blocks that it does not list"));
+  EXPECT_EQ(fs::file_size(blocks), size);
 }
 
 TEST_F(SharedFolderTest, WhatIsEndorsedAndNotCommittedGoesBothWays) {
@@ -200,6 +209,8 @@ TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {
   }
   ASSERT_EQ(flock(fabric, LOCK_EX | LOCK_NB), 0);
   EXPECT_THAT(TakeOver().error().message, HasSubstr("a Fabric peer runs there"));
+  EXPECT_THAT(SharedFolder::Unjoin(world_.files, folder_, "mychannel").error().message,
+              HasSubstr("a Fabric peer runs there"));
   close(fabric);
 }
 

@@ -10,6 +10,7 @@
 #include <iterator>
 #include <string>
 
+#include "privatedata/imported_sets.h"
 #include "runtime/mirror_world.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/fabric_missing_data.h"
@@ -58,7 +59,8 @@ TEST_F(TransientMirrorTest, AStoppedCopyContinuesWhereItWas) {
   constexpr std::size_t kSets = 10;
   world_.StartAlone();
   for (std::size_t i = 0; i < kSets; ++i) Submit({{"key", "value"}});
-  EXPECT_EQ(world_.Start({}, [&] { return world_.blocks_read == 6; }).error().code, base::ErrorCode::kCancelled);
+  const auto stopped = world_.Start({}, [&] { return world_.blocks_read == 6; });
+  EXPECT_EQ(stopped.error().code, base::ErrorCode::kUnavailable) << "this stop is no success";
   EXPECT_EQ(world_.fabric().Count('P'), 6U);
   Restart();
   EXPECT_EQ(world_.fabric().Count('P'), kSets);
@@ -128,6 +130,54 @@ TEST_F(TransientMirrorTest, SetsWhoseBlocksWereRolledBackAreReportedAndCopiedLat
   EXPECT_TRUE(world_.fabric().Has(second));
 }
 
+TEST_F(TransientMirrorTest, ASetThatArrivesWhileItsBlockIsRolledBackIsReportedAndCopiedLater) {
+  Restart();
+  MirroredTransaction remote{"remote", "own", {{"key", "value"}}};
+  world_.Order({&remote});
+  ASSERT_TRUE(world_.Commit());
+  world_.ledger_height = 1;
+  ASSERT_TRUE(world_.Reconcile(remote));
+  EXPECT_THAT(world_.mirror->Gaps(), ElementsAre(HasSubstr("from block 1 on")));
+  world_.ledger_height.reset();
+  Restart();
+  EXPECT_TRUE(world_.fabric().Has(remote));
+}
+
+TEST_F(TransientMirrorTest, ImportedSetsThatTheFabricPeerHasLostAreReportedUntilTheyAreValidated) {
+  MirroredTransaction imported{"imported", "own", {{"key", "value"}}};
+  world_.Order({&imported});
+  base::IndexBatch batch;
+  privatedata::ImportedSets(*world_.own, "mychannel").Add(imported.place, imported.rwset(), batch);
+  ASSERT_TRUE(world_.own->Write(batch, true));
+  Restart({.first_block = 2});
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+  Restart();
+  EXPECT_THAT(world_.mirror->Gaps(), ElementsAre(HasSubstr("until this peer has validated block 1")));
+  ASSERT_TRUE(world_.Commit());
+  EXPECT_THAT(world_.mirror->Gaps(), IsEmpty());
+  EXPECT_TRUE(world_.fabric().Has(imported));
+}
+
+TEST_F(TransientMirrorTest, APurgeErasesEntriesThatTheFabricPeerHasTakenOrThatArriveLate) {
+  Restart();
+  const MirroredTransaction& taken = Submit({{"key", "value"}});
+  world_.fabric().Purge(taken.id, 0);
+  Restart({.first_block = 2});
+  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  EXPECT_EQ(world_.erased.size(), 1U);
+
+  MirroredTransaction late{"late", "own", {{"late", "value"}}};
+  world_.Order({&late});
+  Purge("late");
+  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  world_.erased.clear();
+  ASSERT_TRUE(world_.Endorse(late));
+  ASSERT_TRUE(world_.CommitLatePush(late));
+  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  EXPECT_EQ(world_.erased.size(), 1U);
+  EXPECT_EQ(world_.fabric().Content(), "");
+}
+
 TEST_F(TransientMirrorTest, TheCopyOutlivesTheLossOfTheNodesStore) {
   Restart();
   const MirroredTransaction& transaction = Submit({{"key", "value"}});
@@ -181,6 +231,22 @@ TEST(LevelDbErase, DeletedValuesLeaveTheFiles) {
   ASSERT_TRUE(index->Erase("b", "c"));
   EXPECT_FALSE(is_in_a_file());
   EXPECT_EQ(index->Get("b-kept").value(), "value");
+}
+
+TEST(LevelDbOfFabric, ATornLogIsOpenedAsAFabricPeerOpensIt) {
+  const test::ScratchFolder folder;
+  for (const auto index = LevelDbIndex::Open(folder.path()).value(); const char* key : {"kept", "torn"}) {
+    base::IndexBatch batch;
+    batch.Put(key, "value");
+    ASSERT_TRUE(index->Write(batch, false));
+  }
+  for (const auto& file : std::filesystem::directory_iterator(folder.path())) {
+    if (file.path().extension() == ".log") std::fstream(file.path()).seekp(-1, std::ios::end).put('\0');
+  }
+  EXPECT_FALSE(LevelDbIndex::Open(folder.path(), LevelDbIndex::Damage::kReport));
+  const auto index = LevelDbIndex::Open(folder.path(), LevelDbIndex::Damage::kAsFabric).value();
+  EXPECT_EQ(index->Get("kept").value(), "value");
+  EXPECT_EQ(index->Get("torn").value(), std::nullopt);
 }
 
 TEST(FabricMissingData, BothListsOfTheReconcilerAreRead) {

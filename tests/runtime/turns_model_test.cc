@@ -30,7 +30,7 @@ class TurnsModel {
 
   void Run() {
     constexpr int kTurns = 8;
-    for (int turn = 0; turn < kTurns && !::testing::Test::HasFailure(); ++turn) {
+    for (int turn = 0; turn < kTurns; ++turn) {
       if (random_.Chance(1, 6)) DisturbFolder();
       NodeTurn();
       if (random_.Chance(1, 2)) FabricTurn(fabric_height_ + random_.Below(world_.chain.height() - fabric_height_ + 1));

@@ -83,7 +83,8 @@ std::unexpected<base::Error> LevelDbIndex::Refused(const char* what, const level
 Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& folder, Damage damage) {
   std::unique_ptr<LevelDbIndex> index(new LevelDbIndex(folder, damage));
   auto opened = index->OpenDatabase();
-  if (!opened && opened.error().code == ErrorCode::kCorrupt && damage != Damage::kReport) {
+  if (!opened && opened.error().code == ErrorCode::kCorrupt &&
+      (damage == Damage::kDiscard || damage == Damage::kRepair)) {
     index->discarded_ = opened.error().message;
     const bool repairs = damage == Damage::kRepair;
     const leveldb::Status cleared =
@@ -107,7 +108,7 @@ Result<void> LevelDbIndex::OpenDatabase() {
   leveldb::Options options;
   options.create_if_missing = true;
   // A damaged index must be noticed: silently skipping entries would make blocks disappear.
-  options.paranoid_checks = true;
+  options.paranoid_checks = damage_ != Damage::kAsFabric;
   options.filter_policy = Filter();
   options.env = BufferedTables::Instance();
   leveldb::DB* database = nullptr;

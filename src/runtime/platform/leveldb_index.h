@@ -28,7 +28,8 @@ class LevelDbIndex final : public base::KeyValueIndex {
   enum class Damage {
     kDiscard,  // throw it away and begin anew, because everything in it is rebuilt from the block files
     kRepair,   // keep what can be read
-    kReport    // nothing: the caller of Open decides
+    kReport,   // nothing: the caller of Open decides
+    kAsFabric  // skip damaged records of the log, which a power cut can leave, and report all other damage
   };
 
   // Opens the database in `folder` or creates it; the folder's parent must exist. See discarded() for damage. kIo if

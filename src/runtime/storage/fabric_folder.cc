@@ -57,7 +57,7 @@ std::uint64_t FirstNumberIn(ByteView message) {
 
 // Writes one value durably into a database, which is made if it is not there.
 Result<void> PutInto(const std::string& database, std::string key, std::string value) {
-  const auto index = LevelDbIndex::Open(database, LevelDbIndex::Damage::kReport);
+  const auto index = LevelDbIndex::Open(database, LevelDbIndex::Damage::kAsFabric);
   if (!index) return std::unexpected(index.error());
   base::IndexBatch batch;
   batch.Put(std::move(key), std::move(value));
@@ -158,7 +158,7 @@ Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::s
     if (auto copied = CopyFile(files_, from + "/" + file, to + "/" + file); !copied)
       return std::unexpected(copied.error());
   }
-  return LevelDbIndex::Open(to, LevelDbIndex::Damage::kReport);
+  return LevelDbIndex::Open(to, LevelDbIndex::Damage::kAsFabric);
 }
 
 Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
@@ -302,6 +302,10 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
   std::string record;
   ledger::AppendRecord(record, *block);
   const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
+  if (HeightOfBlockFiles(files, blocks) > 1) {
+    return Fail(ErrorCode::kInvalid, "'{}' has blocks that it does not list; restore its ledgersData, or remove them",
+                blocks);
+  }
   Result<void> done = files.MakeFolder(blocks);
   if (done) done = ledger::WriteFileOnce(files, blocks, fs::path(ledger::BlockFilePath(blocks, 0)).filename(), record);
   if (done) done = PutInto(folder + kPrivateDataPath, channel + '\0' + kLastBlockKind, std::string(1, '\0'));
@@ -313,7 +317,7 @@ Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, 
 Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!fs::exists(folder + kLedgersPath, error)) return false;
-  const auto ledgers = LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kReport);
+  const auto ledgers = LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kAsFabric);
   if (!ledgers) return std::unexpected(ledgers.error());
   const auto metadata = (*ledgers)->Get(kLedgerKind + channel);
   if (!metadata) return std::unexpected(metadata.error());

@@ -97,6 +97,7 @@ class FabricFolder {
 // These two change the folder of a Fabric peer that does not run. They block on the disk.
 
 // Adds a channel that the peer does not have, as if it had just joined it by this serialised common.Block number 0.
+// kInvalid if later blocks of that channel are in its folder.
 base::Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, const std::string& channel,
                                   base::ByteView genesis);
 // Has the peer delete the channel when it starts, as after `peer node unjoin`. False: it does not have the channel.

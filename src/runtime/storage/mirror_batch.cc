@@ -55,6 +55,7 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
     const auto found = block_sets_.find(place);
     if (found == block_sets_.end()) return true;  // The set is of another chain, and the peer is about to remove it.
     if (crypto::Sha256(rwset).view() == found->second.hash) {
+      committed_ids_.insert(found->second.tx_id);
       Add(MirrorRecord::kCommitted, rest,
           {.name = {found->second.tx_id, place.chaincode, place.collection},
            .rwset = base::Bytes::Copy(rwset),
@@ -64,7 +65,7 @@ Result<bool> MirrorBatch::AddCommitted(const SetPlace& place, ByteView rwset) {
       return true;
     }
   }
-  if (auto removed = Remove(MirrorRecord::kCommitted, rest, true); !removed) return std::unexpected(removed.error());
+  if (auto removed = EraseCommitted(place); !removed) return std::unexpected(removed.error());
   if (has_keys) {
     PutRecord(MirrorRecord::kTrimmed, TrimmedKey(place), "");
     needs_sync_ = true;
@@ -108,19 +109,32 @@ Result<std::optional<std::string>> MirrorBatch::Read(MirrorRecord kind, ByteView
   return sets->front().rwset.ToString();
 }
 
-Result<void> MirrorBatch::Remove(MirrorRecord kind, ByteView rest, bool erases) {
-  const auto entry = Find(kind, rest);
+Result<void> MirrorBatch::EraseCommitted(const SetPlace& place) {
+  const std::string rest = privatedata::PlaceKey(place);
+  const auto entry = Find(MirrorRecord::kCommitted, rest);
   if (!entry) return std::unexpected(entry.error());
   if (!*entry) return {};
-  Remove(**entry);
-  DeleteRecord(kind, rest);
-  if (!erases) return {};
+  DeleteTransientEntry(changes_, channel_, **entry);
+  DeleteRecord(MirrorRecord::kCommitted, rest);
   PutRecord(MirrorRecord::kErase, (*entry)->tx_id, "");
   needs_sync_ = true;
   return {};
 }
 
-void MirrorBatch::Remove(const TransientEntry& entry) { DeleteTransientEntry(changes_, channel_, entry); }
+Result<void> MirrorBatch::Remove(MirrorRecord kind, ByteView rest) {
+  const auto entry = Find(kind, rest);
+  if (!entry) return std::unexpected(entry.error());
+  if (!*entry) return {};
+  Remove(**entry);
+  DeleteRecord(kind, rest);
+  return {};
+}
+
+void MirrorBatch::Remove(const TransientEntry& entry) {
+  DeleteTransientEntry(changes_, channel_, entry);
+  if (committed_ids_.contains(entry.tx_id) || std::exchange(has_asked_for_erasure_, true)) return;
+  PutRecord(MirrorRecord::kErase, {}, "");
+}
 
 void MirrorBatch::PutRecord(MirrorRecord kind, ByteView rest, std::string value) {
   changes_.Put(MirrorKey(channel_, kind, rest), std::move(value));
@@ -135,6 +149,7 @@ bool MirrorBatch::is_full() const {
 Result<void> MirrorBatch::Write() {
   if (changes_.changes.empty()) return {};
   bytes_ = 0;
+  committed_ids_.clear();
   return store_.Write(std::exchange(changes_, {}), std::exchange(needs_sync_, false));
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -26,7 +27,7 @@ enum class MirrorRecord : char {
   kTrimmed = 't',    // The key is the collection and version of a set that has lost some of its keys to a purge.
   kUse = 'u',        // It is a copy of the use of a collection, which changes with every committed set.
   kRange = 'r',      // The value has two blocks; all committed sets from the first up to the second have entries.
-  kErase = 'x',      // The key is a transaction whose removed data may still be in the files.
+  kErase = 'x',      // The key is a transaction whose removed data may still be in the files, or empty for all.
 };
 
 // The names of a mirror's entries begin with this. Release 873c6478 wrote a number after kOwnTransientEntry.
@@ -52,10 +53,12 @@ class MirrorBatch {
   // has changed it writes a kTrimmed record instead, and returns false. Errors of reading the block are passed on.
   base::Result<bool> AddCommitted(const privatedata::SetPlace& place, base::ByteView rwset);
   void AddPending(const std::string& id, const privatedata::PushedSet& set);
-  // Removes an entry and its record of kind kCommitted or kPending, if they exist. With `erases` it asks for the data
-  // to be erased from the files.
-  base::Result<void> Remove(MirrorRecord kind, base::ByteView rest, bool erases);
-  // Removes an entry that has no record.
+  // Removes the entry and record of a committed set, if they exist, and asks for the erasure of its transaction.
+  base::Result<void> EraseCommitted(const privatedata::SetPlace& place);
+  // Removes an entry and its record of kind kCommitted or kPending, if they exist.
+  base::Result<void> Remove(MirrorRecord kind, base::ByteView rest);
+  // Removes an entry. The files keep its value, which a later purge may concern. So unless the batch adds the committed
+  // entry of that transaction, it asks the next erasure to include all transactions.
   void Remove(const TransientEntry& entry);
   // Returns the content of the entry that a record names, or nothing if either is missing.
   base::Result<std::optional<std::string>> Read(MirrorRecord kind, base::ByteView rest) const;
@@ -84,7 +87,9 @@ class MirrorBatch {
   base::IndexBatch changes_;
   std::size_t bytes_ = 0;
   bool needs_sync_ = false;
-  std::optional<std::uint64_t> block_;  // It is the block that block_sets_ describes.
+  bool has_asked_for_erasure_ = false;
+  std::set<std::string> committed_ids_;  // AddCommitted has added entries for these transactions since the last Write.
+  std::optional<std::uint64_t> block_;   // It is the block that block_sets_ describes.
   std::map<privatedata::SetPlace, BlockSet> block_sets_;
 };
 

@@ -13,6 +13,7 @@
 #include "runtime/peer.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/data_folder.h"
+#include "runtime/storage/fabric_folder.h"
 #include "runtime/storage/way_back.h"
 
 namespace grapevine::runtime {
@@ -32,6 +33,14 @@ Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& f
   if (done) done = shared->PrepareWayBack(stop_asked);
   if (!done) return base::Wrap(done.error(), "cannot take over '{}'", folder);
   return shared;
+}
+
+Result<bool> SharedFolder::Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel) {
+  SharedFolder shared(files, folder, {});
+  Result<void> done = shared.Lock();
+  if (done) done = RemoveWayBack(folder, channel);
+  if (!done) return base::Wrap(done.error(), "cannot change '{}'", folder);
+  return UnjoinFabricPeer(folder, channel);
 }
 
 SharedFolder::SharedFolder(base::FileSystem& files, std::string folder, base::Logger log)

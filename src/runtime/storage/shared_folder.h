@@ -32,6 +32,9 @@ class SharedFolder {
   static base::Result<std::unique_ptr<SharedFolder>> TakeOver(base::FileSystem& files, const std::string& folder,
                                                               const std::string& organization, base::Logger log,
                                                               const std::function<bool()>& stop_asked = {});
+  // Has the Fabric peer delete a channel when it starts, and removes the copy of its private data. Returns whether that
+  // peer had the channel. kUnavailable while either program runs there.
+  static base::Result<bool> Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel);
   ~SharedFolder();
   SharedFolder(const SharedFolder&) = delete;
   SharedFolder& operator=(const SharedFolder&) = delete;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "privatedata/committed_store.h"
+#include "privatedata/imported_sets.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
 #include "privatedata/pushed_records.h"
@@ -21,7 +22,7 @@ namespace {
 
 // The copy is erased in slices of about this size at most, so that a stop never waits long for one.
 constexpr std::uint64_t kEraseSliceBytes = std::uint64_t{64} << 20;
-constexpr std::uint64_t kSlicesPerDigit = 16;  // Transaction ids are hexadecimal.
+constexpr std::size_t kBitsPerDigit = 4;  // Transaction ids are hexadecimal.
 
 }  // namespace
 
@@ -57,7 +58,7 @@ class TransientMirror::Index final : public base::KeyValueIndex {
     std::uint64_t bytes = 0;
     for (const auto& [collection, use] : committed.uses()) bytes += use.bytes;
     std::size_t digits = 0;
-    for (; bytes > kEraseSliceBytes; bytes /= kSlicesPerDigit) ++digits;
+    for (; bytes > kEraseSliceBytes; bytes >>= kBitsPerDigit) ++digits;
     return mirror_.EraseRemoved(digits, source_.stop_asked);
   }
 
@@ -73,34 +74,45 @@ std::unique_ptr<base::KeyValueIndex> TransientMirror::Wrap(MirrorSource source) 
 Result<void> TransientMirror::Follow(const base::IndexBatch& changes, const ReadMirroredBlock& read_block) {
   const std::scoped_lock lock(mutex_);
   MirrorBatch batch(store_, channel_, read_block);
-  for (const auto& [id, set] : privatedata::FindPushedChanges(channel_, changes)) {
-    // The record may name an entry of another height, if an earlier write reached the copy alone.
-    if (auto removed = batch.Remove(MirrorRecord::kPending, id, false); !removed) return removed;
-    if (set) batch.AddPending(id, *set);
-  }
   const std::string prefix = channel_ + '\0';
   for (const auto& [key, value] : changes.changes) {
     if (key.size() <= prefix.size() || !key.starts_with(prefix)) continue;
-    const char kind = key[prefix.size()];
-    ByteView rest = ByteView(key).substr(prefix.size() + 1);
-    Result<void> followed;
-    if (kind == privatedata::kUseKind && value) {
-      batch.PutRecord(MirrorRecord::kUse, rest, *value);
-    } else if (kind == privatedata::kUseKind) {
-      batch.DeleteRecord(MirrorRecord::kUse, rest);
-    } else if (kind == privatedata::kHeldKind) {
-      if (const auto place = privatedata::TakePlace(rest)) {
-        followed = FollowCommitted(batch, *place, value ? ByteView(*value) : ByteView());
-      }
-    } else if (kind == privatedata::kKeyKind && !value) {
-      // A key has expired or is purged. The copy may have its set even if the node has lost it.
-      if (const auto place = privatedata::PlaceOfNamedKey(rest)) {
-        followed = batch.Remove(MirrorRecord::kCommitted, privatedata::PlaceKey(*place), true);
-      }
-    }
-    if (!followed) return followed;
+    if (auto followed = FollowRecord(batch, ByteView(key).substr(prefix.size()), value); !followed) return followed;
+  }
+  for (const auto& [id, set] : privatedata::FindPushedChanges(channel_, changes)) {
+    // Before an addition the record may name an entry of another height, if an earlier write reached the copy alone.
+    if (auto removed = batch.Remove(MirrorRecord::kPending, id); !removed) return removed;
+    if (set) batch.AddPending(id, *set);
   }
   return batch.Write();
+}
+
+// `key` begins with the kind of the record.
+Result<void> TransientMirror::FollowRecord(MirrorBatch& batch, ByteView key, const std::optional<std::string>& value) {
+  const char kind = key.front();
+  ByteView rest = key.substr(1);
+  if (kind == privatedata::kUseKind && value) {
+    batch.PutRecord(MirrorRecord::kUse, rest, *value);
+  } else if (kind == privatedata::kUseKind) {
+    batch.DeleteRecord(MirrorRecord::kUse, rest);
+  } else if (kind == privatedata::kHeldKind) {
+    const auto place = privatedata::TakePlace(rest);
+    if (place) return FollowCommitted(batch, *place, value ? ByteView(*value) : ByteView());
+  } else if (kind == privatedata::kKeyKind && !value) {
+    // A key has expired or is purged. The copy may have its set even if the node has lost it.
+    const auto place = privatedata::PlaceOfNamedKey(rest);
+    if (place) return batch.EraseCommitted(*place);
+  } else if (kind == privatedata::kImportedKind && !value) {
+    if (const auto place = privatedata::TakePlace(rest)) unvalidated_.erase(place->block);
+  }
+  return {};
+}
+
+void TransientMirror::NoteUnreadable(const SetPlace& place, const base::Error& error) {
+  unreadable_ = fmt::format(
+      "a Fabric peer will not find the private data from block {} on, first of collection '{}' of chaincode '{}', "
+      "because the block cannot be read here ({}). Once this peer has the block again, start it once more",
+      place.block, place.collection, place.chaincode, error.message);
 }
 
 // A removed set has an empty `rwset`.
@@ -116,8 +128,12 @@ Result<void> TransientMirror::FollowCommitted(MirrorBatch& batch, const SetPlace
   }
   const auto is_whole = batch.AddCommitted(place, rwset);
   if (!is_whole && is_whole.error().code == ErrorCode::kNotFound) {
-    // The ledger was rolled back, and the set had been copied before that.
-    return batch.Remove(MirrorRecord::kCommitted, privatedata::PlaceKey(place), true);
+    // The ledger was rolled back. The next start compares all sets.
+    const bool is_new = unreadable_.empty();
+    if (is_new) NoteUnreadable(place, is_whole.error());
+    if (is_new) log_.Warn("channel {}: {}", channel_, unreadable_);
+    batch.DeleteRecord(MirrorRecord::kRange, {});
+    return batch.EraseCommitted(place);
   }
   if (!is_whole) return std::unexpected(is_whole.error());
   if (!*is_whole && trimmed_.try_emplace(collection, place.block).second) {
@@ -134,8 +150,13 @@ Result<void> TransientMirror::EraseRemoved(std::size_t digits, const std::functi
     return true;
   });
   if (!scanned) return scanned;
+  // A record without a transaction stands for all of them, and is settled by the last slice.
+  if (auto all = digits > 0 ? slices.extract("") : decltype(slices)::node_type()) {
+    for (std::uint64_t i = 0; i >> (kBitsPerDigit * digits) == 0; ++i) slices[fmt::format("{:0{}x}", i, digits)];
+    std::ranges::move(all.mapped().changes, std::back_inserter(slices.rbegin()->second.changes));
+  }
   for (const auto& [tx_id_start, settled] : slices) {
-    if (stop_asked && stop_asked()) return base::Fail(ErrorCode::kCancelled, "the node is stopping");
+    if (stop_asked && stop_asked()) return base::Fail(ErrorCode::kCancelled, "the peer is stopping");
     if (auto erased = erase_(TransientContentKeys(channel_, tx_id_start)); !erased) return erased;
     if (auto written = store_.Write(settled, false); !written) return written;
   }
@@ -143,7 +164,7 @@ Result<void> TransientMirror::EraseRemoved(std::size_t digits, const std::functi
 }
 
 Result<void> TransientMirror::Clear() {
-  // Without this record the rest counts as incomplete.
+  // Deleting this record first marks the rest as incomplete.
   const ReadMirroredBlock no_blocks;
   MirrorBatch batch(store_, channel_, no_blocks);
   batch.DeleteRecord(MirrorRecord::kRange, {});
@@ -162,6 +183,13 @@ std::vector<std::string> TransientMirror::Gaps() const {
   const std::scoped_lock lock(mutex_);
   std::vector<std::string> gaps;
   if (!unreadable_.empty()) gaps.push_back(unreadable_);
+  if (!unvalidated_.empty()) {
+    gaps.push_back(
+        fmt::format("a Fabric peer will not find private data from block {} on until this peer has validated block {}: "
+                    "let it catch "
+                    "up, and resume the channel if it is paused",
+                    *unvalidated_.begin(), *unvalidated_.rbegin()));
+  }
   for (const auto& [collection, block] : passed_) gaps.push_back(DescribePassed(collection, block));
   for (const auto& [collection, block] : trimmed_) {
     // The sets may have expired or lost their last key since. If the store cannot tell, the warning stands.
@@ -194,9 +222,10 @@ std::string TransientMirror::DescribeTrimmed(const privatedata::CollectionName& 
 
 std::string TransientMirror::DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block) {
   return fmt::format(
-      "the Fabric peer has committed blocks without private data of collection '{}' of chaincode '{}' that this node "
-      "has, for example block {}, and now takes it only from another peer. If no other peer has the collection, let "
-      "this node catch up, stop it, remove `ledgersData` from peer.fileSystemPath, and start and stop the node once",
+      "the Fabric peer has committed blocks without private data of collection '{}' of chaincode '{}' that this peer "
+      "has, for example block {}, and now takes it only from another peer. If no other peer has the collection, and "
+      "this peer has all of the Fabric peer's channels, stop it, remove `ledgersData` from peer.fileSystemPath, and "
+      "start and stop it once",
       collection.second, collection.first, block);
 }
 

@@ -29,7 +29,7 @@ namespace grapevine::runtime {
 struct MirrorSource {
   base::KeyValueIndex& private_data;
   ReadMirroredBlock read_block;
-  std::function<bool()> stop_asked{};  // Long operations fail with kCancelled once it returns true.
+  std::function<bool()> stop_asked{};  // Long operations fail once it returns true.
 };
 
 // The Fabric peer's side of a mirror, as its last turn has left it.
@@ -50,7 +50,7 @@ class TransientMirror {
 
   // Brings the copy up to date. Call it before Wrap, while nothing writes the channel's private data. It reads
   // committed sets only if the node's store or the copy was changed without the other, and continues an interrupted
-  // call.
+  // call. A stop is kCancelled if the copy was complete, and kUnavailable if not.
   base::Result<void> Update(const MirrorSource& source, const MirrorTarget& target);
   // Returns the node's index with writes and compactions that include the copy. The mirror must outlive it.
   std::unique_ptr<base::KeyValueIndex> Wrap(MirrorSource source);
@@ -65,7 +65,9 @@ class TransientMirror {
   class Updater;
 
   base::Result<void> Follow(const base::IndexBatch& changes, const ReadMirroredBlock& read_block);
+  base::Result<void> FollowRecord(MirrorBatch& batch, base::ByteView key, const std::optional<std::string>& value);
   base::Result<void> FollowCommitted(MirrorBatch& batch, const privatedata::SetPlace& place, base::ByteView rwset);
+  void NoteUnreadable(const privatedata::SetPlace& place, const base::Error& error);
   base::Result<void> EraseRemoved(std::size_t digits, const std::function<bool()>& stop_asked);
   base::Result<std::optional<std::uint64_t>> FindTrimmed(const privatedata::CollectionName& collection) const;
   static std::string DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block);
@@ -80,6 +82,7 @@ class TransientMirror {
   std::uint64_t first_block_ = 1;
   std::string unreadable_;                           // It says why Update could not copy everything, if so.
   std::set<privatedata::SetPlace> missing_in_both_;  // The node may still get these sets from other peers.
+  std::set<std::uint64_t> unvalidated_;              // Imported sets wait for these blocks, and are copied with them.
   // These have the first block of each collection in which a purge has changed a set, and in which the Fabric peer has
   // passed a set without it.
   std::map<privatedata::CollectionName, std::uint64_t> trimmed_;

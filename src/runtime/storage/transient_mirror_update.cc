@@ -1,11 +1,10 @@
 // Brings a mirror up to date when the node starts. A Fabric peer, an earlier release or a node without the mirror may
 // have run since its last use, and the process may have ended between the two writes of a change.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <limits>
 
 #include "privatedata/committed_store.h"
+#include "privatedata/imported_sets.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
 #include "privatedata/pushed_records.h"
@@ -53,7 +52,10 @@ class TransientMirror::Updater {
     // A killed process may have written entries without syncing them, which the steps above took for granted.
     if (done) done = store_.Write({}, true);
     if (done) done = FindGaps();
-    return done;
+    if (done || done.error().code != ErrorCode::kCancelled || copied_to_ == kAllBlocks) return done;
+    return base::Fail(ErrorCode::kUnavailable,
+                      "the copy was stopped before it was complete. Start this peer again, which continues it, before "
+                      "a Fabric peer uses the folder");
   }
 
  private:
@@ -61,7 +63,7 @@ class TransientMirror::Updater {
   Result<void> WriteIfFull() {
     if (source_.stop_asked && source_.stop_asked()) {
       if (auto written = batch_.Write(); !written) return written;
-      return base::Fail(ErrorCode::kCancelled, "the node is stopping");
+      return base::Fail(ErrorCode::kCancelled, "the peer is stopping");
     }
     return batch_.is_full() ? batch_.Write() : Result<void>();
   }
@@ -74,40 +76,24 @@ class TransientMirror::Updater {
     return walked ? batch_.Write() : walked;
   }
 
-  // Returns the places of the first committed sets that have records.
-  Result<std::vector<SetPlace>> FirstPlaces(std::size_t max) const {
-    const std::string prefix = MirrorKey(channel_, MirrorRecord::kCommitted);
-    std::vector<SetPlace> places;
-    const auto scanned = store_.Scan(prefix, [&](ByteView key, ByteView) {
-      key.remove_prefix(prefix.size());
-      if (auto place = privatedata::TakePlace(key)) places.push_back(std::move(*place));
-      return places.size() < max && (places.empty() || places.back().block < target_.first_block);
-    });
-    if (!scanned) return std::unexpected(scanned.error());
-    return places;
-  }
-
   // Removes what is left of the sets of blocks that the Fabric peer has committed. It takes entries in the order of
   // their blocks, so if the next entry is missing, its ledger was replaced by a shorter one.
   Result<void> RemoveTaken() {
-    constexpr std::size_t kPlacesAtOnce = 10'000;
-    while (true) {
-      const auto places = FirstPlaces(kPlacesAtOnce);
-      if (!places) return std::unexpected(places.error());
-      if (places->empty()) return {};
-      for (const SetPlace& place : *places) {
-        const std::string rest = privatedata::PlaceKey(place);
-        if (place.block >= target_.first_block) {
-          const auto content = batch_.Read(MirrorRecord::kCommitted, rest);
-          if (!content) return std::unexpected(content.error());
-          if (!*content) copied_to_.reset();
-          return batch_.Write();
-        }
-        if (auto removed = batch_.Remove(MirrorRecord::kCommitted, rest, false); !removed) return removed;
-        if (auto written = WriteIfFull(); !written) return written;
+    const std::string prefix = MirrorKey(channel_, MirrorRecord::kCommitted);
+    const std::string end = privatedata::VersionKey(target_.first_block, 0);
+    bool has_reached_end = false;
+    auto walked = privatedata::WalkKeys(store_, prefix, [&](ByteView rest) -> Result<void> {
+      if (rest < end) {
+        auto removed = batch_.Remove(MirrorRecord::kCommitted, rest);
+        return removed ? WriteIfFull() : removed;
       }
-      if (auto written = batch_.Write(); !written) return written;
-    }
+      const auto content = batch_.Read(MirrorRecord::kCommitted, rest);
+      if (!content) return std::unexpected(content.error());
+      if (!*content) copied_to_.reset();
+      has_reached_end = true;
+      return base::Fail(ErrorCode::kCancelled, "only an error ends a walk");
+    });
+    return walked || has_reached_end ? batch_.Write() : walked;
   }
 
   void SetCopiedTo(std::uint64_t block) {
@@ -132,6 +118,7 @@ class TransientMirror::Updater {
     const auto copied_uses = RecordsBelow(store_, MirrorKey(channel_, MirrorRecord::kUse));
     if (!copied_uses) return std::unexpected(copied_uses.error());
     if (copied_to_ && *uses == *copied_uses) return CopyCommitted(*copied_to_);
+    copied_to_.reset();
     batch_.DeleteRecord(MirrorRecord::kRange, {});
     if (auto removed = RemoveGone(); !removed) return removed;
     for (const auto& [collection, use] : *copied_uses) batch_.DeleteRecord(MirrorRecord::kUse, collection);
@@ -155,7 +142,7 @@ class TransientMirror::Updater {
       const auto place = privatedata::TakePlace(key);
       const auto is_gone = place ? IsGone(*place) : true;
       if (!is_gone) return std::unexpected(is_gone.error());
-      return *is_gone ? batch_.Remove(MirrorRecord::kCommitted, rest, true) : Result<void>();
+      return *is_gone ? batch_.Remove(MirrorRecord::kCommitted, rest) : Result<void>();
     });
     if (!removed) return removed;
     // CopyCommitted writes the records that still hold again.
@@ -190,7 +177,7 @@ class TransientMirror::Updater {
       if (auto read = committed_.ForEachHeld(first, kAllBlocks, copy); !read) return read;
     }
     if (!copied) return copied;
-    if (mirror_.unreadable_.empty()) SetCopiedTo(kAllBlocks);
+    if (mirror_.unreadable_.empty()) SetCopiedTo(copied_to_.emplace(kAllBlocks));
     return batch_.Write();
   }
 
@@ -202,10 +189,7 @@ class TransientMirror::Updater {
     if (added) return {};
     if (added.error().code == ErrorCode::kCancelled) return std::unexpected(added.error());
     // One damaged or shortened ledger must not keep the other channels from starting.
-    mirror_.unreadable_ = fmt::format(
-        "a Fabric peer will not find the private data from block {} on, first of collection '{}' of chaincode '{}', "
-        "because the block cannot be read here ({}). Once this node has the block again, start it once more",
-        place.block, place.collection, place.chaincode, added.error().message);
+    mirror_.NoteUnreadable(place, added.error());
     return {};
   }
 
@@ -224,7 +208,7 @@ class TransientMirror::Updater {
     return Walk(MirrorRecord::kPending, [&](ByteView id) -> Result<void> {
       const auto content = pending.Read(std::string(id));
       if (!content) return std::unexpected(content.error());
-      return *content ? Result<void>() : batch_.Remove(MirrorRecord::kPending, id, true);
+      return *content ? Result<void>() : batch_.Remove(MirrorRecord::kPending, id);
     });
   }
 
@@ -253,6 +237,15 @@ class TransientMirror::Updater {
   }
 
   Result<void> FindGaps() {
+    // The Fabric peer had these sets once, and has lost its ledger since.
+    const privatedata::ImportedSets imported(source_.private_data, channel_);
+    for (std::uint64_t next = target_.first_block;;) {
+      const auto block = imported.FindBlock(next);
+      if (!block) return std::unexpected(block.error());
+      if (!*block) break;
+      mirror_.unvalidated_.insert(**block);
+      next = **block + 1;
+    }
     for (const auto& [collection, use] : committed_.uses()) {
       const auto block = mirror_.FindTrimmed(collection);
       if (!block) return std::unexpected(block.error());
@@ -286,6 +279,7 @@ Result<void> TransientMirror::Update(const MirrorSource& source, const MirrorTar
   first_block_ = target.first_block;
   unreadable_.clear();
   missing_in_both_.clear();
+  unvalidated_.clear();
   trimmed_.clear();
   passed_.clear();
   return Updater(*this, source, target).Run();

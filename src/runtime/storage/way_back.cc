@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <system_error>
 
 #include "ledger/chain_start.h"
@@ -29,7 +30,7 @@ std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::stri
 
 Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const std::string& folder,
                                                std::vector<ImportedLedger> fabric_ledgers, base::Logger log) {
-  auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kReport);
+  auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
   if (!store) return std::unexpected(store.error());
   if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
   std::unique_ptr<WayBack> way(new WayBack(files, folder, std::move(*store), std::move(log)));
@@ -48,10 +49,18 @@ WayBack::Channel& WayBack::ChannelOf(const std::string& name) {
 }
 
 Result<void> WayBack::Prepare(DataFolder& data, const std::function<bool()>& stop_asked) {
-  auto channels = data.Channels();
-  if (!channels) return std::unexpected(channels.error());
-  std::ranges::copy(data.PausedChannels(), std::back_inserter(*channels));
-  for (const std::string& channel : *channels) {
+  const auto running = data.Channels();
+  if (!running) return std::unexpected(running.error());
+  std::set<std::string> channels(running->begin(), running->end());
+  std::ranges::copy(data.PausedChannels(), std::inserter(channels, channels.end()));
+  {
+    // The Fabric peer is still in a channel that the node has left.
+    const std::scoped_lock preparing(preparing_);
+    for (const auto& [channel, theirs] : fabric_ledgers_) {
+      if (theirs.was_here && !theirs.is_leaving) channels.insert(channel);
+    }
+  }
+  for (const std::string& channel : channels) {
     // Opening a ledger can take minutes, and most starts need no block.
     std::optional<Result<ledger::OpenedLedger>> opened;
     const auto read_block = [&](std::uint64_t number) -> Result<base::Bytes> {
@@ -74,20 +83,21 @@ Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource
   const auto genesis = source.read_block(0);
   if (!genesis && genesis.error().code == ErrorCode::kCancelled) return std::unexpected(genesis.error());
   if (!genesis) return fmt::format("the genesis block cannot be read ({}); join it there", genesis.error().message);
-  if (auto joined = JoinFabricPeer(files_, folder_, channel, *genesis); !joined) return std::unexpected(joined.error());
+  if (auto joined = JoinFabricPeer(files_, folder_, channel, *genesis); !joined) {
+    if (joined.error().code == ErrorCode::kInvalid) return joined.error().message;
+    return std::unexpected(joined.error());
+  }
   fabric_ledgers_[channel] = {.channel = channel, .height = 1, .left_out = {}, .private_height = 1};
   return "";
 }
 
 Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& source) {
   const std::scoped_lock preparing(preparing_);
-  const std::string blocks = OwnPartOf(folder_) + "/ledgersData/chains/chains/" + channel;
+  const std::string blocks = ChainsFolder(OwnPartOf(folder_)) + "/" + channel;
   const std::uint64_t first_block = ledger::ReadChainStart(files_, blocks).value_or(ledger::ChainStart()).first_block;
-  auto obstacle = Join(channel, source, first_block);
-  if (!obstacle) return base::Wrap(obstacle.error(), "cannot add the channel to the Fabric peer");
   MirrorTarget target{.first_block = std::max<std::uint64_t>(first_block, 1)};
-  if (obstacle->empty()) {
-    const ImportedLedger& theirs = fabric_ledgers_.at(channel);
+  if (const auto known = fabric_ledgers_.find(channel); known != fabric_ledgers_.end() && !known->second.is_leaving) {
+    const ImportedLedger& theirs = known->second;
     // A Fabric peer takes the private data of a block from its private store if that is ahead of its blocks.
     target.first_block = std::max(target.first_block, theirs.private_height);
     target.missing = theirs.missing_sets;
@@ -97,6 +107,9 @@ Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& so
   if (auto updated = own.mirror->Update(source, target); !updated) {
     return base::Wrap(updated.error(), "cannot copy private data for the Fabric peer");
   }
+  // The Fabric peer gets the channel last, so that it cannot commit blocks whose private data is not copied yet.
+  auto obstacle = Join(channel, source, first_block);
+  if (!obstacle) return base::Wrap(obstacle.error(), "cannot add the channel to the Fabric peer");
   const std::scoped_lock lock(mutex_);
   own.is_prepared = true;
   own.obstacle = std::move(*obstacle);
@@ -130,14 +143,14 @@ Result<void> WayBack::Report() const {
   if (incomplete.empty()) return {};
   return base::Fail(ErrorCode::kIo,
                     "a Fabric peer would not find everything of channel {}; the warnings above have the remedies. "
-                    "This node's own data is complete",
+                    "This peer's own data is complete",
                     fmt::join(incomplete, ", "));
 }
 
 Result<void> RemoveWayBack(const std::string& folder, const std::string& channel) {
   std::error_code error;
   if (!IsChannelName(channel) || !std::filesystem::exists(TransientStoreOf(folder), error)) return {};
-  const auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kReport);
+  const auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
   if (!store) return std::unexpected(store.error());
   return MakeMirror(**store, channel, {})->Clear();
 }
