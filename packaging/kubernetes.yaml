@@ -74,8 +74,8 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          readinessProbe:
-            httpGet: {path: /healthz, port: operations}
+          readinessProbe:  # /healthz answers from the start, before the peer listens
+            tcpSocket: {port: peer}
           livenessProbe:  # what no restart cures is at /troubles and in the metric grapevine_troubles
             httpGet: {path: /healthz, port: operations}
             failureThreshold: 6

@@ -422,6 +422,7 @@ TEST_F(GatewaySubmission, OutcomeTellsValidFromInvalidAndMissing) {
               StartsWith("1:Error: transaction abc is invalid, MVCC_READ_CONFLICT"));
   EXPECT_THAT(look_up(500, "Failed to get transaction with id abc, error no such transaction ID [abc] in index", ""),
               AllOf(StartsWith("1:"), HasSubstr("has no transaction abc in channel mychannel")));
+  EXPECT_THAT(look_up(200, "", ""), AllOf(StartsWith("1:"), HasSubstr("has no transaction")));
   EXPECT_EQ(look_up(500, "access denied", ""), "1:Error: access denied\n");
 }
 

@@ -180,6 +180,15 @@ TEST(GatewayRelay, BadRequestsAreNotPassedOn) {
 }
 
 // What is passed on may be private.
+TEST(GatewayRelay, ASubmitThatMayHaveArrivedIsNotReportedAsRefused) {
+  GatewayWorld world;
+  world.AddFabricPeer("first", 9).answer = Failing(kUnreachable);
+  world.AddFabricPeer("second", 1).answer =
+      Failing({.code = StatusCode::kFailedPrecondition, .message = "no such channel", .details = {}});
+  EXPECT_EQ(world.Ask("Submit", SubmitRequest())->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(world.fabric.back()->asked, ::testing::SizeIs(1));
+}
+
 TEST(GatewayRelay, AnImpostorOfAnotherOrganizationIsNotAsked) {
   GatewayWorld world;
   FabricPeer& impostor = world.AddFabricPeer("impostor", 9, 1);

@@ -166,9 +166,12 @@ Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, c
   if (!found && found.error().message.contains("no such transaction ID")) return std::nullopt;
   if (!found) return std::unexpected(found.error());
   int code = 0;
+  bool has_envelope = false;
   for (wire::FieldReader fields(*found); fields.Next();) {
+    has_envelope = has_envelope || fields.field().IsBytes(1);
     if (fields.field().IsVarint(kValidationCode)) code = static_cast<int>(fields.field().integer);
   }
+  if (!has_envelope) return Fail(ErrorCode::kInvalid, "the answer of {} has no transaction", profile_.address);
   return code;
 }
 

@@ -22,6 +22,8 @@ void WriteNoticeAndEnd(int number) {
   [[maybe_unused]] const ssize_t written =
       write(STDERR_FILENO, interrupt_text.data(), std::strlen(interrupt_text.data()));
   std::signal(number, SIG_DFL);
+  constexpr int kStatusOfSignals = 128;
+  if (getpid() == 1) _exit(kStatusOfSignals + number);  // No signal ends the first process of a container.
   std::raise(number);
 }
 
@@ -30,7 +32,7 @@ void WriteNoticeAndEnd(int number) {
 std::string UnknownTransactionAdvice(std::string_view channel, std::string_view id) {
   return fmt::format(
       "The outcome of transaction {0} is unknown: it may be committed, now or later. Before you repeat it, look it up "
-      "with `grapevine chaincode outcome {0} -c {1}`",
+      "with `grapevine chaincode outcome {0} -c {1}` at a peer of the same network",
       id, Printable(channel));
 }
 

@@ -84,6 +84,12 @@ class CommitWatch {
     }
   }
 
+  // Leaves time to read what the peer has sent while the command waited for another one.
+  void ExtendDeadline() {
+    constexpr base::Duration kTimeToRead = std::chrono::seconds(1);
+    deadline_ = std::max(deadline_, session_.waiter().loop().Now() + kTimeToRead);
+  }
+
  private:
   base::Duration remaining() const {
     return std::max(deadline_ - session_.waiter().loop().Now(), base::Duration::zero());
@@ -91,7 +97,7 @@ class CommitWatch {
 
   PeerSession& session_;
   const std::string address_;
-  const base::SteadyTime deadline_;
+  base::SteadyTime deadline_;
   ClientStream stream_;
 };
 
@@ -119,6 +125,7 @@ Result<void> WaitForCommits(std::list<CommitWatch>& watches, const std::string& 
   std::uint8_t invalid = 0;
   std::string valid_at;
   for (CommitWatch& watch : watches) {
+    if (failure) watch.ExtendDeadline();
     const auto code = watch.WaitFor(id);
     if (!code && !failure) failure = code.error();
     if (code && *code == 0) valid_at = watch.address();

@@ -189,6 +189,10 @@ void RelayedCall::AskGateway() {
 
 // What the best peer has said stands unless another one knows better.
 void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
+  // A peer that does not serve the channel cannot say what became of an earlier attempt to submit.
+  if (answer && answer->status.code == StatusCode::kFailedPrecondition && !method_.has_proposal && !failures_.empty()) {
+    answer->status.code = StatusCode::kUnavailable;
+  }
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
   if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
   const Member peer = std::move(peers_.back());
