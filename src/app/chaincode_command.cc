@@ -175,7 +175,7 @@ Result<void> CallChaincode(const ChaincodeOptions& options, ChaincodeAction acti
 void AddClientOptions(CLI::App& command, ClientArguments& client) {
   command.add_option("--org", client.organization, "Organisation of a development network (default: Org1)")
       ->type_name("ORG");
-  command.add_option("--user", client.user, "Its user: User1 or Admin")->type_name("NAME");
+  command.add_option("--user", client.user, "Its user: User1, Admin, or one of `dev user add`")->type_name("NAME");
   command.add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
   command.add_option("--config", client.config, "core.yaml of a node on this machine")->type_name("FILE");
   command.add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")

@@ -1,4 +1,4 @@
-// `grapevine dev`, and its commands for a network that runs: env, save and restore.
+// `grapevine dev`, and its commands for a network that runs: env, user, save and restore.
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
@@ -24,6 +24,7 @@ struct DevArguments {
   std::string organization;  // of env
   bool json = false;
   std::string state;  // of save and restore
+  DevUserRequest user;
 };
 
 std::string ShellWord(const std::string& text) {
@@ -46,12 +47,13 @@ Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out)
   return {};
 }
 
-Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, std::ostream& out) {
+Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, const std::string& request,
+                            std::ostream& out) {
   const auto network = FindRunningNetwork(arguments.options.wishes.folder);
   if (!network) return std::unexpected(network.error());
   const auto client = AdminClient::Connect(network->socket);
   if (!client) return std::unexpected(client.error());
-  const auto answer = (*client)->Call(method, base::Bytes(arguments.state), AdminClient::kLongTimeout);
+  const auto answer = (*client)->Call(method, base::Bytes(request), AdminClient::kLongTimeout);
   if (!answer) return std::unexpected(answer.error());
   out << answer->view();
   return {};
@@ -126,6 +128,30 @@ CLI::App* AddDevSubcommand(CLI::App& dev, DevArguments& arguments, const char* n
   return command;
 }
 
+void AddDevUserCommand(CLI::App& dev, const std::shared_ptr<DevArguments>& arguments, CommandContext& context) {
+  constexpr char kExample[] = "Example:\n  grapevine dev user add alice --org Org1 --attr role=doctor";
+  CLI::App* const user = dev.add_subcommand("user", "Make users of the running network");
+  user->require_subcommand(1);
+  user->footer(kExample);
+  CLI::App* const add = AddDevSubcommand(*user, *arguments, "add", "Register and enrol a user, or change one");
+  DevUserRequest& request = arguments->user;
+  add->add_option("NAME", request.name, "The user's id, which `chaincode invoke --user` takes")->required();
+  add->add_option("--org", request.organization, "Org1, Org2, ... or an MSP id (default: the first one)")
+      ->type_name("ORGANISATION");
+  add->add_option("--attr", request.attributes, "An attribute for the certificate; an empty value removes it")
+      ->type_name("NAME=VALUE")
+      ->allow_extra_args(false);
+  add->add_option("--type", request.type, "The role in the organisation (default: client)")
+      ->check(CLI::IsMember({"client", "admin", "peer", "orderer"}));
+  add->add_option("--affiliation", request.affiliation, "Such as org1.department1 (default: none)")->type_name("PATH");
+  add->footer(kExample);
+  context.OnRun(*add, [&context, arguments]() -> Result<void> {
+    const auto encoded = EncodeUserRequest(arguments->user);
+    if (!encoded) return std::unexpected(encoded.error());
+    return CallDevNetwork(*arguments, kDevAddUser, *encoded, context.out);
+  });
+}
+
 }  // namespace
 
 void AddDevCommand(CLI::App& app, CommandContext& context) {
@@ -153,6 +179,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   env->add_flag("--json", arguments->json, "Print JSON");
   env->footer("Example:\n  eval \"$(grapevine dev env Org2)\"");
   context.OnRun(*env, [&context, arguments] { return PrintDevVariables(*arguments, context.out); });
+  AddDevUserCommand(*dev, arguments, context);
   for (const bool is_save : {true, false}) {
     CLI::App* const command =
         is_save
@@ -161,7 +188,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
     command->add_option("NAME", arguments->state, "Name of the state")->required();
     command->footer(fmt::format("Example:\n  grapevine dev {} before-each-test", command->get_name()));
     context.OnRun(*command, [&context, arguments, method = is_save ? kDevSave : kDevRestore] {
-      return CallDevNetwork(*arguments, method, context.out);
+      return CallDevNetwork(*arguments, method, arguments->state, context.out);
     });
   }
 }

@@ -78,6 +78,8 @@ class Registry {
   // is dropped. kCorrupt names any other line that cannot be read.
   static base::Result<Registry> Open(base::FileSystem& files, std::string folder, Records configured);
 
+  static std::string FileIn(const std::string& folder) { return folder + "/registry.jsonl"; }
+
   const Records& records() const { return records_; }
   // Returns null if there is no such identity. The pointer is valid until the next change.
   const Identity* Find(const std::string& id) const;
@@ -92,7 +94,7 @@ class Registry {
   base::Result<void> Replay(std::string_view text);
   base::Result<void> Append(const std::string& line);
   void Apply(const Change& change);
-  std::string path() const { return folder_ + "/registry.jsonl"; }
+  std::string path() const { return FileIn(folder_); }
 
   base::FileSystem* files_;
   std::string folder_;

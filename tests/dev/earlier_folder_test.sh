@@ -19,7 +19,8 @@ show() { grapevine chaincode query assets get bicycle; grapevine chaincode query
 show
 grapevine dev restore toms > /dev/null
 show
-grapevine chaincode invoke assets put raft new
+grapevine dev user add alice > /dev/null
+grapevine chaincode invoke assets put raft new --user alice
 END
 chaincode=$(realpath "$2")
 cd "$work"

@@ -12,6 +12,7 @@
 #               and orderers and behind_nodes, which need BFT=1 in the environment and Fabric 3; and dev_orderer, alone, where Grapevine orders;
 #               and command_line, alone, which starts the network anew for Fabric's `peer` and for Grapevine's;
 #               and development, which needs the ports of Fabric's test network, and a checkout of fabric-samples in FABRIC_SAMPLES;
+#               and authorities, which needs the same, and fabric-ca-client in FABRIC_BIN or on the PATH;
 #               and docker, which needs root, podman and Fabric's images (cases/docker.sh)
 #   --soak      instead: load for that many minutes, every process restarted in turn
 #   --keep      keep logs and ledgers of a run that passed, too
@@ -34,7 +35,7 @@ while [ $# -gt 0 ]; do
     --cases) CASES=$2; shift ;;
     --soak) SOAK=$2 CASES=soak; shift ;;
     --keep) KEEP=1 ;;
-    -*) sed -n '2,27s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+    -*) sed -n '2,28s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
     *) GRAPEVINE=$(realpath "$1") ;;
   esac
   shift

@@ -65,6 +65,20 @@ const DevChannel& ChooseDevChannel(const DevPlan& plan, const ClientArguments& a
   return *std::ranges::max_element(plan.channels, {}, rank);
 }
 
+bool HasDevUser(const DevLayout& layout, const DevOrganization& organization, const std::string& user) {
+  std::error_code ignored;
+  return std::filesystem::exists(layout.UserMsp(organization, user), ignored);
+}
+
+// Returns the MSP id of the only organisation that has the user, else an empty text.
+std::string FindHomeOfUser(const RunningNetwork& network, const std::string& user) {
+  std::vector<std::string> homes;
+  for (const DevOrganization& organization : network.plan.organizations) {
+    if (HasDevUser(network.layout, organization, user)) homes.push_back(organization.msp_id);
+  }
+  return homes.size() == 1 ? homes.front() : std::string();
+}
+
 Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArguments& arguments,
                              const std::string& default_user, ChosenClient& chosen) {
   const DevPlan& plan = network.plan;
@@ -77,11 +91,18 @@ Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArgument
     msp_id = (*named)->msp_id;
   }
   if (!chosen.profile.address.empty() && addressed == plan.peers.end()) return {};
+  if (msp_id.empty() && !arguments.user.empty()) msp_id = FindHomeOfUser(network, arguments.user);
   const DevChannel& channel = ChooseDevChannel(plan, arguments, msp_id);
   const DevNode& peer = addressed == plan.peers.end() ? plan.PeerFor(msp_id, channel) : *addressed;
   const DevOrganization& organization = plan.organization(msp_id.empty() ? peer.msp_id : msp_id);
   std::string user = arguments.user.empty() ? default_user : arguments.user;
   if (arguments.user.empty() && std::ranges::count(organization.users, user) == 0) user = organization.default_user();
+  if (!arguments.user.empty() && !HasDevUser(network.layout, organization, user)) {
+    return Fail(ErrorCode::kNotFound,
+                "{0} has no user '{1}': name the organisation with --org, or make the user with `grapevine dev user "
+                "add {1} --org {0}`",
+                organization.msp_id, user);
+  }
   FillIn(chosen.profile, DevProfile(network.layout, plan, peer, organization, user));
   chosen.channel = channel.name;
   chosen.admin_socket = network.layout.Node(peer.name) + "/data/grapevine/admin.sock";

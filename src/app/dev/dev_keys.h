@@ -11,6 +11,11 @@
 
 namespace grapevine::app {
 
+// This text ends each line about a certificate whose root the network does not know.
+inline constexpr char kOtherKeysRemedy[] =
+    "; if it is from the wallet of an earlier start, empty the wallet and enrol again: a network has new keys at each "
+    "start, unless it is kept in a --folder";
+
 struct DevKeys {
   testnet::NetworkConfig config;                               // has the seed and the certificates' validity
   std::map<std::string, testnet::Organization> organizations;  // by MSP id; `ca` is an organisation's root

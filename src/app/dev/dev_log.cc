@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "app/dev/dev_keys.h"
+
 namespace grapevine::app {
 
 namespace {
@@ -31,7 +33,9 @@ bool DevLog::Admit(base::LogLevel level, std::string_view logger, std::string_vi
 void DevLog::Write(base::LogLevel level, std::string_view logger, std::string_view line) {
   output_.Write(level, logger, line);
   if (logger.starts_with(kBuilderLogger)) return listener_.chaincode_said(logger.substr(kBuilderLogger.size()), line);
-  if (level >= base::LogLevel::kWarn) listener_.warned(line);
+  if (level < base::LogLevel::kWarn) return;
+  const bool has_other_keys = line.contains("refused ") && line.contains("has no chain to a root certificate");
+  listener_.warned(std::string(line) + (has_other_keys ? kOtherKeysRemedy : ""));
 }
 
 }  // namespace grapevine::app

@@ -34,6 +34,7 @@ Result<std::unique_ptr<DevNetwork>> DevNetwork::Start(Waiter& waiter, DevNetwork
   Result<void> done = network->WriteFiles();
   if (done) network->BeginBuilds();
   if (done) done = network->StartNodes();
+  if (done) done = network->authorities_.Start();
   if (done) done = network->StartChaincodes();
   if (!done) return std::unexpected(done.error());
   network->StartTickers();
@@ -217,7 +218,10 @@ Result<void> DevNetwork::Restore(const std::string& name) {
 // A restored state may be older than the definitions of the chaincodes, and than their first calls.
 Result<void> DevNetwork::ChangeData(const std::function<Result<void>()>& change) {
   tickers_.clear();
-  Result<void> changed = nodes_->WhileClosed(change);
+  Result<void> changed = nodes_->WhileClosed([&] {
+    authorities_.CloseRegistries();
+    return change();
+  });
   if (is_broken() || world_.waiter.is_interrupted()) return changed;
   Result<void> ready = nodes_->AwaitReady(false);
   for (std::size_t i = 0; i < setup_.plan.peers.size(); ++i) nodes_->peer(i).ReleaseCalls();

@@ -14,6 +14,7 @@
 
 #include "app/dev/dev_chaincode.h"
 #include "app/dev/dev_setup.h"
+#include "app/dev/dev_users.h"
 #include "app/dev/saved_states.h"
 #include "app/dev/transaction_ticker.h"
 #include "runtime/platform/posix_files.h"
@@ -47,6 +48,9 @@ class DevNetwork {
   // Connects a user to its organisation's peer. The organisation is named as for FindDevOrganization; an empty user is
   // its default one. The client must not outlive the network.
   base::Result<std::unique_ptr<PeerClient>> Connect(const std::string& organization, const std::string& user);
+
+  // Returns lines for the developer.
+  base::Result<std::string> AddUser(const DevUserRequest& request) { return AddDevUser(world_, authorities_, request); }
 
   bool has_changed_source() const { return std::ranges::any_of(chaincodes_, &DevChaincode::has_changed); }
   // Builds and starts the chaincodes whose source has changed. A failure goes to the terminal.
@@ -85,6 +89,7 @@ class DevNetwork {
   bool is_half_restored_ = false;
   std::optional<runtime::ThrowawayData> throwaway_;
   std::optional<DevNodes> nodes_;
+  DevAuthorities authorities_{world_};
   std::list<TransactionTicker> tickers_;
 };
 

@@ -11,6 +11,7 @@
 
 #include "app/dev/dev_protocol.h"
 #include "app/dev/user_command.h"
+#include "app/printable.h"
 #include "rpc/server.h"
 #include "runtime/platform/signal_watch.h"
 
@@ -36,6 +37,12 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
                  : fmt::format("Channel {} is ready at height {}", first.name, network.nodes().height(first.name)));
   for (const DevNode& peer : plan.peers) node_row(peer.msp_id, peer.port, peer.name);
   node_row("orderer", plan.orderer().port, plan.orderer().name);
+  for (const DevOrganization& organization : plan.organizations) {
+    const auto& ca = organization.ca;
+    if (ca)
+      node_row("CA", ca->port,
+               fmt::format("{} of {}{}", Printable(ca->name), organization.msp_id, ca->has_tls ? "" : ", without TLS"));
+  }
   for (const DevChannel& channel : plan.channels) {
     if (plan.channels.size() == 1) break;
     row("channel", fmt::format("{:<16} height {}; {}", channel.name, network.nodes().height(channel.name),
@@ -107,6 +114,7 @@ class DevProcess {
         requests_.push_back({.is_save = is_save, .call = std::move(call)});
       }));
     }
+    served_.push_back(control_->ServeUnary(kDevAddUser, [this](auto call) { AddUser(*call); }));
     if (auto published = setup.entry->Publish(setup.layout.root); !published) return published;
     if (!command_line_) {
       PrintGreeting(*network_, terminal_);
@@ -120,6 +128,17 @@ class DevProcess {
     if (!command) return std::unexpected(command.error());
     command_ = std::move(*command);
     return {};
+  }
+
+  void AddUser(base::UnaryCall& call) {
+    const auto request = DecodeUserRequest(call.request().ToString());
+    const auto added = request ? network_->AddUser(*request) : std::unexpected(request.error());
+    call.Respond(added ? base::UnaryResult{.status = {}, .response = base::Bytes(*added)} : Refusal(added.error()));
+  }
+
+  static base::UnaryResult Refusal(const base::Error& error) {
+    return {.status = {.code = base::StatusCode::kAborted, .message = WithRemedy(error).message, .details = {}},
+            .response = {}};
   }
 
   // An error ends the network.
@@ -141,7 +160,7 @@ class DevProcess {
           base::Bytes(fmt::format("{} '{}' at height {}\n", request.is_save ? "Saved" : "Restored", name, Heights()));
       if (!command_line_) terminal_ << answer.response.view() << std::flush;
     } else {
-      answer.status = {.code = base::StatusCode::kAborted, .message = WithRemedy(done.error()).message, .details = {}};
+      answer = Refusal(done.error());
     }
     request.call->Respond(std::move(answer));
     return network_->is_broken() ? done : Result<void>();
