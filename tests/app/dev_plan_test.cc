@@ -78,6 +78,8 @@ TEST_F(DevPlanTest, AWrongFileIsRefusedWithItsLineAndTheRemedy) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"TLS: false", "7: there is no key 'TLS' here, but configtx, tls,"},
       {"tls: maybe", "7: tls:"},
+      {"chaincodes: [{name: a, path: ., calls: [[]]}]", "a call needs a function"},
+      {"chaincodes: [{name: a, path: ., collections: /dev/null}]", "'/dev/null' is no ordinary file"},
       {"  - {folder: a}", "7: organizations: this entry needs `msp_id`"},
       {"  - {msp_id: ShopMSP}", "7: msp_id: ShopMSP is listed twice"},
       {"  - {msp_id: a/b}", "7: msp_id: 'a/b' is no name"},
@@ -206,6 +208,42 @@ TEST_F(DevPlanTest, NoLinkLeadsAWriteOutOfTheProject) {
   Put("file", "written");
   EXPECT_THAT(List("../outside"), ::testing::ElementsAre("file"));
   EXPECT_EQ(Get("../outside/file"), "untouched");
+}
+
+TEST_F(DevPlanTest, LinksThatDangleOrLeadIntoGuardedFoldersAreRefused) {
+  Put("payload/a/file", "payload");
+  Put("payload/b/file", "payload");
+  Put(".git/config", "untouched");
+  const std::string yaml = kMillAndShop + std::string("copies: [{from: payload, to: out}]");
+  std::filesystem::create_directory(Path("out"));
+  for (const char* target : {"a/../../..", "../.git", "../grapevine-dev"}) {
+    std::filesystem::create_directory_symlink(target, Path("out/b"));
+    EXPECT_THAT(Write(yaml), ::testing::HasSubstr("link")) << target;
+    std::filesystem::remove(Path("out/b"));
+  }
+  EXPECT_EQ(Get("../file") + Get(".git/file") + Get("grapevine-dev/file"), "missingmissingmissing");
+  Put("grapevine-dev/nodes/peer/data/grapevine/file", "");
+  std::filesystem::create_directory_symlink(Path("payload"),
+                                            Path("grapevine-dev/nodes/peer/data/grapevine/private_data"));
+  EXPECT_THAT(Write(yaml), ::testing::HasSubstr("private_data' is a link"));
+}
+
+TEST_F(DevPlanTest, AnIdentityThatWasEnrolledIntoAUsersFolderKeepsItsCertificate) {
+  ASSERT_EQ(Write(kMillAndShop), "");
+  const std::string msp = "keys/peerOrganizations/mill.test/users/Admin@mill.test/msp/";
+  Put(msp + "keystore/0a_sk", "-----BEGIN PRIVATE KEY-----");
+  Put(msp + "signcerts/cert.pem", "enrolled");
+  ASSERT_EQ(Write(kMillAndShop), "");
+  EXPECT_EQ(Get(msp + "signcerts/cert.pem"), "enrolled");
+}
+
+TEST_F(DevPlanTest, TheCasOfAMovedNetworkKeepTheirPorts) {
+  DevPlan moved = TestNetworkPlan({"A"}, {"c"});
+  ASSERT_TRUE(AssignPorts(20000, moved));
+  moved.organizations[0].ca->port = 30000;
+  DevPlan plan = TestNetworkPlan({"A"}, {"c"});
+  KeepPorts(moved, true, plan);
+  EXPECT_EQ(plan.organizations[0].ca->port, 30000);
 }
 
 TEST_F(DevPlanTest, PortsAreThoseOfFabricsTestNetwork) {

@@ -15,13 +15,6 @@ using base::Result;
 
 namespace {
 
-std::string DeviceRandomBytes(std::size_t count) {
-  std::random_device device;
-  std::string bytes(count, '\0');
-  for (char& byte : bytes) byte = static_cast<char>(device());
-  return bytes;
-}
-
 std::string AdminIdOf(const DevAuthority& authority) { return authority.admin.substr(0, authority.admin.find(':')); }
 
 // Returns the types of the identities that the test network's scripts register, by their ids.
@@ -42,6 +35,13 @@ std::map<std::string, std::string> TestNetworkIdentities(const DevPlan& plan, co
 }
 
 }  // namespace
+
+std::string DeviceRandomBytes(std::size_t count) {
+  std::random_device device;
+  std::string bytes(count, '\0');
+  for (char& byte : bytes) byte = static_cast<char>(device());
+  return bytes;
+}
 
 ca::Settings DevAuthorities::SettingsOf(const DevOrganization& organization) const {
   const DevAuthority planned = organization.ca.value_or(DevAuthority());

@@ -12,6 +12,9 @@
 
 namespace grapevine::app {
 
+// Returns random bytes of the operating system, for secrets.
+std::string DeviceRandomBytes(std::size_t count);
+
 // The authorities run on the loop's executor, and write to the disk there, so that no request is half done when a state
 // is saved.
 class DevAuthorities {

@@ -94,10 +94,15 @@ Result<DevFiles> ReadCopied(const DevLayout& layout, const DevCopy& copy) {
     return Fail(ErrorCode::kInvalid, "'{}' has more than {} files: name a smaller folder", from, kMaxCopiedFiles);
   }
   DevFiles files;
+  std::size_t bytes = 0;
   for (const std::string& source : sources) {
     if (auto inside = CheckInside(layout, source); !inside) return std::unexpected(inside.error());
-    auto content = runtime::ReadFile(source, "what is to be copied");
+    auto content = ReadPlainFile(source, "what is to be copied");
     if (!content) return std::unexpected(content.error());
+    bytes += content->size();
+    if (bytes > kMaxCopiedBytes) {
+      return Fail(ErrorCode::kInvalid, "'{}' has more than {} bytes: name a smaller folder", from, kMaxCopiedBytes);
+    }
     files[layout.root + "/" + copy.to + source.substr(from.size())] = std::move(*content);
   }
   return files;
@@ -105,8 +110,17 @@ Result<DevFiles> ReadCopied(const DevLayout& layout, const DevCopy& copy) {
 
 }  // namespace
 
+Result<std::string> ReadPlainFile(const std::string& path, const std::string& purpose) {
+  std::error_code error;
+  if (std::filesystem::is_other(path, error)) return Fail(ErrorCode::kInvalid, "'{}' is no ordinary file", path);
+  if (const auto size = std::filesystem::file_size(path, error); !error && size > kMaxCopiedBytes) {
+    return Fail(ErrorCode::kInvalid, "'{}' has more than {} bytes", path, kMaxCopiedBytes);
+  }
+  return runtime::ReadFile(path, purpose);
+}
+
 Result<void> PutFile(const std::string& path, const std::string& content, std::filesystem::perms mode) {
-  if (runtime::ReadFile(path, "a file") == content) return {};
+  if (ReadPlainFile(path, "a file") == content) return {};
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);
   if (error) return Fail(ErrorCode::kIo, "cannot make the folder of '{}': {}", path, error.message());
@@ -133,7 +147,7 @@ Result<void> PutFiles(const DevLayout& layout, const DevFiles& files) {
   for (const auto& file : files) {
     const auto [folder, is_new] = folders.insert(std::filesystem::path(file.first).parent_path());
     if (auto inside = is_new ? CheckInside(layout, *folder) : Result<void>(); !inside) return inside;
-    const auto present = runtime::ReadFile(file.first, "a file");
+    const auto present = ReadPlainFile(file.first, "a file");
     if (present == file.second) continue;
     if (present && IsPrivateKey(*present)) {
       return Fail(ErrorCode::kInvalid, "'{}' is a key of another network, which stays untouched: move it away",
@@ -153,11 +167,24 @@ bool IsPrivateKey(const std::string& content) { return content.contains("PRIVATE
 
 Result<void> CheckInside(const DevLayout& layout, const std::string& path) {
   if (!layout.is_project) return {};
-  const std::string full = FullPath(path);
-  if ((full + "/").starts_with(layout.root + "/")) return {};
-  return Fail(ErrorCode::kInvalid,
-              "a link leads '{}' to '{}', which is outside the project's folder: remove the link, or name another path",
-              path, full);
+  // A dangling link could come to life by an earlier write, after this check.
+  std::error_code error;
+  for (std::filesystem::path part = path; part.native().size() > layout.root.size(); part = part.parent_path()) {
+    if (!std::filesystem::is_symlink(part, error) || std::filesystem::exists(part, error)) continue;
+    return Fail(ErrorCode::kInvalid, "'{}' is a link that leads nowhere: remove it", part.string());
+  }
+  const std::string full = FullPath(path) + "/";
+  const std::string own = layout.own() + "/";
+  const char* where = nullptr;
+  if (!full.starts_with(layout.root + "/")) {
+    where = "outside the project's folder";
+  } else if (full.substr(layout.root.size()).contains("/.git/") ||
+             (full.starts_with(own) && !(path + "/").starts_with(own))) {
+    where = "in a folder that is not for this";
+  }
+  if (where == nullptr) return {};
+  return Fail(ErrorCode::kInvalid, "a link leads '{}' to '{}', which is {}: remove the link, or name another path",
+              path, FullPath(path), where);
 }
 
 Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan) {
@@ -179,7 +206,7 @@ Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPl
     const auto files = ReadCopied(layout, copy);
     if (!files) return base::Wrap(files.error(), "{}", copy.place);
     const auto replaced = std::ranges::count_if(*files, [](const DevFiles::value_type& file) {
-      return runtime::ReadFile(file.first, "a file").value_or(file.second) != file.second;
+      return ReadPlainFile(file.first, "a file").value_or(file.second) != file.second;
     });
     if (auto put = PutFiles(layout, *files); !put) return base::Wrap(put.error(), "{}", copy.place);
     if (replaced == 0) continue;

@@ -12,8 +12,13 @@ namespace grapevine::app {
 
 inline constexpr std::filesystem::perms kSecretFile{0600};
 inline constexpr std::size_t kMaxCopiedFiles = 100'000;
+inline constexpr std::size_t kMaxCopiedBytes = std::size_t{1}
+                                               << 30;  // It bounds one copy, and every file that is read.
 
 using DevFiles = std::map<std::string, std::string>;  // the content by the path
+
+// Reads a file as runtime::ReadFile does. A device, a pipe, or a file above kMaxCopiedBytes is kInvalid.
+base::Result<std::string> ReadPlainFile(const std::string& path, const std::string& purpose);
 
 // Writes a file with its folders, whole or not at all. A file that has this content already stays as it is.
 base::Result<void> PutFile(const std::string& path, const std::string& content,
@@ -25,7 +30,8 @@ base::Result<void> PutFiles(const DevLayout& layout, const DevFiles& files);
 
 bool IsPrivateKey(const std::string& content);
 
-// Fails with kInvalid if the network is a project's, and a link leads `path` out of its folder.
+// Fails with kInvalid if the network is a project's, and a link leads `path` out of its folder, into a folder .git,
+// into the network's own folder, or nowhere.
 base::Result<void> CheckInside(const DevLayout& layout, const std::string& path);
 
 // Writes each peer's core.yaml, and the builder of chaincodes.

@@ -29,7 +29,7 @@ struct KeySeed {
 Result<KeySeed> KeepSeed(const DevLayout& layout) {
   const std::string path = layout.own() + "/seed";
   KeySeed seed;
-  const auto text = runtime::ReadFile(path, "the seed of the network's keys");
+  const auto text = ReadPlainFile(path, "the seed of the network's keys");
   if (text && std::from_chars(text->data(), text->data() + text->size(), seed.value).ec == std::errc()) {
     seed.has_one_root = text->contains(kOneRoot);
     return seed;
@@ -71,10 +71,10 @@ Result<void> CheckOwnKeys(const DevLayout& layout, const DevOrganization& planne
                           const DevFiles& files) {
   const std::string folder = layout.Organization(planned);
   const bool has_own_root =
-      runtime::ReadFile(fmt::format("{}/ca/ca.{}-cert.pem", folder, made.domain), "a root") == made.ca.certificate;
+      ReadPlainFile(fmt::format("{}/ca/ca.{}-cert.pem", folder, made.domain), "a root") == made.ca.certificate;
   for (const auto& [path, content] : files) {
     if (path.ends_with("/config.yaml") || (has_own_root && !IsPrivateKey(content))) continue;
-    const auto present = runtime::ReadFile(path, "a key or certificate");
+    const auto present = ReadPlainFile(path, "a key or certificate");
     if (present ? *present == content : present.error().code == ErrorCode::kNotFound) continue;
     return Fail(ErrorCode::kInvalid,
                 "'{}' has the keys of another network, which stay untouched (for example {}): move that folder away, "
@@ -82,6 +82,20 @@ Result<void> CheckOwnKeys(const DevLayout& layout, const DevOrganization& planne
                 folder, path.substr(folder.size() + 1));
   }
   return {};
+}
+
+// Leaves the certificate alone that a client has enrolled into a user's folder, beside a key of its own.
+void KeepEnrolledCertificates(DevFiles& files) {
+  std::vector<std::string> enrolled;
+  for (const auto& [name, content] : files) {
+    const std::filesystem::path folder = std::filesystem::path(name).parent_path();
+    if (folder.filename() != "keystore") continue;
+    for (const std::string& other : runtime::ListFolder(folder).value_or(std::vector<std::string>())) {
+      if (other.ends_with(".new") || ReadPlainFile(other, "a key") == content) continue;
+      enrolled.push_back(folder.parent_path() / "signcerts/cert.pem");
+    }
+  }
+  for (const std::string& certificate : enrolled) files.erase(certificate);
 }
 
 // Removes what an earlier plan has left and what would confuse clients: a key under another name, and the settings of
@@ -95,7 +109,7 @@ void RemoveOutdatedFiles(const testnet::Organization& made, const DevFiles& file
     }
     if (folder.filename() != "keystore") continue;
     for (const std::string& other : runtime::ListFolder(folder).value_or(std::vector<std::string>())) {
-      if (other != name && runtime::ReadFile(other, "a key") == content) std::filesystem::remove(other, ignored);
+      if (other != name && ReadPlainFile(other, "a key") == content) std::filesystem::remove(other, ignored);
     }
   }
 }
@@ -105,7 +119,7 @@ Result<void> WriteAuthorityHome(const DevLayout& layout, const DevOrganization& 
                                 std::vector<std::string>& warnings) {
   const std::string home = layout.root + "/" + planned.ca->home;
   const std::string& root = keys.organizations.at(planned.msp_id).ca.certificate;
-  if (runtime::ReadFile(home + "/ca-cert.pem", "a root").value_or(root) != root) {
+  if (ReadPlainFile(home + "/ca-cert.pem", "a root").value_or(root) != root) {
     warnings.push_back(fmt::format(
         "'{}/ca-cert.pem' is the root of another CA, and stays untouched: remove it if an application reads it", home));
     return {};
@@ -150,8 +164,9 @@ Result<std::vector<std::string>> WriteKeys(const DevLayout& layout, const DevPla
   std::map<std::string, DevFiles> trees;  // by MSP id
   for (const DevOrganization& planned : plan.organizations) {
     const testnet::Organization& made = keys.organizations.at(planned.msp_id);
-    const DevFiles& files = trees[planned.msp_id] = KeyFilesOf(layout, planned, made);
+    DevFiles& files = trees[planned.msp_id] = KeyFilesOf(layout, planned, made);
     if (auto own = CheckOwnKeys(layout, planned, made, files); !own) return std::unexpected(own.error());
+    KeepEnrolledCertificates(files);
   }
   std::vector<std::string> warnings;
   for (const DevOrganization& planned : plan.organizations) {

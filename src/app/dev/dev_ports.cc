@@ -55,12 +55,17 @@ Result<void> AssignPorts(std::uint16_t first, DevPlan& plan) {
 }
 
 void KeepPorts(const DevPlan& earlier, bool replaces, DevPlan& plan) {
+  const std::uint16_t usual_orderer_port = plan.orderer().port;
   DevPlan copy = earlier;
   const std::vector<PortUse> had = PortsOf(copy);
   for (const PortUse& use : PortsOf(plan)) {
     const auto same = std::ranges::find(had, use.user, &PortUse::user);
     if (same != had.end() && (*use.port == 0 || (replaces && use.kind != PortKind::kAuthority)))
       *use.port = *same->port;
+    // A network that --port has moved must leave the usual ports of CAs to the network that has the usual orderer.
+    if (replaces && use.kind == PortKind::kAuthority && earlier.orderer().port != usual_orderer_port) {
+      *use.port = same != had.end() ? *same->port : std::uint16_t{0};
+    }
   }
 }
 

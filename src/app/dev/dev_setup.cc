@@ -23,7 +23,7 @@ using base::Result;
 namespace {
 
 constexpr std::size_t kDefaultOrganizations = 2;
-// The network writes its own files this far below grapevine-dev; further down are ledgers and builds.
+// The network writes its own files this far below grapevine-dev; further down are builds, which may have links.
 constexpr int kOwnFilesDepth = 3;
 
 // A project may come with a folder grapevine-dev.
@@ -33,7 +33,11 @@ Result<void> CheckOwnFolder(const DevLayout& layout) {
   std::error_code error;
   for (std::filesystem::recursive_directory_iterator entry(layout.own(), error), end; inside && !error && entry != end;
        entry.increment(error)) {
-    if (entry.depth() == kOwnFilesDepth) entry.disable_recursion_pending();
+    // A restore replaces the folders of nodes at any depth.
+    const bool is_node_data = entry->path().string().starts_with(layout.nodes() + "/");
+    if (is_node_data ? entry->path().filename() == "externalbuilder" : entry.depth() == kOwnFilesDepth) {
+      entry.disable_recursion_pending();
+    }
     if (!entry->is_symlink(error)) continue;
     return Fail(ErrorCode::kInvalid, "'{}' is a link, which the network did not make: remove it",
                 entry->path().string());
@@ -87,7 +91,7 @@ Result<std::string> ReadYamlFile(const std::string& path, const std::string& pur
     return Fail(ErrorCode::kInvalid, "'{}' has more than {} bytes: name the file that has {}", path,
                 project::kMaxYamlBytes, purpose);
   }
-  return runtime::ReadFile(path, purpose);
+  return ReadPlainFile(path, purpose);
 }
 
 Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSetup& setup) {
@@ -105,6 +109,9 @@ Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSet
   for (DevDefinition& chaincode : plan->chaincodes) {
     for (std::string* path : {&chaincode.source, &chaincode.collections_file}) {
       if (!path->empty()) *path = FullPath(origin / *path);
+    }
+    if (std::error_code error; std::filesystem::is_other(chaincode.collections_file, error)) {
+      return Fail(ErrorCode::kInvalid, "{}: '{}' is no ordinary file", chaincode.place, chaincode.collections_file);
     }
   }
   if (!plan->configtx.empty()) {
@@ -175,7 +182,7 @@ Result<void> ContinueChain(const DevPlan& stored, const DevWishes& wishes, DevSe
                 "the chain in '{}' was made with other settings ({}; see '{}'): {} to go on with it, or add --fresh to "
                 "begin a new one",
                 setup.layout.root, difference, setup.layout.plan_file(),
-                setup.layout.is_project ? "take the change back"
+                setup.layout.is_project ? "take the change back, and give --port as before,"
                                         : "leave --channel, --org, --orgs, --port, --couchdb and --state out");
   }
   if (std::exchange(plan.configtx_hash, stored.configtx_hash) != stored.configtx_hash) {

@@ -26,6 +26,14 @@ Result<ca::NewUser> ReadNewUser(const DevUserRequest& request, const DevOrganiza
                 "the network makes {} itself at each start, without attributes: choose another name", request.name);
   }
   ca::NewUser user{.id = request.name, .secret = request.name + "pw"};
+  if (organization.ca && organization.ca->admin.starts_with(request.name + ":")) {
+    return Fail(ErrorCode::kInvalid, "{} is the CA's first identity: choose another name", request.name);
+  }
+  // A CA whose first identity has no well-known secret gets no other such identity.
+  constexpr std::size_t kSecretBytes = 12;
+  if (organization.ca && organization.ca->admin != DevAuthority().admin) {
+    user.secret = base::ToHex(DeviceRandomBytes(kSecretBytes));
+  }
   if (!request.type.empty()) user.type = request.type;
   if (!request.affiliation.empty()) user.affiliation = request.affiliation == "." ? "" : request.affiliation;
   for (const std::string& attribute : request.attributes) {

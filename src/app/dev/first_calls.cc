@@ -41,7 +41,10 @@ Result<void> MakeFirstCalls(const DevWorld& world, const DevDefinition& chaincod
         fmt::format("call {} of chaincode {} ({})", made + 1, chaincode.name, chaincode.calls[made].arguments.front());
     const base::Handle notes = NoteWhileWaiting(world.waiter.loop(), [&] { world.Say("Waiting for " + call); });
     if (auto done = SubmitFirstCall(world, chaincode, made); !done) {
-      return base::Wrap(done.error(), "{}: {} has failed", chaincode.place, call);
+      return base::Fail(
+          done.error().code,
+          "{}: {} has failed: {}; if an interrupted start has made it already, --fresh begins a new chain",
+          chaincode.place, call, done.error().message);
     }
     if (auto counted = PutFile(file, fmt::format("{}\n", made + 1)); !counted) return counted;
   }

@@ -300,6 +300,7 @@ class PlanReader {
       if (argument.kind != YamlNode::Kind::kText) argument.Fail("each argument is a text: put this one in quotes");
       call.arguments.push_back(argument.text);
     }
+    if (call.arguments.empty()) arguments.Fail("a call needs a function: write, for example, [InitLedger]");
     return call;
   }
 
