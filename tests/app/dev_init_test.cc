@@ -238,6 +238,13 @@ TEST(DevInit, AMistakeInTheNetworksFileIsAnErrorAndOneInAnotherFileAComment) {
   EXPECT_EQ(PlanFor(without_compose).peers.size(), 3U);
 }
 
+TEST(DevInit, VariablesThatOnlyAScriptSetsAreGaps) {
+  const Texts texts = FilesOfExample("auditors", {{"deploy/.env", "WEST_PORT=8051"}});
+  EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: the name peer1.east. lacks a variable"));
+  EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: the CA's administrator comes from a variable"));
+  EXPECT_EQ(PlanFor(texts).organizations.at(1).ca.value().admin, "admin:adminpw");
+}
+
 TEST(DevInit, OtherNetworksAreNamedAndLaterOrganisationsAreInNoChannel) {
   Texts texts = FilesOfExample("bakery");
   texts["old/v1/configtx.yaml"] = FilesOfExample("harbour").at("configtx.yaml");

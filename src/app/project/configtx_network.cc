@@ -152,6 +152,9 @@ class NetworkFinder {
       const auto owner = std::ranges::find(network_.organizations, node->msp_id, &FoundOrganization::msp_id);
       if (owner == network_.organizations.end()) continue;
       AddNode(node->is_orderer ? owner->orderers : owner->peers, node->node);
+      if (const std::string& name = node->node.name; name.ends_with('.') || name.contains("..")) {
+        owner->notes.push_back(fmt::format("GAP: the name {} lacks a variable that no .env sets; complete it.", name));
+      }
       std::optional<bool>& tls = node->is_orderer ? orderers_tls : peers_tls;
       if (!tls) tls = node->has_tls;
       has_peer |= !node->is_orderer;
@@ -243,6 +246,11 @@ class NetworkFinder {
       return network_.notes.push_back(
           fmt::format("GAP: the CA {} (port {}) fits no organisation. If it is needed, add `ca:` to its organisation.",
                       service.name, ca->port));
+    }
+    if (ca->admin.starts_with(':') || ca->admin.ends_with(':')) {
+      owner->notes.emplace_back(
+          "GAP: the CA's administrator comes from a variable that no .env sets; correct `admin`.");
+      ca->admin = FoundCa{}.admin;
     }
     // The network's keys lie in the organisation's folder, and a CA's home must not mix with them.
     if (IsWithin(ca->home, owner->folder)) ca->home.clear();
