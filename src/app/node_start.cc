@@ -19,13 +19,12 @@
 #include <vector>
 
 #include "app/admin_report.h"
-#include "app/admin_service.h"
+#include "app/hosted_peer.h"
 #include "app/printable.h"
 #include "config/check.h"
 #include "runtime/configuration_file.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/operations_peer.h"
-#include "runtime/operations/operations_server.h"
 #include "runtime/operations/process_metrics.h"
 #include "runtime/operations/startup_endpoint.h"
 #include "runtime/operations/statsd_sender.h"
@@ -68,13 +67,6 @@ Result<runtime::LogOptions> ReadLogOptions(const runtime::ProcessEnvironment& en
   if (!format) return base::Wrap(format.error(), "FABRIC_LOGGING_FORMAT");
   options.format = *format;
   return options;
-}
-
-// All that the operations endpoint uses, to see whether it was renewed.
-std::vector<std::string> TextOf(const runtime::TlsMaterial& tls) {
-  std::vector<std::string> text = tls.client_authorities;
-  if (tls.server != nullptr) text.insert(text.end(), {tls.server->ChainPem(), tls.server->KeyPem()});
-  return text;
 }
 
 // The event loop does not run during the start, so these signals, which it would read, stay pending.
@@ -201,25 +193,25 @@ class NodeProcess {
   Result<void> OpenPeer() {
     auto files = runtime::LoadPeerFiles(configuration_);
     if (!files) return std::unexpected(files.error());
-    operations_tls_ = files->operations_tls;
-    auto peer = runtime::Peer::Open({.loop = loop_, .workers = workers_, .files = file_system_, .log = sink_},
-                                    {.configuration = configuration_,
-                                     .files = std::move(*files),
-                                     .hooks = std::move(hooks_),
-                                     .seed = {},
-                                     .opens_in_background = true});
-    if (!peer) return std::unexpected(peer.error());
-    peer_ = std::move(*peer);
+    auto hosted = HostedPeer::Open({.loop = loop_, .workers = workers_, .files = file_system_, .log = sink_},
+                                   {.configuration = configuration_,
+                                    .files = std::move(*files),
+                                    .hooks = std::move(hooks_),
+                                    .seed = {},
+                                    .opens_in_background = true},
+                                   {.log = sink_, .program = {.version = options_.version, .commit = options_.commit}});
+    if (!hosted) return std::unexpected(hosted.error());
+    hosted_ = std::move(*hosted);
+    peer_ = &hosted_->peer();
     workers_.ShowIn(peer_->metrics());
     loop_.ShowIn(peer_->metrics());
     return {};
   }
 
   Result<void> StartServices() {
-    auto admin = AdminService::Listen(loop_, *peer_, configuration_.admin_socket, options_.version);
-    if (!admin) return std::unexpected(admin.error());
-    admin_ = std::move(*admin);
-    if (auto listening = ListenForOperations(); !listening) return listening;
+    probes_.reset();
+    if (auto listening = hosted_->Listen(); !listening) return listening;
+    if (const auto* operations = hosted_->operations()) log_.Info("operations endpoint at {}", operations->address());
     SendMetrics();
     WriteLogSummaries();
     auto watch = runtime::FileWatch::Start(loop_, runtime::WatchedPaths(configuration_), [this] { PrepareReload(); });
@@ -231,16 +223,6 @@ class NodeProcess {
     }
     ReloadLater({});
     return peer_->Start();
-  }
-
-  Result<void> ListenForOperations() {
-    probes_.reset();
-    auto operations = runtime::ListenForOperations(loop_, *peer_, sink_, operations_tls_,
-                                                   {.version = options_.version, .commit = options_.commit});
-    if (!operations) return std::unexpected(operations.error());
-    operations_ = std::move(*operations);
-    if (operations_) log_.Info("operations endpoint at {}", operations_->address());
-    return {};
   }
 
   void SendMetrics() {
@@ -316,7 +298,9 @@ class NodeProcess {
       for (const auto& finding : runtime::CheckTlsCertificates(configuration_, *files)) {
         log_.Warn("{}", ToString(finding));
       }
-      RenewOperations(files->operations_tls);
+      if (const auto renewed = hosted_->RenewOperations(files->operations_tls); !renewed) {
+        log_.Error("{}", renewed.error().message);
+      }
     }
     if (!files) return Reloaded(std::unexpected(files.error()));
     peer_->Renew(std::move(*files), [this](const Result<void>& taken) { Reloaded(taken); });
@@ -326,7 +310,7 @@ class NodeProcess {
     if (stopping_) return;
     if (!taken)
       log_.Error("renewed certificates and keys are not taken up, the old ones stay: {}", taken.error().message);
-    admin_->SetRenewal(taken);
+    if (AdminService* const admin = hosted_->admin()) admin->SetRenewal(taken);
     ReloadLater(taken);
   }
 
@@ -338,14 +322,6 @@ class NodeProcess {
     constexpr base::Duration kMargin = std::chrono::seconds(1);
     const base::Duration pause = taken ? std::max(*next_identity - loop_.WallNow(), {}) + kMargin : kReloadAgain;
     reload_ = loop_.After(pause, [this] { PrepareReload(); });
-  }
-
-  // The endpoint reads its certificate only when it begins to listen.
-  void RenewOperations(const runtime::TlsMaterial& tls) {
-    const bool renewed = TextOf(tls) != TextOf(std::exchange(operations_tls_, tls));
-    if (!renewed && operations_ != nullptr) return;
-    operations_.reset();
-    if (const auto again = ListenForOperations(); !again) log_.Error("{}", again.error().message);
   }
 
   void LogSignal(int signal) { log_.Info("Received signal: {} ({})", signal, sigdescr_np(signal)); }
@@ -372,9 +348,8 @@ class NodeProcess {
     log_.Info("stopping");
     file_watch_.reset();
     reload_.Reset();
-    admin_.reset();
-    operations_.reset();
     if (peer_ == nullptr) return loop_.Stop();
+    hosted_->StopListening();
     peer_->Stop([this] { loop_.Stop(); });
   }
 
@@ -396,10 +371,8 @@ class NodeProcess {
   runtime::WorkerPool workers_{loop_, std::max(2U, std::thread::hardware_concurrency())};
   std::shared_ptr<runtime::Token> token_;             // stays open between the check and the start
   std::unique_ptr<runtime::StartupEndpoint> probes_;  // until the peer's own operations endpoint listens
-  std::unique_ptr<runtime::Peer> peer_;
-  std::unique_ptr<AdminService> admin_;
-  runtime::TlsMaterial operations_tls_;
-  std::unique_ptr<runtime::OperationsServer> operations_;
+  std::unique_ptr<HostedPeer> hosted_;
+  runtime::Peer* peer_ = nullptr;  // that of `hosted_`
   std::optional<runtime::StatsdSender> statsd_;
   base::Handle troubles_;
   base::Handle log_summaries_;
