@@ -155,6 +155,9 @@ channels: [{name: bread, profile: Bread}]
   ASSERT_EQ(Start(), "");
   EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("configtx.yaml:5: Application gets default policies"));
   EXPECT_THAT(network_->nodes().PeersIn("bread"), ::testing::ElementsAre(0));
+  const DevPlan& plan = network_->setup().plan;
+  EXPECT_THAT(VariablesOf(network_->setup().layout, plan, plan.organization("LaterMSP")),
+              ::testing::Contains(::testing::Pair("PEER_HOST_ALIAS", "later")));
   const ChaincodeRequest info{"bread", "qscc", {"GetChainInfo", "bread"}};
   EXPECT_TRUE(network_->Connect("Mill", kDevAdmin).value()->Propose(info));
   EXPECT_FALSE(network_->Connect("Mill", "User1").value()->Propose(info));

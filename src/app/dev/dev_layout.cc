@@ -1,5 +1,6 @@
 #include "app/dev/dev_layout.h"
 
+#include <algorithm>
 #include <cctype>
 #include <filesystem>
 
@@ -34,7 +35,10 @@ ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const Dev
 
 DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const DevOrganization& organization) {
   const DevChannel& channel = plan.ChannelFor(organization.msp_id);
-  const DevNode& peer = plan.PeerFor(organization.msp_id, channel);
+  // An organisation that is to join a channel later needs its own peer for that.
+  const DevNode& in_channel = plan.PeerFor(organization.msp_id, channel);
+  const auto own = std::ranges::find(plan.peers, organization.msp_id, &DevNode::msp_id);
+  const DevNode& peer = in_channel.msp_id == organization.msp_id || own == plan.peers.end() ? in_channel : *own;
   const std::string tls_root = layout.TlsRoot(plan.organization(peer.msp_id));
   const std::string user = layout.UserMsp(organization, organization.default_user());
   DevVariables variables = {{"GRAPEVINE_DEV", layout.root},
