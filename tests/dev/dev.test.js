@@ -227,7 +227,13 @@ test('bad input is told with its remedy, and the next start works', async (t) =>
   fs.writeFileSync(`${source}/main.go`, 'package main\nfunc main() { missing() }\n');
   assertFails(start(source), /\[assets build\] .*main.go:2.*undefined: missing[^]*cannot be built/);
   fs.writeFileSync(`${source}/main.go`, 'package main\nfunc main() { println("goodbye") }\n');
+  // This go.mod is incomplete, because its library needs a later version of Go.
+  const incomplete = 'module broken\ngo 1.16\nrequire library v0.0.0\nreplace library => ./library\n';
+  fs.writeFileSync(`${source}/go.mod`, incomplete);
+  fs.mkdirSync(`${source}/library`);
+  fs.writeFileSync(`${source}/library/go.mod`, 'module library\ngo 1.21\n');
   assertFails(start(source), /\[assets Org1MSP\] goodbye[^]*ended before the chaincode registered.*shim.Start/);
+  assert.equal(fs.readFileSync(`${source}/go.mod`, 'utf8'), incomplete);
   assert.equal(start(example).status, 0);
 
   fs.writeFileSync(`${folder}/grapevine-dev/network.json`, '{"format": 0}');
