@@ -56,15 +56,15 @@ TEST_F(TransientMirrorTest, AStartReadsNoCommittedSetAgain) {
 }
 
 TEST_F(TransientMirrorTest, AStoppedCopyContinuesWhereItWas) {
-  constexpr std::size_t kSets = 10;
+  constexpr std::size_t kSubmitted = 10;
   world_.StartAlone();
-  for (std::size_t i = 0; i < kSets; ++i) Submit({{"key", "value"}});
+  for (std::size_t i = 0; i < kSubmitted; ++i) Submit({{"key", "value"}});
   const auto stopped = world_.Start({}, [&] { return world_.blocks_read == 6; });
   EXPECT_EQ(stopped.error().code, base::ErrorCode::kUnavailable) << "this stop is no success";
   EXPECT_EQ(world_.fabric().Count('P'), 6U);
   Restart();
-  EXPECT_EQ(world_.fabric().Count('P'), kSets);
-  EXPECT_EQ(world_.blocks_read, kSets);
+  EXPECT_EQ(world_.fabric().Count('P'), kSubmitted);
+  EXPECT_EQ(world_.blocks_read, kSubmitted);
 }
 
 TEST_F(TransientMirrorTest, AChangeThatTheCopyRefusesIsRefused) {

@@ -81,7 +81,7 @@ void PrintSummary(const FoundNetwork& network, const std::string& text, std::ost
 
 base::Result<std::string> SourceInProject(const InitOptions& options, ProjectFiles& files) {
   if (options.source.empty()) return "";
-  const std::string path = std::filesystem::path(FullPath(options.source)).lexically_relative(FullPath(options.folder));
+  std::string path = std::filesystem::path(FullPath(options.source)).lexically_relative(FullPath(options.folder));
   std::error_code ignored;
   if (IsWithin(path, "..") || !std::filesystem::is_regular_file(options.source, ignored)) {
     return base::Fail(base::ErrorCode::kNotFound,
