@@ -66,7 +66,7 @@ std::string FormatGoTime(std::string_view layout, const LogFields& fields) {
     std::optional<std::string> part = TakeZoneOffset(layout, fields.time);
     if (!part) part = TakeFraction(layout, fields.nanoseconds);
     if (!part) part = TakeCalendarPart(layout, fields.time);
-    text += part.value_or(std::string(1, layout.front()));
+    text += part ? *part : std::string(1, layout.front());
     if (!part) layout.remove_prefix(1);
   }
   return text;
