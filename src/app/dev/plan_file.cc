@@ -78,7 +78,7 @@ class PlanReader {
 
   static bool FlagOr(const YamlNode& node, bool absent) { return node ? node.Flag() : absent; }
 
-  static const std::string& Name(const YamlNode& node, const std::string& text) {
+  static std::string Name(const YamlNode& node, std::string text) {
     if (!IsDevName(text)) node.Fail(fmt::format("'{}' is no name, which has {}", Printable(text), kDevNameRule));
     return text;
   }
