@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# clang-format and clang-tidy for C++, ShellCheck and ESLint. `scripts/api.sh --self-test` lints the Python.
+# clang-format and clang-tidy for C++, ShellCheck, ESLint and tsc. `scripts/api.sh --self-test` lints the Python.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
 #   scripts/lint.sh --changed    what differs from the commit in $BASE, or else from the newest release
@@ -42,8 +42,17 @@ fi
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
 check() { sed -nE "\,$1,p" | xargs -r -d '\n' "${@:2}"; }
 printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
-npm ci --prefix scripts/eslint --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null
-printf '%s\n' "${scripts[@]}" | check '\.m?js$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
+npm_ci() { npm ci --prefix "$1" --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null; }
+npm_ci scripts/eslint
+printf '%s\n' "${scripts[@]}" | check '\.m?[jt]s$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
+# Every TypeScript project is checked, unless the named files include no script.
+if [ $# -eq 0 ] || [ -n "$base" ] || [[ "$* " =~ \.(m?[jt]s|json)\  ]]; then
+  mapfile -t projects < <(find src packaging -name node_modules -prune -o -name tsconfig.json -printf '%h\n')
+  for project in "${projects[@]}"; do
+    if [ -f "$project/package-lock.json" ]; then npm_ci "$project"; fi
+    scripts/eslint/node_modules/.bin/tsc --noEmit --project "$project"
+  done
+fi
 
 mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\n')
 [ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"

@@ -1,9 +1,12 @@
-// ESLint's recommended rules, for code that runs in Node.js.
+// The recommended rules of ESLint and typescript-eslint. Scripts below src/ run in a browser, all others in Node.js.
 import js from '@eslint/js';
 import globals from 'globals';
+import typescript from 'typescript-eslint';
 
 export default [
   js.configs.recommended,
-  { languageOptions: { globals: globals.node } },
+  { ignores: ['src/**'], languageOptions: { globals: globals.node } },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs' } },
+  { files: ['src/**/*.js'], languageOptions: { sourceType: 'script', globals: globals.browser } },
+  ...typescript.configs.strict.map((rules) => ({ ...rules, files: ['**/*.ts', '**/*.mts'] })),
 ];
