@@ -256,7 +256,7 @@ void Run(const Plan& plan, const std::vector<std::size_t>& keys) {
 int main(int argc, char** argv) {
   grapevine::bench::Plan plan;
   std::vector<std::size_t> keys = {100'000, 1'000'000};
-  CLI::App app{"A follower judges the transactions of a chain that is there already"};
+  CLI::App app{"A follower validates the transactions of a chain that is there already"};
   app.add_option("--transactions", plan.transactions, "In the whole chain")->check(CLI::Range(2, 10'000'000));
   app.add_option("--block", plan.per_block, "Transactions of a block")->check(CLI::Range(1, 10'000));
   app.add_option("--value", plan.value_bytes, "Bytes that a transaction writes")->check(CLI::Range(1, 1'000'000));

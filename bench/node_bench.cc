@@ -131,7 +131,7 @@ int main(int argc, char** argv) {
   std::size_t workers = RunOptions().workers;
   bool judge = false;
   bool counters = false;
-  CLI::App app{"Complete nodes over real TLS on loopback"};
+  CLI::App app{"Grapevine peers over real TLS on loopback"};
   app.add_option("--nodes", sizes, "Nodes; several: one run after the other")->check(CLI::Range(2, 500));
   app.add_option("--part", parts, "What is measured; all without it")
       ->check(CLI::IsMember({"views", "idle", "memory", "blocks"}));
@@ -146,7 +146,7 @@ int main(int argc, char** argv) {
   app.add_option("--idle", idle_s, "Seconds of the idle window")->check(CLI::PositiveNumber);
   app.add_option("--workers", workers, "Threads that verify and write, for all nodes together")
       ->check(CLI::Range(1, 256));
-  app.add_flag("--judge", judge, "Every node judges the transactions of its blocks, too");
+  app.add_flag("--judge", judge, "Every peer validates the transactions of its blocks, too");
   app.add_flag("--counters", counters, "What the nodes counted, to standard error");
   CLI11_PARSE(app, argc, argv);
   if (ledger == "memory" && !std::filesystem::is_directory("/dev/shm")) {

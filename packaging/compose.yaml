@@ -1,4 +1,4 @@
-# A node of Org1 for Compose: docker compose -f packaging/compose.yaml up
+# A Grapevine peer of Org1 for Compose: docker compose -f packaging/compose.yaml up
 # msp/ and tls/ beside this file are as for any peer; user 705 reads them: chown -R 705 msp tls
 # Then: docker compose exec -T grapevine grapevine channel join -b /dev/stdin < mychannel.block
 services:

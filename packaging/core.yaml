@@ -1,13 +1,13 @@
-# A Grapevine node. Set the values marked with (!) and put here, beside this file,
-#   msp/   the node's MSP folder: signcerts, keystore, cacerts, ...
+# A Grapevine peer. Set the values marked with (!), and put these folders beside this file:
+#   msp/   the peer's MSP folder: signcerts, keystore, cacerts, ...
 #   tls/   server.crt, server.key, and ca.crt: the CAs of its organisation's TLS certificates
-# so that the user grapevine can read them. `grapevine node check` says what is missing.
+# The user grapevine must be able to read them. `grapevine node check` says what is missing.
 # All keys of Fabric's core.yaml may be added.
 peer:
   id: grapevine0.org1.example.com                       # (!)
   localMspId: Org1MSP                                   # (!)
   address: grapevine0.org1.example.com:7051             # (!) where peers of its own organisation reach it
-  listenAddress: 0.0.0.0:7051                           # (!) the port of address
+  listenAddress: 0.0.0.0:7051                           # (!) the same port as in address
   mspConfigPath: msp
   fileSystemPath: /var/lib/grapevine
   tls:
@@ -15,11 +15,11 @@ peer:
     cert: {file: tls/server.crt}
     key: {file: tls/server.key}
     rootcert: {file: tls/ca.crt}
-    clientAuthRequired: false                           # (!) as the organisation's other peers; true if orderers demand client certificates
+    clientAuthRequired: false                           # (!) the same as on the organisation's other peers; true if orderers demand client certificates
   gossip:
     bootstrap: [peer0.org1.example.com:7051]            # (!) a few peers of its own organisation
     externalEndpoint: grapevine0.org1.example.com:7051  # (!) where other organisations and applications reach it
-    useLeaderElection: true                             # as the organisation's other peers
+    useLeaderElection: true                             # the same as on the organisation's other peers
     orgLeader: false
     sendBuffSize: 200
     state: {enabled: true}

@@ -1,9 +1,9 @@
-# A node of Org1 for Kubernetes: kubectl apply -f packaging/kubernetes.yaml
-# Its keys are a secret, from the node's MSP folder and TLS files:
+# A Grapevine peer of Org1 for Kubernetes: kubectl apply -f packaging/kubernetes.yaml
+# Its keys are a secret, from the peer's MSP folder and TLS files:
 #   kubectl create secret generic grapevine \
 #     --from-file=cert.pem=$(ls msp/signcerts/*) --from-file=key.pem=$(ls msp/keystore/*) --from-file=ca.pem=$(ls msp/cacerts/*) \
 #     --from-file=tls/server.crt --from-file=tls/server.key --from-file=tls/ca.crt
-# A secret that is renewed is taken up while the node runs. To join a channel:
+# A renewed secret is loaded while the peer runs. To join a channel:
 #   kubectl exec -i grapevine-0 -- grapevine channel join -b /dev/stdin < mychannel.block
 apiVersion: v1
 kind: ConfigMap
@@ -48,7 +48,7 @@ metadata:
   name: grapevine
 spec:
   serviceName: grapevine
-  replicas: 1  # one identity, one node
+  replicas: 1  # one peer for each identity
   selector:
     matchLabels: {app: grapevine}
   template:
@@ -76,7 +76,7 @@ spec:
             capabilities: {drop: [ALL]}
           readinessProbe:  # /healthz answers from the start, before the peer listens
             tcpSocket: {port: peer}
-          livenessProbe:  # what no restart cures is at /troubles and in the metric grapevine_troubles
+          livenessProbe:  # problems that a restart does not fix are at /troubles and in the metric grapevine_troubles
             httpGet: {path: /healthz, port: operations}
             failureThreshold: 6
           volumeMounts:

@@ -28,7 +28,7 @@ rpc::ClientOptions UnixOptions() {
 
 std::unexpected<base::Error> NoNode(const std::string& socket, const std::string& reason) {
   return Fail(ErrorCode::kUnavailable,
-              "no node is running: nobody answers at '{}' ({}). Start one with `grapevine node start --config "
+              "no peer is running: nothing answers at '{}' ({}). Start one with `grapevine node start --config "
               "core.yaml` (the installed service: `systemctl start grapevine`), or name the socket of another one with "
               "--socket, or its core.yaml with --config",
               socket, reason);
@@ -55,7 +55,8 @@ Result<void> AdminClient::Dial(const std::string& socket) {
   const bool exists = std::filesystem::exists(socket, error);
   if (error == std::errc::permission_denied) {
     return Fail(ErrorCode::kDenied,
-                "the socket '{}' is for root and the user who runs the node: run this command as one of them", socket);
+                "the socket '{}' is accessible only to root and the peer's user: run this command as one of them",
+                socket);
   }
   if (!exists) return NoNode(socket, "there is no such socket");
   std::optional<Result<std::unique_ptr<base::Connection>>> outcome;
@@ -75,7 +76,7 @@ Result<base::Bytes> AdminClient::Call(const char* method, base::Bytes request, b
                                        [&](base::UnaryResult result) { outcome = std::move(result); });
   loop_.RunUntil([&] { return outcome.has_value() || is_ended_; }, timeout * 2);
   if (!outcome && is_ended_) return Fail(ErrorCode::kCancelled, "ended");
-  if (!outcome) return Fail(ErrorCode::kTimeout, "the node does not answer");
+  if (!outcome) return Fail(ErrorCode::kTimeout, "the peer does not answer");
   if (outcome->status.ok()) return std::move(outcome->response);
   const auto* const known = std::ranges::find(kAdminErrors, outcome->status.code, &AdminError::status);
   return Fail(known == kAdminErrors.end() ? ErrorCode::kInternal : known->error, "{}", outcome->status.message);

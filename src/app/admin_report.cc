@@ -108,7 +108,7 @@ json DescribeMember(const membership::Member& member, const SharedChannels& shar
 }  // namespace
 
 std::string DescribeResuming(const std::string& channel) {
-  return fmt::format("stop the node and run `grapevine node resume -c {}`", channel);
+  return fmt::format("stop the peer and run `grapevine node resume -c {}`", channel);
 }
 
 base::Error NotInChannel(const runtime::Peer& peer, const std::string& channel) {
@@ -127,8 +127,8 @@ base::Error NotInChannel(const runtime::Peer& peer, const std::string& channel) 
   return {base::ErrorCode::kNotFound,
           channel.empty() ? "name a channel"
           : channels.empty()
-              ? fmt::format("the node is not in channel '{}', nor in any other", channel)
-              : fmt::format("the node is not in channel '{}'; it is in {}", channel, fmt::join(channels, ", "))};
+              ? fmt::format("the peer is not in channel '{}', nor in any other", channel)
+              : fmt::format("the peer is not in channel '{}'; it is in {}", channel, fmt::join(channels, ", "))};
 }
 
 json DescribeChaincodes(const node::ChaincodeSupport& support, const std::string& channel) {

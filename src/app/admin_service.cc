@@ -47,7 +47,7 @@ Result<std::uint64_t> FindPosition(const ledger::Ledger& ledger, const std::stri
   }
   const auto number = base::ParseNumber<std::uint64_t>(position);
   if (!number)
-    return Fail(ErrorCode::kInvalid, "'{}' is no block: oldest, newest, config or a number is wanted", position);
+    return Fail(ErrorCode::kInvalid, "'{}' is not a block: expected oldest, newest, config or a number", position);
   if (*number < ledger.first_block() || *number >= ledger.height()) {
     return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger has blocks {} to {}", *number,
                 ledger.first_block(), ledger.height() - 1);
@@ -61,8 +61,8 @@ std::string DescribeAbsence(const runtime::Peer& peer, const std::string& channe
   const auto config = peer.FindConfig(channel);
   if (config == nullptr || config->application_organizations().contains(organization)) return {};
   return fmt::format(
-      "the organisation '{}' (peer.localMspId) is not in the channel as this block has it: its organisations are {}; "
-      "if it was added later, the ordering service has the blocks that say so",
+      "the organisation '{}' (peer.localMspId) is not in the channel according to this block: its organisations are "
+      "{}; if it was added later, the ordering service has the blocks that say so",
       organization, fmt::join(config->application_organizations() | std::views::keys, ", "));
 }
 
@@ -235,11 +235,11 @@ void AdminService::AnswerFromState(const CallPtr& call, const std::string& chann
   node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
   if (joined == nullptr || joined->follower() == nullptr) {
     return Refuse(*call, {ErrorCode::kUnavailable,
-                          "this node does not judge transactions: grapevine.validation.enabled is false"});
+                          "this peer does not validate transactions: grapevine.validation.enabled is false"});
   }
   const follower::Follower& follower = *joined->follower();
   if (follower.height() == 0) {
-    return Refuse(*call, {ErrorCode::kUnavailable, fmt::format("no transaction of channel '{}' is judged yet: {}",
+    return Refuse(*call, {ErrorCode::kUnavailable, fmt::format("no transaction of channel '{}' is validated yet: {}",
                                                                channel, follower.status().reason)});
   }
   if (reads_.size() >= kMaxReads) {
@@ -278,7 +278,7 @@ void AdminService::PrivateData(const CallPtr& call) {
   const std::string channel = TextOf(*call, "channel");
   node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
   if (joined != nullptr && !joined->keeps_private_data()) {
-    return Refuse(*call, {ErrorCode::kUnavailable, "this node keeps no private data"});
+    return Refuse(*call, {ErrorCode::kUnavailable, "this peer keeps no private data"});
   }
   PrivateDataFacts facts;
   if (joined != nullptr) facts = FindPrivateDataFacts(*joined, peer_.node()->gossip(), channel);

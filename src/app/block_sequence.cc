@@ -46,8 +46,9 @@ Result<std::optional<base::Bytes>> BlockSequence::Next() {
     const bool is_last_file = next_path_ == paths_.size();
     if (record->state == ReadState::kRecord) {
       if (height_ == 0 && record->block.header.number != 0) {
-        return base::Fail(ErrorCode::kInvalid, "'{}' begins with block {}: only a chain from block 0 on can be judged",
-                          paths_.front(), record->block.header.number);
+        return base::Fail(ErrorCode::kInvalid,
+                          "'{}' begins with block {}: only a chain from block 0 on can be validated", paths_.front(),
+                          record->block.header.number);
       }
       if (auto linked = ledger::CheckLink(record->block, height_, previous_hash_); !linked) {
         refused_ = base::Bytes(ledger::SerializeBlock(record->block));

@@ -104,7 +104,7 @@ Result<void> Leave(const ChannelOptions& options, std::ostream& out) {
 }  // namespace
 
 void AddChannelCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* channel = app.add_subcommand("channel", "Join, leave and look at the channels of a running node");
+  CLI::App* channel = app.add_subcommand("channel", "Join, leave and inspect the channels of a running peer");
   channel->require_subcommand(1);
   const auto options = std::make_shared<ChannelOptions>();
   const auto add = [&](const char* name, const char* description, auto run) {
@@ -116,16 +116,16 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
   const auto add_channel = [&](CLI::App* command) {
     command->add_option("-c,--channelID", options->channel, "Name of the channel")->required()->type_name("CHANNEL");
   };
-  CLI::App* join = add("join", "Take part in a channel", Join);
+  CLI::App* join = add("join", "Join a channel", Join);
   CLI::Option* block = join->add_option("FILE,-b,--blockpath", options->block,
                                         "File with its genesis block, or a later configuration block")
                            ->type_name("FILE");
-  join->add_option("--snapshot", options->snapshot, "Folder with a snapshot that a peer has made, instead of a block")
+  join->add_option("--snapshot", options->snapshot, "Folder with a peer's snapshot, instead of a block")
       ->type_name("DIR")
       ->excludes(block);
-  add("list", "Show the channels of the node", List);
+  add("list", "Show the channels of the peer", List);
   add_channel(add("getinfo", "Show height and hashes of a channel's ledger", GetInfo));
-  CLI::App* fetch = add("fetch", "Write a block of the node's ledger to a file", Fetch);
+  CLI::App* fetch = add("fetch", "Write a block of the peer's ledger to a file", Fetch);
   add_channel(fetch);
   fetch->add_option("BLOCK", options->position, "newest, oldest, config or a number")->required();
   fetch->add_option("FILE", options->output, "File to write (default: CHANNEL_BLOCK.block)");

@@ -76,11 +76,11 @@ ConfigFindings CheckAsOwner(const runtime::LoadedConfiguration& loaded, base::Wa
   if (!changed) {
     add(Severity::kWarning, "everything was checked as root", changed.error().message);
   } else if (owner) {
-    add(Severity::kNote, fmt::format("belongs to user {}, as whom everything was checked", owner->name),
-        "run the node as that user");
+    add(Severity::kNote, fmt::format("belongs to user {}, so everything was checked as that user", owner->name),
+        "run the peer as that user");
   } else if (geteuid() == 0 && stat(folder.c_str(), &state) == 0 && state.st_uid != 0) {
     const std::string name = runtime::NameOfUser(state.st_uid);
-    add(Severity::kWarning, fmt::format("belongs to user {}, but a node has run there as root", name),
+    add(Severity::kWarning, fmt::format("belongs to user {}, but a peer has run there as root", name),
         fmt::format("before it runs as {0}: `chown -R {0} {1}`", name, folder));
   }
   return findings;
@@ -103,7 +103,7 @@ ConfigFindings CheckBootstrapNames(const config::Configuration& configuration, r
           ++answers;
           if (found) return;
           findings.push_back({Severity::kNote, "peer.gossip.bootstrap", peer, found.error().message,
-                              "correct the name, unless that peer is still to come"});
+                              "correct the name, unless that peer has not been started yet"});
         }));
   }
   loop.RunUntil([&] { return answers == questions.size(); }, kPatience);

@@ -26,14 +26,14 @@ void CommandContext::OnRun(CLI::App& command, std::function<Result<void>()> run)
 }
 
 void AddTargetOptions(CLI::App& command, NodeTarget& target) {
-  command.add_option("--socket", target.socket, "Admin socket of the node")->type_name("PATH");
+  command.add_option("--socket", target.socket, "Admin socket of the peer")->type_name("PATH");
   command
       .add_option("--config", target.config,
-                  "core.yaml of the node (default: in $FABRIC_CFG_PATH, the working folder, /etc/hyperledger/fabric or "
-                  "/etc/grapevine)")
+                  "core.yaml of the peer (default: in $FABRIC_CFG_PATH, the working directory, /etc/hyperledger/fabric "
+                  "or /etc/grapevine)")
       ->type_name("FILE");
   command.add_flag("--json", target.json, "Print JSON");
-  command.add_option("--wait", target.wait, "How long to wait for a node that is starting (default: 2, for join 10)")
+  command.add_option("--wait", target.wait, "How long to wait for a peer that is starting (default: 2, for join 10)")
       ->type_name("SECONDS");
 }
 
@@ -45,7 +45,7 @@ Result<std::string> FindSocket(const NodeTarget& target) {
   const std::string folder = runtime::ReadVariable(environment, "CORE_PEER_FILESYSTEMPATH");
   if (target.config.empty() && !folder.empty()) return folder + "/grapevine/admin.sock";
   return Fail(ErrorCode::kNotFound,
-              "where is the node? Name its core.yaml with --config or its socket with --socket, or set FABRIC_CFG_PATH "
+              "where is the peer? Name its core.yaml with --config or its socket with --socket, or set FABRIC_CFG_PATH "
               "or CORE_PEER_FILESYSTEMPATH ({})",
               loaded ? "peer.fileSystemPath is not set" : loaded.error().message);
 }
@@ -62,7 +62,7 @@ Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::st
   if (!response) return std::unexpected(response.error());
   const base::ByteView text = *response;
   auto parsed = nlohmann::json::parse(text.begin(), text.end(), nullptr, false);
-  if (!parsed.is_object()) return Fail(ErrorCode::kInternal, "the node's answer is no JSON");
+  if (!parsed.is_object()) return Fail(ErrorCode::kInternal, "the peer's answer is not JSON");
   return parsed;
 }
 

@@ -25,7 +25,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddNodeCommand(app, context);
   AddChannelCommand(app, context);
   // Its words follow Fabric's syntax, so that it is here for the help only.
-  app.add_subcommand("peer", "Do what Fabric's command line `peer` does; so does a link of that name to this program")
+  app.add_subcommand("peer", "Run a command of Fabric's `peer` CLI; a link named peer to this program does the same")
       ->footer("Examples:\n  grapevine peer --help\n  grapevine peer lifecycle chaincode queryinstalled");
   AddPeersCommand(app, context);
   AddTransactionCommand(app, context);

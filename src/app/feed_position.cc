@@ -25,8 +25,8 @@ Result<FeedPosition> ParseFeedPosition(const std::string& text) {
   const auto transaction =
       colon == base::ByteView::npos ? std::uint64_t{0} : base::ParseNumber<std::uint64_t>(view.substr(colon + 1));
   if (block && transaction) return FeedPosition{.block = *block, .transaction = *transaction};
-  return Fail(ErrorCode::kInvalid, "'{}' is no position: a block is wanted (4711), or a transaction of one (4711:3)",
-              text);
+  return Fail(ErrorCode::kInvalid,
+              "'{}' is not a position: expected a block (4711), or a block and a transaction (4711:3)", text);
 }
 
 std::string ToString(const FeedPosition& position) {

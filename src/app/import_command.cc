@@ -33,7 +33,7 @@ void PrintImport(const runtime::FabricImport& done, const std::string& to, std::
     }
   }
   for (const std::string& package : done.packages) out << fmt::format("chaincode package {}\n", package);
-  out << fmt::format("{} is ready for `grapevine node start`, which judges the blocks first\n", to);
+  out << fmt::format("{} is ready for `grapevine node start`, which validates the blocks first\n", to);
 }
 
 void PrintImportJson(const runtime::FabricImport& done, const std::string& to, std::ostream& out) {
@@ -81,7 +81,7 @@ void AddImportCommand(CLI::App& node, CommandContext& context) {
   import->add_option("folder", options.folder, "Its data folder (peer.fileSystemPath), which stays as it is")
       ->required()
       ->type_name("FOLDER");
-  import->add_option("--config", options.config, "core.yaml of the node (default: as of node start)")
+  import->add_option("--config", options.config, "core.yaml of the peer (default: as for node start)")
       ->type_name("FILE");
   import->add_flag("--json", options.json, "Print JSON");
   import->footer(

@@ -144,7 +144,8 @@ class Auditor {
       const double part = static_cast<double>(blocks_.read_bytes()) /
                           static_cast<double>(std::max<std::uint64_t>(1, blocks_.total_bytes()));
       if (report_.difference.empty() && options_.progress && !options_.progress(report_.height, part)) {
-        return base::Fail(base::ErrorCode::kCancelled, "interrupted: {} blocks are judged and right", report_.height);
+        return base::Fail(base::ErrorCode::kCancelled, "interrupted: {} blocks are validated and correct",
+                          report_.height);
       }
     }
     return std::move(report_);
@@ -190,7 +191,7 @@ class Auditor {
       if (block->signers[i].creator != nullptr || never_was(i)) continue;
       changed += fmt::format("{}{} ({})", changed.empty() ? "" : ", ", i, Printable(block->block.transactions[i].id));
     }
-    return changed.empty() ? std::string() : "; not as their creators have signed them are its transactions " + changed;
+    return changed.empty() ? std::string() : "; these transactions differ from what their creators signed: " + changed;
   }
 
   void Prepare(std::vector<AuditedBlock>& batch) {
@@ -241,7 +242,7 @@ class Auditor {
   Result<void> Take(const validation::ParsedBlock& block, Result<state::BlockChanges> changes) {
     if (!changes) {
       if (changes.error().code != base::ErrorCode::kInvalid) return std::unexpected(changes.error());
-      report_.difference = "nothing from this block on can be judged: " + changes.error().message;
+      report_.difference = "nothing from this block on can be validated: " + changes.error().message;
       return {};
     }
     Compare(block, *changes);
@@ -279,7 +280,7 @@ class Auditor {
     if (slot->value == changes.commit_hash) return;
     report_.difference = fmt::format(
         "block {}: the ledger has commit hash {}, but it is {}: the codes are the same, so the peer has written "
-        "something else into its world state, or somebody has changed the hash",
+        "something else into its world state, or the hash was altered",
         changes.number, base::ToHex(slot->value), base::ToHex(changes.commit_hash));
   }
 

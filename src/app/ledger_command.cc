@@ -55,10 +55,10 @@ void Print(std::ostream& out, const std::string& folder, const CheckedChain& rep
                      report.blocks, report.first_block, report.transactions, report.bytes, report.files)
       << fmt::format("  current hash {}\n", base::ToHex(report.current_hash));
   if (report.unvalidated) {
-    out << "  these files do not say which transactions are valid: a node keeps that with its world state\n";
+    out << "  these files do not say which transactions are valid: a peer keeps that with its world state\n";
   }
   if (report.incomplete_bytes != 0) {
-    out << fmt::format("  {} bytes of an unfinished record at the end: cut off at the next start of the node\n",
+    out << fmt::format("  {} bytes of an unfinished record at the end: cut off at the next start of the peer\n",
                        report.incomplete_bytes);
   }
   for (const auto& problem : report.problems) {
@@ -85,8 +85,8 @@ nlohmann::json ToJson(const std::string& folder, const AuditReport& report) {
 
 void Print(std::ostream& out, const std::string& folder, const AuditReport& report) {
   out << fmt::format("channel {} in {}\n", report.channel.empty() ? "(unknown)" : report.channel, folder)
-      << fmt::format("  judged: {} blocks with {} transactions, {} of them valid\n", report.height, report.transactions,
-                     report.valid_transactions)
+      << fmt::format("  validated: {} blocks with {} transactions, {} of them valid\n", report.height,
+                     report.transactions, report.valid_transactions)
       << fmt::format("  compared: the codes of {} blocks, the commit hashes of {}\n", report.blocks_with_codes,
                      report.blocks_with_hash);
   if (!report.commit_hash.empty()) out << fmt::format("  commit hash {}\n", base::ToHex(report.commit_hash));
@@ -113,7 +113,7 @@ class Progress {
     if (now - told_ < kInterval || part <= 0) return;
     told_ = now;
     const std::chrono::duration<double> left = (now - start_) * (1 / part - 1);
-    err_ << fmt::format("{} blocks judged, {:.0f} %, {:.0f} s left\n", height, part * 100, left.count());
+    err_ << fmt::format("{} blocks validated, {:.0f} %, {:.0f} s left\n", height, part * 100, left.count());
   }
 
  private:
@@ -191,12 +191,14 @@ namespace {
 
 void AddAudit(CLI::App& ledger, CommandContext& context) {
   const auto options = std::make_shared<LedgerOptions>();
-  CLI::App* audit =
-      ledger.add_subcommand("audit", "Judge every transaction anew and compare with what the peer stored");
+  CLI::App* audit = ledger.add_subcommand(
+      "audit", "Validate every transaction again and compare the result with what the peer stored");
   audit->add_option("DIR", options->folder, "A channel's block folder, or the ledgersData of a stopped peer")
       ->required();
-  audit->add_option("--genesis", options->genesis, "The channel's genesis block, to be sure that this is the channel");
-  audit->add_flag("--couchdb", options->couchdb, "The channel's peers keep their state in CouchDB, which refuses more");
+  audit->add_option("--genesis", options->genesis,
+                    "The channel's genesis block, to verify that the ledger belongs to it");
+  audit->add_flag("--couchdb", options->couchdb,
+                  "The channel's peers keep their state in CouchDB, which rejects some keys and values");
   audit->add_flag("--json", options->json, "Print JSON, one object per channel");
   audit->callback([&context, options] { context.status = RunLedgerAudit(*options, context.out, context.err); });
 }
@@ -205,7 +207,7 @@ void AddAudit(CLI::App& ledger, CommandContext& context) {
 
 void AddLedgerCommand(CLI::App& app, CommandContext& context) {
   const auto options = std::make_shared<LedgerOptions>();
-  CLI::App* ledger = app.add_subcommand("ledger", "Look at block files of Grapevine, Fabric peers and orderers");
+  CLI::App* ledger = app.add_subcommand("ledger", "Inspect block files of Grapevine, Fabric peers and orderers");
   ledger->require_subcommand(1);
   const auto add = [&](const char* name, const char* description, bool verify) {
     CLI::App* command = ledger->add_subcommand(name, description);

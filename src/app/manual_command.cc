@@ -66,13 +66,13 @@ constexpr std::string_view kFiles = R"(.SH ENVIRONMENT
 The folder of core.yaml.
 .TP
 \fBCORE_...\fR
-Replaces a key of core.yaml: CORE_PEER_ID is peer.id.
+Overrides a key of core.yaml: CORE_PEER_ID is peer.id.
 .TP
 \fBFABRIC_LOGGING_SPEC\fR, \fBFABRIC_LOGGING_FORMAT\fR
-What is logged, and how.
+Log levels and log format.
 .TP
 \fBHTTPS_PROXY\fR, \fBNO_PROXY\fR
-The HTTP proxy through which other peers and orderers are reached, and who is reached without it.
+The HTTP proxy through which other peers and orderers are reached, and the hosts that are reached without it.
 .SH FILES
 .TP
 \fI/etc/grapevine/core.yaml\fR
@@ -141,7 +141,7 @@ complete -o default -F _grapevine grapevine
 }  // namespace
 
 void AddManualCommands(CLI::App& app, CommandContext& context) {
-  app.add_subcommand("completion", "Print the completion of commands, options, scenarios and channels")
+  app.add_subcommand("completion", "Print a shell completion script for commands, options, scenarios and channels")
       ->footer(
           "Examples:\n  source <(grapevine completion)                                            # bash\n"
           "  autoload -U bashcompinit; bashcompinit; source <(grapevine completion)    # zsh")

@@ -27,17 +27,17 @@ void PrintValidation(const json& validation, std::ostream& out) {
   const std::string reason = Printable(validation.value("reason", ""));
   const std::uint64_t height = validation.value("height", std::uint64_t{0});
   if (state == "current") {
-    fmt::print(out, ", judged{}{}", reason.empty() ? "" : ", but ", reason);
+    fmt::print(out, ", validated{}{}", reason.empty() ? "" : ", but ", reason);
   } else if (state == "building") {
-    fmt::print(out, ", judges blocks (height {}", height);
+    fmt::print(out, ", validating blocks (height {}", height);
     if (validation.contains("secondsLeft")) fmt::print(out, ", {} s left", validation["secondsLeft"].get<long>());
     fmt::print(out, "{}{})", reason.empty() ? "" : "; ", reason);
   } else if (state == "failing") {
-    fmt::print(out, ", judges nothing at the moment (height {}): {}", height, reason);
+    fmt::print(out, ", validation is suspended (height {}): {}", height, reason);
   } else if (state == "stopped") {
-    fmt::print(out, ", judgement stopped at height {}: {}", height, reason);
+    fmt::print(out, ", validation stopped at height {}: {}", height, reason);
   } else {
-    fmt::print(out, ", not judged: {}", reason);
+    fmt::print(out, ", not validated: {}", reason);
   }
 }
 
@@ -169,17 +169,17 @@ Result<void> Status(const NodeTarget& target, std::ostream& out) {
 }
 
 void AddStart(CLI::App& node, CommandContext& context) {
-  CLI::App* start = node.add_subcommand("start", "Run a node until SIGTERM or SIGINT");
+  CLI::App* start = node.add_subcommand("start", "Run a peer until SIGTERM or SIGINT");
   const auto options = std::make_shared<NodeStartOptions>();
   start
-      ->add_option(
-          "--config", options->config,
-          "core.yaml (default: in $FABRIC_CFG_PATH, the working folder, /etc/hyperledger/fabric or /etc/grapevine); "
-          "CORE_PEER_... variables go before what it says")
+      ->add_option("--config", options->config,
+                   "core.yaml (default: in $FABRIC_CFG_PATH, the working directory, /etc/hyperledger/fabric or "
+                   "/etc/grapevine); CORE_PEER_... variables override its values")
       ->type_name("FILE");
   start->add_flag("--peer-chaincodedev", options->is_development,
                   "Development mode: chaincodes are started by their developer, as with chaincode.mode: dev");
-  start->add_option("--ready-fd", options->ready_fd, "Descriptor that gets a line when the node takes part")
+  start
+      ->add_option("--ready-fd", options->ready_fd, "File descriptor to which a line is written when the peer is ready")
       ->type_name("N");
   context.OnRun(*start, [&context, options] {
     options->version = context.version;
@@ -195,7 +195,7 @@ void AddStart(CLI::App& node, CommandContext& context) {
 void AddCheck(CLI::App& node, CommandContext& context) {
   CLI::App* check = node.add_subcommand("check", "Check configuration, certificates and files without starting");
   const auto options = std::make_shared<CheckOptions>();
-  check->add_option("--config", options->config, "core.yaml (default: as of node start)")->type_name("FILE");
+  check->add_option("--config", options->config, "core.yaml (default: as for node start)")->type_name("FILE");
   check->add_flag("--json", options->json, "Print JSON");
   check->callback([&context, options] {
     options->environment = runtime::ReadProcessEnvironment();
@@ -207,13 +207,13 @@ void AddCheck(CLI::App& node, CommandContext& context) {
 }  // namespace
 
 void AddNodeCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* node = app.add_subcommand("node", "Run a node, and ask a running one");
+  CLI::App* node = app.add_subcommand("node", "Run a peer, or query and maintain one");
   node->require_subcommand(1);
   AddStart(*node, context);
   AddCheck(*node, context);
   AddOfflineCommands(*node, context);
   AddImportCommand(*node, context);
-  CLI::App* status = node->add_subcommand("status", "Show what a running node is, whom it sees and its channels");
+  CLI::App* status = node->add_subcommand("status", "Show the identity, membership and channels of a running peer");
   AddTargetOptions(*status, context.OnRun(*status, Status));
   status->footer(
       "Examples:\n"

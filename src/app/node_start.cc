@@ -151,7 +151,7 @@ class NodeProcess {
     if (!owner || !(owner->has_run || owner->name == kServiceUser)) return {};
     runtime::ActingUser user;
     if (user.Become(*owner) && !config::HasError(runtime::CheckPeer(configuration_, loop_.WallNow()))) {
-      log_.Info("started by root, and runs as user {}, who owns the data folder", owner->name);
+      log_.Info("started by root, and runs as user {}, the owner of the data folder", owner->name);
       return user.Stay();
     }
     log_.Warn("runs as root in the folder of user {0}: before a node starts there as {0}, run `chown -R {0} {1}`",
@@ -219,7 +219,7 @@ class NodeProcess {
       file_watch_ = std::move(*watch);
       file_watch_->Poll(workers_);
     } else {
-      log_.Warn("renewed certificates are taken up on SIGHUP only: {}", watch.error().message);
+      log_.Warn("renewed certificates are loaded on SIGHUP only: {}", watch.error().message);
     }
     ReloadLater({});
     return peer_->Start();
@@ -280,7 +280,7 @@ class NodeProcess {
     if (options_.ready_fd < 0) return;
     constexpr std::string_view kReady = "ready\n";
     if (write(options_.ready_fd, kReady.data(), kReady.size()) < 0) {
-      log_.Warn("nobody reads from descriptor {} (--ready-fd)", options_.ready_fd);
+      log_.Warn("cannot write to descriptor {} (--ready-fd): it has no reader", options_.ready_fd);
     }
     close(options_.ready_fd);
   }
@@ -309,7 +309,7 @@ class NodeProcess {
   void Reloaded(const Result<void>& taken) {
     if (stopping_) return;
     if (!taken)
-      log_.Error("renewed certificates and keys are not taken up, the old ones stay: {}", taken.error().message);
+      log_.Error("renewed certificates and keys are not loaded, the old ones stay: {}", taken.error().message);
     if (AdminService* const admin = hosted_->admin()) admin->SetRenewal(taken);
     ReloadLater(taken);
   }

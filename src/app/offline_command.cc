@@ -72,25 +72,25 @@ Result<void> ChangeFolder(const OfflineCommand& command, const OfflineOptions& o
 std::vector<OfflineCommand> OfflineCommands() {
   using runtime::DataFolder;
   return {
-      {"pause", "Keep a channel of a stopped node closed until it is resumed", true,
+      {"pause", "Pause a channel of a stopped peer until it is resumed", true,
        [](DataFolder& data, const OfflineOptions& options) { return data.Pause(options.channel); },
        "The channel [{0}] has been successfully paused"},
-      {"resume", "Let a stopped node take part in a paused channel again", true,
+      {"resume", "Resume a paused channel of a stopped peer", true,
        [](DataFolder& data, const OfflineOptions& options) { return data.Resume(options.channel); },
        "The channel [{0}] has been successfully resumed"},
-      {"rollback", "Remove the newest blocks of a channel of a stopped node, which fetches them again", true,
+      {"rollback", "Remove the newest blocks of a channel of a stopped peer, which fetches them again", true,
        [](DataFolder& data, const OfflineOptions& options) { return data.RollBack(options.channel, options.block); },
        "The channel [{0}] has been successfully rolled back to the block number [{1}]"},
-      {"reset", "Remove all blocks but the genesis blocks of a stopped node, which fetches them again", false,
+      {"reset", "Remove all blocks but the genesis blocks of a stopped peer, which fetches them again", false,
        [](DataFolder& data, const OfflineOptions&) { return data.Reset(); },
        "All channel ledgers have been successfully reset to the genesis block"},
-      {"unjoin", "Remove a channel of a stopped node with all its data", true,
+      {"unjoin", "Remove a channel of a stopped peer with all its data", true,
        [](DataFolder& data, const OfflineOptions& options) { return data.Remove(options.channel); },
        "The channel [{0}] has been successfully unjoined"},
-      {"rebuild-dbs", "Remove the world states and indexes of a stopped node; its next start rebuilds them", false,
+      {"rebuild-dbs", "Remove the world states and indexes of a stopped peer; its next start rebuilds them", false,
        [](DataFolder& data, const OfflineOptions&) { return data.RemoveDatabases(); },
-       "The databases are made anew at the next start"},
-      {"upgrade-dbs", "For scripts: every release opens the data of earlier ones by itself", false,
+       "The databases are rebuilt at the next start"},
+      {"upgrade-dbs", "Does nothing; exists for scripts. Every release opens the data of earlier ones", false,
        [](DataFolder&, const OfflineOptions&) -> Result<void> {
          return Fail(ErrorCode::kInvalid, "the data format is already up to date. No upgrade is required");
        },
@@ -104,12 +104,12 @@ void AddOfflineCommands(CLI::App& node, CommandContext& context) {
   for (OfflineCommand& command : OfflineCommands()) {
     CLI::App* const added = node.add_subcommand(command.name, command.description);
     const auto options = std::make_shared<OfflineOptions>();
-    added->add_option("--config", options->config, "core.yaml (default: as of node start)")->type_name("FILE");
+    added->add_option("--config", options->config, "core.yaml (default: as for node start)")->type_name("FILE");
     if (command.has_channel) {
       added->add_option("-c,--channelID", options->channel, "Name of the channel")->type_name("CHANNEL");
     }
     if (command.name == std::string_view("rollback")) {
-      added->add_option("-b,--blockNumber", options->block, "The last block that stays")->type_name("N");
+      added->add_option("-b,--blockNumber", options->block, "The last block to keep")->type_name("N");
     }
     added->callback([&context, options, command = std::move(command)] {
       if (const auto changed = ChangeFolder(command, *options); !changed) return context.Fail(changed.error());

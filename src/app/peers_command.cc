@@ -45,7 +45,7 @@ void PrintPeers(const json& peers, const std::string& channel, std::ostream& out
   for (const json& peer : peers) {
     table.push_back({peer.value("pkiId", "").substr(0, kShortPkiId), peer.value("mspId", ""),
                      peer.value("endpoint", ""),
-                     peer.value("self", false)    ? "this node"
+                     peer.value("self", false)    ? "this peer"
                      : peer.value("alive", false) ? "alive"
                                                   : "dead",
                      Heights(peer, channel)});
@@ -82,11 +82,12 @@ Result<void> Peers(const PeersOptions& options, std::ostream& out) {
 }  // namespace
 
 void AddPeersCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* peers = app.add_subcommand("peers", "Show whom a running node sees, alive and dead");
+  CLI::App* peers = app.add_subcommand("peers", "Show the alive and dead members that a running peer knows");
   PeersOptions& options = context.OnRun(*peers, Peers);
   AddTargetOptions(*peers, options.target);
   peers->add_option("-c,--channelID", options.channel, "Only members of this channel")->type_name("CHANNEL");
-  peers->add_flag("--watch", options.watch, "Show it again every two seconds, until the node ends; JSON: a line each");
+  peers->add_flag("--watch", options.watch,
+                  "Refresh every two seconds until the peer stops; with --json, one line each time");
   peers->footer(
       "Examples:\n"
       "  grapevine peers\n"

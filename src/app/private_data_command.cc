@@ -39,7 +39,7 @@ void PrintMissing(const json& collection, std::ostream& out) {
   for (const json& peer : collection.value("asked", json::array())) {
     asked += (asked.empty() ? "" : ", ") + peer.get<std::string>();
   }
-  fmt::print(out, "  asked in vain: {}\n", asked.empty() ? "nobody yet" : Printable(asked));
+  fmt::print(out, "  asked without success: {}\n", asked.empty() ? "no peer yet" : Printable(asked));
 }
 
 void PrintPrivateData(const json& channel, std::ostream& out) {
@@ -117,7 +117,7 @@ Result<bool> ShowStatus(const PrivateDataOptions& options, std::ostream& out) {
     fmt::print(out, "{}\n", PrintableJson({{"channels", std::move(channels)}}));
     return has_any;
   }
-  if (channels.empty()) fmt::print(out, "the node is in no channel\n");
+  if (channels.empty()) fmt::print(out, "the peer is in no channel\n");
   for (const json& channel : channels) PrintPrivateData(channel, out);
   return has_any;
 }
@@ -125,7 +125,7 @@ Result<bool> ShowStatus(const PrivateDataOptions& options, std::ostream& out) {
 }  // namespace
 
 void AddPrivateDataCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* data = app.add_subcommand("privatedata", "See what private data a running node has");
+  CLI::App* data = app.add_subcommand("privatedata", "Inspect the private data of a running peer");
   data->require_subcommand(1);
   CLI::App* status = data->add_subcommand("status", "Show what is held, missing, expired and purged, by collection");
   const auto options = std::make_shared<PrivateDataOptions>();
@@ -137,8 +137,8 @@ void AddPrivateDataCommand(CLI::App& app, CommandContext& context) {
     if (!*shown) context.status = 1;
   });
   status->footer(
-      "A set is what one transaction wrote to one collection. Only collections to which the node's organisation\n"
-      "has a right are shown. The exit status is 1 if there is no channel of which the node can tell.\n"
+      "A set is what one transaction wrote to one collection. Only collections of which the peer's organisation\n"
+      "is a member are shown. The exit status is 1 if there is no channel for which the peer can report.\n"
       "Examples:\n"
       "  grapevine privatedata status\n"
       "  grapevine privatedata status -c mychannel --json");

@@ -72,16 +72,16 @@ Result<bool> CheckRelay(const RelayOptions& options, std::ostream& out) {
 }  // namespace
 
 void AddRelayCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* relay = app.add_subcommand("relay", "Let Fabric's peers get their blocks from a running node");
+  CLI::App* relay = app.add_subcommand("relay", "Let Fabric's peers get their blocks from a running Grapevine peer");
   relay->require_subcommand(1);
-  CLI::App* check = relay->add_subcommand("check", "Say whether they can, and what to write into their core.yaml");
+  CLI::App* check =
+      relay->add_subcommand("check", "Check the relay setup, and print the core.yaml settings for Fabric's peers");
   const auto options = std::make_shared<RelayOptions>();
   AddTargetOptions(*check, options->target);
   check->add_option("-c,--channelID", options->channel, "Only this channel")->type_name("CHANNEL");
   check
       ->add_option("--ca-file", options->ca_file,
-                   "Where the peers have the CA of the node's TLS certificate (default: peer.tls.rootcert.file of the "
-                   "node)")
+                   "Path of the relay's TLS CA on Fabric's peers (default: the relay's peer.tls.rootcert.file)")
       ->type_name("PATH");
   check->callback([&context, options] {
     const auto checked = CheckRelay(*options, context.out);
@@ -89,9 +89,8 @@ void AddRelayCommand(CLI::App& app, CommandContext& context) {
     if (!*checked) context.status = 1;
   });
   check->footer(
-      "The exit status is 1 if something is in the way. A peer's overrides hold for all of its channels: the node "
-      "must\n"
-      "be in each of them. docs/relay.md says what happens when the node or the orderers fail.\n"
+      "The exit status is 1 if a problem is found. A peer's overrides apply to all of its channels: the relay must\n"
+      "be in each of them. docs/relay.md says what happens when the relay or the orderers fail.\n"
       "Examples:\n"
       "  grapevine relay check\n"
       "  grapevine relay check -c mychannel --ca-file /etc/hyperledger/fabric/relay-ca.pem");

@@ -29,7 +29,7 @@ class RelayReport {
   json Describe(const std::string& channel) {
     const std::vector<std::string> channels = channel.empty() ? peer_.Channels() : std::vector{channel};
     if (!peer_.configuration().relay_enabled) {
-      Add("error", "other peers get no blocks from this node", "set grapevine.relay.enabled: true");
+      Add("error", "other peers get no blocks from this peer", "set grapevine.relay.enabled: true");
     }
     CheckTls();
     CheckElection();
@@ -55,7 +55,7 @@ class RelayReport {
   void CheckOthers(const std::vector<std::string>& running) {
     const auto opening = peer_.OpeningChannels();
     if (running.empty() && peer_.StoppedChannels().empty() && opening.empty()) {
-      Add("error", "the node is in no channel", "join those of the peers: grapevine channel join");
+      Add("error", "the relay is in no channel", "join the channels of Fabric's peers: grapevine channel join");
     }
     for (const auto& [name, reason] : peer_.StoppedChannels()) {
       Add("error", fmt::format("channel {} is stopped: peers get none of its blocks", name), reason.message);
@@ -71,7 +71,7 @@ class RelayReport {
 
   void CheckTls() {
     if (!tls_.enabled) {
-      return Add("warning", "the node speaks no TLS, and so only peers without TLS get blocks from it",
+      return Add("warning", "the relay has TLS disabled, so only peers without TLS get blocks from it",
                  "set peer.tls.enabled if the peers have it");
     }
     const auto& server = peer_.tls().server;
@@ -80,16 +80,16 @@ class RelayReport {
     if (!certificate) return;
     if (!runtime::NamesHost(**certificate, peer_.endpoint())) {
       Add("error",
-          fmt::format("the node's TLS certificate does not name the host of {}: peers refuse it", peer_.endpoint()),
+          fmt::format("the relay's TLS certificate does not name the host of {}: peers refuse it", peer_.endpoint()),
           fmt::format("have one issued that does, or set {} to a host that it names",
                       config::KeyOfEndpoint(peer_.configuration())));
     }
     if (!runtime::HasIssuer(**certificate, peer_.tls().authorities)) {
-      Add("warning", "the CA of the node's TLS certificate is not in peer.tls.rootcert.file",
+      Add("warning", "the CA of the relay's TLS certificate is not in peer.tls.rootcert.file",
           "name the file with that CA to the peers: --ca-file");
     }
     if (tls_.client_auth_required) {
-      Add("note", "the node demands client certificates",
+      Add("note", "the relay requires client certificates",
           "peers need peer.tls.clientAuthRequired: true, or they show none");
     }
   }
@@ -100,7 +100,8 @@ class RelayReport {
     const auto& election = peer_.configuration().election;
     if (election.org_leader && !election.use_leader_election) return;
     Add("error",
-        "the node is no static leader: if a peer that gets its blocks here leads instead, nobody asks the orderers",
+        "the relay is not a static leader: if a peer that gets its blocks here is elected instead, no peer pulls from "
+        "the orderers",
         "set peer.gossip.useLeaderElection: false and peer.gossip.orgLeader: true");
   }
 
@@ -112,8 +113,8 @@ class RelayReport {
                              return entry.to == member.peer.endpoint || entry.to == member.peer.external_endpoint;
                            });
       if (!is_peer) continue;
-      Add("error", fmt::format("the node itself gets blocks from {}, which is a peer and no orderer", entry.to),
-          "remove that entry from peer.deliveryclient.addressOverrides of the node");
+      Add("error", fmt::format("the relay itself gets blocks from {}, which is a peer and not an orderer", entry.to),
+          "remove that entry from peer.deliveryclient.addressOverrides of the relay");
     }
   }
 
@@ -126,10 +127,9 @@ class RelayReport {
     AddOverrides(orderers, is_byzantine);
     if (is_byzantine) {
       Add("note",
-          fmt::format("channel {} is BFT: one address alone is overridden, the others watch over this node", name),
-          "to get everything from it, override all and set peer.deliveryclient.policy: simple; blocks are verified "
-          "then, "
-          "too, but nobody notices if some are withheld");
+          fmt::format("channel {} is BFT: only one address is overridden, and the others detect withheld blocks", name),
+          "to get everything from the relay, override all and set peer.deliveryclient.policy: simple; blocks are "
+          "verified then, too, but withheld blocks go unnoticed");
     }
     if (ledger.first_block() > 0) {
       Add("warning",
@@ -150,7 +150,7 @@ class RelayReport {
     const node::ChannelPeer* channel = peer_.node() == nullptr ? nullptr : peer_.node()->FindChannel(name);
     if (channel == nullptr) return;
     if (channel->progress().known > described["height"].get<std::uint64_t>()) {
-      Add("warning", fmt::format("channel {}: the node has not caught up, and may know former orderers", name),
+      Add("warning", fmt::format("channel {}: the relay has not caught up, and may know former orderers", name),
           "ask again when it has");
     }
     const auto delivery = channel->status().deliver;
@@ -161,7 +161,7 @@ class RelayReport {
           fmt::format("channel {}: no orderer is reached: {}", name,
                       delivery->last_failure.empty() ? "not yet" : delivery->last_failure),
           delivery->last_failure.contains("peer.tls.clientAuthRequired")
-              ? "restart the node with that setting; it then asks its own clients for certificates, too"
+              ? "restart the relay with that setting; it then asks its own clients for certificates, too"
               : "see peer.deliveryclient and the network between them");
     } else if (!channel->is_supplied()) {
       Add("error", fmt::format("channel {}: no new blocks come, so peers are sent away", name),

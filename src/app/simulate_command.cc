@@ -209,24 +209,23 @@ Result<void> Simulate(const SimulateOptions& options, CommandContext& context) {
 }  // namespace
 
 void AddSimulateCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* simulate = app.add_subcommand("simulate", "Run a network of whole nodes on virtual time, with faults");
+  CLI::App* simulate = app.add_subcommand("simulate", "Simulate a network of peers on virtual time, with faults");
   const auto options = std::make_shared<SimulateOptions>();
   simulate->add_option("scenario", options->scenario, "File, or name of a scenario that comes with the program")
       ->type_name("FILE|NAME");
-  simulate->add_option("--seed,--seeds", options->seeds, "What chance does: equal seeds, equal runs")
+  simulate->add_option("--seed,--seeds", options->seeds, "Random seed; the same seed gives the same run")
       ->type_name("N|N..M")
       ->capture_default_str();
-  simulate->add_option("--jobs", options->jobs, "Seeds that run at a time (default: one per processor)")
+  simulate->add_option("--jobs", options->jobs, "Number of seeds to run in parallel (default: one per processor)")
       ->check(CLI::Range(1, 1024));
-  simulate->add_option("--events", options->events, "A list of events in the place of the scenario's")
-      ->type_name("YAML");
+  simulate->add_option("--events", options->events, "A list of events that replaces the scenario's")->type_name("YAML");
   simulate
       ->add_option("--report", options->report,
-                   "Write what the network looked like over time: a page, or its data if the name ends with .json; of "
-                   "the first seed that fails, else of the first")
+                   "Write a report of the run as a web page, or as data if the name ends with .json; it shows the "
+                   "first seed that fails, otherwise the first seed")
       ->type_name("FILE");
   simulate->add_flag("--list", options->list, "Show the scenarios that come with the program");
-  simulate->add_flag("--print", options->print, "Print the scenario, to make another one of it");
+  simulate->add_flag("--print", options->print, "Print the scenario, as a template for another one");
   simulate->add_flag("--json", options->json, "Print JSON");
   context.OnRun(*simulate, [&context, options] { return Simulate(*options, context); });
   simulate->footer(

@@ -62,7 +62,7 @@ void PrintFailure(const SimulateReport& report, const scenario::Outcome& failed,
   fmt::print(out, "\nFAILED with seed {}:\n", failed.seed);
   for (const auto& violation : failed.violations) fmt::print(out, "  {}\n", ViolationText(violation));
   if (!failed.remarks.empty()) {
-    fmt::print(out, "\nWhat those concerned said last:\n");
+    fmt::print(out, "\nLast log lines of the affected peers:\n");
     TextTable lines;
     for (const auto& remark : failed.remarks)
       lines.push_back({"  " + TimeText(remark.time), remark.machine, remark.text});

@@ -38,7 +38,7 @@ Result<void> OrderSnapshot(const SnapshotOptions& options, std::ostream& out) {
 }  // namespace
 
 void AddSnapshotCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* snapshot = app.add_subcommand("snapshot", "Write a channel's state to files by which a peer can join");
+  CLI::App* snapshot = app.add_subcommand("snapshot", "Write a snapshot of a channel, from which a peer can join");
   SnapshotOptions& options = context.OnRun(*snapshot, OrderSnapshot);
   AddTargetOptions(*snapshot, options.target);
   snapshot->add_option("-c,--channelID", options.channel, "Name of the channel")->required()->type_name("CHANNEL");
@@ -47,9 +47,8 @@ void AddSnapshotCommand(CLI::App& app, CommandContext& context) {
                    "Folder to make (default: snapshots/completed/CHANNEL/BLOCK in ledger.snapshots.rootDir)")
       ->type_name("DIR");
   snapshot->footer(
-      "The node writes it, as the user who runs it, while it goes on. Fabric's peers write the same files for the "
-      "same\n"
-      "block, and take these. Compare both hashes with those of another organisation before you join by a snapshot.\n"
+      "The peer writes it under its own user, and keeps running. Fabric's peers write the same files for the same\n"
+      "block, and accept these. Compare both hashes with those of another organisation before you join by a snapshot.\n"
       "Examples:\n"
       "  grapevine snapshot -c mychannel\n"
       "  grapevine snapshot -c mychannel --out /backup/mychannel-today --json");

@@ -50,7 +50,7 @@ Result<TailAnswer> ReadAnswer(const base::Bytes& answer) {
   const std::size_t end = text.find('\n');
   const json next = json::parse(text.substr(0, end), nullptr, false);
   if (end == base::ByteView::npos || !next.is_object()) {
-    return Fail(ErrorCode::kInternal, "the node's answer is no list of transactions");
+    return Fail(ErrorCode::kInternal, "the peer's answer is not a list of transactions");
   }
   return TailAnswer{.lines = answer.Slice(end + 1, text.size() - end - 1),
                     .next = {.block = next.value("block", std::uint64_t{0}),
@@ -109,7 +109,7 @@ class Tail {
     }
     if (position->block <= height) return *position;
     return Fail(ErrorCode::kNotFound,
-                "block {} is not there: the node has {} blocks of channel '{}'. If it is still catching up, try again "
+                "block {} is not there: the peer has {} blocks of channel '{}'. If it is still catching up, try again "
                 "later; else this is a position in another chain",
                 position->block, height, options_.channel);
   }
@@ -143,7 +143,7 @@ class Tail {
       if (!IsAway(answer.error().code)) return std::unexpected(answer.error());
       client_.reset();
       if (!std::exchange(is_away_, true)) {
-        fmt::print(context_.err, "Waiting for the node: {}\n", answer.error().message);
+        fmt::print(context_.err, "Waiting for the peer: {}\n", answer.error().message);
         context_.err.flush();
       }
       if (end_.Await(kPauseBetweenTries)) return Fail(ErrorCode::kCancelled, "ended");
@@ -184,15 +184,15 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
                    "Where to begin: BLOCK, BLOCK:TRANSACTION, oldest or newest (default: oldest, also if it is empty)")
       ->type_name("POSITION");
   tail->add_option("--resume", options->resume,
-                   "File that remembers what was printed, to go on behind it; --from counts while there is none")
+                   "File that records the position, to resume from there; --from applies only until it exists")
       ->type_name("FILE");
-  tail->add_option("--chaincode", options->chaincode, "Only transactions that call it or touch its data")
+  tail->add_option("--chaincode", options->chaincode, "Only transactions that call this chaincode or touch its data")
       ->type_name("NAME");
-  tail->add_flag("--no-wait", options->no_wait, "End when everything is printed that is there");
+  tail->add_flag("--no-wait", options->no_wait, "Exit after the last committed transaction instead of waiting");
   context.OnRun(*tail, [&context, options] { return Tail(*options, context).Run(); });
   tail->footer(
-      "Lines have the position of their transaction: whoever stores both together can go on exactly behind the\n"
-      "last one (docs/off-chain.md). It waits for a node that is restarted.\n"
+      "Each line has the position of its transaction. A program that stores both together can resume exactly after\n"
+      "the last one (docs/off-chain.md). The command waits for a peer that restarts.\n"
       "Examples:\n"
       "  grapevine channel tail -c mychannel --from newest\n"
       "  grapevine channel tail -c mychannel --from 4711:3 --chaincode basic\n"

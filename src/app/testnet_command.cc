@@ -208,17 +208,22 @@ void AddTestnetCommand(CLI::App& app, CommandContext& context) {
       ->add_option("--blocks", options.blocks,
                    "Blocks of transactions after the genesis block; the first one defines the chaincode")
       ->capture_default_str();
-  testnet->add_option("--config-every", options.config_every, "A configuration block after so many; 0: never")
+  testnet
+      ->add_option("--config-every", options.config_every,
+                   "Insert a configuration block after this many blocks; 0: never")
       ->capture_default_str();
   testnet->add_option("--updates", options.updates, "Configuration updates to submit to a running ordering service")
       ->capture_default_str();
-  testnet->add_option("--transactions", options.transactions, "Transactions of each block after that one")
+  testnet
+      ->add_option("--transactions", options.transactions,
+                   "Transactions per block, after the block that defines the chaincode")
       ->capture_default_str();
   testnet->add_option("--value-bytes", options.value_bytes, "Bytes that each transaction writes")
       ->capture_default_str();
   testnet->add_option("--channel", options.channel, "Name of the channel")->capture_default_str();
   testnet->add_option("--base-port", options.base_port, "First port of the endpoints")->capture_default_str();
-  testnet->add_option("--seed", options.seed, "Equal seeds make equal networks")->capture_default_str();
+  testnet->add_option("--seed", options.seed, "Random seed; the same seed gives the same network")
+      ->capture_default_str();
   testnet->footer(
       "Examples:\n"
       "  grapevine testnet --out net --orgs 3 --peers 4 --blocks 100\n"

@@ -23,7 +23,8 @@ Result<follower::Follower*> FindJudge(runtime::Peer& peer, const FeedQuestion& q
   node::ChannelPeer* joined = peer.node() != nullptr ? peer.node()->FindChannel(question.channel) : nullptr;
   if (joined == nullptr) return Fail(ErrorCode::kUnavailable, "channel '{}' is not running yet", question.channel);
   if (joined->follower() == nullptr) {
-    return Fail(ErrorCode::kNotFound, "this node does not judge transactions: grapevine.validation.enabled is false");
+    return Fail(ErrorCode::kNotFound,
+                "this peer does not validate transactions: grapevine.validation.enabled is false");
   }
   if (question.from.block < ledger->first_block()) {
     return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger begins with block {}", question.from.block,
@@ -33,8 +34,8 @@ Result<follower::Follower*> FindJudge(runtime::Peer& peer, const FeedQuestion& q
   const bool judges =
       status.state != follower::FollowerState::kStopped && status.state != follower::FollowerState::kNotJudged;
   if (judges || question.from.block < status.height) return joined->follower();
-  return Fail(ErrorCode::kNotFound, "channel '{}' is judged up to height {} only: {}", question.channel, status.height,
-              status.reason);
+  return Fail(ErrorCode::kNotFound, "channel '{}' is validated up to height {} only: {}", question.channel,
+              status.height, status.reason);
 }
 
 std::uint64_t NumberOf(const base::UnaryCall& call, const char* name) {
@@ -45,7 +46,7 @@ std::uint64_t NumberOf(const base::UnaryCall& call, const char* name) {
 }  // namespace
 
 TransactionFeed::~TransactionFeed() {
-  for (const auto& [id, waiting] : calls_) Refuse(*waiting.call, {ErrorCode::kUnavailable, "the node stops"});
+  for (const auto& [id, waiting] : calls_) Refuse(*waiting.call, {ErrorCode::kUnavailable, "the peer is stopping"});
 }
 
 void TransactionFeed::Serve(std::shared_ptr<base::UnaryCall> call) {

@@ -75,7 +75,7 @@ std::string FindInvisibleCause(std::string_view text, int line) {
       return fmt::format("; line {} is indented with a tab, where YAML wants blanks", number);
     }
     if (content.starts_with("```")) return fmt::format("; line {} is of Markdown; remove it", number);
-    if (content.contains("\u00a0")) return fmt::format("; line {} has a no-break space; type it anew", number);
+    if (content.contains("\u00a0")) return fmt::format("; line {} has a no-break space; type it again", number);
   }
   return {};
 }

@@ -78,7 +78,7 @@ struct Fields::Document {
 
 Fields::Fields(std::string_view text) : document_(std::make_shared<Document>()), object_(&document_->root) {
   if (!text.empty()) document_->root = nlohmann::json::parse(text.begin(), text.end(), nullptr, false);
-  if (!object_->is_null() && !object_->is_object()) document_->error = "it is no JSON object";
+  if (!object_->is_null() && !object_->is_object()) document_->error = "it is not a JSON object";
 }
 
 Fields::Fields(std::shared_ptr<Document> document, const nlohmann::json& object)

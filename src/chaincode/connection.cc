@@ -24,7 +24,7 @@ constexpr base::Duration kShortestBareTime = std::chrono::milliseconds(1);
 Result<ordered_json> ParseObject(ByteView text, ByteView what) {
   ordered_json parsed = ordered_json::parse(DecodeJson(text), nullptr, false);
   if (parsed.is_object()) return parsed;
-  return Fail(ErrorCode::kInvalid, "{} is no JSON object", what);
+  return Fail(ErrorCode::kInvalid, "{} is not a JSON object", what);
 }
 
 Result<ordered_json> ParseValues(ByteView text) {

@@ -69,9 +69,10 @@ base::Handle DevelopmentLauncher::Launch(const std::string& package_id, Launched
 Result<std::unique_ptr<base::Stream>> DevelopmentLauncher::Take(const std::string& package_id) {
   const auto waiting = waiting_.extract(package_id);
   if (waiting) return waiting.mapped()->Take();
-  return Fail(ErrorCode::kUnavailable,
-              "nobody has started it: run it with CORE_CHAINCODE_ID_NAME={}, without TLS, and {} as the peer's address",
-              package_id, parts_.address);
+  return Fail(
+      ErrorCode::kUnavailable,
+      "it has not been started: run it with CORE_CHAINCODE_ID_NAME={}, without TLS, and {} as the peer's address",
+      package_id, parts_.address);
 }
 
 }  // namespace grapevine::chaincode

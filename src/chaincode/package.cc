@@ -50,7 +50,7 @@ Result<PackageMetadata> ParseMetadata(const std::string& text) {
     return Fail(ErrorCode::kInvalid, "could not unmarshal {} as json: {}", kMetadataFile,
                 ends_early ? "unexpected end of JSON input" : error.what());
   }
-  if (!metadata.is_object()) return Fail(ErrorCode::kInvalid, "{} is no JSON object", kMetadataFile);
+  if (!metadata.is_object()) return Fail(ErrorCode::kInvalid, "{} is not a JSON object", kMetadataFile);
   return PackageMetadata{.type = TextOf(metadata, "type"),
                          .label = TextOf(metadata, "label"),
                          .text = text,

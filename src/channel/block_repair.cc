@@ -18,7 +18,7 @@ BlockRepair::BlockRepair(base::Environment environment, const ChannelParts& part
       fetches_(environment_.metrics.GetCounter("gossip_channel_repair_fetches",
                                                "Requests for blocks that push has missed", {{"channel", channel}})),
       given_up_(environment_.metrics.GetCounter("gossip_channel_repair_given_up",
-                                                "Repairs that ended with blocks missing and nobody left to ask",
+                                                "Repairs that ended with blocks missing and no peer left to ask",
                                                 {{"channel", channel}})),
       beyond_window_(environment_.metrics.GetGauge("gossip_channel_blocks_beyond_window",
                                                    "Missing blocks that are left to state transfer",

@@ -11,7 +11,7 @@ CommMetrics::CommMetrics(base::Metrics& metrics)
       trims(metrics.GetCounter("gossip_comm_stream_trims", "Own streams given up for the peer's own")),
       quick_redials(metrics.GetCounter("gossip_comm_quick_redials", "Dials after an own stream that ended at once")),
       incoming_evicted(metrics.GetCounter("gossip_comm_unauthenticated_evicted",
-                                          "Incoming streams ended before authentication to make room")),
+                                          "Incoming streams ended before authentication to admit newer ones")),
       streams(metrics.GetGauge("gossip_comm_streams", "Authenticated open streams")),
       send_queue(metrics.GetGauge("gossip_comm_send_queue_length",
                                   "Messages to all peers that have not left for the operating system")),

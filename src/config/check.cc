@@ -28,8 +28,8 @@ struct NeverZero {
 };
 // Zero is an error: the part would do nothing, or turn without pause. Fabric's files cannot say zero for most of these.
 constexpr NeverZero kNeverZero[] = {
-    {"peer.authentication.timewindow", "no client's clock is ever right enough"},
-    {"peer.connectiontimeout", "no client is ever let in"},
+    {"peer.authentication.timewindow", "every client's clock is rejected"},
+    {"peer.connectiontimeout", "every client is rejected"},
     {"peer.maxRecvMsgSize", "nothing is ever received"},
     {"peer.maxSendMsgSize", "nothing is ever sent"},
     {"peer.gossip.dialTimeout", "no connection is ever made"},
@@ -112,7 +112,7 @@ class Checker {
     } else if (IsWellFormed(key, gossip.endpoint) && IsUnspecified(gossip.endpoint)) {
       // Works where others meet this peer on connections that it makes itself; the sample file is like this.
       Warn(key, "is an address to listen on, which others cannot dial",
-           "set it to the host name by which peers of the own organisation reach this one");
+           "set it to the host name by which peers of the same organisation reach this one");
     }
     if (!gossip.external_endpoint.empty() && !IsAnyPort(gossip.external_endpoint) &&
         IsWellFormed("peer.gossip.externalEndpoint", gossip.external_endpoint) &&
@@ -123,7 +123,7 @@ class Checker {
     if (!gossip.external_endpoint.empty() && !MayBeListed(configuration_)) {
       Add(Severity::kNote, "peer.gossip.externalEndpoint", gossip.external_endpoint,
           "is not published: discovery would list this peer, and applications that use fabric-network would wait for "
-          "events that it does not send while it judges no transactions",
+          "events that it does not send while it validates no transactions",
           "set grapevine.validation.enabled to true, or grapevine.discovery.alwaysListed if there are no such "
           "applications");
     }
@@ -134,8 +134,8 @@ class Checker {
       if (!seen.insert(peer).second)
         Add(Severity::kWarning, "peer.gossip.bootstrap", peer, "is listed twice", "remove one");
       if (peer == gossip.endpoint || peer == gossip.external_endpoint) {
-        Add(Severity::kWarning, "peer.gossip.bootstrap", peer, "is this peer itself, which cannot introduce anybody",
-            "list other peers of the own organisation");
+        Add(Severity::kWarning, "peer.gossip.bootstrap", peer,
+            "is this peer itself, which is of no use as a bootstrap peer", "list other peers of the same organisation");
       }
     }
   }

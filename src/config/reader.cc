@@ -203,7 +203,7 @@ class Reader {
         text.size() >= 2 && text.front() == text.back() && (text.front() == '"' || text.front() == '\'');
     if (!quoted) return;
     Add(key.name == "peer.localMspId" ? Severity::kError : Severity::kWarning, key.name, text,
-        "stands in quotes, which count as part of it", "remove them; docker's --env-file, for one, does not");
+        "is in quotes, which count as part of it", "remove them; docker's --env-file, for one, does not");
   }
 
   void Store(const ConfigKey& key, const std::string& text, DelivererPolicy& (*place)(Configuration&)) {
@@ -316,7 +316,7 @@ class Reader {
       if (is_ski && i + 1 < words.size() && !words[i + 1].empty()) {
         reading_.configuration.pkcs11.key_ids[ski] = words[i + 1];
       } else {
-        Add(Severity::kWarning, kKey, words[i], "is no SKI of 64 hexadecimal digits with an ID, so it is skipped",
+        Add(Severity::kWarning, kKey, words[i], "is not an SKI of 64 hexadecimal digits with an ID, so it is skipped",
             "correct it; a variable has the form 'SKI ID,SKI ID'");
       }
     }

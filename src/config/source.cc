@@ -87,7 +87,7 @@ class Flattener {
       return Fail(ErrorCode::kInvalid, "line {}: {} is not UTF-8; save the file as that", line, key);
     if (values_.size() == kMaxKeys) return Fail(ErrorCode::kInvalid, "line {}: more than {} keys", line, kMaxKeys);
     if (!values_.emplace(key, text).second) {
-      return Fail(ErrorCode::kInvalid, "line {}: {} stands twice; remove one of them", line, key);
+      return Fail(ErrorCode::kInvalid, "line {}: {} appears twice; remove one of them", line, key);
     }
     return {};
   }
@@ -135,7 +135,7 @@ ConfigFinding Unquoted(const std::string& key, std::string text) {
   return {.severity = Severity::kWarning,
           .key = key,
           .value = IsSecretKey(key) ? std::string(kHiddenValue) : std::move(text),
-          .rule = "stands in quotes, which are left out",
+          .rule = "is in quotes, which are left out",
           .remedy = "remove them; docker's --env-file, for one, does not"};
 }
 

@@ -1,5 +1,5 @@
 // The ordering service's Deliver method over any chain: for demos, tests and replays
-// (docs/protocol/ordering-service.md#judging-a-request).
+// (docs/protocol/ordering-service.md#checking-a-request).
 #pragma once
 
 #include <cstdint>

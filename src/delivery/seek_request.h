@@ -1,5 +1,5 @@
 // A request to the Deliver service: an envelope with a SeekInfo, taken apart and judged
-// (docs/protocol/ordering-service.md#judging-a-request).
+// (docs/protocol/ordering-service.md#checking-a-request).
 //
 // Pure functions of remote input.
 #pragma once

@@ -87,7 +87,7 @@ void Elector::Stand() {
   if (const base::Duration left = stands - environment_.executor.Now(); left > base::Duration::zero()) {
     return StandAside(left);
   }
-  environment_.log.Warn("far behind the organisation, but nobody else stands");
+  environment_.log.Warn("far behind the organisation, but no other peer is a candidate");
   stands_in_ = true;
   LeadNow();
 }

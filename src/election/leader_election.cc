@@ -15,7 +15,7 @@ LeaderElection::LeaderElection(base::Environment environment, channel::GossipSer
       own_height_(std::move(own_height)),
       observers_(std::move(observers)),
       gauge_(environment_.metrics.GetGauge("gossip_leader_election_leader",
-                                           "Whether this node leads its organisation in the channel: 1 or 0",
+                                           "Whether this peer leads its organisation in the channel: 1 or 0",
                                            {{"channel", channel_}})) {
   environment_.log = environment_.log.Named("election");
   gauge_.Set(0);

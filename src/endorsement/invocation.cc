@@ -78,8 +78,8 @@ class RequestAnswer {
     const std::vector<std::string>& fields = requests_->missing_index();
     if (fields.empty() || !context_.told_of_index.insert(requests_->chaincode()).second) return;
     context_.environment.log.Warn(
-        "chaincode {} sorts by {:.200}, and no index of its package serves that query: this node answers, but a Fabric "
-        "peer with CouchDB refuses; add the index to META-INF/statedb/couchdb",
+        "chaincode {} sorts by {:.200}, and no index of its package serves that query: this Grapevine peer answers, "
+        "but a Fabric peer with CouchDB refuses; add the index to META-INF/statedb/couchdb",
         requests_->chaincode(), fmt::to_string(fmt::join(fields, ", ")));
   }
 

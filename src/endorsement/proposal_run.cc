@@ -53,7 +53,8 @@ void ProposalRun::Start() {
   judged_ = context_.FindFor(target.chaincode, channel_);
   if (judged_ != nullptr) {
     config_ = judged_->config();
-    if (config_ == nullptr) return Abort(StatusCode::kUnavailable, "the world state is built anew: ask another peer");
+    if (config_ == nullptr)
+      return Abort(StatusCode::kUnavailable, "the world state is being rebuilt: ask another peer");
   }
   ProposalTerms terms{.own = context_.parts.msp,
                       .config = config_,

@@ -29,8 +29,8 @@ Follower::Follower(base::Environment environment, const ledger::Ledger& ledger, 
   }
   state_of_work_ = FollowerState::kNotJudged;
   reason_ = fmt::format(
-      "the ledger begins with block {}, and without the blocks before it nobody can tell which transactions are valid: "
-      "to know it, leave the channel, remove its ledger and join with the genesis block or by a snapshot",
+      "the ledger begins with block {}, and without the blocks before it its transactions cannot be validated: to "
+      "validate them, leave the channel, remove its ledger and join with the genesis block or by a snapshot",
       ledger_.first_block());
   environment_.log.Warn("channel {}: {}", channel_, reason_);
 }
@@ -146,9 +146,9 @@ void Follower::Failed(const base::Error& error) {
 void Follower::Stop(const base::Error& error) {
   read_ahead_.reset();
   state_of_work_ = FollowerState::kStopped;
-  reason_ = fmt::format(
-      "nobody can tell which transactions are valid from block {} on: {}; blocks are stored and passed on as before",
-      chain_.height, error.message);
+  reason_ =
+      fmt::format("transactions cannot be validated from block {} on: {}; blocks are stored and passed on as before",
+                  chain_.height, error.message);
   metrics_.SetTrouble(true);
   environment_.log.Error("channel {}: {}", channel_, reason_);
 }
@@ -156,7 +156,8 @@ void Follower::Stop(const base::Error& error) {
 // The first failure may be an earlier follower that has not closed its state yet.
 void Follower::Retry(const base::Error& error) {
   Close();
-  if (++failures_ == 2) environment_.log.Error("channel {}: transactions are not judged: {}", channel_, error.message);
+  if (++failures_ == 2)
+    environment_.log.Error("channel {}: transactions are not validated: {}", channel_, error.message);
   if (failures_ >= 2) {
     state_of_work_ = FollowerState::kFailing;
     reason_ = error.message;
@@ -173,7 +174,7 @@ void Follower::Rebuild(const std::string& reason) {
 void Follower::BuildAnew(const std::string& reason) {
   Close();
   state_of_work_ = FollowerState::kBuilding;
-  reason_ = "the world state is built anew from the blocks: " + reason;
+  reason_ = "the world state is rebuilt from the blocks: " + reason;
   environment_.log.Warn("channel {}: {}", channel_, reason_);
   chain_ = {};
   codes_ = {};
@@ -211,12 +212,12 @@ void Follower::Measure() {
     state_of_work_ = FollowerState::kBuilding;
     behind_since_ = environment_.executor.Now();
     behind_from_ = chain_.height;
-    environment_.log.Info("channel {}: {} blocks are to be judged, from block {} on", channel_,
+    environment_.log.Info("channel {}: {} blocks are to be validated, from block {} on", channel_,
                           ledger_.height() - chain_.height, chain_.height);
   } else if ((state_of_work_ != FollowerState::kCurrent || !reason_.empty()) && is_near()) {
     state_of_work_ = FollowerState::kCurrent;
     reason_.clear();
-    environment_.log.Info("channel {}: the transactions of {} blocks are judged", channel_, chain_.height);
+    environment_.log.Info("channel {}: the transactions of {} blocks are validated", channel_, chain_.height);
   }
 }
 

@@ -7,14 +7,15 @@ namespace grapevine::follower {
 FollowerMetrics::FollowerMetrics(base::Metrics& metrics, std::string channel)
     : metrics_(metrics),
       channel_(std::move(channel)),
-      height_(metrics.GetGauge("grapevine_judged_height", "Blocks whose transactions are judged, all durable.",
+      height_(metrics.GetGauge("grapevine_judged_height", "Blocks whose transactions are validated and durable.",
                                {{"channel", channel_}})),
       trouble_(metrics.GetGauge("grapevine_judgement_trouble",
-                                "1 while stored blocks cannot be judged though they should be, else 0",
+                                "1 while stored blocks cannot be validated although they should be, else 0",
                                 {{"channel", channel_}})),
       duration_(metrics.GetTimeHistogram(
           "ledger_block_processing_time",
-          "Seconds to judge a block whose signatures are checked and to store the outcome.", {{"channel", channel_}})),
+          "Seconds to validate a block whose signatures are already checked, and to store the result.",
+          {{"channel", channel_}})),
       writing_duration_(metrics.GetTimeHistogram("ledger_statedb_commit_time",
                                                  "Seconds to write the outcome of a block to the world state.",
                                                  {{"channel", channel_}})),

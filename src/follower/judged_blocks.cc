@@ -49,7 +49,7 @@ Result<Bytes> JudgedBlocks::Fill(const Bytes& block) const {
   auto view = ledger::ParseBlock(block);
   if (!view) return std::unexpected(view.error());
   const std::uint64_t number = view->header.number;
-  if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not judged yet", number);
+  if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   if (state_ == nullptr) return NotOpen();
   const auto verdict = state_->store.VerdictOf(number);
   if (!verdict) return std::unexpected(verdict.error());
@@ -66,7 +66,7 @@ Result<void> JudgedBlocks::ScanTransactionIds(const std::function<bool(base::Byt
 }
 
 Result<Bytes> JudgedBlocks::Read(std::uint64_t number) const {
-  if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not judged yet", number);
+  if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   const auto block = blocks_.Read(number);
   return block ? Fill(*block) : block;
 }
@@ -96,7 +96,7 @@ Result<JudgedBlocks> JudgedBlocks::AtOneMoment() const {
   auto state = std::make_shared<const OpenState>(state_, std::move(*snapshot));
   const auto savepoint = state->store.ReadSavepoint();
   if (!savepoint) return std::unexpected(savepoint.error());
-  if (!*savepoint) return Fail(ErrorCode::kUnavailable, "no block is judged yet");
+  if (!*savepoint) return Fail(ErrorCode::kUnavailable, "no block is validated yet");
   return JudgedBlocks(blocks_, std::move(state), (*savepoint)->block + 1, first_block_);
 }
 

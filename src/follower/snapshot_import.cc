@@ -127,7 +127,8 @@ class SnapshotImport {
   }
 
   Result<void> Write() {
-    if (stop_.stop_requested()) return Fail(ErrorCode::kCancelled, "the snapshot is not taken over: the node ends");
+    if (stop_.stop_requested())
+      return Fail(ErrorCode::kCancelled, "the snapshot is not taken over: the peer is stopping");
     bytes_ = 0;
     return store_.AddSnapshot(std::exchange(part_, {}));
   }

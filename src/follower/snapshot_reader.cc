@@ -54,7 +54,8 @@ Result<std::string> ReadText(const SnapshotSource& snapshot, const char* name) {
 Result<std::string> CopyFile(base::File& from, base::File& to, const std::stop_token& stop) {
   crypto::Hasher hasher;
   for (std::uint64_t offset = 0;;) {
-    if (stop.stop_requested()) return Fail(ErrorCode::kCancelled, "the snapshot is not taken over: the node ends");
+    if (stop.stop_requested())
+      return Fail(ErrorCode::kCancelled, "the snapshot is not taken over: the peer is stopping");
     const auto part = from.ReadAt(offset, kReadAtOnce);
     if (!part) return part;
     if (part->empty()) break;
@@ -70,9 +71,9 @@ Result<std::string> CopyFile(base::File& from, base::File& to, const std::stop_t
 
 Result<SnapshotInfo> ReadSnapshotInfo(const SnapshotSource& snapshot) {
   const auto signable = ReadText(snapshot, kSignableFile);
-  if (!signable) return base::Wrap(signable.error(), "'{}' is no snapshot of a channel", snapshot.folder);
+  if (!signable) return base::Wrap(signable.error(), "'{}' is not a snapshot of a channel", snapshot.folder);
   const auto additional = ReadText(snapshot, kAdditionalFile);
-  if (!additional) return base::Wrap(additional.error(), "'{}' is no snapshot of a channel", snapshot.folder);
+  if (!additional) return base::Wrap(additional.error(), "'{}' is not a snapshot of a channel", snapshot.folder);
   auto info = ParseSnapshotInfo(*signable, *additional);
   if (!info) {
     return Fail(ErrorCode::kCorrupt, "'{0}/{1}' was altered, or '{0}/{2}' is not that of the same snapshot",

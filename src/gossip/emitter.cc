@@ -9,7 +9,8 @@ Emitter::Emitter(base::Environment environment, EmitterConfig config, Route rout
     : environment_(std::move(environment)),
       config_(config),
       route_(std::move(route)),
-      dropped_(environment_.metrics.GetCounter("gossip_emitter_dropped", "Emissions that made room for newer ones")) {}
+      dropped_(environment_.metrics.GetCounter("gossip_emitter_dropped",
+                                               "Queued pushes that were dropped in favour of newer ones")) {}
 
 void Emitter::Add(Emission emission) {
   if (config_.propagate_iterations == 0) return;

@@ -47,7 +47,7 @@ struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::
 
   void Refuse(const comm::ReceivedMessage& message) {
     metrics
-        .GetCounter("gossip_intake_refused", "Messages of peers that had too many others in work",
+        .GetCounter("gossip_intake_refused", "Messages from peers that had too many others in progress",
                     {{"type", wire::TypeName(message.message().content)}, {"reason", "too_many_of_peer"}})
         .Add();
   }

@@ -224,7 +224,7 @@ void Router::Push(EmissionKind kind, const wire::Envelope& envelope, const std::
 
 void Router::Drop(EmissionKind kind, const char* reason) {
   environment_.metrics
-      .GetCounter("gossip_push_refused", "Messages that were not pushed to anybody",
+      .GetCounter("gossip_push_refused", "Messages that were not pushed to any peer",
                   {{"type", TypeName(kind)}, {"reason", reason}})
       .Add();
 }

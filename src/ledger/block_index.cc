@@ -26,11 +26,10 @@ constexpr char kTransactionIdKind = 't';
 constexpr char kTransactionKind = 'a';
 
 std::unexpected<base::Error> Corrupt(ByteView key) {
-  return Fail(
-      ErrorCode::kCorrupt,
-      "the block index has a value that does not decode under the key {}; stop the node and delete the index, it "
-      "is rebuilt from the block files at the next start",
-      base::ToHex(key));
+  return Fail(ErrorCode::kCorrupt,
+              "the block index has a value that does not decode under the key {}; stop the peer and delete the index, "
+              "it is rebuilt from the block files at the next start",
+              base::ToHex(key));
 }
 
 std::string EncodeLocation(std::uint64_t file, std::uint64_t offset, std::uint64_t length) {

@@ -67,10 +67,10 @@ Result<Bytes> BlockReader::ReadAt(RecordLocation location, std::optional<std::ui
   const auto record = reader.Next();
   if (!record) return std::unexpected(record.error());
   if (record->state != ReadState::kRecord || (number && record->block.header.number != *number)) {
-    return Fail(ErrorCode::kCorrupt,
-                "'{}', offset {}: the block that the index names is not here: stop the node and run `grapevine ledger "
-                "verify`",
-                path, location.offset);
+    return Fail(
+        ErrorCode::kCorrupt,
+        "'{}', offset {}: the block that the index names is not here: stop the peer and run `grapevine ledger verify`",
+        path, location.offset);
   }
   return Bytes(SerializeBlock(record->block));
 }

@@ -168,7 +168,7 @@ Admission AliveAdmission::TakeOwn(const AliveOffer& offer) {
         offer.alive->membership.endpoint, own_.external_endpoint());
   } else if (!outranked) {
     environment_.log.Error(
-        "a message of this peer's own PKI-ID has the greatest incarnation that there is: nobody will listen to this "
+        "a message of this peer's own PKI-ID has the greatest incarnation that there is: other peers will ignore this "
         "peer until it has a new key");
   } else if (later) {
     environment_.log.Warn(

@@ -128,7 +128,7 @@ void Connector::Identified(const base::Endpoint& endpoint, const base::Result<co
       target.owners, [own](const auto& owner) { return !owner.second.met && (own || !owner.second.must_be_own); });
   if (!acceptable) {
     return Fail(endpoint, target, "wrong_organization",
-                fmt::format("{} answered, who is of '{}' and not of the own organisation '{}' as was declared",
+                fmt::format("{} answered, but is of '{}' and not of the own organisation '{}' as was declared",
                             remote->pki_id.Short(), remote->organization, own_organization_));
   }
   target.operation = introduce_(*remote, endpoint, [this, endpoint, peer = remote->pki_id, own](bool answered) {

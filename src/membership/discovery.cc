@@ -60,10 +60,10 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
             .external_endpoint = FirstExternalEndpoint(config_),
             .organization = OrganizationOf(parts_.mapper.own_identity())},
       switches_ignored_(environment_.metrics.GetCounter("gossip_membership_switches_ignored",
-                                                        "Identity switches of members that are there as before.")),
+                                                        "Identity switches of members that are otherwise unchanged.")),
       heartbeats_(environment_.metrics.GetCounter("gossip_membership_heartbeats", "Alive messages gossiped.")),
       heartbeats_failed_(environment_.metrics.GetCounter("gossip_membership_heartbeats_not_signed",
-                                                         "Heartbeats left out for want of a signature.")),
+                                                         "Heartbeats skipped because they could not be signed.")),
       unready_(environment_.metrics.GetCounter("gossip_membership_unready",
                                                "Messages that came before the own identity was accepted.")),
       refusals_(environment_.metrics),
@@ -98,7 +98,7 @@ void Discovery::InsertOwnIdentity() {
           if (started_) Begin();
           return;
         }
-        environment_.log.Error("the own identity is not accepted, so nobody is contacted; trying again: {}",
+        environment_.log.Error("the own identity is not accepted, so no peer is contacted; trying again: {}",
                                entry.error().message);
         own_identity_ = environment_.executor.After(config_.alive_interval, [this] { InsertOwnIdentity(); });
       });

@@ -20,8 +20,9 @@ Requester::Requester(const base::Environment& environment, comm::Comm& comm, con
       config_(config),
       self_(self),
       own_(own),
-      signing_failed_(environment.metrics.GetCounter("gossip_membership_requests_not_signed",
-                                                     "Membership requests given up for want of a signature.")) {}
+      signing_failed_(environment.metrics.GetCounter(
+          "gossip_membership_requests_not_signed", "Membership requests abandoned because they could not be signed.")) {
+}
 
 void Requester::Ask(const std::vector<gossip::Peer>& peers, News news) {
   std::vector<comm::RemotePeer> own_organization;

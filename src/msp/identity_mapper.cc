@@ -222,7 +222,7 @@ void IdentityMapper::State::OnExpiryTimer() {
       expired.push_back(pki_id);
     } else if (!std::exchange(own_has_expired, true)) {
       environment.log.Error(
-          "the own certificate (PKI-ID {}) has EXPIRED: other peers refuse this node until it has a renewed one",
+          "this peer's certificate (PKI-ID {}) has EXPIRED: other peers refuse it until it has a renewed one",
           pki_id.Short());
     }
   }

@@ -170,7 +170,7 @@ class FolderReader {
     for (const auto& entry : node) {
       const std::string& name = entry.first.Scalar();
       if (std::ranges::find(known, name) != known.end()) continue;
-      warnings_.push_back(fmt::format("{}: {}.{} is read by nobody; the keys there are {}", kConfigFile, place, name,
+      warnings_.push_back(fmt::format("{}: {}.{} is not a known key; the keys there are {}", kConfigFile, place, name,
                                       fmt::join(known, ", ")));
     }
   }
@@ -295,7 +295,7 @@ Result<FolderSigner> ChooseSigner(const MspFolder& folder, const Msp& msp, base:
   }
   if (chosen) return std::move(*chosen);
   if (first_error) return std::unexpected(std::move(*first_error));
-  return Fail(ErrorCode::kInvalid, "signcerts: there is no PEM file; expected the node's own certificate{}",
+  return Fail(ErrorCode::kInvalid, "signcerts: there is no PEM file; expected the peer's own certificate{}",
               Reasons(folder, "signcerts"));
 }
 
@@ -326,13 +326,12 @@ Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, Ms
   if (!config) return std::unexpected(config.error());
   auto msp = Msp::Create(*config, version);
   if (!msp && msp.error().message.contains(kNoAdministrators)) {
-    return Fail(
-        ErrorCode::kInvalid,
-        "nobody is an administrator: {}, and admincerts has no certificate; copy the config.yaml of another peer "
-        "of the organisation, or write one as in docs/joining.md#the-msp-folder",
-        FindFile(folder, kConfigFile) == nullptr
-            ? "there is no config.yaml, which says what OUs mean"
-            : "config.yaml has no NodeOUs with Enable: true and an AdminOUIdentifier");
+    return Fail(ErrorCode::kInvalid,
+                "the MSP has no administrator: {}, and admincerts has no certificate; copy the config.yaml of another "
+                "peer of the organisation, or write one as in docs/joining.md#the-msp-folder",
+                FindFile(folder, kConfigFile) == nullptr
+                    ? "there is no config.yaml, which says what OUs mean"
+                    : "config.yaml has no NodeOUs with Enable: true and an AdminOUIdentifier");
   }
   if (!msp) return std::unexpected(msp.error());
   return LoadedMsp{std::move(*msp), std::move(reader.warnings())};

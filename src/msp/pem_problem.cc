@@ -52,7 +52,7 @@ bool IsEncryptedKey(base::ByteView text) {
 
 std::string DescribeNonKey(base::ByteView text) {
   if (IsEncryptedKey(text)) {
-    return "the private key is encrypted, and nobody is there to type its pass phrase: `openssl pkey -in FILE` writes "
+    return "the private key is encrypted, and the peer cannot ask for its pass phrase: `openssl pkey -in FILE` writes "
            "it without";
   }
   if (IsDerElement(text)) return "it is DER: `openssl pkey -inform der -in FILE` makes PEM of a private key";

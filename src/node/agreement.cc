@@ -81,7 +81,7 @@ AgreementCheck::AgreementCheck(base::Environment environment, channel::GossipSer
                                                   "The last block up to which another peer has the same world state",
                                                   {{"channel", channel_}})),
       disputed_(environment_.metrics.GetGauge("grapevine_state_disputed",
-                                              "1 while others have come to another world state, else 0",
+                                              "1 while other peers have a different world state, else 0",
                                               {{"channel", channel_}})) {
   answers_ =
       gossip_.dispatcher().Register<wire::StateResponse>(channel_, [this](const comm::ReceivedMessagePtr& message) {
@@ -189,7 +189,7 @@ void AgreementCheck::Agree() {
   last_ = {.block = block_, .peer = NameOf(*peer_)};
   agreed_block_.Set(static_cast<std::int64_t>(block_));
   if (!dissenter_.empty()) {
-    environment_.log.Warn("channel {}: {} has another world state after block {} than {} and this node", channel_,
+    environment_.log.Warn("channel {}: {} has another world state after block {} than {} and this peer", channel_,
                           std::exchange(dissenter_, {}), block_, last_->peer);
   }
   if (disputed_block_ == 0 || block_ < disputed_block_) return;
@@ -227,10 +227,9 @@ void AgreementCheck::Excuse() {
   const std::string dissenter = std::exchange(dissenter_, {});
   if (std::exchange(has_excused_, true)) return;
   environment_.log.Warn(
-      "channel {}: {} has another commit hash after block {} than this node. With CouchDB both can be right, since "
-      "block "
-      "{} sets a key's policy without its value; `grapevine ledger audit` on the ledger of the other peer compares all "
-      "codes",
+      "channel {}: {} has another commit hash after block {} than this peer. With CouchDB both can be right, since "
+      "block {} sets a key's policy without its value; `grapevine ledger audit` on the ledger of the other peer "
+      "compares all codes",
       channel_, dissenter, block_, *policy_block_);
 }
 
@@ -239,15 +238,15 @@ void AgreementCheck::Differ() {
   disputed_block_ = std::max(disputed_block_, block_);
   disputed_.Set(1);
   const std::string dispute =
-      fmt::format("{} has another world state after block {} than this node", std::exchange(dissenter_, {}), block_);
+      fmt::format("{} has another world state after block {} than this peer", std::exchange(dissenter_, {}), block_);
   if (std::exchange(rebuilt_, true)) {
     follower_.SetDispute(dispute +
-                         ", which has built its own anew already: `grapevine ledger audit` on the ledger of the other "
-                         "one says whether that is wrong");
+                         ", which has already rebuilt its own: `grapevine ledger audit` on the ledger of the other one "
+                         "says whether that is wrong");
     environment_.log.Error("channel {}: {}", channel_, follower_.status().reason);
     return;
   }
-  environment_.log.Error("channel {}: {}, and nobody confirms this one", channel_, dispute);
+  environment_.log.Error("channel {}: {}, and no other peer confirms this one", channel_, dispute);
   follower_.SetDispute(dispute);
   follower_.Rebuild(dispute);
   block_ = 0;

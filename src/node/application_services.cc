@@ -89,7 +89,7 @@ void ApplicationServices::Add(const std::string& channel, Offered& offered) {
   if (discovery_ && offered.members != nullptr) {
     discovery_->AddChannel(channel, *offered.judged, *offered.members);
   }
-  environment_.log.Info("channel {}: applications get its blocks and queries, {} blocks are judged", channel,
+  environment_.log.Info("channel {}: applications get its blocks and queries, {} blocks are validated", channel,
                         offered.judged->height());
 }
 

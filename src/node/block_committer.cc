@@ -38,7 +38,8 @@ base::Handle BlockCommitter::Offer(std::uint64_t number, msp::Block block, ledge
     duplicates_.Add();
     answer({});
   } else if (number >= limit() || (number > next_ && pending_bytes() + block.size() > config_.max_pending_bytes)) {
-    answer(base::Fail(ErrorCode::kExhausted, "no room for block {} now: block {} is wanted", number, next_));
+    answer(
+        base::Fail(ErrorCode::kExhausted, "no buffer space for block {} now: block {} is needed first", number, next_));
   } else if (Candidate* candidate = Place(number, std::move(block), false)) {
     if (candidate->offers.empty() && !candidate->verified_under) candidate->origin = origin;
     candidate->offers.push_back(std::move(offer));

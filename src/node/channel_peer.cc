@@ -194,12 +194,12 @@ std::string ChannelPeer::FindObstacle() const {
   if (config_.election.use_leader_election) return {};
   constexpr std::string_view kRemedy = "set peer.gossip.useLeaderElection or peer.gossip.orgLeader to true";
   if (!is_member) {
-    return fmt::format("{}, and only who pulls from the ordering service hears of a later one; {}", not_member,
+    return fmt::format("{}, and only a peer that pulls from the ordering service hears of a later one; {}", not_member,
                        kRemedy);
   }
   if (!parts_.gossip.PeersOfChannel(setup_.name).empty()) return {};
   return fmt::format(
-      "this node does not pull from the ordering service, and sees no other peer of the channel; {}, or correct "
+      "this peer does not pull from the ordering service, and sees no other peer of the channel; {}, or correct "
       "peer.gossip.bootstrap",
       kRemedy);
 }
@@ -254,7 +254,7 @@ void ChannelPeer::AdvertiseJudged(bool judged) {
 ChannelProgress ChannelPeer::progress() const {
   ChannelProgress progress{.known = setup_.ledger.height()};
   if (follower_ == nullptr) {
-    progress.trouble = "this node only passes blocks on";
+    progress.trouble = "this peer only passes blocks on";
     return progress;
   }
   const channel::Channel* channel = parts_.gossip.FindChannel(setup_.name);

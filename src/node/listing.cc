@@ -17,7 +17,7 @@ bool Listing::Look(base::SteadyTime now, const std::map<std::string, ChannelProg
     ChannelRecord& channel = channels_.try_emplace(name, ChannelRecord{.moved = now, .behind = now}).first->second;
     Update(now, progress, channel);
     if (channel.is_current || !obstacle_.empty()) continue;
-    obstacle_ = fmt::format("channel {}: {} of {} blocks are judged", name, progress.judged, progress.known);
+    obstacle_ = fmt::format("channel {}: {} of {} blocks are validated", name, progress.judged, progress.known);
     if (!progress.trouble.empty()) obstacle_ += ": " + progress.trouble;
     if (progress.trouble.empty() && progress.judged >= progress.known)
       obstacle_ += "; it stays hidden until it has kept up for some seconds";

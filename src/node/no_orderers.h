@@ -17,7 +17,7 @@ class NoOrderers final : public delivery::Dialer {
   base::Handle Dial(const delivery::OrdererAddress& address, base::Duration,
                     std::move_only_function<void(base::Result<std::unique_ptr<base::Connection>>)> done) override {
     return executor_.After(base::Duration::zero(), [endpoint = address.endpoint, done = std::move(done)]() mutable {
-      done(base::Fail(base::ErrorCode::kUnavailable, "this node dials no orderer, '{}' neither", endpoint));
+      done(base::Fail(base::ErrorCode::kUnavailable, "this peer dials no orderers, including '{}'", endpoint));
     });
   }
   base::Bytes client_certificate() const override { return {}; }

@@ -11,10 +11,10 @@ OrderedLedger::OrderedLedger(base::Environment environment, std::string channel,
       ledger_(ledger),
       supply_(environment_.executor, config, std::move(find_supply),
               [this](bool is_supplied) { SupplyChanged(is_supplied); }),
-      supplied_(environment_.metrics.GetGauge("grapevine_relay_supplied",
-                                              "1 while new blocks reach this node, so that it gives blocks to other "
-                                              "peers in the place of an orderer, else 0",
-                                              {{"channel", channel_}})),
+      supplied_(environment_.metrics.GetGauge(
+          "grapevine_relay_supplied",
+          "1 while new blocks reach this peer, so that it gives blocks to other peers in place of an orderer, else 0",
+          {{"channel", channel_}})),
       height_(ledger.height()) {
   supplied_.Set(1);
 }

@@ -43,7 +43,7 @@ Result<SnapshotQueue::Channel*> SnapshotQueue::Find(const std::string& name) {
   if (found == channels_.end()) return Fail(ErrorCode::kNotFound, "cannot find ledger for channel {}", name);
   Channel& channel = found->second;
   if (channel.is_read && channel.follower.height() > 0) return &channel;
-  return Fail(ErrorCode::kUnavailable, "nothing of channel {} is judged here yet: try again later", name);
+  return Fail(ErrorCode::kUnavailable, "nothing of channel {} is validated here yet: try again later", name);
 }
 
 // The state waits behind the first block of which a snapshot is still to be begun.
@@ -133,8 +133,8 @@ void SnapshotQueue::MakeNext(const std::string& name) {
   const std::uint64_t height = channel.follower.height();
   while (!channel.pending.empty() && *channel.pending.begin() + 1 < height) {
     const std::uint64_t missed = *channel.pending.begin();
-    environment_.log.Warn("channel {}: the snapshot of block {} was not complete when the node ended: ask for another",
-                          name, missed);
+    environment_.log.Warn(
+        "channel {}: the snapshot of block {} was not complete when the peer stopped: ask for another", name, missed);
     Forget(name, channel, missed);
   }
   Hold(channel);

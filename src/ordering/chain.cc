@@ -167,7 +167,7 @@ void Chain::Written() {
 
 void Chain::WriteFailed(const base::Error& error) {
   const std::string problem =
-      fmt::format("the orderer cannot write block {}: {}; make room on its disk", height(), error.message);
+      fmt::format("the orderer cannot write block {}: {}; free space on its disk", height(), error.message);
   if (!std::exchange(has_write_failed_, true)) {
     environment_.log.Error("channel {}: {}. Until then broadcasts are refused", rules_->config->channel_id(), problem);
   }

@@ -52,8 +52,8 @@ void StoreHealth::TellOfLoss(const std::optional<StoreLoss>& now) const {
     log_.Info("channel {}: the private data that was lost is here again", channel_);
   } else if (!now && loss_) {
     log_.Warn(
-        "channel {}: of the private data that was lost, {} sets are with nobody who is there; see "
-        "`grapevine privatedata status`",
+        "channel {}: of the private data that was lost, {} sets are held by no reachable peer; see `grapevine "
+        "privatedata status`",
         channel_, missing_);
   }
 }

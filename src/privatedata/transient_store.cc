@@ -264,12 +264,11 @@ Result<void> TransientStore::MakeRoom(const AgeRecord& wanted, const wire::PkiId
   if (auto written = Write(batch, false); !written) return written;
   for (const AgeRecord& record : abandoned) Discount(record);
   if (has_room) return {};
-  return Fail(
-      ErrorCode::kExhausted,
-      "no room for {} bytes of private data: {} of {} bytes are in use, {} by this {}, whose share is 1/{} at most; "
-      "room comes back when its transactions are committed, or have not been for {} hours",
-      wanted.bytes, use_.bytes, limits_.max_bytes, own - freed, kind, parts,
-      std::chrono::floor<std::chrono::hours>(limits_.abandoned_after).count());
+  return Fail(ErrorCode::kExhausted,
+              "no space for {} bytes of private data: {} of {} bytes are in use, {} by this {}, whose share is 1/{} at "
+              "most; space is freed when its transactions are committed, or have not been for {} hours",
+              wanted.bytes, use_.bytes, limits_.max_bytes, own - freed, kind, parts,
+              std::chrono::floor<std::chrono::hours>(limits_.abandoned_after).count());
 }
 
 Result<void> TransientStore::Load() {

@@ -67,7 +67,7 @@ Result<Find> Find::Parse(ByteView query, ByteView bookmark, std::span<const Inde
                 kMaxQueryBytes);
   }
   const auto parsed = ParseAsked(FirstValueOf(query));
-  if (!parsed) return Fail(ErrorCode::kInvalid, "the query is no JSON object: {}", query.substr(0, 100));
+  if (!parsed) return Fail(ErrorCode::kInvalid, "the query is not a JSON object: {}", query.substr(0, 100));
   Find find;
   find.bookmark_ = bookmark;
   IndexWish wish;

@@ -173,7 +173,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
     watch_->SetInterest(true, false);
   }
   std::string ThroughProxy(const std::string& reason) const {
-    return fmt::format("through the proxy {} (HTTPS_PROXY; NO_PROXY names who is reached without it): {}",
+    return fmt::format("through the proxy {} (HTTPS_PROXY; NO_PROXY names the hosts that are reached without it): {}",
                        proxy_->endpoint, reason);
   }
 

@@ -151,7 +151,7 @@ void DetectAddress(const config::ConfigValues& values, config::ConfigReading& re
   } else {
     reading.findings.push_back({config::Severity::kWarning, "peer.address", configuration.address,
                                 "stands for an address of this machine, which has none but loopback ones",
-                                "set it to the host name by which peers of the own organisation reach this one"});
+                                "set it to the host name by which peers of the same organisation reach this one"});
   }
 }
 
@@ -217,9 +217,9 @@ base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, con
   }
   config::ConfigFindings variables = config::OverrideFromEnvironment(environment, *values);
   if (const std::string all = NamesOfOthers(*values); !all.empty() || (other_kind != nullptr && values->empty())) {
-    return base::Fail(ErrorCode::kInvalid, "'{}' is no configuration of a peer: it has no key below 'peer', but {}{}",
-                      loaded.path, others.empty() ? all : others,
-                      other_kind != nullptr ? fmt::format(", as {} has", other_kind) : "");
+    return base::Fail(
+        ErrorCode::kInvalid, "'{}' is not a configuration of a peer: it has no key below 'peer', but {}{}", loaded.path,
+        others.empty() ? all : others, other_kind != nullptr ? fmt::format(", as {} has", other_kind) : "");
   }
   if (other_kind != nullptr) {
     variables.push_back(

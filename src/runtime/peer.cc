@@ -146,7 +146,7 @@ Result<void> Peer::OpenDataFolder() {
   if (!data) return std::unexpected(data.error());
   data_ = std::move(*data);
   if (!data_->discarded_index().empty()) {
-    log_.Warn("the index of blocks is built anew: {}", data_->discarded_index());
+    log_.Warn("the index of blocks is rebuilt: {}", data_->discarded_index());
   }
   OpenPrivateData();
   const auto& validation = configuration_.validation;

@@ -53,16 +53,15 @@ Result<std::string> ReadName(const base::Bytes& serialized, const std::string& o
 Result<void> CheckHas(const ledger::BlockStore& store, const std::string& folder, const msp::BlockHeader& header) {
   const auto own = store.reader().Read(header.number);
   if (!own) {
-    return base::Wrap(
-        own.error(),
-        "the ledger in '{}' is that of an earlier time and does not have this block: join with the genesis "
-        "block, or remove that folder to begin anew",
-        folder);
+    return base::Wrap(own.error(),
+                      "the ledger in '{}' is from an earlier join and does not have this block: join with the genesis "
+                      "block, or remove that folder to start over",
+                      folder);
   }
   const auto block = msp::ParseBlock(*own);
   if (block && block->header.Hash() == header.Hash()) return {};
   return Fail(ErrorCode::kInvalid,
-              "the ledger in '{}' is that of an earlier time and not of this chain: remove that folder to begin anew",
+              "the ledger in '{}' is from an earlier join and not of this chain: remove that folder to start over",
               folder);
 }
 
@@ -189,7 +188,7 @@ Result<void> PeerChannels::Open(bool in_background) {
   if (!names) return std::unexpected(names.error());
   paused_ = parts_.data.PausedChannels();
   for (const std::string& name : paused_) {
-    log_.Warn("channel {0} is paused: stop the node and run `grapevine node resume -c {0}` to take part again", name);
+    log_.Warn("channel {0} is paused: stop the peer and run `grapevine node resume -c {0}` to take part again", name);
     PausedGauge(parts_.environment.metrics, name).Set(1);
   }
   for (const std::string& name : *names) channels_[name].state = State::kQueued;
@@ -268,11 +267,11 @@ void PeerChannels::RefuseJoin(const std::string& name, const base::Bytes& block,
       },
       [this, name, done = std::move(done)](bool is_other_chain) mutable {
         if (!is_other_chain) return done(Fail(ErrorCode::kInvalid, "the peer is in channel '{}' already", name));
-        done(Fail(ErrorCode::kInvalid,
-                  "the peer is in channel '{0}' already, but its ledger in '{1}' belongs to another chain than this "
-                  "block: if the network was made anew, stop the node, run `grapevine node unjoin -c {0}`, start it "
-                  "and join again",
-                  name, parts_.data.LedgerFolder(name)));
+        done(Fail(
+            ErrorCode::kInvalid,
+            "the peer is in channel '{0}' already, but its ledger in '{1}' belongs to another chain than this block: "
+            "if the network was recreated, stop the peer, run `grapevine node unjoin -c {0}`, start it and join again",
+            name, parts_.data.LedgerFolder(name)));
       })
       .Detach();
 }

@@ -132,7 +132,7 @@ class Checker {
            "have it renewed");
     } else if (now_ < certificate.not_before()) {
       Warn(key, path, "the certificate is not valid before " + base::FormatUtcMinute(certificate.not_before()),
-           "set the machine's clock, or have it issued anew");
+           "set the machine's clock, or have it reissued");
     } else if (certificate.not_after() - now_ < kCertificateNotice) {
       Warn(key, path, "the certificate expires on " + base::FormatUtcMinute(certificate.not_after()),
            "have it renewed");
@@ -224,7 +224,7 @@ class Checker {
       Error(kKey, folder, std::move(state.obstacle->rule), std::move(state.obstacle->remedy));
     } else if (state.is_in_use) {
       is_running_ = true;
-      Warn(kKey, folder, "a node runs with this folder, so no second one can start, and its ports are not checked",
+      Warn(kKey, folder, "a peer runs with this folder, so no second one can start, and its ports are not checked",
            "if it is not this one, stop it or choose another folder");
     }
   }
@@ -264,12 +264,13 @@ class Checker {
     findings_.push_back({Severity::kNote, "HTTPS_PROXY", rules->proxy()->endpoint,
                          "other peers and orderers are reached through this proxy, as Fabric's peers do it" +
                              (peers.empty() ? "" : ", " + peers + " too"),
-                         "name in NO_PROXY who is to be reached without it"});
+                         "list in NO_PROXY the hosts that are to be reached without it"});
   }
 
   void CheckServiceValues() {
     if (chaincode::CheckServiceValues(configuration_.chaincode.service_values)) return;
-    Warn("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG", "", "is no JSON object, so it fills no place of a connection.json",
+    Warn("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG", "",
+         "is not a JSON object, so it fills no placeholder in a connection.json",
          R"(write it as '{"peername": "peer0org1"}', in single quotes for a shell)");
   }
 

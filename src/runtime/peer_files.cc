@@ -127,7 +127,8 @@ class Reader {
   void ReadTls() {
     const config::TlsConfig& tls = configuration_.tls;
     if (!tls.enabled) {
-      return Warn("peer.tls.enabled", "false", "everybody on the way can read and change what peers send each other",
+      return Warn("peer.tls.enabled", "false",
+                  "any host on the network path can read and change what peers send each other",
                   "set it to true if the network's other peers do");
     }
     TlsMaterial& material = reading_.files.tls;

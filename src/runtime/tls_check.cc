@@ -61,7 +61,7 @@ class TlsChecker {
   }
 
  private:
-  static constexpr const char* kRenew = "have one issued anew";
+  static constexpr const char* kRenew = "have a new one issued";
 
   void CheckKey(const msp::Certificate& certificate) {
     if (certificate.has_rsa_key() || certificate.public_key().algorithm() != crypto::KeyAlgorithm::kOther) return;
@@ -84,8 +84,8 @@ class TlsChecker {
     const auto trust = rpc::TlsTrust::FromPem(files_.tls.authorities);
     if (files_.tls.authorities.empty() || !trust || server.CheckFor(rpc::TlsRole::kServer, **trust)) return;
     Warn("peer.tls.rootcert.file", configuration_.tls.root_cert_file,
-         "does not have the CA of the certificate in peer.tls.cert.file, so that others who are given this file refuse "
-         "the connection",
+         "does not have the CA of the certificate in peer.tls.cert.file, so that clients that are given this file "
+         "refuse the connection",
          "name the file with the CA of the TLS certificates, which may be another one than that of the identities");
   }
 
@@ -109,7 +109,7 @@ class TlsChecker {
         fmt::format("peers that trust the CAs in peer.tls.rootcert.file, or in tlscacerts of the MSP, refuse it as {}: "
                     "{}",
                     role == rpc::TlsRole::kServer ? "a server's" : "a client's", accepted.error().message),
-        "put the certificates of intermediate CAs behind it in the file, correct the CAs, or have one issued anew");
+        "put the certificates of intermediate CAs behind it in the file, correct the CAs, or have a new one issued");
     return false;
   }
 

@@ -122,7 +122,7 @@ void CheckGroup(const YamlValue& value, const Scenario& scenario, const Group& w
     const bool only_orderers =
         meaning->kind == Meaning::Kind::kNamed && static_cast<std::size_t>(orderers) == meaning->machines.size();
     if (targets == Targets::kOrderers && !only_orderers) {
-      value.Fail(fmt::format("'{}' is no orderer; write orderers or {}", word, OrdererName(0)));
+      value.Fail(fmt::format("'{}' is not an orderer; write orderers or {}", word, OrdererName(0)));
     }
   }
 }

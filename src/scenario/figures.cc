@@ -23,7 +23,7 @@ constexpr std::array kFigureKinds = {
     FigureKind{"wrongChains", Unit::kCount, "peers with another chain than the orderers"},
     FigureKind{"lost", Unit::kCount, "blocks that peers had and lost"},
     FigureKind{"falseClaims", Unit::kCount, "peers that claimed blocks which they did not have"},
-    FigureKind{"unjudged", Unit::kCount, "blocks not judged at the end"},
+    FigureKind{"unjudged", Unit::kCount, "blocks not validated at the end"},
     FigureKind{"otherStates", Unit::kCount, "peers that came to another state"},
     FigureKind{"missingPrivate", Unit::kCount, "sets of private data missing at the end"},
     FigureKind{"leakedPrivate", Unit::kCount, "peers that had private data of others"},

@@ -81,7 +81,8 @@ base::Result<Meaning> Understand(const Scenario& scenario, std::string_view word
   const std::string list = fmt::format("{}", fmt::join(known, ", "));
   std::ranges::move(machines, std::back_inserter(known));
   const std::string nearest = Nearest(word, known);
-  return base::Fail(base::ErrorCode::kNotFound, "'{}' is nobody here; {}there are {}, and single machines as {}", word,
+  return base::Fail(base::ErrorCode::kNotFound,
+                    "'{}' is not in this scenario; {}there are {}, and single machines as {}", word,
                     nearest.empty() ? "" : fmt::format("did you mean {}? ", nearest), list, machines.front());
 }
 

@@ -151,7 +151,7 @@ class ScenarioReader {
                    }},
                   {"core", [&](const auto& field) { core = field; }}});
     if (organization.supply == Supply::kRelays && organization.relays >= organization.peers) {
-      value.Fail(fmt::format("{} of {} peers are relays, so that there is nobody to relay for; add peers",
+      value.Fail(fmt::format("{} of {} peers are relays, so there is no peer to relay for; add peers",
                              organization.relays, organization.peers));
     }
     if (organization.supply != Supply::kRelays && names_relays) {
@@ -202,7 +202,7 @@ class ScenarioReader {
       Channel channel{.name = entry.key(), .organizations = entry.Words()};
       for (const std::string& name : channel.organizations) {
         if (!Has(known, name)) {
-          entry.Fail(fmt::format("'{}' is no organisation; there are {}", name, fmt::join(known, ", ")));
+          entry.Fail(fmt::format("'{}' is not an organisation; there are {}", name, fmt::join(known, ", ")));
         }
         members.insert(name);
       }
@@ -216,11 +216,11 @@ class ScenarioReader {
   void ReadPrivateData(const YamlValue& value) {
     for (const std::string& name : value.Words()) {
       if (std::ranges::find(scenario_.organizations, name, &Organization::name) == scenario_.organizations.end()) {
-        value.Fail(
-            fmt::format("'{}' is no organisation; the first one is {}", name, scenario_.organizations.front().name));
+        value.Fail(fmt::format("'{}' is not an organisation; the first one is {}", name,
+                               scenario_.organizations.front().name));
       }
       if (Has(scenario_.private_data, name)) {
-        value.Fail(fmt::format("{} stands twice; remove one of them", name));
+        value.Fail(fmt::format("{} appears twice; remove one of them", name));
       }
       scenario_.private_data.push_back(name);
     }
@@ -305,7 +305,7 @@ base::Result<Scenario> ReadScenario(const std::string& text, const std::string& 
   }
   return Reading(name, text, [&] {
     const YAML::Node root = base::LoadYaml(text).root;
-    if (!root.IsMap()) throw Complaint({}, "is no scenario: it needs keys, as organizations: {org1: 5}");
+    if (!root.IsMap()) throw Complaint({}, "is not a scenario: it needs keys, as organizations: {org1: 5}");
     Scenario scenario = ScenarioReader(limits).Read(root);
     scenario.name = name;
     return scenario;

@@ -120,7 +120,7 @@ std::vector<YamlValue> YamlValue::Elements() const {
 std::vector<std::string> YamlValue::Words() const {
   std::vector<std::string> words;
   for (const YamlValue& element : Elements()) words.push_back(element.Text());
-  if (words.empty()) Fail("names nobody");
+  if (words.empty()) Fail("names nothing");
   return words;
 }
 
@@ -131,7 +131,7 @@ std::vector<YamlValue> YamlValue::Entries() const {
   for (const auto& entry : node_) {
     if (!entry.first.IsScalar()) throw Complaint(entry.first.Mark(), "a key must be text");
     const std::string& key = entry.first.Scalar();
-    if (!seen.insert(key).second) throw Complaint(entry.first.Mark(), key + ": stands twice; remove one of them");
+    if (!seen.insert(key).second) throw Complaint(entry.first.Mark(), key + ": appears twice; remove one of them");
     entries.emplace_back(entry.second, key, entry.first.Mark());
   }
   return entries;

@@ -19,10 +19,9 @@ constexpr ByteView kFormat = "grapevine state 1";
 constexpr std::size_t kKeysRemovedAtOnce = 10'000;
 
 std::unexpected<base::Error> Damaged(ByteView key) {
-  return Fail(
-      ErrorCode::kCorrupt,
-      "the world state has a value that does not decode under the key {}; it is to be built anew from the blocks",
-      base::ToHex(key));
+  return Fail(ErrorCode::kCorrupt,
+              "the world state has a value that does not decode under the key {}; it must be rebuilt from the blocks",
+              base::ToHex(key));
 }
 
 std::string EncodeVerdict(const BlockChanges& block) {
@@ -120,7 +119,7 @@ Result<void> StateStore::Open() {
   if (!scanned) return scanned;
   if (!empty) {
     return Fail(ErrorCode::kCorrupt,
-                "the world state was left incomplete or has another format; it is to be built anew from the blocks");
+                "the world state was left incomplete or has another format; it must be rebuilt from the blocks");
   }
   base::IndexBatch batch;
   batch.Put(std::string(kFormatKey), std::string(kFormat));

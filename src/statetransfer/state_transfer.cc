@@ -147,7 +147,7 @@ void StateTransfer::Step() {
   plan_.Advance(next);
   troubles_.erase(troubles_.begin(), troubles_.lower_bound(next));
   if (goal_ != 0 && !active()) {
-    environment_.log.Info("channel {}: at height {}, nobody here has more", channel_, next);
+    environment_.log.Info("channel {}: at height {}, no known peer has more", channel_, next);
     goal_ = 0;
   }
   step_.Reset();

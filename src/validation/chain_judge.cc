@@ -29,8 +29,8 @@ bool WritesTo(const state::NamespaceSet& set) {
 Result<void> CheckMsps(const msp::ChannelConfig& config) {
   const auto check = [&](const std::string& msp_id) -> Result<void> {
     if (config.msp_manager().Find(msp_id) != nullptr) return {};
-    return Fail(ErrorCode::kInvalid, "MSP '{}' is not of type X.509: its members' transactions cannot be judged here",
-                msp_id);
+    return Fail(ErrorCode::kInvalid,
+                "MSP '{}' is not of type X.509: its members' transactions cannot be validated here", msp_id);
   };
   for (const auto& [msp_id, unused] : config.application_organizations()) {
     if (auto good = check(msp_id); !good) return good;
@@ -203,7 +203,7 @@ Result<Code> ChainJudge::JudgeNamespace(Step& step, std::size_t index, ByteView 
   } else {
     if ((*definition)->plugin.empty() || (*definition)->policy.empty()) return Code::kInvalidChaincode;
     if ((*definition)->plugin != kBuiltInPlugin) {
-      return Fail(ErrorCode::kInvalid, "chaincode '{}' is judged by the plugin '{}', which is not here", name_space,
+      return Fail(ErrorCode::kInvalid, "chaincode '{}' is validated by the plugin '{}', which is not here", name_space,
                   (*definition)->plugin);
     }
     auto resolved = policies_->Application((*definition)->policy);

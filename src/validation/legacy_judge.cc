@@ -68,7 +68,7 @@ Result<Code> LegacyJudge::JudgeNamespace(std::size_t transaction, ByteView name_
   const ChaincodeId& invoked = *block_.block.transactions[transaction].chaincode;
   if (name_space == invoked.name && (*definition)->version != invoked.version) return Code::kExpiredChaincode;
   if ((*definition)->plugin != kBuiltInPlugin) {
-    return base::Fail(base::ErrorCode::kInvalid, "chaincode '{}' is judged by the plugin '{}', which is not here",
+    return base::Fail(base::ErrorCode::kInvalid, "chaincode '{}' is validated by the plugin '{}', which is not here",
                       name_space, (*definition)->plugin);
   }
   const msp::PolicyPtr policy = policies_.Signature((*definition)->policy);

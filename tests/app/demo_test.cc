@@ -93,7 +93,7 @@ TEST(Demo, MakesANetworkOfItsOwn) {
   const Outcome outcome = RunWith(options);
   EXPECT_EQ(outcome.status, 0) << outcome.err;
   EXPECT_EQ(CountOf(outcome.out, "height 201 chain hash "), 5U) << outcome.out;
-  EXPECT_NE(outcome.out.find("peer0.org1 has judged 201 transactions: 201 valid, 0 invalid\n"), std::string::npos)
+  EXPECT_NE(outcome.out.find("peer0.org1 has validated 201 transactions: 201 valid, 0 invalid\n"), std::string::npos)
       << outcome.out;
   runtime::PosixFileSystem files;
   const auto data = runtime::DataFolder::Open(files, (scratch.path() / "peer0.org1").string()).value();

@@ -74,7 +74,7 @@ TEST_F(LedgerAuditTest, EndsWhenItIsInterrupted) {
   const auto report = AuditLedger(files, folder_, options);
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code, base::ErrorCode::kCancelled);
-  EXPECT_THAT(report.error().message, HasSubstr("blocks are judged and right"));
+  EXPECT_THAT(report.error().message, HasSubstr("blocks are validated and correct"));
 }
 
 TEST_F(LedgerAuditTest, ExplainsTheFirstWrongCode) {
@@ -88,7 +88,7 @@ TEST_F(LedgerAuditTest, ExplainsTheFirstWrongCode) {
   const Outcome outcome = Audit();
   EXPECT_EQ(outcome.status, 1);
   EXPECT_THAT(outcome.out, HasSubstr("WRONG: block 5, transaction 0 ("));
-  EXPECT_THAT(outcome.out, HasSubstr("judged: 5 blocks"));
+  EXPECT_THAT(outcome.out, HasSubstr("validated: 5 blocks"));
 }
 
 TEST_F(LedgerAuditTest, NamesAnotherCommitHash) {
@@ -132,7 +132,7 @@ TEST_F(LedgerAuditTest, SaysWhatIsWrongWithTheFiles) {
   });
   const Outcome outcome = Audit();
   EXPECT_EQ(outcome.status, 1);
-  EXPECT_THAT(outcome.out, HasSubstr("judged: 2 blocks"));
+  EXPECT_THAT(outcome.out, HasSubstr("validated: 2 blocks"));
   EXPECT_THAT(outcome.out, HasSubstr("blockfile_000000', offset "));
 }
 
@@ -146,9 +146,9 @@ TEST_F(LedgerAuditTest, NamesTheTransactionThatWasChanged) {
   });
   const Outcome outcome = Audit();
   EXPECT_EQ(outcome.status, 1);
-  EXPECT_THAT(outcome.out, HasSubstr("judged: 5 blocks"));
+  EXPECT_THAT(outcome.out, HasSubstr("validated: 5 blocks"));
   EXPECT_THAT(outcome.out, HasSubstr("WRONG: "));
-  EXPECT_THAT(outcome.out, HasSubstr("not as their creators have signed them are its transactions 0 ("));
+  EXPECT_THAT(outcome.out, HasSubstr("differ from what their creators signed: 0 ("));
 }
 
 TEST_F(LedgerAuditTest, SaysThatTheLastBlockIsIncomplete) {
@@ -157,7 +157,7 @@ TEST_F(LedgerAuditTest, SaysThatTheLastBlockIsIncomplete) {
   fs::resize_file(file, fs::file_size(file) - 10);
   const Outcome outcome = Audit();
   EXPECT_EQ(outcome.status, 0) << outcome.err;
-  EXPECT_THAT(outcome.out, HasSubstr("judged: 6 blocks"));
+  EXPECT_THAT(outcome.out, HasSubstr("validated: 6 blocks"));
   EXPECT_THAT(outcome.out, HasSubstr("of a block that was not completely written"));
 }
 

@@ -44,7 +44,7 @@ TEST_F(MixedChannelsTest, PrivateDataIsToldOfThoseThatHaveIt) {
   const json& relayed = Of(channels, "relayed");
   EXPECT_EQ(relayed["pushed"]["sets"], 1);
   EXPECT_EQ(relayed["collections"], json::array());
-  EXPECT_THAT(relayed["unavailable"], HasSubstr("no transaction of channel 'relayed' is judged yet"));
+  EXPECT_THAT(relayed["unavailable"], HasSubstr("no transaction of channel 'relayed' is validated yet"));
   EXPECT_THAT(Of(channels, "broken")["unavailable"], HasSubstr("channel 'broken' is stopped"));
 
   const Outcome text = Run({"privatedata", "status"});

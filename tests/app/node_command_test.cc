@@ -237,7 +237,7 @@ TEST_F(NodeCommandTest, JoinsShowsFetchesAndLeavesAChannel) {
   EXPECT_EQ(RunCommand({"channel", "list", "--config", config}).out, "Channels peers has joined:\nmychannel\n");
   EXPECT_THAT(RunCommand({"channel", "getinfo", "-c", "mychannel", "--config", config}).out,
               StartsWith("Blockchain info: {\"height\":1,\"currentBlockHash\":\""));
-  EXPECT_THAT(RunCommand({"peers", "-c", "mychannel", "--config", config}).out, HasSubstr("this node  1"));
+  EXPECT_THAT(RunCommand({"peers", "-c", "mychannel", "--config", config}).out, HasSubstr("this peer  1"));
 
   const std::string file = (folder_ / "fetched.block").string();
   for (const char* position : {"oldest", "newest", "config", "0"}) {
@@ -250,7 +250,7 @@ TEST_F(NodeCommandTest, JoinsShowsFetchesAndLeavesAChannel) {
   EXPECT_EQ(missing.status, 1);
   EXPECT_EQ(missing.err, "Error: block 7 is not here: the ledger has blocks 0 to 0\n");
   EXPECT_EQ(RunCommand({"channel", "getinfo", "-c", "other", "--config", config}).err,
-            "Error: the node is not in channel 'other'; it is in mychannel\n");
+            "Error: the peer is not in channel 'other'; it is in mychannel\n");
   EXPECT_EQ(RunCommand({"channel", "join", "-b", Genesis(), "--config", config}).err,
             "Error: the peer is in channel 'mychannel' already\n");
 
@@ -261,7 +261,7 @@ TEST_F(NodeCommandTest, JoinsShowsFetchesAndLeavesAChannel) {
 TEST_F(NodeCommandTest, SaysThatNoNodeIsRunning) {
   const auto list = RunCommand({"channel", "list", "--wait", "0", "--config", WriteConfig(1)});
   EXPECT_EQ(list.status, 1);
-  EXPECT_THAT(list.err, StartsWith("Error: no node is running: "));
+  EXPECT_THAT(list.err, StartsWith("Error: no peer is running: "));
   EXPECT_THAT(list.err, HasSubstr("grapevine node start --config core.yaml"));
 }
 
@@ -352,7 +352,7 @@ TEST_F(NodeCommandTest, LivesOnWhenNobodyReadsThatItIsReady) {
   close(ends[1]);
   EXPECT_THAT(node.NextLine(), HasSubstr("no channels yet"));
   EXPECT_EQ(node.Stop(SIGINT), 0);
-  EXPECT_THAT(ContentOf(Log("node")), HasSubstr("nobody reads from descriptor"));
+  EXPECT_THAT(ContentOf(Log("node")), HasSubstr("cannot write to descriptor"));
 }
 
 // The whole way: an ordering service, a static leader in each organisation, and a node that is killed.

@@ -82,7 +82,8 @@ TEST_F(OfflineCommandTest, RolledBackBlocksAreFetchedAndJudgedAgain) {
             "Error: target block number [6] should be less than the biggest block number [6]\n");
   Start("peer");
   EXPECT_EQ(Height(), 7U);
-  EXPECT_THAT(Run({"node", "status"}).out, HasSubstr("endorses nothing in any channel until it has judged 46 blocks"));
+  EXPECT_THAT(Run({"node", "status"}).out,
+              HasSubstr("endorses nothing in any channel until it has validated 46 blocks"));
   EXPECT_EQ(runtime::CheckHealth(*peer_).at(0).component, "endorser");
   Offer(7, height_);
   EXPECT_TRUE(world_.loop.RunUntil([&] { return !fs::exists(Ledger() / "__preResetHeight"); }, test::kDeadline));
@@ -117,7 +118,7 @@ TEST_F(OfflineCommandTest, APausedChannelStaysClosedUntilItIsResumed) {
   EXPECT_EQ(Change({"pause", "-c", "mychannel"}).status, 0);
   Start("peer");
   EXPECT_THAT(peer_->Channels(), IsEmpty());
-  const std::string remedy = "paused: stop the node and run `grapevine node resume -c mychannel`";
+  const std::string remedy = "paused: stop the peer and run `grapevine node resume -c mychannel`";
   EXPECT_THAT(Run({"node", "status"}).out, HasSubstr("mychannel: " + remedy));
   EXPECT_EQ(RunJson({"node", "status"})["channels"][0]["paused"], true);
   EXPECT_THAT(Run({"channel", "list"}).out, HasSubstr("mychannel is " + remedy));
@@ -196,8 +197,8 @@ TEST_F(OfflineCommandTest, RootChecksAsTheOwner) {
   GiveAway();
   ASSERT_EQ(chown((world_.folder / "peer/ledgersData/chains/index/CURRENT").c_str(), 0, 0), 0);
   const std::string said = Change({"check"}).out;
-  EXPECT_THAT(said, HasSubstr("CURRENT' cannot be written: Permission denied; give the folder to the node's user"));
-  EXPECT_THAT(said, HasSubstr("as whom everything was checked"));
+  EXPECT_THAT(said, HasSubstr("CURRENT' cannot be written: Permission denied; give the folder to the peer's user"));
+  EXPECT_THAT(said, HasSubstr("so everything was checked as that user"));
 }
 
 // It would be /var/lib for a second node of the package.

@@ -26,7 +26,7 @@ TEST_F(RelayCommandTest, SaysWhatIsInTheWayAndWhatPeersNeed) {
   Start("peer");
   const Outcome lonely = Run({"relay", "check"});
   EXPECT_EQ(lonely.status, 1);
-  EXPECT_THAT(lonely.out, AllOf(HasSubstr("the node is in no channel"), Not(HasSubstr("addressOverrides"))));
+  EXPECT_THAT(lonely.out, AllOf(HasSubstr("the relay is in no channel"), Not(HasSubstr("addressOverrides"))));
 
   Follow("state");
   const Outcome checked = Run({"relay", "check", "--ca-file", "/etc/fabric/relay \"ca\".pem"});
@@ -47,7 +47,7 @@ TEST_F(RelayCommandTest, TellsTheSameAsJson) {
   EXPECT_EQ(relay["channels"][0]["height"], 46);
   EXPECT_EQ(relay["channels"][0]["supplied"], true);
   EXPECT_EQ(relay["overrides"][0]["from"], relay["channels"][0]["orderers"][0]);
-  EXPECT_THAT(RuleOf(relay, "error"), HasSubstr("no static leader"));
+  EXPECT_THAT(RuleOf(relay, "error"), HasSubstr("not a static leader"));
   EXPECT_THAT(RuleOf(relay, "error"), Not(HasSubstr("certificate")));
 }
 

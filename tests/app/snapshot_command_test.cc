@@ -64,7 +64,7 @@ TEST_F(SnapshotCommandTest, MakesWhatFabricsPeersMake) {
 
   EXPECT_THAT(Run({"snapshot", "-c", "mychannel"}).err, HasSubstr("45' exists already: there is no newer block"));
   EXPECT_THAT(Run({"snapshot", "-c", "mychannel", "--out", folder.string()}).err, HasSubstr("name another folder"));
-  EXPECT_EQ(Run({"snapshot", "-c", "other"}).err, "Error: the node is not in channel 'other'; it is in mychannel\n");
+  EXPECT_EQ(Run({"snapshot", "-c", "other"}).err, "Error: the peer is not in channel 'other'; it is in mychannel\n");
 }
 
 // `peer snapshot submitrequest` and this command may be due at the same moment, and a crash may leave gigabytes.

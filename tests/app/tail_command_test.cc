@@ -315,16 +315,16 @@ TEST_F(TailCommandTest, WaitsForBlocksAndForTheNode) {
   ASSERT_TRUE(Ends());
   EXPECT_EQ(status_, 0);
   EXPECT_EQ(PlacesOf(pipe.text()), PlacesFrom({0, 0}, height_));
-  EXPECT_THAT(errors_.str(), AllOf(HasSubstr("Waiting for the node: "), Not(HasSubstr("Error"))));
+  EXPECT_THAT(errors_.str(), AllOf(HasSubstr("Waiting for the peer: "), Not(HasSubstr("Error"))));
 }
 
 TEST_F(TailCommandTest, SaysWhatIsWrong) {
   Follow("state");
   EXPECT_EQ(Run({"channel", "tail", "-c", "other"}).err,
-            "Error: the node is not in channel 'other'; it is in mychannel\n");
-  EXPECT_THAT(ErrorOf({"--from", "4711"}), HasSubstr("block 4711 is not there: the node has 46 blocks of channel"));
+            "Error: the peer is not in channel 'other'; it is in mychannel\n");
+  EXPECT_THAT(ErrorOf({"--from", "4711"}), HasSubstr("block 4711 is not there: the peer has 46 blocks of channel"));
   for (const char* from : {"x", "5:", ":5", "5:x", "-1", "5:3:1", "99999999999999999999"}) {
-    EXPECT_THAT(ErrorOf({"--from=" + std::string(from)}), HasSubstr("is no position: a block is wanted"));
+    EXPECT_THAT(ErrorOf({"--from=" + std::string(from)}), HasSubstr("is not a position: expected a block"));
   }
   const auto resume = [&](const std::string& content) {
     std::ofstream(Path("position")) << content;

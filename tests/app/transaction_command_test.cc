@@ -48,7 +48,7 @@ TEST_F(TransactionCommandTest, SaysWhatBecameOfATransaction) {
   const Outcome unknown = Run({"tx", "4711"});
   EXPECT_EQ(unknown.status, 1);
   EXPECT_EQ(unknown.err, "Error: no transaction '4711' in channel 'mychannel' up to height 46\n");
-  EXPECT_EQ(Run({"tx", "4711", "-c", "other"}).err, "Error: the node is not in channel 'other'; it is in mychannel\n");
+  EXPECT_EQ(Run({"tx", "4711", "-c", "other"}).err, "Error: the peer is not in channel 'other'; it is in mychannel\n");
 }
 
 TEST_F(TransactionCommandTest, ShowsTheFirstOfSeveralTransactionsWithOneId) {
@@ -113,7 +113,7 @@ TEST_F(TransactionCommandTest, AnswersAgainOnceTheStateIsBuiltAnew) {
   follower->Rebuild("a test wants it");
   const Outcome meanwhile = Run({"tx", IdOf(5, 0)});
   EXPECT_THAT(meanwhile.out + meanwhile.err,
-              AnyOf(StartsWith("valid: "), HasSubstr(" is judged yet"), HasSubstr("no transaction '")));
+              AnyOf(StartsWith("valid: "), HasSubstr(" is validated yet"), HasSubstr("no transaction '")));
   ASSERT_TRUE(world_.loop.RunUntil([&] { return follower->height() == height_; }, test::kDeadline))
       << follower->status().reason;
   EXPECT_FALSE(follower->status().is_trouble());
@@ -144,9 +144,9 @@ TEST_F(TransactionCommandTest, ShowsWhatPrivateDataIsMissing) {
   EXPECT_EQ(table.status, 0) << table.err;
   EXPECT_THAT(table.out,
               AllOf(StartsWith("channel mychannel: private data of blocks below 46;"), HasSubstr("\nCHAINCODE "),
-                    HasSubstr("\ns/c: 11 missing, the first since 2"), HasSubstr("\n  asked in vain: ")));
+                    HasSubstr("\ns/c: 11 missing, the first since 2"), HasSubstr("\n  asked without success: ")));
   EXPECT_EQ(Run({"privatedata", "status", "-c", "other"}).err,
-            "Error: the node is not in channel 'other'; it is in mychannel\n");
+            "Error: the peer is not in channel 'other'; it is in mychannel\n");
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ TEST(DecodeText, Utf16HasCharactersOfEveryLength) {
 
 TEST(FindInvisibleCause, NamesWhatAnEditorHides) {
   EXPECT_EQ(FindInvisibleCause("a:\n\tb: 1\n", 2), "; line 2 is indented with a tab, where YAML wants blanks");
-  EXPECT_EQ(FindInvisibleCause("a:\u00a01\nb: 2", 2), "; line 1 has a no-break space; type it anew");
+  EXPECT_EQ(FindInvisibleCause("a:\u00a01\nb: 2", 2), "; line 1 has a no-break space; type it again");
   EXPECT_EQ(FindInvisibleCause("```yaml\na: 1\n```\n", 1), "; line 1 is of Markdown; remove it");
   EXPECT_EQ(FindInvisibleCause("a: 1\t# one\n\tb: 1", 1), "");
 }

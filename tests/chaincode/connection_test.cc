@@ -41,7 +41,7 @@ TEST(Connection, BrokenValuesMatterOnlyWhereThereArePlaces) {
   const std::string unquoted = "{peername:x}";
   EXPECT_EQ(ErrorOf(R"({"address": "a:1"})", unquoted), "none");
   EXPECT_THAT(ErrorOf(R"({"address": "{{.peername}}:1"})", unquoted),
-              HasSubstr("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG is no JSON object"));
+              HasSubstr("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG is not a JSON object"));
   EXPECT_FALSE(CheckServiceValues(unquoted));
   EXPECT_TRUE(CheckServiceValues(""));
 }
@@ -89,7 +89,7 @@ TEST(Connection, WithTls) {
 }
 
 TEST(Connection, SaysWhatIsWrong) {
-  EXPECT_THAT(ErrorOf("address: a"), HasSubstr("no JSON object"));
+  EXPECT_THAT(ErrorOf("address: a"), HasSubstr("not a JSON object"));
   EXPECT_THAT(ErrorOf("{}"), HasSubstr("address of connection.json is missing"));
   EXPECT_THAT(ErrorOf(R"({"address": "a:1", "tls_required": "true"})"), HasSubstr("tls_required"));
   EXPECT_THAT(ErrorOf(R"({"address": "a:1", "tls_required": true})"), HasSubstr("root_cert"));

@@ -85,7 +85,7 @@ TEST_F(DevelopmentLauncherTest, OneThatIsEndedFailsAtOnceUntilItIsStartedAgain) 
   EXPECT_EQ(chaincodes_.FailureOf(kDeveloped), "");
   first_.HangUp();
   world_.Run();
-  EXPECT_THAT(Invoke(second_), HasSubstr("nobody has started it"));
+  EXPECT_THAT(Invoke(second_), HasSubstr("it has not been started"));
   Connect(third_);
   EXPECT_EQ(Invoke(third_), "answer");
 }

@@ -207,7 +207,7 @@ TEST(ConfigCheckTest, OwnEndpointsCanBeReached) {
   EXPECT_EQ(
       CheckWith([](Configuration& c) { c.gossip.endpoint = "[::]:7051"; }),
       Lines{"warning: peer.gossip.endpoint = [::]:7051: is an address to listen on, which others cannot dial; set it "
-            "to the host name by which peers of the own organisation reach this one"});
+            "to the host name by which peers of the same organisation reach this one"});
   EXPECT_EQ(
       CheckWith([](Configuration& c) {
         c.gossip.external_endpoint = "peer0.example.com:port";
@@ -237,10 +237,11 @@ TEST(ConfigCheckTest, SaysThatDiscoveryDoesNotListThePeer) {
   EXPECT_EQ(listed(false, true), Lines());
   EXPECT_EQ(
       listed(false, false),
-      Lines{"note: peer.gossip.externalEndpoint = peer0.example.com:7051: is not published: discovery would list "
-            "this peer, and applications that use fabric-network would wait for events that it does not send while it "
-            "judges no transactions; set grapevine.validation.enabled to true, or grapevine.discovery.alwaysListed if "
-            "there are no such applications"});
+      Lines{
+          "note: peer.gossip.externalEndpoint = peer0.example.com:7051: is not published: discovery would list "
+          "this peer, and applications that use fabric-network would wait for events that it does not send while it "
+          "validates no transactions; set grapevine.validation.enabled to true, or grapevine.discovery.alwaysListed if "
+          "there are no such applications"});
 }
 
 TEST(ConfigCheckTest, BootstrapPeersAreOthersAndDistinct) {
@@ -252,10 +253,10 @@ TEST(ConfigCheckTest, BootstrapPeersAreOthersAndDistinct) {
         c.always_listed = true;
         c.gossip.bootstrap = {"peer0:7051", "peer0.example.com:7051"};
       }),
-      (Lines{"warning: peer.gossip.bootstrap = peer0:7051: is this peer itself, which cannot introduce anybody; list "
-             "other peers of the own organisation",
-             "warning: peer.gossip.bootstrap = peer0.example.com:7051: is this peer itself, which cannot introduce "
-             "anybody; list other peers of the own organisation"}));
+      (Lines{"warning: peer.gossip.bootstrap = peer0:7051: is this peer itself, which is of no use as a bootstrap "
+             "peer; list other peers of the same organisation",
+             "warning: peer.gossip.bootstrap = peer0.example.com:7051: is this peer itself, which is of no use as a "
+             "bootstrap peer; list other peers of the same organisation"}));
   EXPECT_EQ(CheckWith([](Configuration& c) { c.gossip.bootstrap = {"peer1:7051", "peer2"}; }),
             Lines{"error: peer.gossip.bootstrap = peer2: has no port; it must be host:port; correct it"});
   EXPECT_EQ(CheckWith([](Configuration& c) { c.gossip.bootstrap = {}; }), Lines());

@@ -195,7 +195,7 @@ TEST(ConfigReaderTest, TheTableHasTheKeysOfTheSpecification) {
   std::set<std::string> expected = kOthers;
   for (const Row& row : kRows) expected.insert(row.key);
   std::set<std::string> keys;
-  for (const ConfigKey& key : ConfigKeys()) EXPECT_TRUE(keys.emplace(key.name).second) << key.name << " stands twice";
+  for (const ConfigKey& key : ConfigKeys()) EXPECT_TRUE(keys.emplace(key.name).second) << key.name << " appears twice";
   // The keys for Docker are compared with what a Fabric peer makes of them (runtime/docker_test.cc).
   std::erase_if(keys, [](const std::string& key) { return FindConfigKey(key)->component == "Docker"; });
   EXPECT_EQ(keys, expected);
@@ -445,7 +445,7 @@ TEST(ConfigReaderTest, KeysWithChoicesRefuseOthers) {
   const OneKey hardware("peer.BCCSP.Default", "HSM");
   ASSERT_EQ(hardware.findings.size(), 1u);
   EXPECT_EQ(hardware.findings[0].severity, Severity::kError);
-  EXPECT_EQ(ToString(hardware.findings[0]), "peer.BCCSP.Default = HSM: is no provider of keys; set it to SW or PKCS11");
+  EXPECT_EQ(ToString(hardware.findings[0]), "peer.BCCSP.Default = HSM: is not a key provider; set it to SW or PKCS11");
 }
 
 TEST(ConfigReaderTest, OtherMetricsProvidersThanFabricsAreDisabled) {

@@ -520,7 +520,7 @@ TEST(ConfigSourceTest, RefusesWhatIsNoConfigurationFile) {
       {"peer:\n  ? [a, b]\n  : c\n", "core.yaml: line 2: a key must be text"},
       {"# Z\xfcrich\npeer: {id: Z\xfcrich}", "core.yaml: line 2: peer.id is not UTF-8; save the file as that"},
       {"peer:\n  gossip:\n    pullInterval: 4s\n    PullInterval: 5s\n",
-       "core.yaml: line 4: peer.gossip.PullInterval stands twice; remove one of them"},
+       "core.yaml: line 4: peer.gossip.PullInterval appears twice; remove one of them"},
   };
   for (const auto& [text, message] : cases) {
     const auto values = ReadCoreYaml(text);
@@ -558,7 +558,7 @@ TEST(ConfigSourceTest, WhatEditorsDoNotShowIsTold) {
       << tab.error().message;
   const auto blank = ReadCoreYaml("peer:\n  id:\u00a0peer0\n  localMspId: Org1MSP\n");
   ASSERT_FALSE(blank);
-  EXPECT_TRUE(blank.error().message.ends_with("; line 2 has a no-break space; type it anew")) << blank.error().message;
+  EXPECT_TRUE(blank.error().message.ends_with("; line 2 has a no-break space; type it again")) << blank.error().message;
 }
 
 TEST(ConfigSourceTest, TheEnvironmentWins) {
@@ -631,10 +631,9 @@ TEST(ConfigSourceTest, WhatFilesLeaveAroundVariablesIsLeftOutAndTold) {
             (ConfigValues{{"peer.localMspId", "Org1MSP"}, {"peer.gossip.bootstrap", "a:1 b:2"}, {"peer.id", "peer0"}}));
   ASSERT_EQ(findings.size(), 3u);
   EXPECT_EQ(findings[0].key, "peer.gossip.bootstrap");
-  EXPECT_EQ(
-      ToString(findings[1]),
-      "peer.localMspId = \"Org1MSP\": stands in quotes, which are left out; remove them; docker's --env-file, for "
-      "one, does not");
+  EXPECT_EQ(ToString(findings[1]),
+            "peer.localMspId = \"Org1MSP\": is in quotes, which are left out; remove them; docker's --env-file, for "
+            "one, does not");
   EXPECT_EQ(findings[2].value, "peer.gossip.bootstrap, peer.id");
 }
 

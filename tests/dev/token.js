@@ -115,7 +115,7 @@ test('a node endorses the same with a token as with files, and again after the t
   fs.renameSync(path.join(folder, 'tokens'), path.join(folder, 'away'));
   fs.mkdirSync(path.join(folder, 'tokens'));
   assert.match((await withToken.endorse(proposals[0])).getResponse().getMessage(), /endorsing with plugin failed: .*token.*'ForFabric'/);
-  await withToken.says(/the node cannot sign: no token with the label 'ForFabric'/);
+  await withToken.says(/the peer cannot sign: no token with the label 'ForFabric'/);
   fs.renameSync(path.join(folder, 'away'), path.join(folder, 'tokens'));
   await withToken.says(/the token signs again/);
   assert.deepEqual(await endorseAll(withToken), expected);

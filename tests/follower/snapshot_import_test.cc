@@ -230,7 +230,7 @@ TEST_F(SnapshotCopyTest, NamesTheFileThatIsMissingCutOrAltered) {
 TEST_F(SnapshotCopyTest, EndsWhenItIsToldTo) {
   std::stop_source stop;
   stop.request_stop();
-  EXPECT_THAT(Copy(stop.get_token()), HasSubstr("the node ends"));
+  EXPECT_THAT(Copy(stop.get_token()), HasSubstr("the peer is stopping"));
 }
 
 }  // namespace

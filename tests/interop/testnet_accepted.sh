@@ -75,5 +75,5 @@ say "ledgerutil finds the peer's ledger in order"
 # The audit compares the codes of the peer with its own.
 "$GRAPEVINE" ledger audit "$WORK/peer0.org1.example.com/ledgersData" > "$WORK/audit.log"
 BLOCKS_IN_ALL=$((LAST + 1 + UPDATES))
-grep -q "judged: $BLOCKS_IN_ALL blocks with $BLOCKS_IN_ALL transactions, $BLOCKS_IN_ALL of them valid" "$WORK/audit.log"
-say "the peer has judged all transactions to be valid"
+grep -q "validated: $BLOCKS_IN_ALL blocks with $BLOCKS_IN_ALL transactions, $BLOCKS_IN_ALL of them valid" "$WORK/audit.log"
+say "the peer has found all transactions to be valid"

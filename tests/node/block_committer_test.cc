@@ -309,9 +309,9 @@ TEST_F(BlockCommitterTest, TheWindowMovesWithTheNextBlock) {
   const std::size_t bytes = committer_->pending_bytes();
   Gossip(4, chain_[4]);
   Run();
-  EXPECT_THAT(Heard(),
-              ElementsAre("4: not now, no room for block 4 now: block 1 is wanted",
-                          HasSubstr("far above: not now, no room for block 18446744073709551615"), "gossip: known"));
+  EXPECT_THAT(Heard(), ElementsAre("4: not now, no buffer space for block 4 now: block 1 is needed first",
+                                   HasSubstr("far above: not now, no buffer space for block 18446744073709551615"),
+                                   "gossip: known"));
   EXPECT_EQ(committer_->pending_bytes(), bytes) << "it is passed on, and not kept";
   Offer(1);
   Run();
@@ -337,7 +337,7 @@ TEST_F(BlockCommitterTest, WhatWaitsHasBoundedBytes) {
   }
   Offer(4);
   Run();
-  EXPECT_THAT(Heard(), ElementsAre("4: not now, no room for block 4 now: block 1 is wanted"));
+  EXPECT_THAT(Heard(), ElementsAre("4: not now, no buffer space for block 4 now: block 1 is needed first"));
   Gossip(5, chain_[5]);
   Run();
   EXPECT_THAT(Heard(), ElementsAre("gossip: known"));

@@ -104,7 +104,7 @@ TEST_F(ListedNodeTest, OthersSeeItWhileItJudges) {
   ASSERT_TRUE(Sees(10));
   EXPECT_EQ(own_.node->listing_obstacle(), "");
   ASSERT_TRUE(Sees(0));
-  EXPECT_THAT(own_.node->listing_obstacle(), HasSubstr("10 of 12 blocks are judged"));
+  EXPECT_THAT(own_.node->listing_obstacle(), HasSubstr("10 of 12 blocks are validated"));
   follower.HeightChanged();
   EXPECT_TRUE(Sees(12));
 }

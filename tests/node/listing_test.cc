@@ -45,7 +45,7 @@ TEST_F(ListingTest, APeerIsListedOnceItsFollowersAreUpToDateForAWhile) {
     channels_["one"] = {.judged = judged, .known = 100};
     EXPECT_FALSE(Look());
   }
-  EXPECT_EQ(listing_.obstacle(), "channel one: 79 of 100 blocks are judged");
+  EXPECT_EQ(listing_.obstacle(), "channel one: 79 of 100 blocks are validated");
   channels_["one"].judged = 80;
   EXPECT_FALSE(LookFor(config_.settling - config_.interval));
   channels_["one"].judged = 90;

@@ -216,9 +216,9 @@ TEST_F(Ordering, AFullDiskRefusesBroadcastsUntilThereIsRoom) {
   disk.SetCapacity(0);
   const Answer kept = Broadcast(channel.Transaction());
   EXPECT_EQ(kept.status, Status::kServiceUnavailable);
-  EXPECT_THAT(kept.info, HasSubstr("make room on its disk, and this message will be written"));
+  EXPECT_THAT(kept.info, HasSubstr("free space on its disk, and this message will be written"));
   world.scheduler().RunFor(1min);
-  EXPECT_THAT(Broadcast(channel.Transaction()).info, HasSubstr("make room on its disk, and send this message again"));
+  EXPECT_THAT(Broadcast(channel.Transaction()).info, HasSubstr("free space on its disk, and send this message again"));
   EXPECT_EQ(reader->received.size(), 1U);
 
   disk.SetCapacity(1UL << 30);

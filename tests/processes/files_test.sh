@@ -113,7 +113,7 @@ renewal() {
   exit 1
 }
 taken='certificates and keys are read again'
-refused='are not taken up'
+refused='are not loaded'
 serves() {
   local serial
   serial=$(openssl s_client -connect "$address" < /dev/null 2> /dev/null | openssl x509 -noout -serial) || true

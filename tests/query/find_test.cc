@@ -22,7 +22,7 @@ std::string RefusalOf(const std::string& query) {
 
 TEST(Find, RefusesWhatCouchDbRefuses) {
   const auto refused = [](const std::string& error) { return "error handling CouchDB request. Error:" + error; };
-  EXPECT_EQ(RefusalOf("selector"), "the query is no JSON object: selector");
+  EXPECT_EQ(RefusalOf("selector"), "the query is not a JSON object: selector");
   EXPECT_EQ(RefusalOf(R"({"selector":{},"fields":"a"})"), "fields definition must be an array");
   for (const auto& [query, error] : std::vector<std::pair<std::string, std::string>>{
            {R"({})", "missing_required_key,  Status Code:400,  Reason:Missing required key: selector"},
@@ -107,7 +107,7 @@ TEST(Find, RefusesQueriesThatWouldTakeTooMuchMemory) {
 
 TEST(Find, ReadsTheFirstValueOfTheText) {
   EXPECT_EQ(RefusalOf(R"( {"selector":{"a":"\"}}"}}}; {)"), "none");
-  EXPECT_THAT(RefusalOf(R"(}{"selector":{}})"), HasSubstr("no JSON object"));
+  EXPECT_THAT(RefusalOf(R"(}{"selector":{}})"), HasSubstr("not a JSON object"));
 }
 
 TEST(Find, WithoutFallbackNeedsAnIndex) {

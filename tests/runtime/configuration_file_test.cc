@@ -80,7 +80,7 @@ TEST(ConfigurationFileTest, TheFileOfAnotherProgramIsTold) {
   const auto loaded = LoadConfiguration(folder / "orderer.yaml", {});
   ASSERT_FALSE(loaded);
   EXPECT_EQ(loaded.error().message, "'" + folder / "orderer.yaml" +
-                                        "' is no configuration of a peer: it has no key below 'peer', but General, "
+                                        "' is not a configuration of a peer: it has no key below 'peer', but General, "
                                         "Metrics, as orderer.yaml has");
   EXPECT_TRUE(LoadConfiguration(folder / "orderer.yaml", {{"CORE_PEER_ID", "by variables only"}}));
 }

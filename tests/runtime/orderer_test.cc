@@ -97,7 +97,7 @@ TEST_F(RealOrderer, SaysWhatKeepsItFromStarting) {
   options = Usual();
   options.admin_client_authorities.clear();
   options.admin_listen_address = "0.0.0.0:0";
-  EXPECT_THAT(RefusalOf(options), ::testing::HasSubstr("would let anybody remove channels"));
+  EXPECT_THAT(RefusalOf(options), ::testing::HasSubstr("would let any client remove channels"));
 }
 
 }  // namespace

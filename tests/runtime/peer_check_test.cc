@@ -99,7 +99,7 @@ TEST_F(PeerCheckTest, ExpiredCertificatesAreTold) {
   const auto early = Check(Good(), kIssued - 1s);
   EXPECT_NE(std::ranges::find(early, "warning: peer.tls.cert.file = " + folder_ / "tls/server.crt" +
                                          ": the certificate is not valid before 2026-11-22 14:14 UTC; set the "
-                                         "machine's clock, or have it issued anew"),
+                                         "machine's clock, or have it reissued"),
             early.end());
 }
 
@@ -169,7 +169,7 @@ TEST_F(PeerCheckTest, TheNodeThatRunsWithTheFolderIsNoError) {
   const Listener listener;
   const auto lines = CheckWith([&](auto& c) { c.listen_address = fmt::format("127.0.0.1:{}", listener.port()); });
   EXPECT_EQ(lines, Lines{"warning: peer.fileSystemPath = " + folder_ / "data/below" +
-                         ": a node runs with this folder, so no second one can start, and its ports are not checked; "
+                         ": a peer runs with this folder, so no second one can start, and its ports are not checked; "
                          "if it is not this one, stop it or choose another folder"});
 }
 
@@ -285,7 +285,7 @@ TEST_F(PeerCheckTest, AProxyIsTold) {
         c.gossip.bootstrap = {"peer1:7051", "peer2:7051"};
       }),
       Lines{"note: HTTPS_PROXY = proxy:3128: other peers and orderers are reached through this proxy, as Fabric's "
-            "peers do it, peer2:7051 too; name in NO_PROXY who is to be reached without it"});
+            "peers do it, peer2:7051 too; list in NO_PROXY the hosts that are to be reached without it"});
   EXPECT_EQ(CheckWith([](auto& c) { c.proxy = {.https_proxy = "http://proxy:3128", .no_proxy = "*"}; }), Lines());
 }
 
@@ -300,7 +300,7 @@ TEST_F(PeerCheckTest, TheDataFolderCanBeWritten) {
             Lines{"error: peer.fileSystemPath is not set: there is no place for ledgers; set it to a folder"});
   EXPECT_EQ(CheckWith([&](auto& c) { c.data_folder = folder_ / "tls/ca.crt/data"; }),
             Lines{"error: peer.fileSystemPath = " + folder_ / "tls/ca.crt/data" + ": '" + folder_ / "tls/ca.crt" +
-                  "' is no folder; set it to a folder"});
+                  "' is not a folder; set it to a folder"});
 }
 
 TEST_F(PeerCheckTest, TheFolderOfAFabricPeerIsNoDataFolder) {

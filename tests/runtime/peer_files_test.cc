@@ -72,7 +72,8 @@ TEST(PeerFilesTest, PlaintextIsWarnedAbout) {
   ASSERT_EQ(files->warnings.size(), 1u);
   EXPECT_EQ(files->warnings[0].severity, config::Severity::kWarning);
   EXPECT_EQ(ToString(files->warnings[0]),
-            "peer.tls.enabled = false: everybody on the way can read and change what peers send each other; set it to "
+            "peer.tls.enabled = false: any host on the network path can read and change what peers send each other; "
+            "set it to "
             "true if the network's other peers do");
 }
 

@@ -205,7 +205,7 @@ TEST_F(SharedFolderTest, OnlyOnePeerRunsThere) {
   {
     const auto shared = TakeOver();
     EXPECT_NE(flock(fabric, LOCK_EX | LOCK_NB), 0);
-    EXPECT_THAT(TakeOver().error().message, HasSubstr("another node runs there"));
+    EXPECT_THAT(TakeOver().error().message, HasSubstr("another Grapevine peer runs there"));
   }
   ASSERT_EQ(flock(fabric, LOCK_EX | LOCK_NB), 0);
   EXPECT_THAT(TakeOver().error().message, HasSubstr("a Fabric peer runs there"));

@@ -93,7 +93,7 @@ TEST(StateQueries, TheHistoryOfAKey) {
 TEST(StateQueries, WhoeverMayReadBlocksMayAsk) {
   StateWorld world;
   EXPECT_THAT(world.Failure("_state", {"Get", "basic"}), HasSubstr("takes 2 arguments, not 1"));
-  EXPECT_THAT(world.Failure("_state", {"GetRange", "basic", "", "", "many"}), HasSubstr("'many' is no number"));
+  EXPECT_THAT(world.Failure("_state", {"GetRange", "basic", "", "", "many"}), HasSubstr("'many' is not a number"));
   protos::ACLs acls;
   (*acls.mutable_acls())["event/Block"].set_policy_ref("Admins");
   world.Configure({"Application"}, "ACLs", acls.SerializeAsString());

@@ -93,7 +93,7 @@ TEST_F(TokenPeerTest, ATokenThatIsPulledOutIsATroubleUntilItIsBack) {
   EXPECT_FALSE(peer->identity().key.Sign("message"));
   constexpr const char* kCause = "no token with the label 'ForFabric'";
   ASSERT_TRUE(Until([&] {
-    return ::testing::Value(world_.log.lines, Contains(HasSubstr(std::string("the node cannot sign: ") + kCause)));
+    return ::testing::Value(world_.log.lines, Contains(HasSubstr(std::string("the peer cannot sign: ") + kCause)));
   }));
   const std::vector<FailedCheck> troubles = CheckHealth(*peer);
   ASSERT_EQ(troubles.size(), 1U);

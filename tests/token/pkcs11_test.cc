@@ -85,7 +85,7 @@ TEST_F(Pkcs11Test, ErrorsNameTheSettingThatIsWrong) {
   EXPECT_THAT(error_with(&Keys::library, ""), HasSubstr("PKCS11.Library '' cannot be used: it is not set"));
   EXPECT_THAT(error_with(&Keys::library, "/none/libhsm.so"),
               AllOf(HasSubstr("PKCS11.Library"), HasSubstr("No such file")));
-  EXPECT_THAT(error_with(&Keys::library, "libz.so.1"), HasSubstr("it is no PKCS #11 library"));
+  EXPECT_THAT(error_with(&Keys::library, "libz.so.1"), HasSubstr("it is not a PKCS #11 library"));
   EXPECT_THAT(error_with(&Keys::label, "Other"),
               HasSubstr("(peer.BCCSP.PKCS11.Label) is present; the library sees 'ForFabric'"));
   EXPECT_THAT(error_with(&Keys::pin, ""), HasSubstr("peer.BCCSP.PKCS11.Pin is not set"));

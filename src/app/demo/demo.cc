@@ -235,7 +235,7 @@ base::Result<void> Demo::Run() {
                       std::chrono::duration_cast<std::chrono::seconds>(limit).count());
   }
   if (auto equal = CompareLedgers(); !equal || !options_.stay) return equal;
-  out_ << "The nodes and the page stay until you press Ctrl-C.\n" << std::flush;
+  out_ << "The peers and the page keep running until you press Ctrl-C.\n" << std::flush;
   loop_.RunUntil([this] { return interrupted_; }, kForever);
   interrupted_ = false;  // it was to end so
   return {};
@@ -243,10 +243,10 @@ base::Result<void> Demo::Run() {
 
 base::Result<void> Demo::CheckFaults() const {
   if (options_.late + first_.size() > peers_.size()) {
-    return base::Fail(ErrorCode::kInvalid,
-                      "--late {}: the first peer of each organisation is whom the others know, so that at most {} can "
-                      "be late",
-                      options_.late, peers_.size() - first_.size());
+    return base::Fail(
+        ErrorCode::kInvalid,
+        "--late {}: the first peer of each organisation is the bootstrap peer of the others, so at most {} can be late",
+        options_.late, peers_.size() - first_.size());
   }
   for (const auto* faults : {&options_.kills, &options_.cuts}) {
     for (const DemoFault& fault : *faults) {
@@ -353,9 +353,9 @@ void Demo::Draw() {
   const auto seconds = std::chrono::duration<double>(loop_.Now() - start_).count();
   const ReplayChain& chain = orderer_->chain();
   std::string text = options_.live && drawn_lines_ > 0 ? fmt::format("\x1b[{}A\x1b[J", drawn_lines_) : "";
-  text += flowing_ ? fmt::format("{:.1f} s: the ordering service has given out {} of {} blocks", seconds,
+  text += flowing_ ? fmt::format("{:.1f} s: the ordering service has delivered {} of {} blocks", seconds,
                                  chain.height(), chain.recorded().height())
-                   : fmt::format("{:.1f} s: the nodes find each other and elect their leaders", seconds);
+                   : fmt::format("{:.1f} s: the peers find each other and elect their leaders", seconds);
   text += "\n" + DemoPeer::Heading();
   for (const auto& peer : peers_) text += peer->Row(elapsed, IsLate(*peer) ? "late" : "down");
   drawn_lines_ = peers_.size() + 2;
@@ -397,7 +397,7 @@ base::Result<void> Demo::CompareLedgers() {
     std::uint64_t invalid = 0;
     for (const auto& [code, count] : follower->status().codes.transactions)
       (code == "VALID" ? valid : invalid) += count;
-    out_ << fmt::format("{} has judged {} transactions: {} valid, {} invalid\n", peers_.front()->name(),
+    out_ << fmt::format("{} has validated {} transactions: {} valid, {} invalid\n", peers_.front()->name(),
                         valid + invalid, valid, invalid);
   }
   out_ << fmt::format("all {} ledgers are equal\n", up) << std::flush;
@@ -408,12 +408,12 @@ base::Result<void> Demo::CompareLedgers() {
 
 int RunDemo(const DemoOptions& options, std::ostream& out, std::ostream& err) {
   out << fmt::format(
-             "{} nodes of {} organisations, each with an identity and a ledger of its own, talk over mutual TLS on "
-             "loopback.\n"
+             "{} peers of {} organisations, each with its own identity and ledger, talk over mutual TLS on loopback.\n"
              "The leader of each organisation gets the blocks from an ordering service, the others get them by "
              "gossip.\n"
-             "Delay: from there to the node's disk. Elections are quick here: a leader counts as gone after 2 s, else "
-             "after 10 s.\n\n",
+             "Delay: from the ordering service to the peer's disk. Elections are quick here: a leader times out after "
+             "2 s instead of 10 s.\n"
+             "\n",
              options.peers, options.orgs)
       << std::flush;
   Demo demo(options, out);

@@ -42,8 +42,8 @@ void AddDemoCommand(CLI::App& app, CommandContext& context) {
   DemoOptions& options = *shared;
   CLI::App* demo = app.add_subcommand(
       "demo",
-      "Run a network of nodes on loopback: they elect leaders, pull a chain from an ordering service and spread it");
-  demo->add_option("--peers", options.peers, "Number of nodes")->capture_default_str()->check(CLI::Range(2, 1000));
+      "Run a network of peers on loopback: they elect leaders, pull a chain from an ordering service and spread it");
+  demo->add_option("--peers", options.peers, "Number of peers")->capture_default_str()->check(CLI::Range(2, 1000));
   demo->add_option("--orgs", options.orgs, "Number of organisations")->capture_default_str()->check(CLI::Range(1, 100));
   demo->add_option("--network", options.network,
                    "Folder of a network that grapevine testnet has made (default: one is made for this run)");
@@ -54,17 +54,16 @@ void AddDemoCommand(CLI::App& app, CommandContext& context) {
                                              "Blocks per second of the ordering service; 0: all at once; with --page 2")
                                 ->capture_default_str()
                                 ->check(CLI::Range(0, 1'000'000));
-  demo->add_option("--late", options.late, "So many of the last nodes start 3 s after the blocks begin to flow")
+  demo->add_option("--late", options.late, "Number of peers that start late, 3 s after the blocks begin to flow")
       ->capture_default_str();
   AddFaults(*demo, "--kill",
-            "Node N (from 0; leaderK: who leads organisation K) dies T seconds after the blocks begin to flow; with +D "
-            "it starts again D later",
+            "Peer N (from 0; leaderK: the leader of organisation K) dies T seconds after the blocks begin to flow; "
+            "with +D it restarts after D seconds",
             options.kills);
-  AddFaults(*demo, "--partition", "Node N is cut off after T seconds; with +D for D seconds", options.cuts);
-  demo->add_option(
-          "--page", options.page,
-          "Show the network, as the first node knows it, to browsers at this address. On a terminal it stays until "
-          "Ctrl-C")
+  AddFaults(*demo, "--partition", "Peer N is cut off after T seconds; with +D for D seconds", options.cuts);
+  demo->add_option("--page", options.page,
+                   "Show the network, as the first peer sees it, to browsers at this address. On a terminal it stays "
+                   "until Ctrl-C")
       ->type_name("HOST:PORT");
   const std::map<std::string, base::LogLevel> levels = {{"debug", base::LogLevel::kDebug},
                                                         {"info", base::LogLevel::kInfo},
@@ -74,13 +73,13 @@ void AddDemoCommand(CLI::App& app, CommandContext& context) {
       ->transform(CLI::CheckedTransformer(levels));
   demo->footer(
       "Examples:\n"
-      "  grapevine demo                        eight nodes of two organisations, 200 blocks\n"
+      "  grapevine demo                        eight peers of two organisations, 200 blocks\n"
       "  grapevine demo --page 127.0.0.1:9443  the same, slowly, in a browser\n"
-      "  grapevine demo --peers 16 --rate 0    sixteen nodes, as fast as they can\n"
+      "  grapevine demo --peers 16 --rate 0    sixteen peers, as fast as they can\n"
       "  grapevine demo --late 2               two nodes start late and catch up\n"
-      "  grapevine demo --kill 3@1+4           node 3 dies after a second and comes back four seconds later\n"
+      "  grapevine demo --kill 3@1+4           peer 3 dies after a second and comes back four seconds later\n"
       "  grapevine demo --kill leader1@1       the leader of the first organisation dies; another one takes over\n"
-      "  grapevine demo --partition 2@1+3      node 2 is cut off for three seconds\n"
+      "  grapevine demo --partition 2@1+3      peer 2 is cut off for three seconds\n"
       "  grapevine testnet --out net --orgs 3 --peers 4 --blocks 50 &&\n"
       "  grapevine demo --network net --orgs 3 --peers 12");
   demo->callback([&context, shared, rate] {

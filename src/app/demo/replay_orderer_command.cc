@@ -119,13 +119,14 @@ void AddReplayOrdererCommand(CLI::App& app, CommandContext& context) {
   command->add_option("--tls-key", options.tls_key, "Its key, PEM");
   command->add_option("--tls-client-ca", options.tls_client_authorities,
                       "CA of TLS client certificates, PEM; several times: mutual TLS is required");
-  command->add_option("--rate", options.rate, "Blocks per second that the chain grows by; 0: all at once")
+  command->add_option("--rate", options.rate, "Blocks per second that are added to the chain; 0: all at once")
       ->capture_default_str()
       ->check(CLI::Range(0, 1'000'000));
-  command->add_option("--start-height", options.orderer.start_height, "Blocks that are there from the beginning")
+  command
+      ->add_option("--start-height", options.orderer.start_height, "Number of blocks that are available at the start")
       ->capture_default_str();
   command->footer(
-      "Whoever reads must satisfy /Channel/Readers of the newest configuration block that has been passed.\n"
+      "A client must satisfy /Channel/Readers of the newest configuration block served so far.\n"
       "Examples:\n"
       "  grapevine replay-orderer --blocks orderer/chains/mychannel --listen 127.0.0.1:7050 \\\n"
       "    --tls-cert tls/server.crt --tls-key tls/server.key\n"

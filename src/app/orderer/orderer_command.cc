@@ -10,7 +10,7 @@ namespace grapevine::app {
 void AddOrdererCommand(CLI::App& app, CommandContext& context) {
   CLI::App* orderer = app.add_subcommand("orderer", "An ordering service of one node, for development");
   orderer->require_subcommand(1);
-  CLI::App* start = orderer->add_subcommand("start", "Order transactions in the place of Fabric's orderer");
+  CLI::App* start = orderer->add_subcommand("start", "Order transactions in place of Fabric's orderer");
   const auto settings = std::make_shared<OrdererSettings>();
   const auto add = [start](const char* flag, auto& value, const char* variable, const char* help) {
     start->add_option(flag, value, help)->envname(variable)->capture_default_str();
@@ -23,14 +23,15 @@ void AddOrdererCommand(CLI::App& app, CommandContext& context) {
   start->add_flag("--tls", settings->tls, "Use TLS")->envname("ORDERER_GENERAL_TLS_ENABLED");
   add("--tls-cert", settings->tls_certificate, "ORDERER_GENERAL_TLS_CERTIFICATE", "TLS certificate of both ports, PEM");
   add("--tls-key", settings->tls_key, "ORDERER_GENERAL_TLS_PRIVATEKEY", "Its key, PEM");
-  add("--admin", settings->admin_address, "ORDERER_ADMIN_LISTENADDRESS", "Where osnadmin connects, HOST:PORT");
-  start->add_flag("--admin-tls", settings->admin_tls, "Use mutual TLS there")->envname("ORDERER_ADMIN_TLS_ENABLED");
+  add("--admin", settings->admin_address, "ORDERER_ADMIN_LISTENADDRESS", "Listen address for osnadmin, HOST:PORT");
+  start->add_flag("--admin-tls", settings->admin_tls, "Use mutual TLS on the admin port")
+      ->envname("ORDERER_ADMIN_TLS_ENABLED");
   add("--admin-client-cas", settings->admin_client_authorities, "ORDERER_ADMIN_TLS_CLIENTROOTCAS",
       "CAs of osnadmin's certificates, PEM files separated by commas");
   add("--operations", settings->operations_address, "ORDERER_OPERATIONS_LISTENADDRESS",
       "Where /healthz and /metrics are served, HOST:PORT (default: nowhere)");
   start->add_option("--block-time", settings->block_time,
-                    "Let a transaction wait so long for others, such as 2s (default: it is in a block at once)");
+                    "How long a block waits for more transactions, such as 2s (default: blocks are cut at once)");
   start->footer(
       "This is one node without consensus: use it for development, and Fabric's ordering service in production.\n"
       "A channel must name it as its only consenter. orderer.yaml is not read.\n"

@@ -44,10 +44,10 @@ Result<ordered_json> ParseInputObject(const std::string& text) try {
   if (auto encoded = CheckInputEncoding(text); !encoded) return std::unexpected(encoded.error());
   ordered_json parsed = ParseUserJson(text);
   if (parsed.is_null()) return ordered_json::object();
-  if (!parsed.is_object()) return Fail(ErrorCode::kInvalid, "it is no JSON object");
+  if (!parsed.is_object()) return Fail(ErrorCode::kInvalid, "it is not a JSON object");
   return parsed;
 } catch (const ordered_json::parse_error& error) {
-  return Fail(ErrorCode::kInvalid, "it is no JSON at character {}; {}", error.byte, RemedyOfSyntaxError(error.what()));
+  return Fail(ErrorCode::kInvalid, "it is not JSON at character {}; {}", error.byte, RemedyOfSyntaxError(error.what()));
 } catch (const ordered_json::exception&) {
   return Fail(ErrorCode::kInvalid, "it has a number that is too large; write numbers in quotes");
 }

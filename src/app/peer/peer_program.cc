@@ -79,7 +79,7 @@ PeerCommand PeerCommandTree() {
            .flags = OrdererFlags(),
            .commands = BothLists(JoinCommands(), BlockCommands())},
           {.name = "lifecycle", .summary = "Deploy chaincodes", .commands = {lifecycle}},
-          {.name = "node", .summary = "Run a node, or change the data of a stopped one", .is_unparsed = true},
+          {.name = "node", .summary = "Run a peer, or change the data of a stopped one", .is_unparsed = true},
           {.name = "snapshot", .summary = "Request snapshots of a channel", .commands = SnapshotCommands()},
           {.name = "version", .summary = "Show the version", .run = RunPeerVersion, .has_user = false}}};
 }

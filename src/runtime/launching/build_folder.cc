@@ -187,7 +187,7 @@ Result<FinishedBuild> FindBuild(const std::string& folder, const std::string& pa
   const json info = json::parse(*text, nullptr, false);
   const auto name = info.is_object() ? info.find("builder_name") : info.end();
   if (!info.is_object() || name == info.end() || !name->is_string()) {
-    return Fail(ErrorCode::kNotFound, "'{}' does not say who built it", (build / kInfoFile).string());
+    return Fail(ErrorCode::kNotFound, "'{}' does not say which builder built it", (build / kInfoFile).string());
   }
   FinishedBuild found{.builder = name->get<std::string>(), .folder = build.string(), .connection = {}};
   if (auto connection = ReadWholeFile(build / kConnectionFile)) found.connection = std::move(*connection);

@@ -76,7 +76,7 @@ OperationsResponse OperationsHandler::Handle(const OperationsRequest& request) {
   if (request.is_remote && (request.path == "/logspec" || is_page)) {
     CountRefused("other_host");
     return Text(401,
-                "without TLS this is served to the node's own machine only: enable operations.tls, or set "
+                "without TLS this is served to the peer's own machine only: enable operations.tls, or set "
                 "grapevine.operations.trustAllHosts (CORE_GRAPEVINE_OPERATIONS_TRUSTALLHOSTS=true)\n");
   }
   if (request.path == "/logspec") return LogSpec(request);

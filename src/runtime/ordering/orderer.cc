@@ -87,7 +87,7 @@ Result<void> Orderer::ListenForAdmins() {
   }
   if (!is_secure && !IsOnLoopback(address)) {
     return Fail(ErrorCode::kInvalid,
-                "the orderer's admin port at '{}' would let anybody remove channels; give it client CAs for mutual "
+                "the orderer's admin port at '{}' would let any client remove channels; give it client CAs for mutual "
                 "TLS, or listen on 127.0.0.1",
                 address);
   }

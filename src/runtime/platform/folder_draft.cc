@@ -20,7 +20,7 @@ Result<std::unique_ptr<FolderDraft>> FolderDraft::Make(base::FileSystem& files, 
   if (auto made = files.MakeFolder(path); !made) return std::unexpected(made.error());
   auto lock = files.LockFolder(path);
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
-    return Fail(ErrorCode::kUnavailable, "somebody else is writing to '{}' at the moment", path);
+    return Fail(ErrorCode::kUnavailable, "another process is writing to '{}' at the moment", path);
   }
   if (!lock) return std::unexpected(lock.error());
   std::error_code error;

@@ -63,7 +63,7 @@ base::Result<void> ActingUser::Become(const FolderOwner& owner) {
   const int reason = errno;
   Return();
   return base::Fail(base::ErrorCode::kDenied,
-                    "cannot act as user {0}, who owns the data folder: {1}; run this command as {0}", owner.name,
+                    "cannot act as user {0}, the owner of the data folder: {1}; run this command as {0}", owner.name,
                     std::strerror(reason));
 }
 

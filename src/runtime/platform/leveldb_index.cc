@@ -74,8 +74,8 @@ std::unexpected<base::Error> LevelDbIndex::Refused(const char* what, const level
   }
   const char* const remedy =
       damage_ == Damage::kDiscard
-          ? "; stop the node and delete this folder, the index is rebuilt from the block files at the next start"
-      : damage_ == Damage::kRepair ? "; restart the node, which keeps what can be read"
+          ? "; stop the peer and delete this folder, the index is rebuilt from the block files at the next start"
+      : damage_ == Damage::kRepair ? "; restart the peer, which keeps what can be read"
                                    : "";
   return Fail(ErrorCode::kCorrupt, "cannot {} the index '{}': {}{}", what, folder_, status.ToString(), remedy);
 }
@@ -246,7 +246,7 @@ class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
  private:
   bool IsCurrent() const { return index_.openings_ == opening_; }
   std::unexpected<base::Error> Lost() const {
-    return Fail(ErrorCode::kUnavailable, "the index '{}' was opened anew after a failed write: begin again",
+    return Fail(ErrorCode::kUnavailable, "the index '{}' was reopened after a failed write: begin again",
                 index_.folder_);
   }
 

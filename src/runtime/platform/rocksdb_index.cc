@@ -229,7 +229,7 @@ Result<std::shared_lock<std::shared_mutex>> RocksDbIndex::Use(Access access) con
   const auto is_usable = [&] { return database_ != nullptr && !files_->has_failed() && access <= access_; };
   if (scanned_index == this) {  // opening anew would wait for the caller's own scan
     if (is_usable()) return std::shared_lock<std::shared_mutex>();
-    return Fail(ErrorCode::kIo, "the index '{}' cannot be opened anew during a scan", folder_);
+    return Fail(ErrorCode::kIo, "the index '{}' cannot be reopened during a scan", folder_);
   }
   while (true) {
     if (std::shared_lock lock(mutex_); is_usable()) return lock;

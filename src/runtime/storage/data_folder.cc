@@ -74,7 +74,7 @@ Result<void> DataFolder::Prepare() {
   auto lock = files_.LockFolder(own_folder());
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
     return Fail(ErrorCode::kUnavailable,
-                "'{}' is in use by another process: stop the node that runs there, or name another folder in "
+                "'{}' is in use by another process: stop the peer that runs there, or name another folder in "
                 "peer.fileSystemPath",
                 folder_);
   }
@@ -149,9 +149,10 @@ Result<std::unique_ptr<ledger::Ledger>> DataFolder::OpenLedger(base::Environment
 Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, ledger::ChainStart start,
                                                     const ledger::StopAsked& stop_asked) {
   if (!IsChannelName(channel)) {
-    return Fail(ErrorCode::kInvalid,
-                "'{}' is no name of a channel: a lower-case letter first, then such letters, digits, dots and dashes",
-                channel);
+    return Fail(
+        ErrorCode::kInvalid,
+        "'{}' is not a name of a channel: a lower-case letter first, then such letters, digits, dots and dashes",
+        channel);
   }
   if (auto removed = FinishRemoval(channel); !removed) {
     return base::Wrap(removed.error(), "the channel was unjoined, but is not deleted yet");

@@ -30,10 +30,10 @@ fs::path FindExisting(const fs::path& folder) {
 std::string RemedyFor(const fs::path& folder) {
   const std::string user = NameOfUser(geteuid());
   if (FindExisting(folder) != folder) {
-    return fmt::format("make the folder for the node's user (`sudo install -d -o {} {}`), or choose another one", user,
+    return fmt::format("make the folder for the peer's user (`sudo install -d -o {} {}`), or choose another one", user,
                        folder.string());
   }
-  return fmt::format("give the folder to the node's user (`sudo chown -R {} {}`), or choose another one", user,
+  return fmt::format("give the folder to the peer's user (`sudo chown -R {} {}`), or choose another one", user,
                      folder.string());
 }
 
@@ -61,7 +61,7 @@ std::optional<Obstacle> FindObstacle(const fs::path& folder) {
   const fs::path existing = FindExisting(folder);
   std::error_code error;
   if (!fs::is_directory(existing, error)) {
-    return Obstacle{.rule = fmt::format("'{}' is no folder", existing.string()), .remedy = "set it to a folder"};
+    return Obstacle{.rule = fmt::format("'{}' is not a folder", existing.string()), .remedy = "set it to a folder"};
   }
   if (auto obstacle = CheckEntry(existing, folder)) return obstacle;
   if (fs::exists(folder / "ledgersData" / "ledgerProvider", error)) {

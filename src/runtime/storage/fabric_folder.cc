@@ -190,8 +190,8 @@ std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metada
   if (status != kLedgerActive && status != kLedgerPaused) return "the peer was joining or leaving it: join it";
   std::error_code error;
   if (!fs::exists(BlocksOf(channel) + "/" + kSnapshotMark, error)) return {};
-  return "it begins with a snapshot, of which the peer has kept no files: once the node runs, `grapevine channel join "
-         "--snapshot " +
+  return "it begins with a snapshot, of which the Fabric peer has kept no files: once this peer runs, `grapevine "
+         "channel join --snapshot " +
          NewestSnapshotOf(channel) + "`";
 }
 

@@ -76,8 +76,7 @@ class Importer {
       if (is_listed || !IsChannelName(name) || to_.HasLedger(name)) continue;
       control_.log.Warn(
           "channel {}: the blocks in '{}' are not used, because the Fabric peer does not list this channel; if they "
-          "are "
-          "a backup, stop the node and move that folder into '{}'",
+          "are a backup, stop this peer and move that folder into '{}'",
           name, from_.BlocksOf(name), to_.chains_folder());
     }
   }

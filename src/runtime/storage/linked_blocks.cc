@@ -108,10 +108,9 @@ class LinkCopier {
     if (const auto next = FirstBlockIn(file + 1); next && *next != end) {
       control_.log.Error(
           "channel {}: '{}' has the blocks below {}, but the next file begins with block {}. An earlier release linked "
-          "this file to a Fabric peer's, whose `peer node reset` or `rollback` has cut it. Stop the node, and either "
-          "let "
-          "that Fabric peer catch up, or remove the block files with higher numbers and run `grapevine node "
-          "rebuild-dbs`: the node then fetches those blocks again, and keeps its private data",
+          "this file to a Fabric peer's, whose `peer node reset` or `rollback` has cut it. Stop this peer, and either "
+          "let that Fabric peer catch up, or remove the block files with higher numbers and run `grapevine node "
+          "rebuild-dbs`: this peer then fetches those blocks again, and keeps its private data",
           channel_, ledger::BlockFilePath(folder_, file), end, *next);
       return false;
     }

@@ -39,13 +39,13 @@ std::string ResetWatch::Describe(const std::string& channel) const {
   const Reset& reset = found->second;
   if (!reset.failure.empty()) {
     return fmt::format(
-        "its ledger was rolled back from an unknown height, so the node endorses nothing in any channel: {}; let the "
-        "node's user read that file, or remove it, and restart the node",
+        "its ledger was rolled back from an unknown height, so the peer endorses nothing in any channel: {}; let the "
+        "peer's user read that file, or remove it, and restart the peer",
         reset.failure);
   }
   return fmt::format(
-      "its ledger was rolled back, so the node endorses nothing in any channel until it has judged {} blocks again; if "
-      "the network no longer has so many, remove '{}' and restart the node",
+      "its ledger was rolled back, so the peer endorses nothing in any channel until it has validated {} blocks again; "
+      "if the network no longer has so many, remove '{}' and restart the peer",
       reset.height, reset.mark);
 }
 

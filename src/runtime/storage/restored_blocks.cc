@@ -20,7 +20,7 @@ base::Result<void> AdoptRestoredBlocks(base::FileSystem& files, const std::strin
   for (const std::string& channel : channels) {
     const std::string restored = chains + "/" + channel;
     if ((*data)->HasLedger(channel)) {
-      log.Warn("channel {}: the blocks in '{}' are not used, because the node has its own in '{}'", channel, restored,
+      log.Warn("channel {}: the blocks in '{}' are not used, because this peer has its own in '{}'", channel, restored,
                (*data)->LedgerFolder(channel));
     } else if (has_private_store) {
       log.Warn(

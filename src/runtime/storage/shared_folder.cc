@@ -61,7 +61,7 @@ Result<void> SharedFolder::Lock() {
   }
   auto lock = files_.LockFolder(place);
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
-    return Fail(ErrorCode::kUnavailable, "another node runs there: stop it first");
+    return Fail(ErrorCode::kUnavailable, "another Grapevine peer runs there: stop it first");
   }
   if (!lock) return std::unexpected(lock.error());
   against_nodes_ = std::move(*lock);

@@ -22,11 +22,10 @@ Result<SnapshotLedger> FindLedger(base::FileSystem& files, const std::string& fo
   const SnapshotSource own{.files = &files, .folder = SnapshotFolderOf(folder)};
   const auto beginning = follower::ReadSnapshotInfo(own);
   if (!beginning || *beginning != info) {
-    return Fail(
-        ErrorCode::kInvalid,
-        "there is a ledger of channel '{}' in '{}', which does not begin with this snapshot: remove that folder "
-        "to begin anew, or join as the first time to go on with it",
-        info.channel, folder);
+    return Fail(ErrorCode::kInvalid,
+                "there is a ledger of channel '{}' in '{}', which does not begin with this snapshot: remove that "
+                "folder to start over, or join as the first time to go on with it",
+                info.channel, folder);
   }
   auto config = follower::ReadSnapshotConfig(own, info.channel);
   if (!config) return std::unexpected(config.error());
@@ -43,18 +42,18 @@ Result<SnapshotLedger> DraftSnapshotLedger(base::FileSystem& files, const std::s
   auto info = follower::ReadSnapshotInfo(snapshot);
   if (!info) return std::unexpected(info.error());
   if (!IsChannelName(info->channel)) {
-    return Fail(ErrorCode::kInvalid, "'{}' is a snapshot of '{}', which is no name of a channel", from, info->channel);
+    return Fail(ErrorCode::kInvalid, "'{}' is a snapshot of '{}', which is not a name of a channel", from,
+                info->channel);
   }
   if (std::ranges::count(taker.channels, info->channel) > 0) {
     return Fail(ErrorCode::kInvalid, "the peer is in channel '{}' already", info->channel);
   }
   if (taker.database.value_or(info->database) != info->database) {
     const bool is_couch = info->database == state::StateDatabase::kCouchDb;
-    return Fail(
-        ErrorCode::kInvalid,
-        "the snapshot in '{}' is of a peer that judges by the rules of {}: set ledger.state.stateDatabase to it "
-        "if all peers of the channel do",
-        from, is_couch ? "CouchDB" : "goleveldb");
+    return Fail(ErrorCode::kInvalid,
+                "the snapshot in '{}' is of a peer that validates by the rules of {}: set ledger.state.stateDatabase "
+                "to it if all peers of the channel do",
+                from, is_couch ? "CouchDB" : "goleveldb");
   }
   const std::string folder = taker.chains + "/" + info->channel;
   if (IsTaken(folder)) return FindLedger(files, folder, *info);

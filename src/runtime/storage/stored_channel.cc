@@ -18,7 +18,7 @@ Result<StoredChannel> OpenStoredChannel(DataFolder& data, const std::string& nam
                                         const std::stop_token& stop) {
   if (data.IsPaused(name)) {
     return base::Fail(base::ErrorCode::kInvalid,
-                      "ledger [{0}] already exists with state [INACTIVE]: stop the node, and resume the channel by "
+                      "ledger [{0}] already exists with state [INACTIVE]: stop the peer, and resume the channel by "
                       "`grapevine node resume -c {0}`",
                       name);
   }

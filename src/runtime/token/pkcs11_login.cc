@@ -82,7 +82,7 @@ Result<void> Pkcs11Login::Load(const std::string& library) {
   const std::scoped_lock lock(LibraryMutex());
   p11_kit_be_quiet();
   module_ = p11_kit_module_load(path->c_str(), 0);
-  if (module_ == nullptr) return Fail(ErrorCode::kInvalid, "it is no PKCS #11 library");
+  if (module_ == nullptr) return Fail(ErrorCode::kInvalid, "it is not a PKCS #11 library");
   const CK_RV status = p11_kit_module_initialize(module_);
   is_initialized_ = status == CKR_OK;
   if (is_initialized_) return {};

@@ -50,7 +50,7 @@ void TokenWork::LogChanges() {
     if (logged_.empty()) {
       log_.Info("the token signs again");
     } else {
-      log_.Error("the node cannot sign: {}", logged_);
+      log_.Error("the peer cannot sign: {}", logged_);
     }
   }
   if (!keys_.empty()) next_look_ = executor_.After(TokenLimits().pause, [this] { LogChanges(); });

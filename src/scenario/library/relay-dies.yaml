@@ -1,4 +1,4 @@
-question: One of two relay nodes dies. How long do the peers behind it wait for blocks?
+question: One of two relays dies. How long do the peers behind it wait for blocks?
 answer: They got no block for {standStill}.
 organizations:
   org1: {peers: 8, supply: relays, relays: 2}

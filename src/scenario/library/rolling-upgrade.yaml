@@ -1,4 +1,4 @@
-question: All peers are restarted one after the other. Does anybody who runs wait for blocks?
+question: All peers are restarted one after the other. Does any running peer wait for blocks?
 answer: The longest that a running peer waited for a block was {standStill}; a restarted one had caught up after {comeBack} at most.
 organizations: {org1: 4, org2: 4}
 blocks: 180

@@ -51,7 +51,7 @@ Result<std::string> GetValue(const StateCall& question) {
 Result<std::size_t> ParseLimit(const std::string& argument) {
   const std::size_t limit = base::ParseNumber<std::size_t>(argument).value_or(0);
   if (limit > 0) return std::min(limit, kMaxEntries);
-  return Fail(ErrorCode::kInvalid, "the limit '{}' is no number above 0", argument);
+  return Fail(ErrorCode::kInvalid, "the limit '{}' is not a number above 0", argument);
 }
 
 Result<std::string> GetRange(const StateCall& question) {

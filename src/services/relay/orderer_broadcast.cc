@@ -60,7 +60,7 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
     if (!parsed) return Answer(common::BAD_REQUEST, parsed.error().message);
     const auto channel = service_.channels_.find(parsed->channel);
     if (channel == service_.channels_.end()) {
-      return Answer(common::SERVICE_UNAVAILABLE, "this node is not in the channel of the envelope");
+      return Answer(common::SERVICE_UNAVAILABLE, "this peer is not in the channel of the envelope");
     }
     if (service_.pending_bytes_ > 0 && service_.pending_bytes_ + message.size() > service_.config_.max_pending_bytes) {
       return Answer(common::SERVICE_UNAVAILABLE, "too many envelopes wait for their orderers here: try again later");
@@ -91,11 +91,12 @@ class OrdererBroadcast::Client final : public base::StreamHandler {
 
   void Submit(const std::string& name) {
     const auto channel = service_.channels_.find(name);
-    if (channel == service_.channels_.end()) return Answer(common::SERVICE_UNAVAILABLE, "this node leaves the channel");
+    if (channel == service_.channels_.end())
+      return Answer(common::SERVICE_UNAVAILABLE, "this peer is leaving the channel");
     // No blocks come from the orderers either, so the outage is a longer one: gateways need not wait for another
     // attempt.
     if (!channel->second->is_supplied() && service_.unreached_.contains(name)) {
-      return Answer(common::SERVICE_UNAVAILABLE, "no orderer takes envelopes from this node at the moment");
+      return Answer(common::SERVICE_UNAVAILABLE, "no orderer takes envelopes from this peer at the moment");
     }
     submission_.emplace(service_.environment_, service_.links_, channel->second->ordering_service(), envelope_,
                         [this, name](const Result<BroadcastAnswer>& answer) {

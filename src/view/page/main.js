@@ -84,7 +84,7 @@ function showHint(moment) {
   const progress = moment.progress(view.channel, peer);
   const streams = [...moment.streams.values()].filter((row) => row[1] === peer || row[2] === peer).length;
   setText('hint', [name, organization, endpoint !== name && endpoint, id, moment.state(peer),
-                   progress && `height ${formatCount(progress.height)}`, progress?.judged > 0 && `judged ${formatCount(progress.judged)}`,
+                   progress && `height ${formatCount(progress.height)}`, progress?.judged > 0 && `validated ${formatCount(progress.judged)}`,
                    streams > 0 && `${streams} connections`].filter(Boolean).join(' \u00b7 '));
 }
 
@@ -132,8 +132,8 @@ function showStatus(text, isTrouble = false) {
 
 async function ask(cursor) {
   const response = await fetch(`network.json?since=${encodeURIComponent(cursor)}`, {signal: AbortSignal.timeout(8000), cache: 'no-store'});
-  if (response.status === 401) throw new Error('The node shows its network only to clients with a certificate that it trusts');
-  if (!response.ok) throw new Error(`The node answers with status ${response.status}`);
+  if (response.status === 401) throw new Error('The peer shows its network only to clients with a certificate that it trusts');
+  if (!response.ok) throw new Error(`The peer answers with status ${response.status}`);
   return response.json();
 }
 
@@ -154,7 +154,7 @@ async function watch() {
       showStatus(live);
     } catch (error) {
       silentSince ??= new Date().toLocaleTimeString('en-GB');
-      const reason = error.message.startsWith('The node') ? error.message : 'The node does not answer';
+      const reason = error.message.startsWith('The peer') ? error.message : 'The peer does not answer';
       showStatus(`${reason} (since ${silentSince}; trying again)`, true);
       pause = POLL_IN_VAIN;
     }
@@ -202,7 +202,7 @@ if (embedded.startsWith('{')) {
   take(JSON.parse(embedded));
   chooseSpeed(normalSpeed());
 } else {
-  showStatus('Asking the node\u2026');
+  showStatus('Asking the peer\u2026');
   watch();
   watchTransactions();
 }

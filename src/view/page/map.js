@@ -269,7 +269,7 @@ function drawLegend() {
     ['behind', {kind: 'node', state: 'alive', full: false}],
     ...(record.source.live ? ['dead'] : ['stopped', 'unreachable']).map((state) => [state, {kind: 'node', state}]),
     ['not in the channel', {kind: 'node', state: 'unknown'}],
-    ['Fabric peer or older node', {kind: 'fabric', state: 'alive', full: true}],
+    ['Fabric peer or older Grapevine peer', {kind: 'fabric', state: 'alive', full: true}],
     ['orderer', {kind: 'orderer', state: 'alive', full: true}],
   ];
   const seen = new Set(record.peers.map((peer) => peer.kind));

@@ -39,7 +39,7 @@ Result<BlockChoice> ByNumber(const JudgedChannel& channel, const std::string& ar
                 "cannot serve block [{}]. The ledger is bootstrapped from a snapshot. First available block = [{}]",
                 number, channel.first_block());
   }
-  if (number >= channel.height()) return Fail(ErrorCode::kNotFound, "it is not judged yet");
+  if (number >= channel.height()) return Fail(ErrorCode::kNotFound, "it is not validated yet");
   return BlockChoice{.key = Key::kNumber, .number = number, .id = {}};
 }
 
