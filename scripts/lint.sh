@@ -5,10 +5,11 @@
 #   scripts/lint.sh --changed    what differs from the commit in $BASE, or else from the newest release
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
-# finds nothing. Headers are compiled by themselves, too, as for a program that includes them first.
+# finds nothing. Headers are compiled by themselves, too, as for a program that includes them first; with --changed only the installed ones.
 # What has passed before with the same content is not checked again (remembered.sh).
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
+shopt -s extglob
 # shellcheck disable=SC2119
 install_packages
 first_linted=873c6478  # Scripts that this commit has are older than their linters, and are checked only if they are named.
@@ -62,6 +63,7 @@ compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -s
   -Isrc -Isrc/compat -Itesting -isystem build/lint/proto)
 for file in "${files[@]}"; do
   [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
+  [ -z "$base" ] || grep -qE "^${file##@(src/compat|src|testing)/}( |$)" cmake/installed_headers.txt || continue
   if has_new_code "$file"; then printf '%s\n' "$file"; fi
 done | "${compile[@]}" -x c++
 # No test builds the benchmarks.
