@@ -35,9 +35,21 @@ std::uint16_t PortOr(std::string_view address, std::uint16_t absent) {
   return base::ParseNumber<std::uint16_t>(address.substr(address.rfind(':') + 1)).value_or(absent);
 }
 
+// Returns the arguments of fabric-ca-server. A shell line may also run other programs, as in `mkdir -p DIR && ...`.
+std::vector<std::string> ArgumentsOfCa(const std::vector<std::string>& words) {
+  std::vector<std::string> arguments;
+  bool is_argument = false;
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    is_argument |= words[i - 1].ends_with("fabric-ca-server") && (words[i] == "start" || words[i] == "init");
+    is_argument &= words[i] != "&&" && words[i] != "||" && words[i] != "|" && words[i] != "&";
+    if (is_argument) arguments.push_back(words[i]);
+  }
+  // An entry point or a script may pass all words on to the server.
+  return arguments.empty() ? words : arguments;
+}
+
 // Returns the value of "--name VALUE" or "--name=VALUE". An option that is a switch has the value "true".
-std::string OptionOf(const ComposeService& service, const std::string& name, bool is_switch = false) {
-  const std::vector<std::string>& words = service.command;
+std::string OptionOf(const std::vector<std::string>& words, const std::string& name, bool is_switch = false) {
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (words[i].starts_with(name + "=")) return words[i].substr(name.size() + 1);
     if (words[i] == name) return is_switch ? "true" : i + 1 < words.size() ? words[i + 1] : "";
@@ -72,16 +84,23 @@ void AddAffiliations(const YamlNode& node, const std::string& prefix, std::vecto
   }
 }
 
-std::string HomeOfCa(const ComposeService& service) {
+// Returns the folder of the project that is mounted as the CA's home; an empty text if there is none.
+std::string HomeOfCa(const ComposeService& service, const std::vector<std::string>& arguments,
+                     const ProjectFiles& files) {
   const std::string inner =
-      FirstGiven({OptionOf(service, "--home"), OptionOf(service, "-H"), service.Variable("FABRIC_CA_SERVER_HOME"),
+      FirstGiven({OptionOf(arguments, "--home"), OptionOf(arguments, "-H"), service.Variable("FABRIC_CA_SERVER_HOME"),
                   service.Variable("FABRIC_CA_HOME"), "/etc/hyperledger/fabric-ca-server"});
+  const std::string_view home = base::Trim(inner, "/");
+  std::string source;
+  std::size_t longest = 1;
+  // The innermost mount hides the others, and the last one hides those with the same target.
   for (const ComposeService::Volume& volume : service.volumes) {
     const std::string_view target = base::Trim(volume.target, "/");
-    const std::string_view home = base::Trim(inner, "/");
-    if (!target.empty() && IsWithin(home, target)) return volume.source + std::string(home.substr(target.size()));
+    if (target.size() < longest || !IsWithin(home, target)) continue;
+    longest = target.size();
+    source = files.Resolve(volume.source, "." + std::string(home.substr(longest))).value_or("");
   }
-  return "";
+  return source;
 }
 
 bool HasWord(const std::string& name, const std::string& word) {
@@ -117,11 +136,14 @@ bool IsCaService(const ComposeService& service) {
   const auto runs = [&](const char* program) {
     return std::ranges::any_of(service.command, [&](const std::string& word) { return word.ends_with(program); });
   };
-  return runs("fabric-ca-server") || (service.image.contains("fabric-ca") && !runs("fabric-ca-client"));
+  const std::string image = LastPartOf(service.image);
+  return runs("fabric-ca-server") ||
+         (HasWord(image.substr(0, image.find_first_of(":@")), "fabric-ca") && !runs("fabric-ca-client"));
 }
 
 base::Result<FoundCa> CaOf(const ComposeService& service, const ProjectFiles& files) {
-  const std::string home = HomeOfCa(service);
+  const std::vector<std::string> arguments = ArgumentsOfCa(service.command);
+  const std::string home = HomeOfCa(service, arguments, files);
   std::string file = home + "/fabric-ca-server-config.yaml";
   for (const ComposeService::Volume& volume : service.volumes) {
     if (volume.target.ends_with("/fabric-ca-server-config.yaml")) file = volume.source;
@@ -130,8 +152,9 @@ base::Result<FoundCa> CaOf(const ComposeService& service, const ProjectFiles& fi
     const auto setting = [&](const std::string& path, const char* short_option, bool is_switch = false) {
       std::string variable = "FABRIC_CA_SERVER_" + path;
       for (char& c : variable) c = c == '.' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-      return FirstGiven({OptionOf(service, "--" + path, is_switch), is_switch ? "" : OptionOf(service, short_option),
-                         service.Variable(variable), AtPath(root, path).Text()});
+      return FirstGiven({OptionOf(arguments, "--" + path, is_switch),
+                         is_switch ? "" : OptionOf(arguments, short_option), service.Variable(variable),
+                         AtPath(root, path).Text()});
     };
     const auto is_on = [&](const char* path) { return SwitchOf(setting(path, "", true)).value_or(false); };
     FoundCa ca{.name = setting("ca.name", "-n"),

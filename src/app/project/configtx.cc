@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "app/printable.h"
+#include "app/project/found_network.h"
 #include "app/project/yaml_tree.h"
 #include "base/ascii.h"
 #include "base/duration.h"
@@ -165,6 +166,9 @@ class ConfigtxReader {
         continue;
       }
       if (ids_.insert(organization.id).second) configtx_.organizations.push_back(organization);
+      if (std::max(ids_.size(), organizations.size() + 1) > kMaxFoundCount) {
+        node.Fail(fmt::format("there are more than {} organisations; remove some", kMaxFoundCount));
+      }
       organizations.push_back(std::move(organization));
     }
     return organizations;
@@ -200,6 +204,10 @@ class ConfigtxReader {
       Warn(type_node, fmt::format("configtxgen refuses the OrdererType '{}'; write etcdraft, BFT or solo", type));
     }
     for (NodeAddress& address : Addresses(Field(node, "Addresses"))) orderer.nodes.push_back(std::move(address));
+    // An orderer may be named twice: as a consenter, and in Addresses.
+    if (orderer.nodes.size() > 2 * kMaxFoundCount) {
+      node.Fail(fmt::format("names more than {} orderers; remove some", kMaxFoundCount));
+    }
   }
 
   Profile ReadProfile(const YamlNode& node) {

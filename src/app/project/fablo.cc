@@ -78,6 +78,10 @@ class FabloReader {
         .connection_profile = target + "connection-profiles/connection-profile-" + base::ToLower(name)};
     const YamlNode& peer = node["peer"];
     const std::size_t peers = peer["instances"].Number(kMaxFoundCount);
+    peer_count_ += peers;
+    if (peer_count_ > kMaxFoundCount) {
+      peer["instances"].Fail(fmt::format("the network has more than {} peers; remove some", kMaxFoundCount));
+    }
     for (std::size_t k = 0; k < peers; ++k) {
       organization.peers.push_back({fmt::format("{}{}.{}", NameAt(peer, "prefix", "peer"), k, domain), port(1 + k)});
     }
@@ -168,6 +172,7 @@ class FabloReader {
 
   FoundNetwork network_;
   bool is_fabric_3_ = false;
+  std::size_t peer_count_ = 0;
   std::map<std::string, std::size_t> anchors_;  // the number of anchor peers by MSP id
 };
 
