@@ -175,6 +175,14 @@ bool AddExtensions(const CertificateContent& content, const std::string& names, 
       extensions, [&](const Extension& one) { return one && X509_add_ext(certificate, one.get(), -1) == 1; });
 }
 
+// Tells whether the text begins with the scheme of a URI. Go cannot read a certificate with a URI such
+// as 10.0.0.1:7051.
+bool HasUriScheme(std::string_view text) {
+  const std::string scheme = base::ToLower(text.substr(0, text.find(':')));
+  return text.contains(':') && scheme.find_first_not_of("0123456789+-.") == 0 &&
+         scheme.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789+-.") == std::string::npos;
+}
+
 Asn1String Asn1Time(Time when) { return Asn1String(ASN1_TIME_set(nullptr, when.time_since_epoch().count())); }
 
 Asn1String Asn1Serial(const std::string& hex) {
@@ -210,7 +218,7 @@ AlternativeNames AlternativeNames::FromHosts(const std::vector<std::string>& hos
     const bool may_be_address = host.find_first_not_of("0123456789abcdefABCDEF.:") == std::string::npos;
     if (const Asn1String address(may_be_address ? a2i_IPADDRESS(host.c_str()) : nullptr); address) {
       names.ip_addresses.push_back(ContentOf(address.get()));
-    } else if (host.contains(':')) {
+    } else if (HasUriScheme(host)) {
       names.uris.push_back(host);
     } else if (!host.empty()) {
       (host.contains('@') ? names.email_addresses : names.dns_names).push_back(host);
