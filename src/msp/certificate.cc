@@ -23,6 +23,20 @@ using base::Result;
 
 constexpr std::uint32_t kAbsent = UINT32_MAX;  // OpenSSL's answer if an extension is not there
 
+// Channels, and the peers of a development network, mostly have the same certificates. So each thread remembers those
+// that it has parsed lately, without keeping them alive.
+struct RecentCertificate {
+  std::weak_ptr<const Certificate> certificate;
+  std::string issuer;  // This is the encoding of a certificate whose key has verified the signature.
+};
+constexpr std::size_t kRecentCertificates = 512;
+
+// Different certificates may have the same place.
+RecentCertificate& PlaceOfRecent(base::ByteView der) {
+  thread_local std::vector<RecentCertificate> recent(kRecentCertificates);
+  return recent[std::hash<base::ByteView>()(der) % recent.size()];
+}
+
 std::string EncodeName(const X509_NAME* name) {
   const unsigned char* bytes = nullptr;
   std::size_t size = 0;
@@ -131,6 +145,8 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   const auto malformed = [](const char* what) {
     return Fail(ErrorCode::kInvalid, "it is not an X.509 certificate: {}", what);
   };
+  RecentCertificate& recent = PlaceOfRecent(der);
+  if (CertificatePtr known = recent.certificate.lock(); known != nullptr && known->der() == der) return known;
   if (!IsStrictDer(der)) return malformed("not one element of distinguished encoding");
   std::string owned(der);
   const auto* begin = reinterpret_cast<const unsigned char*>(owned.data());
@@ -149,6 +165,7 @@ Result<CertificatePtr> Certificate::FromDer(base::ByteView der) {
   certificate->der_ = std::move(owned);
   certificate->x509_ = x509;
   if (auto read = certificate->ReadFields(); !read) return std::unexpected(read.error());
+  recent = {.certificate = certificate, .issuer = {}};
   return certificate;
 }
 
@@ -209,6 +226,9 @@ void Certificate::ReadConstraints() {
 }
 
 Result<void> Certificate::CheckSignatureFrom(const Certificate& issuer) const {
+  RecentCertificate& recent = PlaceOfRecent(der_);
+  const bool is_recent = recent.certificate.lock().get() == this;
+  if (is_recent && recent.issuer == issuer.der()) return {};
   int digest = NID_undef;
   int key = NID_undef;
   if (X509_get_signature_info(x509_.get(), &digest, &key, nullptr, nullptr) != 1) {
@@ -223,6 +243,7 @@ Result<void> Certificate::CheckSignatureFrom(const Certificate& issuer) const {
     return Fail(ErrorCode::kInvalid, "the signature on '{}' is not by the key of '{}'", subject_text_,
                 issuer.subject_text_);
   }
+  if (is_recent) recent.issuer = issuer.der();
   return {};
 }
 

@@ -46,11 +46,16 @@ peer:
     externalEndpoint: localhost:{port}
     useLeaderElection: false
     orgLeader: true
+    # All peers share one thread, which may be busy with the others for longer than Fabric's timeouts.
+    dialTimeout: 30s
+    connTimeout: 30s
     # A peer that a push leaves out would learn of new peers and chaincodes only seconds later.
     propagatePeerNum: {push_peers}
     maxPropagationBurstLatency: 1ms
     pvtData:
       implicitCollectionDisseminationPolicy: {{requiredPeerCount: 0, maxPeerCount: {other_peers}}}
+  deliveryclient:
+    connTimeout: 30s
 chaincode:
   mode: dev
   startuptimeout: 300s

@@ -97,9 +97,7 @@ Result<void> DevNetwork::StartNodes() {
                                          .is_debugging = std::ranges::any_of(chaincodes_, may_halt),
                                          .program = options_.program});
   Result<void> done = nodes_->Start();
-  for (const DevChannel& channel : setup_.plan.channels) {
-    if (done && !setup_.is_continued) done = BeginChannel(channel);
-  }
+  if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();
   if (done) done = nodes_->AwaitReady(false);
   if (setup_.is_kept) throwaway_.reset();
@@ -110,15 +108,17 @@ Result<void> DevNetwork::StartNodes() {
   return done ? PutFile(setup_.layout.plan_file(), PlanText(setup_.plan)) : done;
 }
 
-Result<void> DevNetwork::BeginChannel(const DevChannel& channel) {
+Result<void> DevNetwork::BeginChannels() {
   const std::string& snapshot = options_.wishes.snapshot;
   const std::string adopted = snapshot.empty() ? "" : setup_.layout.nodes() + "/snapshot";
-  const std::string& genesis = genesis_blocks_.at(channel.name);
-  const Result<std::string> block =
-      adopted.empty() ? genesis : AdoptSnapshot(files_, snapshot, adopted, channel.name, genesis);
-  if (!block) return std::unexpected(block.error());
-  Result<void> done = PutFile(setup_.layout.FirstBlock(channel.name), *block);
-  if (done) done = nodes_->Join(channel, *block, adopted);
+  for (auto& [channel, block] : genesis_blocks_) {
+    auto first =
+        adopted.empty() ? Result<std::string>(block) : AdoptSnapshot(files_, snapshot, adopted, channel, block);
+    if (!first) return std::unexpected(first.error());
+    block = std::move(*first);
+    if (auto put = PutFile(setup_.layout.FirstBlock(channel), block); !put) return put;
+  }
+  const Result<void> done = nodes_->Join(genesis_blocks_, adopted);
   return done && !adopted.empty() ? runtime::RemoveFolder(adopted) : done;
 }
 

@@ -68,7 +68,7 @@ class DevNetwork {
   void BeginBuilds();
   base::Result<void> StartNodes();
   base::Result<void> RemoveChain() const;
-  base::Result<void> BeginChannel(const DevChannel& channel);
+  base::Result<void> BeginChannels();
   base::Result<void> StartChaincodes();
   base::Result<void> DefineChaincodes();
   base::Result<void> CallChaincodes();

@@ -166,26 +166,32 @@ void DevNodes::ShowTransactions(std::size_t index, runtime::OperationsSources& s
   sources.when_transactions_are_read = [list](base::Task ready) { return list->WhenRead(std::move(ready)); };
 }
 
-Result<void> DevNodes::Join(const DevChannel& channel, const std::string& block, const std::string& snapshot) {
-  const base::Handle notes = NoteWhileWaiting(
-      world_.waiter.loop(), [&] { world_.Say("Waiting for the nodes to join channel " + channel.name); });
-  const auto ordered = world_.waiter.For<std::string>(
-      [&](auto done) {
-        orderer_->JoinChannel(base::Bytes(block), std::move(done));
-        return base::Handle();
-      },
-      kReadyTimeout, "the ordering node");
-  if (!ordered) return base::Wrap(ordered.error(), "{}: channel {}", world_.plan.orderer().name, channel.name);
-  std::size_t pending = channel.peers.size();
+// The peers join all channels at once, so that one contact with an anchor peer serves them all.
+Result<void> DevNodes::Join(const std::map<std::string, std::string>& blocks, const std::string& snapshot) {
+  const base::Handle notes =
+      NoteWhileWaiting(world_.waiter.loop(), [&] { world_.Say("Waiting for the nodes to join their channels"); });
+  for (const auto& entry : blocks) {
+    const auto ordered = world_.waiter.For<std::string>(
+        [&](auto done) {
+          orderer_->JoinChannel(base::Bytes(entry.second), std::move(done));
+          return base::Handle();
+        },
+        kReadyTimeout, "the ordering node");
+    if (!ordered) return base::Wrap(ordered.error(), "{}: channel {}", world_.plan.orderer().name, entry.first);
+  }
+  std::size_t pending = 0;
   Result<void> outcome;
   const base::Lifetime waiting;
-  for (const std::size_t i : planned_.at(channel.name)) {
-    auto done = waiting.Guard([&, i](const Result<std::string>& joined) {
-      --pending;
-      if (!joined) outcome = base::Wrap(joined.error(), "{}: channel {}", world_.plan.peers[i].name, channel.name);
-    });
-    snapshot.empty() ? peer(i).JoinChannel(base::Bytes(block), std::move(done))
-                     : peer(i).JoinBySnapshot(snapshot, std::move(done));
+  for (const auto& [channel, block] : blocks) {
+    for (const std::size_t i : planned_.at(channel)) {
+      ++pending;
+      auto done = waiting.Guard([&, i, name = channel](const Result<std::string>& joined) {
+        --pending;
+        if (!joined) outcome = base::Wrap(joined.error(), "{}: channel {}", world_.plan.peers[i].name, name);
+      });
+      snapshot.empty() ? peer(i).JoinChannel(base::Bytes(block), std::move(done))
+                       : peer(i).JoinBySnapshot(snapshot, std::move(done));
+    }
   }
   const auto waited = world_.waiter.Until([&] { return pending == 0; }, Waiter::kForever, "the peers");
   return waited ? outcome : waited;

@@ -34,9 +34,9 @@ class DevNodes {
 
   // Starts all nodes with the ledgers that they have.
   base::Result<void> Start();
-  // Lets the orderer and the channel's peers join it. The orderer begins with `block`; the peers do, too, unless
-  // `snapshot` names a folder.
-  base::Result<void> Join(const DevChannel& channel, const std::string& block, const std::string& snapshot);
+  // Lets the orderer and the peers join their channels. The orderer begins with the channel's entry of `blocks`; the
+  // peers do, too, unless `snapshot` names a folder for the only channel.
+  base::Result<void> Join(const std::map<std::string, std::string>& blocks, const std::string& snapshot);
   // Waits until, in each channel, each peer has committed all blocks and knows the other peers; with `has_chaincodes`
   // also that they have the plan's chaincodes. From then on a transaction succeeds at the first attempt.
   base::Result<void> AwaitReady(bool has_chaincodes);
