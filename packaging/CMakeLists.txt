@@ -1,6 +1,7 @@
 # What is installed besides the program and the libraries, and the Debian packages of all of it: grapevine and
 # libgrapevine-dev (scripts/package.sh).
 include(GNUInstallDirs)
+add_subdirectory(archive)
 
 # From the command line's own definition.
 add_custom_command(OUTPUT grapevine.1.gz completion

@@ -19,13 +19,14 @@ say_duration() {
 }
 
 # install_packages [SECTION...]: installs the packages of packages.txt that are not there yet, of these sections or of all.
+# "All" leaves out the sections that are marked "(on request)".
 install_packages() {
-  local sections=" $* " section="" wanted=() missing=() package
+  local sections=" $* " section="" heading="" wanted=() missing=() package
   while read -r package; do
     case $package in
-      "#"*) section=${package#\# } section=${section%%[:, ]*} ;;
+      "#"*) heading=$package section=${package#\# } section=${section%%[:, ]*} ;;
       "") ;;
-      *) if [ $# -eq 0 ] || [[ $sections == *" $section "* ]]; then wanted+=("$package"); fi ;;
+      *) if [[ $# -eq 0 && $heading != *"(on request)"* || $sections == *" $section "* ]]; then wanted+=("$package"); fi ;;
     esac
   done <scripts/packages.txt
   for package in "${wanted[@]}"; do

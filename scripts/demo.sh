@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # One command: installs what is missing, builds, lets eight nodes spread a chain, and ends in a development network with
-# the chaincode of examples/assets. On a terminal that network stays until Ctrl-C. With options, which go to
-# `grapevine demo`, only the first part runs.
+# the chaincode of examples/assets. On a terminal that network stays until Ctrl-C. The last line says how to put the
+# command on the PATH. With options, which go to `grapevine demo`, only the first part runs.
 . "$(dirname "$0")/common.sh"
 say_duration demo
 if [ $# -gt 0 ]; then install_packages build libraries demo; else install_packages build libraries demo example; fi
@@ -13,9 +13,13 @@ cd "$caller"  # paths in the options are relative to where the user stands
 
 say "a development network: grapevine dev --chaincode examples/assets"
 network=("$grapevine" dev --port 0 --chaincode "$root/examples/assets")
+# Debian and Ubuntu put ~/.local/bin into the PATH at the next login, if it exists.
+link="mkdir -p ~/.local/bin && ln -sf $(printf %q "$grapevine") ~/.local/bin/ && export PATH=~/.local/bin:\$PATH"
+trap 'say "to put grapevine on your PATH: $link"' EXIT
 if [ -t 0 ] && [ -t 1 ]; then
   say "in another terminal: $grapevine chaincode invoke assets Create bicycle Tom"
-  exec "${network[@]}"
+  "${network[@]}"
+else
+  "${network[@]}" --run 'set -x
+    grapevine chaincode invoke assets Create bicycle Tom && grapevine chaincode query assets Read bicycle'
 fi
-exec "${network[@]}" --run 'set -x
-  grapevine chaincode invoke assets Create bicycle Tom && grapevine chaincode query assets Read bicycle'

@@ -1,11 +1,47 @@
 #!/usr/bin/env bash
-# Makes the Debian packages grapevine and libgrapevine-dev in build/packages, for the release of Debian or Ubuntu that it runs on.
-# A package from a later commit is an upgrade of an earlier one.
+# Makes the packages in build/packages (docs/installation.md).
+#   scripts/package.sh             the Debian packages, the archive for this processor, and the npm packages
+#   scripts/package.sh --arm64     these, and a cross-compiled archive for arm64
+#   scripts/package.sh --deb-only  only the Debian packages, grapevine and libgrapevine-dev
+# The Debian packages are for the release of Debian or Ubuntu that the script runs on. A package from a later commit is an
+# upgrade of an earlier one. Archives can be made on Debian 12 only: a later glibc would tie them to later systems.
+# shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
-install_packages build libraries packages
+fail() { echo "error: $*" >&2; exit 1; }
+option=$*
+[[ $option == @(|--arm64|--deb-only) ]] || fail "usage: scripts/package.sh [--arm64 | --deb-only]"
+if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release && [ "$option" != --deb-only ]; then
+  [ -z "$option" ] || fail "archives can be made on Debian 12 only; use a container of debian:12"
+  say "making only the Debian packages: archives and npm packages need Debian 12, such as a container of debian:12"
+  option=--deb-only
+fi
+if [ "$option" = --arm64 ] && [ "$(uname -m)" != x86_64 ]; then fail "--arm64 cross-compiles on x86-64; here, leave it out"; fi
+
+sections=(build libraries packages)
+[ "$option" = --deb-only ] || sections+=(image example archive)
+[ "$option" != --arm64 ] || sections+=(arm64)
+install_packages "${sections[@]}"
+
 build package -DCMAKE_INSTALL_PREFIX=/usr >&2
 release=$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y%m%d%H%M%S 2> /dev/null || echo 1)
 rm -rf build/packages
 cpack --config build/package/CPackConfig.cmake -B build/packages -D CPACK_DEBIAN_PACKAGE_RELEASE="$release" >&2
 rm -rf build/packages/_CPack_Packages
-ls build/packages/*.deb
+
+make_archive() { # make_archive PRESET SYSTEM PROCESSOR
+  local version
+  build "$1" -- grapevine_portable >&2
+  version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "build/$1/CMakeCache.txt")
+  packaging/archive/make_archive.sh "build/$1/packaging/archive/grapevine_portable" build/package/packaging "$2" \
+    "build/packages/grapevine-$version-linux-$3.tar.gz"
+}
+[ "$option" = --deb-only ] || make_archive package / "$(uname -m | sed s/aarch64/arm64/)"
+if [ "$option" = --arm64 ]; then
+  say "unpacking the libraries for arm64 into build/sysroot-arm64"
+  mapfile -t libraries < <(awk '!/^#/ {print $2}' packaging/archive/libraries.txt)
+  packaging/archive/make_sysroot.sh arm64 build/sysroot-arm64 "${libraries[@]}" >&2
+  # Unpacked files keep their old dates, so Ninja would miss an updated library. ccache keeps this quick.
+  rm -rf build/package-arm64
+  STRIP=aarch64-linux-gnu-strip make_archive package-arm64 build/sysroot-arm64 arm64
+fi
+ls -d build/packages/*

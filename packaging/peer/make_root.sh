@@ -4,7 +4,6 @@
 set -euo pipefail
 program=$1 root=$2
 here=$(dirname "$0")
-PATH=$PATH:/usr/sbin  # has the tools of ICU, and is not in the PATH of users other than root
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -39,12 +38,6 @@ for package in $(cat "$work/packages") librocksdb-dev libicu-dev; do
   [ ! -e "/usr/share/doc/$package/copyright" ] || install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
 done
 
-# ICU's data has 30 MB for all languages, of which rich queries use the root order of texts alone.
 data=$(printf '%s\n' "${files[@]}" | grep /libicudata)
-name=icudt${data##*.so.}
-objcopy -O binary -j .rodata "$data" "$work/${name}l.dat"
-mkdir "$work/small"
-icupkg -l "$work/${name}l.dat" | grep -vxE 'coll/(root\.res|ucadata\.icu)' > "$work/unused.txt"
-icupkg --ignore-deps -r "$work/unused.txt" "$work/${name}l.dat" "$work/small/${name}l.dat"
-genccode -a gcc -e "$name" -d "$work/small" "$work/small/${name}l.dat" > /dev/null
-g++ -shared -nostdlib -s -Wl,-soname,"${data##*/}" -o "$root$data" "$work"/small/*.S
+"$here/../make_icu_data.sh" "$work/icu_data.S"
+g++ -shared -nostdlib -s -Wl,-soname,"${data##*/}" -o "$root$data" "$work/icu_data.S"

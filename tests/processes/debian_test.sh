@@ -12,7 +12,7 @@ system=$work/system
 trap 'rm -rf "$work"' EXIT
 packages=${1:-}
 if [ -z "$packages" ]; then
-  "$source/scripts/package.sh"
+  "$source/scripts/package.sh" --deb-only
   packages=$source/build/packages
 fi
 quietly() { "$@" > "$work/log" 2>&1 || { tail "$work/log" >&2; exit 1; }; }

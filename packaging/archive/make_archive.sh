@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# make_archive.sh PROGRAM PAGES SYSTEM ARCHIVE: packs the program grapevine_portable as ARCHIVE, whose name ends in .tar.gz.
+# PAGES is the folder with the built man page and completion. SYSTEM is / or the sysroot that the libraries came from.
+set -euo pipefail
+program=$1 pages=$2 system=$3 archive=$4
+max_archive_bytes=15000000
+here=$(dirname "$0")
+source=$here/../..
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+name=$(basename "$archive" .tar.gz)
+top=$work/$name
+
+mkdir -p "$top"/{bin,licenses/common-licenses,share/doc/grapevine}
+"${STRIP:-strip}" -o "$top/bin/grapevine" "$program"
+"$here/check_program.sh" "$top/bin/grapevine"
+install -D "$pages/grapevine.1.gz" "$top/share/man/man1/grapevine.1.gz"
+install -D "$pages/completion" "$top/share/bash-completion/completions/grapevine"
+cp -r "$source/README.md" "$source/docs" "$top/share/doc/grapevine"
+
+cp "$here/licenses.txt" "$top/licenses/README.txt"
+cp "$source/LICENSE" "$top/licenses/grapevine.txt"
+grep -v '^#' "$here/libraries.txt" | while read -r _ package licence; do
+  # shellcheck disable=SC2016  # dpkg-query expands these.
+  origin=$(dpkg-query --admindir="$system/var/lib/dpkg" -W -f '${source:Package} ${source:Version}\n' "$package" | sort -u)
+  cp "$system/usr/share/doc/$package/copyright" "$top/licenses/${origin%% *}.txt"
+  echo "$origin${licence:+ $licence}"
+done | sort -u > "$top/licenses/packages.txt"
+cp /usr/share/common-licenses/* "$top/licenses/common-licenses"
+
+find "$top" -type f -exec chmod 644 {} +
+chmod 755 "$top/bin/grapevine"
+tar -c -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX,go-w "$name" | gzip -9n > "$work/archive"
+bytes=$(stat -c %s "$work/archive")
+[ "$bytes" -lt $max_archive_bytes ] || { echo "error: $archive would have $bytes bytes; the limit is $max_archive_bytes" >&2; exit 1; }
+mv "$work/archive" "$archive"
