@@ -117,6 +117,7 @@ if(NOT TARGET couchdb_test)  # These have one thread.
 endif()
 if(TARGET grapevine)
   add_subdirectory(dev)
+  add_subdirectory(npm)
   add_subdirectory(peer)
   add_subdirectory(processes)
 endif()

@@ -23,10 +23,12 @@ function assertFails(result, pattern) {
   assert.match(result.stderr, pattern);
 }
 
-test("the example's tests pass, and nothing is left", () => {
-  const result = grapevine(['dev', '--port', '0', '--chaincode', 'assets=.', '--run', 'npm test'], { cwd: example });
+test('a command submits with the variables that it gets, and nothing is left', () => {
+  const submit = "require('./test/connect')().contract.submitAsync('Create', { arguments: ['bicycle', 'Tom'] })";
+  const command = `node -e "${submit}.then((commit) => commit.getStatus()).then(console.log)"`;
+  const result = grapevine(['dev', '--port', '0', '--chaincode', 'assets=.', '--run', command], { cwd: example });
   assert.equal(result.status, 0, result.output);
-  assert.match(result.stdout, /pass 3/);
+  assert.match(result.stdout, /successful: true/);
   assert.deepEqual(entries(), []);
 });
 

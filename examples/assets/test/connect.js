@@ -1,4 +1,4 @@
-// Connects Fabric's official client with the variables that `grapevine dev --run` and `grapevine dev env` set.
+// Connects Fabric's official client as an application does, with the variables of `grapevine dev env`.
 'use strict';
 const crypto = require('node:crypto');
 const fs = require('node:fs');

@@ -1,0 +1,74 @@
+// The options of start(), and the arguments of `grapevine dev` that they stand for.
+
+export interface ChaincodeOptions {
+  /** A folder with a chaincode in Go, JavaScript, TypeScript or Java, or a program. */
+  path: string;
+  /** The default is the first channel. */
+  channel?: string;
+  /** The endorsement policy, such as `OR('Org1MSP.peer')`. The default is a majority of the organisations. */
+  policy?: string;
+  /** The file with the private data collections. The default is collections_config.json in `path`. */
+  collections?: string;
+}
+
+export interface StartOptions {
+  /** The chaincodes by name, each a path or a description. */
+  chaincodes?: Record<string, string | ChaincodeOptions>;
+  /** The network's description. The default is grapevine-dev.yaml in `cwd`, if there is one. */
+  file?: string;
+  /** The number of organisations, or their MSP ids. The default is Org1MSP and Org2MSP. */
+  organizations?: number | string[];
+  /** The default is mychannel. */
+  channels?: string[];
+  /** Whether rich queries are answered, as by peers with CouchDB. */
+  couchdb?: boolean;
+  /** Further arguments of `grapevine dev`, such as `['--block-time', '2s']`. */
+  args?: string[];
+  /** The folder that relative paths start from. The default is the working folder. */
+  cwd?: string;
+  /** Receives each line that builds, chaincodes and peers write. The default writes it to the standard error. */
+  log?: (line: string) => void;
+  /** Cancels the start. It has no effect on a network that has started. */
+  signal?: AbortSignal;
+}
+
+/** @internal Throws for a misspelt option, which would otherwise be ignored without a word. */
+export function checkOptions(what: string, options: unknown, known: string[]): void {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+    throw new TypeError(`${what} takes an object with the options ${known.join(', ')}`);
+  }
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new TypeError(`${what} has no option '${unknown}'; it has ${known.join(', ')}`);
+}
+
+function chaincodeArguments(name: string, given: string | ChaincodeOptions): string[] {
+  const chaincode = typeof given === 'string' ? { path: given } : given;
+  checkOptions(`chaincode ${name}`, chaincode, ['path', 'channel', 'policy', 'collections']);
+  const { path, channel, policy, collections } = chaincode;
+  if (!path) throw new TypeError(`chaincode ${name} needs a path`);
+  return [
+    `--chaincode=${name}${channel ? `@${channel}` : ''}=${path}`,
+    ...(policy ? [`--policy=${name}=${policy}`] : []),
+    ...(collections ? [`--collections=${name}=${collections}`] : []),
+  ];
+}
+
+/** @internal */
+export function argumentsOf(options: StartOptions): string[] {
+  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'args', 'cwd', 'log', 'signal']);
+  const { chaincodes = {}, file, organizations = [], channels = [], couchdb, args = [] } = options;
+  if (typeof chaincodes !== 'object' || Array.isArray(chaincodes)) {
+    throw new TypeError("chaincodes must map names to paths, as in { assets: './chaincode' }");
+  }
+  for (const [name, list] of Object.entries({ channels, args })) {
+    if (!Array.isArray(list)) throw new TypeError(`${name} must be an array of strings`);
+  }
+  return [
+    ...Object.entries(chaincodes).flatMap(([name, chaincode]) => chaincodeArguments(name, chaincode)),
+    ...(file ? [`--file=${file}`] : []),
+    ...(Array.isArray(organizations) ? organizations.map((id) => `--org=${id}`) : [`--orgs=${organizations}`]),
+    ...channels.map((name) => `--channel=${name}`),
+    ...(couchdb ? ['--couchdb'] : []),
+    ...args,
+  ];
+}

@@ -1,0 +1,68 @@
+// Finds the program `grapevine`, or says in one line why this system has none.
+import { accessSync, constants, realpathSync, statSync } from 'node:fs';
+import * as path from 'node:path';
+
+const OLDEST_GLIBC = '2.34';
+const PROCESSORS = ['x64', 'arm64'];
+
+function glibcVersion(): string | undefined {
+  // Without this setting the report looks up the host name of every open socket.
+  const report = process.report as unknown as { excludeNetwork?: boolean; getReport(): object };
+  const before = report.excludeNetwork ?? false;
+  report.excludeNetwork = true;
+  const { header } = report.getReport() as { header: { glibcVersionRuntime?: string } };
+  report.excludeNetwork = before;
+  return header.glibcVersionRuntime;
+}
+
+function checkSystem(): void {
+  const refuse = (found: string, remedy = 'a container, such as one of Debian 12 or later') => {
+    throw new Error(`Grapevine needs Linux on x64 or arm64 with glibc ${OLDEST_GLIBC} or later, and this is ${found}: use ${remedy}`);
+  };
+  if (process.platform === 'win32') refuse('Windows', 'WSL or a container');
+  if (process.platform !== 'linux') refuse(process.platform === 'darwin' ? 'macOS' : process.platform, 'a Linux container');
+  if (!PROCESSORS.includes(process.arch)) refuse(process.arch, 'a container on such a processor');
+  const glibc = glibcVersion();
+  if (glibc === undefined) refuse('a system with another C library, such as musl');
+  else if (glibc.localeCompare(OLDEST_GLIBC, 'en', { numeric: true }) < 0) refuse(`glibc ${glibc}`);
+}
+
+function isExecutable(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return statSync(file).isFile();
+  } catch {
+    return false;
+  }
+}
+
+function findInPackage(name: string): string | undefined {
+  try {
+    return require.resolve(`${name}/bin/grapevine`);
+  } catch {
+    return undefined;
+  }
+}
+
+// PATH may also have the command of this package, which would start itself without end.
+function findInPath(): string | undefined {
+  return (process.env.PATH ?? '')
+    .split(path.delimiter)
+    .filter((folder) => path.isAbsolute(folder) && !folder.includes('node_modules/.bin'))
+    .map((folder) => path.join(folder, 'grapevine'))
+    .find((file) => isExecutable(file) && !realpathSync(file).endsWith('.js'));
+}
+
+/** Returns the program that GRAPEVINE_PROGRAM names, else the one in the processor's package, else the one in PATH. */
+export function findProgram(): string {
+  const named = process.env.GRAPEVINE_PROGRAM;
+  if (named) {
+    if (!isExecutable(named)) throw new Error(`GRAPEVINE_PROGRAM names '${named}', which is not an executable file`);
+    return path.resolve(named);
+  }
+  checkSystem();
+  const name = `grapevine-linux-${process.arch}`;
+  const program = findInPackage(name) ?? findInPath();
+  if (program) return program;
+  throw new Error(`the package ${name} is not installed, and PATH has no grapevine: install that package's .tgz file, or set GRAPEVINE_PROGRAM`);
+}

@@ -1,0 +1,117 @@
+// What a test can do with the library.
+'use strict';
+const assert = require('node:assert/strict');
+const { EventEmitter, once } = require('node:events');
+const fs = require('node:fs');
+const { after, before, describe, it } = require('node:test');
+const { start } = require('grapevine');
+const { folderWith, networkFolders, probe } = require('./support');
+
+const ask = async (contract, ...call) => JSON.parse(Buffer.from(await contract.evaluateTransaction(...call)).toString());
+const callerOf = (user, options) => ask(user.contract('probe', options), 'Caller');
+
+describe('a network', () => {
+  const lines = new EventEmitter();
+  let network, contract;
+  before(async () => {
+    const chaincodes = { probe: { path: probe, channel: 'second', policy: "OR('Org1MSP.peer')" } };
+    network = await start({ chaincodes, channels: ['first', 'second'], log: (line) => lines.emit(line.split(' ').at(-1)) });
+    contract = (await network.user()).contract('probe');
+  });
+  after(() => network?.stop());
+
+  it('gives users exactly the attributes that are asked for', async () => {
+    const plain = { mspId: 'Org1MSP', channel: 'second' };
+    const doctor = await network.user('alice', { role: 'doctor', ward: 'a=b "c"' });
+    const nurse = await network.user('alice', { role: 'nurse' });
+    assert.deepEqual(await callerOf(doctor), { ...plain, role: 'doctor', ward: 'a=b "c"' });
+    assert.deepEqual(await callerOf(nurse), { ...plain, role: 'nurse' });
+    assert.deepEqual(await callerOf(await network.user('alice')), { ...plain, role: 'nurse' });
+    assert.deepEqual(await callerOf(await network.user('alice', {})), plain);
+  });
+
+  it('has users in every organisation, and its own ones', async () => {
+    const [bob, admin] = await Promise.all([network.user('bob', {}, { org: 'Org2' }), network.user('Admin')]);
+    assert.equal((await callerOf(bob)).mspId, 'Org2MSP');
+    assert.equal((await callerOf(admin)).mspId, 'Org1MSP');
+    assert.deepEqual([(await network.user()).name, bob.channel().getName()], ['User1', 'first']);
+  });
+
+  it('reverts to any snapshot, more than once', async () => {
+    const empty = await network.snapshot();
+    await contract.submitTransaction('Create', 'bicycle');
+    const full = await network.snapshot();
+    for (const snapshot of [empty, full, empty]) {
+      await network.revert(snapshot);
+      assert.equal(await ask(contract, 'Has', 'bicycle'), snapshot === full);
+    }
+  });
+
+  it("passes on the chaincode's output, and runs commands", async () => {
+    await Promise.all([once(lines, 'hello'), contract.evaluateTransaction('Say', 'hello')]);
+    assert.equal((await network.run('chaincode', 'query', 'probe', 'Has', 'car', '-c', 'second')).trim(), 'false');
+    await assert.rejects(network.run('chaincode', 'query', 'probe', 'Absent', '-c', 'second'), /does not exist: Absent/);
+  });
+
+  it('names what is wrong with a call', async () => {
+    await assert.rejects(network.user('carol', {}, { org: 'Org9' }), /Org9.*Org1MSP, Org2MSP/);
+    await assert.rejects(network.user('carol', {}, { organization: 'Org2' }), /no option 'organization'/);
+    await assert.rejects(network.user('--help'), /name of a user/);
+    await assert.rejects(network.user('carol', { 'a=b': 'c' }), /'a=b' cannot be the name/);
+    await assert.rejects(network.revert({ name: 'snapshot-1' }), /this network's snapshot/);
+    const user = await network.user();
+    assert.throws(() => user.channel('third'), /no channel 'third'; it has first, second/);
+  });
+
+  it('is gone after stop(), which may be called again', async () => {
+    await network.stop();
+    assert.deepEqual(networkFolders(), []);
+    await assert.rejects(network.snapshot(), /has stopped/);
+  });
+});
+
+describe('start()', () => {
+  it("runs a project's grapevine-dev.yaml twice at once, and writes nothing beside it", async () => {
+    const cwd = folderWith({
+      'grapevine-dev.yaml': `
+tls: false
+organizations:
+  - {msp_id: MillMSP, folder: keys/mill.test, key_file: key.pem, users: [Baker], peers: {peer0.mill.test: 7051}}
+channels: [{name: flour}, {name: bread}]
+chaincodes: [{name: probe, channel: bread, path: ../probe, calls: [[Create, rye]]}]
+`,
+    });
+    const networks = await Promise.all([start({ cwd }), start({ file: `${cwd}/grapevine-dev.yaml` })]);
+    const [one, other] = await Promise.all(networks.map((network) => network.user()));
+    assert.deepEqual([one.name, await callerOf(one)], ['Baker', { mspId: 'MillMSP', channel: 'bread' }]);
+    await one.contract('probe').submitTransaction('Create', 'wheat');
+    assert.deepEqual(await Promise.all(['rye', 'wheat'].map((key) => ask(other.contract('probe'), 'Has', key))), [true, false]);
+    await Promise.all(networks.map((network) => network.stop()));
+    assert.deepEqual(fs.readdirSync(cwd), ['grapevine-dev.yaml']);
+  });
+
+  it('rejects with the reason, and leaves nothing', async () => {
+    const broken = folderWith({ chaincode: '#!/bin/sh\necho "no database" >&2; exit 3\n', 'bad.yaml': 'organisations: []\n' });
+    for (const [options, reason] of [
+      [{ chaincodes: { assets: './absent' } }, /did not start[^]*absent/],
+      [{ chaincodes: { assets: `${broken}/chaincode` }, organizations: 1 }, /did not start[^]*no database/],
+      [{ file: `${broken}/bad.yaml` }, /bad\.yaml:1.*organisations/],
+      [{ args: ['--absent'] }, /--absent/],
+      [{ chaincode: {} }, /no option 'chaincode'; it has chaincodes/],
+      [{ chaincodes: './chaincode' }, /must map names to paths/],
+      [{ cwd: './absent' }, /absent' is not a folder/],
+      [{ signal: AbortSignal.abort() }, /aborted/],
+    ]) {
+      await assert.rejects(start({ ...options, log() {} }), reason);
+      assert.deepEqual(networkFolders(), []);
+    }
+  });
+
+  it('can be cancelled while a chaincode does not connect', async () => {
+    const silent = folderWith({ chaincode: '#!/bin/sh\necho waiting >&2; exec tail -f /dev/null\n' });
+    const controller = new AbortController();
+    const log = (line) => line.endsWith('waiting') && controller.abort(new Error('too late'));
+    await assert.rejects(start({ chaincodes: { silent: `${silent}/chaincode` }, organizations: 1, log, signal: controller.signal }), /too late/);
+    assert.deepEqual(networkFolders(), []);
+  });
+});

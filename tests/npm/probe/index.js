@@ -1,0 +1,24 @@
+// A chaincode that tells what it sees. It finds its libraries further up.
+'use strict';
+const { Contract } = require('fabric-contract-api');
+
+class Probe extends Contract {
+  async Create(ctx, key) {
+    await ctx.stub.putState(key, Buffer.from('stored'));
+  }
+
+  async Has(ctx, key) {
+    return (await ctx.stub.getState(key)).length > 0;
+  }
+
+  async Caller({ clientIdentity, stub }) {
+    const attributes = Object.entries(clientIdentity.attrs).filter(([name]) => !name.startsWith('hf.'));
+    return { mspId: clientIdentity.getMSPID(), channel: stub.getChannelID(), ...Object.fromEntries(attributes) };
+  }
+
+  async Say(ctx, line) {
+    console.error(line);
+  }
+}
+
+module.exports.contracts = [Probe];

@@ -1,0 +1,40 @@
+// Follows docs/tutorial.md: runs each block of commands, saves each file under the name that the text gives it, and looks
+// for each block of output in what the last commands printed.
+'use strict';
+const assert = require('node:assert/strict');
+const { spawn, spawnSync } = require('node:child_process');
+const { once } = require('node:events');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
+const { test } = require('node:test');
+const { says } = require('./support');
+
+const page = fs.readFileSync(`${process.env.SOURCES}/docs/tutorial.md`, 'utf8');
+
+test('the tutorial leads from an empty folder to tests that pass', async (t) => {
+  let cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'tutorial '));
+  let output = '';
+  let outputsSeen = 0;
+  for (const [, before, language, text, following] of page.matchAll(/([^]*?)```(\w+)\n([^]*?)```\n(?=\n(.*))/g)) {
+    if (language === 'js') {
+      const file = path.join(cwd, /Save this as `(.+)`:\s*$/.exec(before)[1]);
+      fs.mkdirSync(path.dirname(file), { recursive: true });
+      fs.writeFileSync(file, text);
+    } else if (language === 'text') {
+      for (const line of text.trim().split('\n')) assert.ok(output.includes(`${line}\n`), `'${line}' is not in:\n${output}`);
+      ++outputsSeen;
+    } else if (following.includes('runs until Ctrl-C')) {
+      const terminal = spawn('bash', ['-ec', text], { cwd, stdio: ['ignore', 'pipe', 'inherit'], detached: true });
+      const closed = once(terminal, 'close');
+      t.after(() => process.kill(-terminal.pid, 'SIGINT') && closed);
+      await says(terminal.stdout, /Ctrl-C/);
+    } else {
+      const result = spawnSync('bash', ['-ec', `${text}pwd >&3`], { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit', 'pipe'] });
+      assert.equal(result.status, 0, text + result.stdout);
+      [output, cwd] = [result.stdout, result.output[3].trim()];
+    }
+  }
+  assert.equal(outputsSeen, page.match(/```text/g).length);
+  assert.match(output, /fail 0/);
+});
