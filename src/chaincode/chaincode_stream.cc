@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 
+#include "chaincode/chaincode_monitor.h"
 #include "peer/transaction.pb.h"
 #include "wire/decode.h"
 
@@ -98,6 +100,7 @@ void ChaincodeStream::Over(const std::string& reason) {
   state_ = State::kOver;
   stream_.reset();
   keepalive_.Reset();
+  overdue_.clear();
   const auto running = std::exchange(transactions_, {});
   const auto over = std::move(observer_.over);
   over(reason);
@@ -115,6 +118,7 @@ void ChaincodeStream::Handle(Message message) {
   if (state_ == State::kCreated && message.type() == Message::REGISTER) return Register(message);
   if (state_ == State::kReady && (message.type() == Message::COMPLETED || message.type() == Message::ERROR)) {
     const Key key(message.channel_id(), message.txid());
+    overdue_.erase(key);
     return End(key, std::move(message));
   }
   if (state_ == State::kReady && IsRequest(message.type())) return Ask(std::move(message));
@@ -164,10 +168,12 @@ base::Handle ChaincodeStream::Invoke(Invocation invocation, base::Duration timeo
   }
   Transaction& transaction = transactions_[key];
   transaction.number = next_number_++;
+  transaction.deadline = environment_.executor.Now() + timeout;
+  transaction.timeout = timeout;
   transaction.answer = std::move(answer);
   transaction.ended = std::make_shared<Ended>(std::move(ended));
   transaction.timer = environment_.executor.After(timeout, [this, key] {
-    AnswerOpenRequest(transactions_.at(key));
+    GiveUp(key, transactions_.at(key));
     End(key, Fail(ErrorCode::kTimeout, "timeout expired while executing transaction"));
   });
   Send(message);
@@ -175,7 +181,7 @@ base::Handle ChaincodeStream::Invoke(Invocation invocation, base::Duration timeo
                        forget = lifetime_.Guard([this](const Key& of, std::uint64_t number) {
                          const auto found = transactions_.find(of);
                          if (found == transactions_.end() || found->second.number != number) return;
-                         AnswerOpenRequest(found->second);
+                         GiveUp(of, found->second);
                          transactions_.erase(found);
                        })]() mutable {
     *ended = nullptr;
@@ -183,9 +189,25 @@ base::Handle ChaincodeStream::Invoke(Invocation invocation, base::Duration timeo
   });
 }
 
+std::vector<std::shared_ptr<Ended>> ChaincodeStream::TakeRunning() {
+  std::vector<std::shared_ptr<Ended>> running;
+  for (const auto& [key, transaction] : std::exchange(transactions_, {})) running.push_back(transaction.ended);
+  return running;
+}
+
 // Answers the open request of a transaction that the peer gives up: chaincodes wait for each answer, Java chaincodes
 // for ever.
-void ChaincodeStream::AnswerOpenRequest(Transaction& transaction) {
+void ChaincodeStream::GiveUp(const Key& key, Transaction& transaction) {
+  if (config_.monitor != nullptr && observer_.stuck) {
+    // A chaincode that waits for the peer is not stuck so far, and its time begins again.
+    const base::Duration left =
+        transaction.asking ? transaction.timeout : transaction.deadline - environment_.executor.Now();
+    overdue_[key] = environment_.executor.After(std::max(left, base::Duration::zero()), [this, key] {
+      const auto over = overdue_.extract(key);
+      const auto stuck = observer_.stuck;  // may destroy this object
+      stuck(over.key().second);
+    });
+  }
   transaction.request.Reset();
   if (!transaction.asking) return;
   Respond(*std::exchange(transaction.asking, std::nullopt), Fail(ErrorCode::kNotFound, "no ledger context"));
@@ -202,6 +224,7 @@ void ChaincodeStream::Ask(Message request) {
   const Key key(request.channel_id(), request.txid());
   const auto found = transactions_.find(key);
   if (found == transactions_.end()) {
+    if (config_.monitor != nullptr) config_.monitor->AskedLate(request);
     const bool is_call = request.type() == Message::INVOKE_CHAINCODE;
     return Respond(request,
                    Fail(ErrorCode::kNotFound, "{}", is_call ? "could not get valid transaction" : "no ledger context"));

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/environment.h"
 #include "base/transport.h"
@@ -20,6 +21,8 @@
 namespace grapevine::chaincode {
 
 using Message = protos::ChaincodeMessage;
+
+class ChaincodeMonitor;
 
 struct StreamConfig {
   base::Duration keepalive{};  // between messages that only keep the stream in use; zero: there are none
@@ -30,6 +33,7 @@ struct StreamConfig {
   std::uint32_t max_read_batch = 1000;
   // The largest message to the chaincode. A larger one fails its transaction, where gRPC would end the whole stream.
   std::size_t max_message_bytes = std::size_t{100} << 20;
+  ChaincodeMonitor* monitor = nullptr;  // borrowed; only a development network has one
 };
 
 // A transaction, or part of one, for the chaincode.
@@ -57,6 +61,9 @@ class ChaincodeStream final : private base::StreamHandler {
     std::function<void()> ready;
     // The last event. The text says why, and names no package.
     std::function<void(const std::string& reason)> over;
+    // The chaincode has not ended a transaction within its timeout, whether or not the caller still waited. Only a
+    // stream with a monitor reports this.
+    std::function<void(const std::string& transaction_id)> stuck{};
   };
 
   // Takes part in the protocol from now on. `stream` was dialled or accepted; nobody has read from it.
@@ -74,12 +81,17 @@ class ChaincodeStream final : private base::StreamHandler {
   // forgets the transaction; the chaincode is told when it waits for an answer, or asks again.
   base::Handle Invoke(Invocation invocation, base::Duration timeout, AnswerRequest answer, Ended ended);
   std::size_t running() const { return transactions_.size(); }
+  // Forgets all running transactions, and returns their `ended` for the caller to run. Each becomes null when the
+  // handle of its invocation is destroyed.
+  std::vector<std::shared_ptr<Ended>> TakeRunning();
 
  private:
   enum class State : std::uint8_t { kCreated, kReady, kOver };
   using Key = std::pair<std::string, std::string>;  // channel, transaction id
   struct Transaction {
     std::uint64_t number = 0;
+    base::SteadyTime deadline;
+    base::Duration timeout{};
     AnswerRequest answer;
     std::shared_ptr<Ended> ended;
     base::Handle timer;
@@ -96,7 +108,7 @@ class ChaincodeStream final : private base::StreamHandler {
   void Handle(Message message);
   void Ask(Message request);
   void Respond(const Message& request, base::Result<std::string> payload);
-  void AnswerOpenRequest(Transaction& transaction);
+  void GiveUp(const Key& key, Transaction& transaction);
   void End(const Key& key, base::Result<Message> outcome);
   void Over(const std::string& reason);
   void Send(const Message& message);
@@ -110,6 +122,7 @@ class ChaincodeStream final : private base::StreamHandler {
   State state_ = State::kCreated;
   bool reading_ = false;  // credit is granted
   std::map<Key, Transaction> transactions_;
+  std::map<Key, base::Handle> overdue_;  // timers of transactions that the peer has given up, but not the chaincode
   std::uint64_t next_number_ = 0;
   base::Handle keepalive_;
   base::Lifetime lifetime_;

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "chaincode/chaincode_monitor.h"
+
 namespace grapevine::chaincode {
 
 using base::ErrorCode;
@@ -153,7 +155,8 @@ void Chaincodes::Launched(const std::string& id, Result<std::unique_ptr<base::St
                                               id);
                                 },
                                 .ready = [this, id] { Ready(id); },
-                                .over = [this, id](const std::string& reason) { Over(id, reason); }});
+                                .over = [this, id](const std::string& reason) { Over(id, reason); },
+                                .stuck = [this, id](const std::string& transaction_id) { Stuck(id, transaction_id); }});
 }
 
 void Chaincodes::Ready(const std::string& id) {
@@ -194,6 +197,18 @@ void Chaincodes::Over(const std::string& id, const std::string& reason) {
   if (environment_.executor.Now() - packages_[id].since > config_.longest_redial) redials_.erase(id);
   RedialLater(id);
   packages_.erase(id);
+}
+
+// The process of a service is not the peer's to replace.
+void Chaincodes::Stuck(const std::string& id, const std::string& transaction_id) {
+  if (launcher_.IsService(id) || !config_.stream.monitor->ShouldReplace(id, transaction_id)) return;
+  const auto running = packages_[id].stream->TakeRunning();
+  Relaunch(id);
+  for (const std::shared_ptr<Ended>& slot : running) {
+    if (auto ended = std::exchange(*slot, nullptr)) {
+      ended(Fail(ErrorCode::kCancelled, "the chaincode was stuck in another transaction, and its process is replaced"));
+    }
+  }
 }
 
 // ---- Running

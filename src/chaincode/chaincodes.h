@@ -37,7 +37,8 @@ class Chaincodes {
   Chaincodes& operator=(const Chaincodes&) = delete;
 
   // Invokes an installed package, and launches it before if it does not run. `ended` runs once, as an event of its own;
-  // an error names the package, or says what became of its stream. Destroying the handle forgets the invocation.
+  // an error names the package, or says what became of its stream. kCancelled: the monitor has had the process
+  // replaced, because it was stuck in another transaction. Destroying the handle forgets the invocation.
   base::Handle Invoke(const std::string& package_id, Invocation invocation, AnswerRequest answer, Ended ended);
 
   // Only these packages are invoked from now on. The ones that do not run are launched one after another, and at once
@@ -86,6 +87,7 @@ class Chaincodes {
   void Ready(const std::string& id);
   void Failed(const std::string& id, const std::string& reason);
   void Over(const std::string& id, const std::string& reason);
+  void Stuck(const std::string& id, const std::string& transaction_id);
   void Start(const std::string& id, const std::shared_ptr<Call>& call);
   void EndIfUnused(const std::string& id);
   void EndIfUnusedSoon(const std::string& id);

@@ -58,6 +58,7 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
       },
       [this, opened] {
         if (!*opened) return respond_(std::unexpected(opened->error()));
+        (**opened)->record = scope_->record;
         scope_ = std::move(**opened);
         CheckAccess();
       });

@@ -26,6 +26,7 @@
 namespace grapevine::endorsement {
 
 struct EndorserContext;
+class ExecutionObserver;
 class ProposalRun;
 
 struct EndorserConfig {
@@ -41,6 +42,7 @@ struct EndorserConfig {
   std::size_t internal_query_limit = 1000;
   std::size_t cache_bytes = std::size_t{64} << 20;
   std::size_t max_answer_bytes = std::size_t{100} << 20;  // an answer to a chaincode; the stream takes no larger one
+  ExecutionObserver* observer = nullptr;                  // borrowed; only a development network has one
 };
 
 // Borrowed; must outlive the endorser.

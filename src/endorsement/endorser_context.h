@@ -21,6 +21,8 @@
 
 namespace grapevine::endorsement {
 
+struct Execution;
+
 // Outlives them.
 struct EndorserContext {
   // An endorser that only answers queries has `crypto`, and nothing of what follows it.
@@ -76,6 +78,7 @@ struct Scope {
   const std::shared_ptr<Simulation> simulation;
   base::JobSequence jobs;  // the jobs that use it
   bool has_awaited_private_data = false;
+  std::shared_ptr<Execution> record;  // null unless the endorser has an observer; used on the executor
 };
 
 // Private data is stored a moment after its block is judged, so the first read of a simulation waits for it. Returns

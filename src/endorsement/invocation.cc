@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "endorsement/chaincode_call.h"
+#include "endorsement/execution.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::endorsement {
@@ -37,6 +38,21 @@ bool IsQuick(const Message& request) {
   const bool is_put = request.type() == Message::PUT_STATE;
   if ((!is_put && request.type() != Message::DEL_STATE) || request.payload().size() > kMaxBytes) return false;
   return !NamesCollection(request, is_put ? 3 : 2);
+}
+
+// Adds a request to the record, and returns a responder that adds the answer, too.
+chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, const std::string& chaincode,
+                                    const Message& request, chaincode::Responder respond) {
+  record->is_cut = record->bytes >= kMaxRecordedBytes;
+  if (record->is_cut) return respond;
+  record->bytes += sizeof(Exchange) + request.ByteSizeLong();
+  record->exchanges.push_back({.chaincode = chaincode, .request = request});
+  return [record, position = record->exchanges.size() - 1,
+          respond = std::move(respond)](Result<std::string> answer) mutable {
+    record->bytes += answer ? answer->size() : answer.error().message.size();
+    record->exchanges[position].answer = answer;
+    respond(std::move(answer));
+  };
 }
 
 // Answers by as many jobs as it takes, so that those of others begin in between.
@@ -151,7 +167,11 @@ void Invocation::Run(const std::string& package_id) {
        .input = input_.SerializeAsString(),
        .proposal = proposal_->bytes.ToString()},
       [this](Message request, chaincode::Responder respond) { return Answer(std::move(request), std::move(respond)); },
-      [this](Result<Message> message) { End(std::move(message)); });
+      [this, package_id](Result<Message> message) {
+        // An invocation that only waited for a stuck process has had no effect, so the new process gets it.
+        if (!message && message.error().code == ErrorCode::kCancelled && !has_asked_) return Run(package_id);
+        End(std::move(message));
+      });
 }
 
 void Invocation::End(Result<Message> message) {
@@ -160,6 +180,8 @@ void Invocation::End(Result<Message> message) {
 }
 
 base::Handle Invocation::Answer(Message request, chaincode::Responder respond) {
+  has_asked_ = true;
+  if (scope_->record != nullptr) respond = RecordExchange(scope_->record, chaincode_, request, std::move(respond));
   if (request.type() == Message::INVOKE_CHAINCODE) {
     auto call = std::make_unique<ChaincodeCall>(context_, proposal_, scope_, std::move(respond));
     call->Start(request.payload());

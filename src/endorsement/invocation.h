@@ -46,6 +46,7 @@ class Invocation {
   protos::ChaincodeInput input_;
   chaincode::Ended ended_;
   std::shared_ptr<StateRequests> requests_;  // used by the scope's jobs
+  bool has_asked_ = false;
   base::Handle pending_;
 };
 

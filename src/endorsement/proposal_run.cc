@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "endorsement/distributed_sets.h"
+#include "endorsement/execution.h"
 #include "endorsement/interest.h"
 #include "endorsement/lifecycle.h"
 #include "endorsement/proposal_log.h"
@@ -39,10 +40,12 @@ bool IsQuery(const Proposal& proposal) {
 }  // namespace
 
 ProposalRun::~ProposalRun() {
-  if (answer_ == nullptr || invocation_ == nullptr) return;
+  if (answer_ == nullptr || (invocation_ == nullptr && record_ == nullptr)) return;
   const auto waited = std::chrono::floor<std::chrono::milliseconds>(context_.environment.executor.Now() - since_);
-  LogFailure(context_.environment.log, signed_proposal_,
-             fmt::format("the call was given up after {} ms, before the answer was ready", waited.count()));
+  const std::string reason =
+      fmt::format("the call was given up after {} ms, before the answer was ready", waited.count());
+  if (invocation_ != nullptr) LogFailure(context_.environment.log, signed_proposal_, reason);
+  Report(reason);
 }
 
 // ---- Checks
@@ -50,6 +53,10 @@ ProposalRun::~ProposalRun() {
 void ProposalRun::Start() {
   const ProposalTarget target = TargetOf(signed_proposal_);
   channel_ = target.channel;
+  if (context_.config.observer != nullptr && !IsSystemChaincode(target.chaincode)) {
+    record_ = std::make_shared<Execution>();
+    report_ = context_.config.observer->Begin(signed_proposal_);
+  }
   judged_ = context_.FindFor(target.chaincode, channel_);
   if (judged_ != nullptr) {
     config_ = judged_->config();
@@ -197,6 +204,7 @@ void ProposalRun::LookedUp(LookUp found) {
   invocable_ = std::move(*found.invocable);
   scope_ = std::make_shared<Scope>(context_.environment.workers, config_, std::move(found.simulation));
   scope_->signers = {proposal_->creator};
+  scope_->record = record_;
   height_ = height;
   Invoke();
 }
@@ -396,12 +404,30 @@ void ProposalRun::Fail(std::string message) {
   Answer();
 }
 
-void ProposalRun::Answer() { End({.status = {}, .response = base::Bytes(response_.SerializeAsString())}); }
+void ProposalRun::Answer() {
+  if (record_ != nullptr) {
+    const protos::Response& response = response_.response();
+    const std::string error =
+        response.message().empty() ? fmt::format("status {}", response.status()) : response.message();
+    Report(response_.has_endorsement() ? "" : error);
+  }
+  End({.status = {}, .response = base::Bytes(response_.SerializeAsString())});
+}
+
+void ProposalRun::Report(const std::string& error) {
+  if (record_ == nullptr) return;
+  record_->outcome = std::move(outcome_);
+  if (error.empty()) record_->payload = response_.payload();
+  record_->error = error;
+  report_(std::exchange(record_, nullptr));
+}
 
 void ProposalRun::Refuse(StatusCode code, std::string message, const std::string& cause) {
+  const std::string reason = cause.empty() ? message : message + ": " + cause;
   if (code != StatusCode::kUnimplemented) {  // gateways and clients turn to another peer as a matter of course
-    LogRefusal(context_.environment.log, signed_proposal_, cause.empty() ? message : message + ": " + cause);
+    LogRefusal(context_.environment.log, signed_proposal_, reason);
   }
+  Report(reason);
   End({.status = {.code = code, .message = std::move(message), .details = {}}, .response = {}});
 }
 

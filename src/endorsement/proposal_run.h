@@ -90,6 +90,8 @@ class ProposalRun {
   void Fail(std::string message);
   void Answer();
   void End(base::UnaryResult result);
+  // Gives the record to the observer, if there is one and it does not have the record yet.
+  void Report(const std::string& error);
 
   const EndorserContext& context_;
   const base::SteadyTime since_;
@@ -107,6 +109,8 @@ class ProposalRun {
   std::unique_ptr<PackageCall> package_call_;
   Outcome outcome_;
   protos::ProposalResponse response_;
+  std::shared_ptr<Execution> record_;  // null unless it is observed
+  std::move_only_function<void(std::shared_ptr<const Execution>)> report_;
   base::Handle pending_;
 };
 

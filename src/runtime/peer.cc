@@ -286,8 +286,9 @@ Result<void> Peer::Start() {
   orderers_ = std::make_unique<OrdererDialer>(host_.loop, host_.workers, std::move(orderers), &metrics_);
   chaincodes_.reset();
   if (auto started = chaincode_host_->Start(); !started) return started;
-  chaincodes_ = std::make_unique<chaincode::Chaincodes>(MakeEnvironment(), chaincode_host_->launcher(),
-                                                        LaunchingOf(configuration_));
+  chaincode::ChaincodeConfig launching = LaunchingOf(configuration_);
+  if (hooks_.chaincode_config) hooks_.chaincode_config(launching);
+  chaincodes_ = std::make_unique<chaincode::Chaincodes>(MakeEnvironment(), chaincode_host_->launcher(), launching);
   return StartNode();
 }
 
@@ -307,6 +308,23 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
 std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
   const base::Duration window = configuration_.authentication_time_window;
   const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
+  node::MoreServices more{.transport = transport_.get(),
+                          .gateway = {.mutual_tls = mutual_tls,
+                                      .max_calls = LimitOf(configuration_.limits.gateway),
+                                      .endorsement_timeout = configuration_.gateway_endorsement_timeout,
+                                      .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp},
+                          .discovery = {.enabled = configuration_.discovery.enabled,
+                                        .members_see_peers = configuration_.discovery.org_members_allowed,
+                                        .mutual_tls = mutual_tls},
+                          .orderers = orderers_.get(),
+                          .chaincodes = node::ChaincodeParts{.launcher = chaincode_host_->launcher(),
+                                                             .packages = chaincode_host_->packages(),
+                                                             .chaincodes = chaincodes_.get()},
+                          .chaincode_support = node::ToChaincodeSupportConfig(configuration_),
+                          .control = &client_joins_,
+                          .snapshots = &snapshots_,
+                          .opens_ledgers = [this] { return !OpeningChannels().empty(); }};
+  if (hooks_.services_config) hooks_.services_config(more);
   return std::make_unique<node::ApplicationServices>(
       MakeEnvironment(), *gate_,
       services::EndorserIdentity{.msp = local_->msp,
@@ -319,22 +337,7 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
       services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration_),
                                .max_calls = LimitOf(configuration_.limits.endorser),
                                .mutual_tls = mutual_tls},
-      node::MoreServices{.transport = transport_.get(),
-                         .gateway = {.mutual_tls = mutual_tls,
-                                     .max_calls = LimitOf(configuration_.limits.gateway),
-                                     .endorsement_timeout = configuration_.gateway_endorsement_timeout,
-                                     .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp},
-                         .discovery = {.enabled = configuration_.discovery.enabled,
-                                       .members_see_peers = configuration_.discovery.org_members_allowed,
-                                       .mutual_tls = mutual_tls},
-                         .orderers = orderers_.get(),
-                         .chaincodes = node::ChaincodeParts{.launcher = chaincode_host_->launcher(),
-                                                            .packages = chaincode_host_->packages(),
-                                                            .chaincodes = chaincodes_.get()},
-                         .chaincode_support = node::ToChaincodeSupportConfig(configuration_),
-                         .control = &client_joins_,
-                         .snapshots = &snapshots_,
-                         .opens_ledgers = [this] { return !OpeningChannels().empty(); }});
+      std::move(more));
 }
 
 std::unique_ptr<node::OrdererServices> Peer::MakeRelay() {

@@ -72,6 +72,9 @@ struct PeerHooks {
   std::function<base::Result<void>(const ChannelStorage&)> joining = {};
   // Returns the index through which the channel uses its private data. It must live as long as this hook.
   std::function<base::KeyValueIndex*(const ChannelStorage&)> private_data = {};
+  // These change how chaincodes are run and how applications are served, as a development network does to observe them.
+  std::function<void(chaincode::ChaincodeConfig&)> chaincode_config = {};
+  std::function<void(node::MoreServices&)> services_config = {};
 };
 
 struct PeerOptions {

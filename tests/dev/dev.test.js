@@ -59,7 +59,7 @@ test('terminal and page tell why a transaction is invalid', async (t) => {
   const stale = await contract.newProposal('Transfer', { arguments: ['a', '<b>Eve</b>'] }).endorse();
   await contract.submitTransaction('Transfer', 'a', 'Ann');
   assert.equal((await (await stale.submit()).getStatus()).code, 11);
-  await network.says(/assets Transfer {2}valid\n.*assets Transfer {2}MVCC_READ_CONFLICT: /);
+  await network.says(/assets Transfer {2}valid .*\n.*assets Transfer {2}MVCC_READ_CONFLICT: /);
 
   const page = /http:\S+/.exec(network.output)[0];
   const ask = async (headers) => JSON.parse(await consumers.text((await once(http.get(`${page}transactions.json`, { headers }), 'response'))[0]));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "app/dev/dev_keys.h"
+#include "endorsement/system_chaincode.h"
 
 namespace grapevine::app {
 
@@ -11,6 +12,16 @@ namespace {
 
 // A peer logs what the programs of the builder `dev` write under this name, followed by the package's label.
 constexpr std::string_view kBuilderLogger = "gossip.dev.";
+
+// Returns whether a warning is about a proposal of which the log of calls says more. That log has no proposals for
+// system chaincodes, and none that a peer turns away because it has too many.
+bool IsToldAsCall(std::string_view line) {
+  constexpr std::string_view kBeforeName = "] for chaincode '";
+  const std::size_t position = line.find(kBeforeName);
+  if (position == std::string_view::npos || line.contains("too many proposals at a time")) return false;
+  const std::string_view name = line.substr(position + kBeforeName.size());
+  return !endorsement::IsSystemChaincode(name.substr(0, name.find('\'')));
+}
 
 }  // namespace
 
@@ -33,7 +44,7 @@ bool DevLog::Admit(base::LogLevel level, std::string_view logger, std::string_vi
 void DevLog::Write(base::LogLevel level, std::string_view logger, std::string_view line) {
   output_.Write(level, logger, line);
   if (logger.starts_with(kBuilderLogger)) return listener_.chaincode_said(logger.substr(kBuilderLogger.size()), line);
-  if (level < base::LogLevel::kWarn) return;
+  if (level < base::LogLevel::kWarn || IsToldAsCall(line)) return;
   const bool has_other_keys = line.contains("refused ") && line.contains("has no chain to a root certificate");
   listener_.warned(std::string(line) + (has_other_keys ? kOtherKeysRemedy : ""));
 }

@@ -95,7 +95,8 @@ Result<void> DevNetwork::StartNodes() {
   };
   nodes_.emplace(world_, DevNodesOptions{.block_time = options_.block_time,
                                          .is_debugging = std::ranges::any_of(chaincodes_, may_halt),
-                                         .program = options_.program});
+                                         .program = options_.program,
+                                         .shows_successes = options_.shown == TransactionTicker::Shown::kAll});
   Result<void> done = nodes_->Start();
   if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();
@@ -168,8 +169,8 @@ void DevNetwork::StartTickers() {
     const std::vector<std::size_t> peers = nodes_->PeersIn(channel.name);
     if (peers.empty()) continue;
     tickers_.emplace_back(
-        [this, peer = peers.front(), name = channel.name] { return nodes_->FindFollower(peer, name); }, world_.terminal,
-        options_.shown, setup_.plan.channels.size() > 1 ? channel.name + "  " : "");
+        [this, peer = peers.front(), name = channel.name] { return nodes_->FindFollower(peer, name); }, channel.name,
+        nodes_->calls(), world_.terminal, options_.shown, setup_.plan.channels.size() > 1 ? channel.name + "  " : "");
   }
 }
 

@@ -32,6 +32,13 @@ std::vector<std::string> InheritedVariables() {
   return names;
 }
 
+// Fabric's variable for the time that a transaction may take is the only one that reaches the peers.
+auto TimeoutVariable() {
+  auto variables = runtime::ReadProcessEnvironment();
+  std::erase_if(variables, [](const auto& variable) { return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT"; });
+  return variables;
+}
+
 // Returns what fills the places of a service's connection.json. As in the test network, `peername` is peer0org1 and so
 // on, unless the developer's variable has one. A variable that is no JSON object is refused when a package needs it.
 std::string ServiceValuesOf(const DevNode& peer, const DevOrganization& organization) {
@@ -117,7 +124,7 @@ Result<void> DevNodes::StartOrderer() {
 Result<void> DevNodes::StartPeer(std::size_t index) {
   const DevNode& planned = world_.plan.peers[index];
   // The developer's CORE_PEER_ variables are for clients: they must not reach the peers.
-  auto loaded = runtime::LoadConfiguration(world_.layout.Node(planned.name) + "/core.yaml", {});
+  auto loaded = runtime::LoadConfiguration(world_.layout.Node(planned.name) + "/core.yaml", TimeoutVariable());
   if (!loaded) return std::unexpected(loaded.error());
   config::Configuration& configuration = loaded->reading.configuration;
   configuration.chaincode.builders.at(0).variables = InheritedVariables();
@@ -133,6 +140,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   if (!log) return std::unexpected(log.error());
   node.log = std::move(*log);
   runtime::PeerHooks hooks;
+  node.tap.emplace(calls_, planned.name, !options_.is_debugging).Attach(hooks);
   hooks.node_config = [this](node::NodeConfig& config) {
     config.channel.follower.ordered_height = [this](const std::string& channel) { return height(channel); };
   };

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "app/dev/calls/peer_tap.h"
 #include "app/dev/dev_log.h"
 #include "app/dev/dev_world.h"
 #include "app/hosted_peer.h"
@@ -20,6 +21,7 @@ struct DevNodesOptions {
   std::optional<base::Duration> block_time;  // nothing: a transaction is in a block at once
   bool is_debugging = false;                 // a chaincode may take as long as its developer does
   runtime::ProgramVersion program;
+  bool shows_successes = true;  // else only calls that fail have a line in the terminal
 };
 
 // A peer is known by its index in the plan. Methods block while they run the waiter's loop. Destroying it stops the
@@ -48,6 +50,8 @@ class DevNodes {
   base::Handle Hurry();
   bool is_broken() const { return is_broken_; }
 
+  CallLog& calls() { return calls_; }
+  const CallLog& calls() const { return calls_; }
   runtime::Peer& peer(std::size_t index) const { return peers_[index]->hosted->peer(); }
   // Returns the plan's peers of a channel, without those that have left it or whose organisation was removed from it.
   std::vector<std::size_t> PeersIn(const std::string& channel) const;
@@ -59,6 +63,7 @@ class DevNodes {
   struct DevPeer {
     std::string last_warning;
     std::unique_ptr<DevLog> log;
+    std::optional<PeerTap> tap;
     std::unique_ptr<HostedPeer> hosted;
   };
   // Says what a peer still lacks, and is empty if it lacks nothing.
@@ -81,6 +86,9 @@ class DevNodes {
 
   const DevWorld world_;
   const DevNodesOptions options_;
+  CallLog calls_{world_.waiter.loop(),
+                 world_.terminal,
+                 {.shows_successes = options_.shows_successes, .shows_channels = world_.plan.channels.size() > 1}};
   std::map<std::string, std::vector<std::size_t>> planned_;  // the peers of each channel
   std::set<std::string> told_absences_;
   bool shows_warnings_ = false;  // nodes that come and go warn of each other for no reason

@@ -6,18 +6,21 @@
 #include <ostream>
 #include <string>
 
+#include "app/dev/calls/call_log.h"
 #include "follower/follower.h"
 
 namespace grapevine::app {
 
-// Writes a line for each transaction that a follower judges from now on. One executor.
+// Writes a line for each transaction that a follower commits from now on, and reports it to the log of calls. One
+// executor.
 class TransactionTicker {
  public:
   enum class Shown : std::uint8_t { kAll, kInvalid };
 
-  // `find` returns the follower, or null while there is none. `terminal` must outlive the ticker. Each line begins with
-  // `prefix`.
-  TransactionTicker(std::function<follower::Follower*()> find, std::ostream& terminal, Shown shown, std::string prefix);
+  // `find` returns the follower, or null while there is none. `calls` and `terminal` must outlive the ticker. Each line
+  // begins with `prefix`.
+  TransactionTicker(std::function<follower::Follower*()> find, const std::string& channel, CallLog& calls,
+                    std::ostream& terminal, Shown shown, std::string prefix);
   TransactionTicker(const TransactionTicker&) = delete;
   TransactionTicker& operator=(const TransactionTicker&) = delete;
 
@@ -25,6 +28,7 @@ class TransactionTicker {
   void Read();
 
   const std::function<follower::Follower*()> find_;
+  CallLog& calls_;
   std::ostream& terminal_;
   const Shown shown_;
   const std::string prefix_;

@@ -11,6 +11,7 @@
 #include "services/gateway/endorse_call.h"
 #include "services/gateway/gateway_call.h"
 #include "services/gateway/gateway_context.h"
+#include "services/gateway/gateway_observer.h"
 #include "services/gateway/peer_trust.h"
 #include "services/gateway/relayed_call.h"
 
@@ -70,10 +71,12 @@ class Gateway::Impl {
 
   void Serve(const char* path, SharedLimit& limit, Begin begin) {
     methods_.push_back(
-        server_.ServeStream(path, [this, &limit, begin = std::move(begin)](std::unique_ptr<base::Stream> stream) {
+        server_.ServeStream(path, [this, path, &limit, begin = std::move(begin)](std::unique_ptr<base::Stream> stream) {
           const std::uint64_t id = next_id_++;
           std::string caller = delivery::ClientOf(stream->peer(), context_.config.mutual_tls);
-          const auto start = [this, &limit, begin](GatewayCall& call) {
+          const auto start = [this, path, &limit, begin](GatewayCall& call) {
+            if (GatewayObserver* observer = context_.config.observer)
+              call.OnStatus(observer->Begin(path, call.request()));
             if (stopped_) return call.Fail(StatusCode::kUnavailable, "the peer stops");
             if (call.Enter(limit)) return begin(call);
             context_.environment.log.Named("gateway").Warn(

@@ -27,6 +27,8 @@ using namespace std::chrono_literals;  // NOLINT: 3s in the defaults below
 inline constexpr std::array kUnaryGatewayMethods = {"/gateway.Gateway/Evaluate", "/gateway.Gateway/Endorse",
                                                     "/gateway.Gateway/Submit", "/gateway.Gateway/CommitStatus"};
 
+class GatewayObserver;
+
 struct GatewayConfig {
   // Clients are told apart by their certificates, else by their hosts. No client uses up what all share.
   bool mutual_tls = true;
@@ -45,6 +47,7 @@ struct GatewayConfig {
   // The time after the start in which a policy that lacks other organisations fails with UNAVAILABLE: they may yet be
   // seen.
   base::Duration warm_up = 0s;
+  GatewayObserver* observer = nullptr;  // borrowed; only a development network has one
 };
 
 // What it is made from; borrowed, and must outlive it.

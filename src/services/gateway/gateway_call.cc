@@ -38,6 +38,7 @@ void GatewayCall::Run(std::unique_ptr<GatewayTask> task) {
 
 void GatewayCall::Finish(base::UnaryResult result) {
   if (std::exchange(finished_, true)) return;
+  if (auto observe = std::exchange(observe_, nullptr)) observe(result.status);
   const std::chrono::seconds transfer(result.response.size() / kSlowestClient);
   if (result.status.ok()) stream_->Send(std::move(result.response));
   stream_->Finish(std::move(result.status));
@@ -65,6 +66,10 @@ void GatewayCall::OnHalfClose() {
 void GatewayCall::OnEnd(const base::Status&) { End(); }
 
 void GatewayCall::End() {
+  if (observe_) {
+    task_.reset();  // the endorser's report of what it gives up says more, so it comes first
+    observe_({.code = base::StatusCode::kCancelled, .message = "the client has given up the call", .details = {}});
+  }
   const auto over = std::move(owner_.over);
   over();
 }

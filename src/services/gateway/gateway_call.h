@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/environment.h"
 #include "base/transport.h"
@@ -46,6 +47,8 @@ class GatewayCall final : public base::StreamHandler {
 
   // Takes a place of `limit`, until it is over. False: there is none, and the call is over.
   bool Enter(SharedLimit& limit);
+  // `observe`, which may be null, gets the status with which the call ends, or CANCELLED if the client leaves.
+  void OnStatus(std::move_only_function<void(const base::Status&)> observe) { observe_ = std::move(observe); }
   void Run(std::unique_ptr<GatewayTask> task);
   // One of several messages.
   void Send(base::Bytes message) { stream_->Send(std::move(message)); }
@@ -68,6 +71,7 @@ class GatewayCall final : public base::StreamHandler {
   Owner owner_;
   std::optional<base::Bytes> request_;
   bool finished_ = false;
+  std::move_only_function<void(const base::Status&)> observe_;
   base::Handle place_;
   base::Handle cut_off_;
   std::unique_ptr<GatewayTask> task_;
