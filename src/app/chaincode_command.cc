@@ -177,7 +177,7 @@ void AddClientOptions(CLI::App& command, ClientArguments& client) {
       ->type_name("ORG");
   command.add_option("--user", client.user, "Its user: User1, Admin, or one of `dev user add`")->type_name("NAME");
   command.add_option("--folder", client.folder, "Folder of that network")->type_name("FOLDER");
-  command.add_option("--config", client.config, "core.yaml of a node on this machine")->type_name("FILE");
+  command.add_option("--config", client.config, "core.yaml of a peer on this machine")->type_name("FILE");
   command.add_option("--address", client.given.address, "Any peer (default: $CORE_PEER_ADDRESS)")
       ->type_name("HOST:PORT");
   command.add_option("--tls-root", client.given.tls_root_file, "Its TLS CA (default: $CORE_PEER_TLS_ROOTCERT_FILE)")

@@ -64,7 +64,7 @@ Result<int> StartDevNetwork(DevArguments& arguments, const CommandContext& conte
   if (!arguments.block_time.empty()) {
     const auto time = base::ParseDuration(arguments.block_time);
     if (!time || base::LacksUnit(arguments.block_time) || *time <= base::Duration::zero()) {
-      return base::Fail(base::ErrorCode::kInvalid, "--block-time '{}' is no duration such as 500ms or 2s",
+      return base::Fail(base::ErrorCode::kInvalid, "--block-time '{}' is not a duration such as 500ms or 2s",
                         arguments.block_time);
     }
     options.block_time = *time;

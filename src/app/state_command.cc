@@ -90,9 +90,9 @@ Result<void> Get(const StateOptions& options, std::ostream& out) {
 }  // namespace
 
 void AddStateCommand(CLI::App& app, CommandContext& context) {
-  CLI::App* state = app.add_subcommand("state", "Look into the world state of a running node");
+  CLI::App* state = app.add_subcommand("state", "Inspect the world state of a running peer");
   state->require_subcommand(1);
-  CLI::App* get = state->add_subcommand("get", "Show the value of a key, and who changed it");
+  CLI::App* get = state->add_subcommand("get", "Show the value of a key, and the transaction that wrote it");
   StateOptions& options = context.OnRun(*get, Get);
   AddTargetOptions(*get, options.target);
   get->add_option("-c,--channelID", options.channel, "Name of the channel")->required()->type_name("CHANNEL");
@@ -101,7 +101,7 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
   get->add_flag("--history", options.history, "All values that it had, with their transactions");
   get->footer(
       "A composite key begins with \\0, and \\0 ends its type and each of its parts.\n"
-      "A value that is no text is shown in base64. Private data is not shown.\n"
+      "A value that is not text is shown in base64. Private data is not shown.\n"
       "Examples:\n"
       "  grapevine state get -c mychannel basic asset1\n"
       "  grapevine state get -c mychannel basic asset1 --history --json\n"

@@ -28,7 +28,7 @@ struct TransactionOptions {
 // "Org1MSP, CN=peer0.org1.example.com"
 std::string NameOf(const json& identity) {
   const std::string organization = identity.value("mspId", "");
-  return organization.empty() ? "somebody unknown"
+  return organization.empty() ? "unknown"
                               : Printable(fmt::format("{}, {}", organization, identity.value("subject", "")));
 }
 
@@ -62,7 +62,7 @@ Result<json> Find(AdminClient& client, const TransactionOptions& options) {
     if (!joined) return joined;
     channels = joined->value("channels", std::vector<std::string>());
   }
-  if (channels.empty()) return Fail(ErrorCode::kNotFound, "the node is in no channel");
+  if (channels.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel");
   std::string reasons;
   for (const std::string& channel : channels) {
     const json request = {{"channel", channel}, {"id", options.id}};

@@ -159,7 +159,7 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
   }
   if (chosen.profile.address.empty()) {
     return Fail(ErrorCode::kNotFound,
-                "which peer? Start a network with `grapevine dev`, or name a node's core.yaml with --config, or a peer "
+                "which peer? Start a network with `grapevine dev`, or name a peer's core.yaml with --config, or a peer "
                 "with --address or CORE_PEER_ADDRESS");
   }
   for (const ProfileSetting& setting : kProfileSettings) {

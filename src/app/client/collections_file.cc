@@ -102,7 +102,7 @@ Result<std::string> ParseCollections(std::string text) {
     list = ParseUserJson(text);
   } catch (const ordered_json::exception& error) {
     const std::string_view reason = error.what();
-    return Fail(ErrorCode::kInvalid, "it is no JSON: {}", reason.substr(reason.find("] ") + 2));
+    return Fail(ErrorCode::kInvalid, "it is not JSON: {}", reason.substr(reason.find("] ") + 2));
   }
   if (!list.is_array() && !list.is_null())
     return Fail(ErrorCode::kInvalid, "it must be a list of collections: [{{\"name\": ...}}]");

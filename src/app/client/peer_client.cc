@@ -132,7 +132,7 @@ Result<Response> PeerClient::Call(const char* method, const Request& request) {
   if (!result->status.ok()) return std::unexpected(ErrorOfStatus(result->status));
   Response response;
   if (response.ParseFromString(result->response.ToString())) return response;
-  return Fail(ErrorCode::kInvalid, "{} is no peer: its answer to {} cannot be read", profile_.address, method);
+  return Fail(ErrorCode::kInvalid, "{} is not a peer: its answer to {} cannot be read", profile_.address, method);
 }
 
 Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {

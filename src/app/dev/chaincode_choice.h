@@ -9,7 +9,7 @@
 namespace grapevine::app {
 
 inline constexpr char kChaincodeNameRule[] =
-    "is no name of a chaincode, which has letters, digits, and single - or _ between them";
+    "is not a name of a chaincode, which has letters, digits, and single - or _ between them";
 
 // The options as they were typed. NAME may be followed by @CHANNEL. "NAME=" may be left out of a policy and of
 // collections if there is one chaincode.

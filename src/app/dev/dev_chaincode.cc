@@ -270,7 +270,7 @@ Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
     if (!waited) return waited;
     if (running.IsRunning(package_id_)) continue;
     return Fail(ErrorCode::kUnavailable,
-                "chaincode {} does not run: {}. Mend what it has written above; it must connect to the peer that "
+                "chaincode {} does not run: {}. Fix the errors that it printed above; it must connect to the peer that "
                 "--peer.address names, as shim.Start and `fabric-chaincode-node start` do",
                 name(), running.FailureOf(package_id_));
   }

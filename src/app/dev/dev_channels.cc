@@ -47,7 +47,7 @@ Result<void> CompleteChannel(const project::Configtx& configtx, const DevPlan& p
   for (const std::string& name : channel.peers) {
     const std::string& msp_id = plan.peers[plan.PeerIndex(name)].msp_id;
     if (std::ranges::count(channel.members, msp_id) > 0) continue;
-    return Fail(ErrorCode::kInvalid, "{}: {} belongs to {}, which is no member of channel {}: add it to `members`",
+    return Fail(ErrorCode::kInvalid, "{}: {} belongs to {}, which is not a member of channel {}: add it to `members`",
                 channel.place, name, msp_id, channel.name);
   }
   if (!channel.peers.empty()) return {};

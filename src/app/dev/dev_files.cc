@@ -117,7 +117,7 @@ Result<DevFiles> ReadCopied(const DevLayout& layout, const DevCopy& copy) {
 
 Result<std::string> ReadPlainFile(const std::string& path, const std::string& purpose) {
   std::error_code error;
-  if (std::filesystem::is_other(path, error)) return Fail(ErrorCode::kInvalid, "'{}' is no ordinary file", path);
+  if (std::filesystem::is_other(path, error)) return Fail(ErrorCode::kInvalid, "'{}' is not a regular file", path);
   if (const auto size = std::filesystem::file_size(path, error); !error && size > kMaxCopiedBytes) {
     return Fail(ErrorCode::kInvalid, "'{}' has more than {} bytes", path, kMaxCopiedBytes);
   }

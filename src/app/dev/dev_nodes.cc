@@ -177,7 +177,7 @@ void DevNodes::ShowTransactions(std::size_t index, runtime::OperationsSources& s
 // The peers join all channels at once, so that one contact with an anchor peer serves them all.
 Result<void> DevNodes::Join(const std::map<std::string, std::string>& blocks, const std::string& snapshot) {
   const base::Handle notes =
-      NoteWhileWaiting(world_.waiter.loop(), [&] { world_.Say("Waiting for the nodes to join their channels"); });
+      NoteWhileWaiting(world_.waiter.loop(), [&] { world_.Say("Waiting for the peers to join their channels"); });
   for (const auto& entry : blocks) {
     const auto ordered = world_.waiter.For<std::string>(
         [&](auto done) {

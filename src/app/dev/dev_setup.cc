@@ -111,7 +111,7 @@ Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSet
       if (!path->empty()) *path = FullPath(origin / *path);
     }
     if (std::error_code error; std::filesystem::is_other(chaincode.collections_file, error)) {
-      return Fail(ErrorCode::kInvalid, "{}: '{}' is no ordinary file", chaincode.place, chaincode.collections_file);
+      return Fail(ErrorCode::kInvalid, "{}: '{}' is not a regular file", chaincode.place, chaincode.collections_file);
     }
   }
   if (!plan->configtx.empty()) {

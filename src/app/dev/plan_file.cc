@@ -79,7 +79,7 @@ class PlanReader {
   static bool FlagOr(const YamlNode& node, bool absent) { return node ? node.Flag() : absent; }
 
   static std::string Name(const YamlNode& node, std::string text) {
-    if (!IsDevName(text)) node.Fail(fmt::format("'{}' is no name, which has {}", Printable(text), kDevNameRule));
+    if (!IsDevName(text)) node.Fail(fmt::format("'{}' is not a name, which has {}", Printable(text), kDevNameRule));
     return text;
   }
   static std::string NameOr(const YamlNode& node, const std::string& absent) {
