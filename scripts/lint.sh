@@ -45,7 +45,7 @@ check() { sed -nE "\,$1,p" | xargs -r -d '\n' "${@:2}"; }
 printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
 npm_ci() { npm ci --prefix "$1" --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null; }
 npm_ci scripts/eslint
-printf '%s\n' "${scripts[@]}" | check '\.m?[jt]s$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
+printf '%s\n' "${scripts[@]}" | check '\.[cm]?[jt]s$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
 # Every TypeScript project is checked, unless the named files include no script.
 if [ $# -eq 0 ] || [ -n "$base" ] || [[ "$* " =~ \.(m?[jt]s|json)\  ]]; then
   mapfile -t projects < <(find src packaging -name node_modules -prune -o -name tsconfig.json -printf '%h\n')

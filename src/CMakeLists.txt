@@ -39,9 +39,10 @@ add_subdirectory(${PROJECT_SOURCE_DIR}/testing ${PROJECT_BINARY_DIR}/testing)
 if(PROJECT_IS_TOP_LEVEL)
   grapevine_component(app DEPENDS ca runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
     PRIVATE_LIBRARIES yaml-cpp)
-  # The builder of development networks is a text in the program.
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/builder.sh)
+  # The builder of development networks is two texts in the program.
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/builder.sh app/dev/sources/node_build.cjs)
   file(READ app/dev/builder.sh BUILDER_SCRIPT)
+  file(READ app/dev/sources/node_build.cjs NODE_BUILD_SCRIPT)
   configure_file(app/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
   target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
   # As of the last time that this ran; empty outside of a repository.

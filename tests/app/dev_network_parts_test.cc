@@ -9,7 +9,6 @@
 #include "app/dev/dev_files.h"
 #include "app/dev/dev_world.h"
 #include "app/dev/saved_states.h"
-#include "app/dev/source_watch.h"
 #include "app/temporary_folder.h"
 #include "runtime/platform/read_file.h"
 #include "simulation/scheduler.h"
@@ -65,18 +64,6 @@ TEST(DevWaitingNotesTest, AWaitIsNotedUntilItEnds) {
   waiting.Reset();
   scheduler.RunFor(std::chrono::hours(1));
   EXPECT_EQ(notes, 3);
-}
-
-TEST_F(DevPartsTest, WhatBuildsAndEditorsWriteIsNoChangeOfTheSource) {
-  Put("tsconfig.json", "{}");
-  const std::size_t before = SourceFingerprint(layout_.root);
-  for (const char* path : {"lib/index.js", "lib/index.d.ts", "dist/a.json", "node_modules/a/index.ts",
-                           "package-lock.json", "src/.index.ts.swp", "src/index.ts~", "test/a.ts"}) {
-    Put(path, "written");
-    EXPECT_EQ(SourceFingerprint(layout_.root), before) << path;
-  }
-  Put("src/build/index.ts", "written");
-  EXPECT_NE(SourceFingerprint(layout_.root), before);
 }
 
 }  // namespace

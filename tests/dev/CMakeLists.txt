@@ -6,3 +6,7 @@ add_test(NAME dev-earlier-folder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_fol
 set_tests_properties(dev-earlier-folder PROPERTIES LABELS loopback TIMEOUT 600 SKIP_RETURN_CODE 77)
 add_test(NAME dev-ca COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ca_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 set_tests_properties(dev-ca PROPERTIES LABELS loopback TIMEOUT 900 COST 15)
+if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TESTS_FROM)
+  add_test(NAME dev-builder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/builder_test.sh ${PROJECT_SOURCE_DIR})
+  set_tests_properties(dev-builder PROPERTIES TIMEOUT 600)
+endif()

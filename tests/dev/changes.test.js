@@ -63,3 +63,43 @@ test('another package of the same definition takes effect: after new indexes, a 
   assert.match(second.run('chaincode', 'status', 'assets'), /sequence 1\n/);
   assert.equal(await second.stop(), 0);
 });
+
+test('what answers is what is on the disk, or the terminal says that it is not', limited, async (t) => {
+  const root = fs.mkdtempSync(path.join(example, 'test', 'workspace '));
+  const put = (name, content) => {
+    fs.mkdirSync(path.dirname(path.join(root, name)), { recursive: true });
+    fs.writeFileSync(path.join(root, 'draft'), typeof content === 'string' ? content : JSON.stringify(content));
+    fs.renameSync(path.join(root, 'draft'), path.join(root, name));
+  };
+  const code = (word) => `const shim = require('fabric-shim');
+    const answer = ['${word}', require('model'), require('fs').readFileSync('rate.txt')].join(' ');
+    shim.start({ Init() {}, Invoke: async () => shim.success(Buffer.from(answer)) });`;
+  const scripts = { build: 'echo built >> ../builds; cp index.js bundle.js', start: 'node bundle.js' };
+  put('model/package.json', { main: 'built.js', scripts: { build: 'cp source.js built.js' } });
+  put('model/source.js', "module.exports = 'red';");
+  put('cc/package.json', { scripts, dependencies: { model: '*' } });
+  put('cc/.gitignore', 'rate.txt\n');
+  put('cc/rate.txt', '1');
+  put('cc/index.js', '}');
+  fs.mkdirSync(path.join(root, 'node_modules'));
+  fs.symlinkSync('../model', path.join(root, 'node_modules/model'));
+
+  const network = await Network.start(t, ['--orgs', '1', '--chaincode', `cc=${root}/cc`, '--chaincode', `assets=${example}`]);
+  assert.match(network.output, /\[cc build\] SyntaxError[^]*Calls of chaincode cc fail[^]*DOES NOT RUN/);
+  network.run('chaincode', 'invoke', 'assets', 'Create', 'a', 'Tom');
+  const edit = async (name, content, line, answer) => {
+    put(name, content);
+    await network.says(line);
+    assert.equal(network.run('chaincode', 'query', 'cc', 'Get'), `${answer}\n`);
+  };
+  await edit('cc/index.js', code('one'), /cc has changed, and runs anew \(index.js\)/, 'one red 1');
+  await edit('model/source.js', "module.exports = 'blue';", /runs anew \(..\/model\/source.js\)/, 'one blue 1');
+  await edit('cc/rate.txt', '2', /runs anew \(rate.txt\)/, 'one blue 2');
+  await edit('cc/checkpoint.json', {}, /cc keeps running: checkpoint.json/, 'one blue 2');
+  await edit('cc/index.js', `${code('two')}}`, /SyntaxError[^]*cc is NOT what is on the disk/, 'one blue 2');
+  await edit('cc/index.js', code('two'), /runs anew/, 'two blue 2');
+  await edit('cc/collections_config.json', [{ name: 'late', policy: "OR('Org1MSP.member')" }], /runs anew/, 'two blue 2');
+  assert.match(network.run('chaincode', 'status', 'cc'), /late/);
+  assert.equal(await network.stop(), 0);
+  assert.equal(fs.readFileSync(path.join(root, 'builds'), 'utf8'), 'built\n'.repeat(8));
+});

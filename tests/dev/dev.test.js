@@ -112,8 +112,8 @@ test('a change of the source takes effect, also after one that does not run', as
     fs.renameSync(path.join(source, '.draft'), path.join(source, name));
   };
   network.run('dev', 'save', 'before');
-  replace('index.js', original + '}');
-  await network.says(/\[assets Org1MSP\] .*SyntaxError[^]*Error: chaincode assets does not run/);
+  replace('index.js', original + 'missing();');
+  await network.says(/\[assets Org1MSP\] .*ReferenceError[^]*Error: chaincode assets does not run/);
   replace('index.js', original.replace('async Read(', "async Greet() { console.log('was asked'); return 'hello'; }\n$&"));
   await network.says(/assets has changed, and runs anew/);
   assert.equal(text(await contract.submitTransaction('Greet')), 'hello');

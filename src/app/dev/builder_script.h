@@ -1,8 +1,9 @@
-// The text of builder.sh, which the build puts into the program.
+// The texts of builder.sh and sources/node_build.cjs, which the build puts into the program.
 #pragma once
 
 namespace grapevine::app {
 
 extern const char* const kBuilderScript;
+extern const char* const kNodeBuildScript;
 
 }  // namespace grapevine::app

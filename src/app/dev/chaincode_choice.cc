@@ -1,5 +1,7 @@
 #include "app/dev/chaincode_choice.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <functional>
@@ -9,6 +11,7 @@
 #include "app/client/collections_file.h"
 #include "app/client/policy_text.h"
 #include "app/dev/dev_files.h"
+#include "msp/msp_principal.pb.h"
 #include "runtime/platform/read_file.h"
 #include "validation/system_chaincodes.h"
 
@@ -85,6 +88,35 @@ Result<void> ChangeChaincodes(DevPlan& plan, const char* option, const std::vect
   return {};
 }
 
+// Returns a policy without rules if the bytes name one of the channel's policies.
+common::SignaturePolicyEnvelope SignaturesOf(const std::string& policy) {
+  common::ApplicationPolicy parsed;
+  parsed.ParseFromString(policy);
+  return parsed.signature_policy();
+}
+
+std::string MspIdOf(const common::MSPPrincipal& principal) {
+  common::MSPRole role;
+  role.ParseFromString(principal.principal());
+  return role.msp_identifier();
+}
+
+// Says whether a rule holds if all organisations but `strangers` sign as often as it asks.
+bool HoldsWithout(const std::set<std::string>& strangers, const common::SignaturePolicyEnvelope& policy,
+                  const common::SignaturePolicy& rule) {
+  if (!rule.has_n_out_of()) return !strangers.contains(MspIdOf(policy.identities(rule.signed_by())));
+  const auto holds = [&](const common::SignaturePolicy& part) { return HoldsWithout(strangers, policy, part); };
+  return std::count_if(rule.n_out_of().rules().begin(), rule.n_out_of().rules().end(), holds) >= rule.n_out_of().n();
+}
+
+Result<void> CheckPolicy(const std::string& policy, const DevChannel& channel) {
+  const std::set<std::string> strangers = FindStrangers(policy, channel);
+  const common::SignaturePolicyEnvelope signatures = SignaturesOf(policy);
+  if (strangers.empty() || HoldsWithout(strangers, signatures, signatures.rule())) return {};
+  return Fail(ErrorCode::kInvalid, "the policy {} can never be satisfied: channel {} has no {}, but {}",
+              PolicyText(signatures), channel.name, fmt::join(strangers, ", "), fmt::join(channel.members, ", "));
+}
+
 Result<void> CompleteChaincode(const DevPlan& plan, DevDefinition& chaincode) {
   std::error_code error;
   if (!chaincode.source.empty()) {
@@ -92,7 +124,7 @@ Result<void> CompleteChaincode(const DevPlan& plan, DevDefinition& chaincode) {
       return Fail(ErrorCode::kNotFound, "there is no folder or program '{}'; {}", chaincode.source,
                   chaincode.place.starts_with("--chaincode ") ? "write NAME=PATH" : "correct its `path`");
     }
-    const std::string own = chaincode.source + "/collections_config.json";
+    const std::string own = OwnCollectionsFile(chaincode);
     if (!chaincode.collections && chaincode.collections_file.empty() && std::filesystem::exists(own, error)) {
       chaincode.collections_file = own;
     }
@@ -101,6 +133,7 @@ Result<void> CompleteChaincode(const DevPlan& plan, DevDefinition& chaincode) {
     if (auto read = ReadCollectionsFile(chaincode.collections_file); !read) return std::unexpected(read.error());
   }
   const DevChannel& channel = plan.channel(chaincode.channel);
+  if (auto checked = CheckPolicy(chaincode.policy.value_or(""), channel); !checked) return checked;
   for (DevCall& call : chaincode.calls) {
     if (call.msp_id.empty()) call.msp_id = plan.PeerFor("", channel).msp_id;
     const DevOrganization& organization = plan.organization(call.msp_id);
@@ -123,6 +156,14 @@ Result<std::string> ParseApplicationPolicy(const std::string& text) {
     *policy.mutable_signature_policy() = std::move(*signatures);
   }
   return policy.SerializeAsString();
+}
+
+std::set<std::string> FindStrangers(const std::string& policy, const DevChannel& channel) {
+  const common::SignaturePolicyEnvelope signatures = SignaturesOf(policy);
+  std::set<std::string> strangers;
+  for (const common::MSPPrincipal& principal : signatures.identities()) strangers.insert(MspIdOf(principal));
+  for (const std::string& member : channel.members) strangers.erase(member);
+  return strangers;
 }
 
 Result<std::string> ReadCollectionsFile(const std::string& path) {

@@ -1,6 +1,7 @@
 // The chaincodes that a developer asks for on the command line of `grapevine dev`.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,13 @@ base::Result<void> ChooseChaincodes(const ChaincodeArguments& arguments, DevPlan
 
 // Turns a signature policy, or the path of one of the channel's policies, into a serialised common.ApplicationPolicy.
 base::Result<std::string> ParseApplicationPolicy(const std::string& text);
+
+// Returns the MSP ids that a serialised common.ApplicationPolicy names and the channel lacks.
+std::set<std::string> FindStrangers(const std::string& policy, const DevChannel& channel);
+
+inline std::string OwnCollectionsFile(const DevDefinition& chaincode) {
+  return chaincode.source + "/collections_config.json";
+}
 
 // Returns the serialised protos.CollectionConfigPackage of a file. Errors name the file.
 base::Result<std::string> ReadCollectionsFile(const std::string& path);

@@ -1,11 +1,13 @@
 #include "app/dev/dev_chaincode.h"
 
 #include <fmt/ostream.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <utility>
 
+#include "app/client/policy_text.h"
 #include "app/dev/chaincode_choice.h"
 #include "app/dev/dev_files.h"
 #include "app/dev/dev_package.h"
@@ -23,6 +25,8 @@ namespace {
 
 // The peers give up earlier, and say why.
 constexpr base::Duration kLaunchTimeout = std::chrono::minutes(10);
+// After this time the terminal says that the old code still answers.
+constexpr base::Duration kSlowBuild = std::chrono::seconds(1);
 
 constexpr char kDefaultPolicy[] = "/Channel/Application/Endorsement";
 
@@ -40,22 +44,42 @@ bool AreEqual(const ChaincodeTerms& one, const ChaincodeTerms& other) {
 DevChaincode::DevChaincode(const DevWorld& world, base::Processes& processes, const std::string& name,
                            std::uint16_t debug_port)
     : world_(world), processes_(processes), debug_port_(debug_port) {
-  std::set<std::string> paths;
   for (const DevDefinition& planned : world_.plan.chaincodes) {
     if (planned.name != name) continue;
     definitions_.push_back({.planned = &planned, .collections = planned.collections});
-    paths.insert({planned.source, planned.collections_file});
   }
-  for (const std::string& path : paths) {
-    if (!path.empty()) watches_.push_back(std::make_unique<SourceWatch>(world_.waiter.loop(), world_.workers, path));
+  Watch();
+}
+
+// The chaincode's own file counts whenever it exists.
+std::string DevChaincode::CollectionsFile(const DevDefinition& planned) const {
+  if (!planned.collections_file.empty() || planned.collections || !is_managed()) return planned.collections_file;
+  return OwnCollectionsFile(planned);
+}
+
+void DevChaincode::Watch() {
+  // What an earlier start has noted may be about another source. A folder that cannot be made fails the build.
+  std::error_code ignored;
+  std::filesystem::create_directories(output(), ignored);
+  for (const char* file : {"/sources", "/used", "/changed", "/main-class", "/no-wrapper"}) {
+    std::filesystem::remove(output() + file, ignored);
   }
+  std::string lines = is_managed() ? fmt::format("below *.json {}/META-INF/statedb\n", first().source) : "";
+  for (const Definition& definition : definitions_)
+    lines += fmt::format("used {}\n", CollectionsFile(*definition.planned));
+  for (const DevOrganization& organization : world_.plan.organizations) {
+    lines += fmt::format("skip {}\n", world_.layout.Organization(organization));
+  }
+  watch_ = std::make_unique<SourceWatch>(world_.waiter.loop(), first().source, output(), std::move(lines));
+  if (!watch_->is_over_limit()) return;
+  world_.Say(
+      fmt::format("Warning: only {} files of chaincode {} are watched; list what it does not need in .grapevineignore",
+                  kMaxSourceFiles, name()));
 }
 
 bool DevChaincode::is_debugged() const {
   return std::ranges::any_of(definitions_, [](const Definition& one) { return one.planned->is_debugged; });
 }
-
-bool DevChaincode::has_changed() const { return std::ranges::any_of(watches_, &SourceWatch::has_changed); }
 
 std::set<std::size_t> DevChaincode::Peers(const DevNodes& nodes) const {
   std::set<std::size_t> peers;
@@ -73,6 +97,8 @@ std::vector<std::string> DevChaincode::Describe() const {
                          "--peer.address 127.0.0.1:{}",
                          name(), definitions_.front().version, first_peer().msp_id, first_peer().chaincode_port)};
     if (!first().calls.empty()) lines.emplace_back("its first calls are left to you, too");
+  } else if (!is_running_) {
+    lines.emplace_back("DOES NOT RUN: see the error above. It is tried again when one of its files changes");
   } else if (is_debugged() && debug_port_ != 0) {
     lines.push_back(
         fmt::format("debuggers of Node.js and Java attach to 127.0.0.1:{} for {}, to the next ports for the others",
@@ -85,7 +111,7 @@ std::vector<std::string> DevChaincode::Describe() const {
 }
 
 Result<void> DevChaincode::WriteDebugPorts() const {
-  const std::string folder = world_.layout.Chaincode(name());
+  const std::string folder = output();
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (!error) std::filesystem::remove(folder + "/debug", error);
@@ -99,14 +125,26 @@ Result<void> DevChaincode::WriteDebugPorts() const {
   return PutFile(folder + "/debug", ports);
 }
 
+// The builder reads the file `changed`, and starts nothing while there is a file `unbuilt`.
+Result<void> DevChaincode::PrepareBuild() {
+  if (auto written = WriteDebugPorts(); !written) return written;
+  if (!was_built_) return PutFile(output() + "/unbuilt", "");
+  return PutFile(output() + "/changed", fmt::format("{}\n", fmt::join(edited_, "\n")));
+}
+
 void DevChaincode::BeginBuild() {
-  for (const auto& watch : watches_) watch->Take();
-  built_ = is_managed() ? WriteDebugPorts() : Result<void>();
-  if (!is_managed() || !*built_) return;
+  if (built_ && *built_) edited_.clear();
+  edited_.merge(watch_->BeginBuild());
+  Result<void> prepared = is_managed() ? PrepareBuild() : Result<void>();
+  if (!is_managed() || !prepared) return EndBuild(std::move(prepared));
   built_.reset();
-  base::Program compile{.path = world_.layout.builder() + "/bin/compile",
-                        .arguments = {first().source, world_.layout.Chaincode(name())},
-                        .variables = {}};
+  if (is_running_) {
+    slow_build_ = world_.waiter.loop().After(kSlowBuild, [this] {
+      world_.Say(fmt::format("Building chaincode {} ({}); the old code answers meanwhile", name(), NameChanges()));
+    });
+  }
+  base::Program compile{
+      .path = world_.layout.builder() + "/bin/compile", .arguments = {first().source, output()}, .variables = {}};
   for (const auto& [variable, unused] : runtime::ReadProcessEnvironment()) compile.variables.push_back(variable);
   build_ = processes_.Start(
       std::move(compile),
@@ -115,11 +153,28 @@ void DevChaincode::BeginBuild() {
         world_.terminal.flush();
       },
       [this](const Result<void>& ended) {
-        built_ = ended ? ended
+        EndBuild(ended ? ended
                        : Fail(ErrorCode::kInvalid,
                               "chaincode {} cannot be built ({}): mend what the lines above say of '{}'", name(),
-                              ended.error().message, first().source);
+                              ended.error().message, first().source));
       });
+}
+
+void DevChaincode::EndBuild(Result<void> outcome) {
+  slow_build_.Reset();
+  for (const std::string& path : watch_->EndBuild()) {
+    world_.Say(
+        fmt::format("Warning: '{}' has changed during each build of chaincode {}, so it is taken for the build's "
+                    "output. If you have edited it, save another change",
+                    path, name()));
+  }
+  if (!was_built_) watch_->TakeChanged();
+  if (outcome) {
+    was_built_ = true;
+    std::error_code ignored;  // the builder tells if the file stays
+    std::filesystem::remove(output() + "/unbuilt", ignored);
+  }
+  built_ = std::move(outcome);
 }
 
 Result<void> DevChaincode::AwaitBuild() {
@@ -128,19 +183,60 @@ Result<void> DevChaincode::AwaitBuild() {
   const auto waited = world_.waiter.Until([this] { return built_.has_value(); }, Waiter::kForever, "the build");
   build_.Reset();
   if (!waited) return waited;
-  if (!*built_) return *built_;
+  const Result<void> packaged = *built_ || package_.empty() ? Package() : Result<void>();
+  return *built_ ? packaged : *built_;
+}
+
+Result<void> DevChaincode::Package() {
+  if (is_managed()) {
+    auto package = MakeDevPackage(name(), first().source, output());
+    if (!package) return base::Wrap(package.error(), "chaincode {}", name());
+    if (!package_.empty() && package_ != *package) is_outdated_ = true;
+    package_ = std::move(*package);
+    package_id_ = chaincode::PackageId(name(), package_);
+  }
   for (Definition& definition : definitions_) {
-    if (definition.planned->collections_file.empty()) continue;
-    auto collections = ReadCollectionsFile(definition.planned->collections_file);
+    const std::string file = CollectionsFile(*definition.planned);
+    if (file.empty()) continue;
+    std::error_code error;
+    if (file == OwnCollectionsFile(*definition.planned) && !std::filesystem::exists(file, error)) {
+      if (std::exchange(definition.collections, std::nullopt)) definition.is_noted = false;
+      continue;
+    }
+    auto collections = ReadCollectionsFile(file);
     if (!collections) return std::unexpected(collections.error());
     definition.collections = std::move(*collections);
   }
-  if (!is_managed()) return {};
-  auto package = MakeDevPackage(name(), first().source, world_.layout.Chaincode(name()));
-  if (!package) return base::Wrap(package.error(), "chaincode {}", name());
-  package_ = std::move(*package);
-  package_id_ = chaincode::PackageId(name(), package_);
   return {};
+}
+
+// Returns "index.js", or "index.js and 2 more".
+std::string DevChaincode::NameChanges() const {
+  if (edited_.empty()) return "its files";
+  const std::string path = std::filesystem::path(*edited_.begin()).lexically_proximate(first().source);
+  return fmt::format("{}{}", path == "." ? *edited_.begin() : path,
+                     edited_.size() == 1 ? "" : fmt::format(" and {} more", edited_.size() - 1));
+}
+
+bool DevChaincode::TakeOutdated() {
+  const auto is_used = [this](const std::string& path) { return watch_->IsUsed(path); };
+  if (std::ranges::any_of(watch_->TakeChanged(), is_used)) is_outdated_ = true;
+  if (!is_outdated_ && std::ranges::none_of(edited_, is_used) && !std::exchange(has_told_unused_, true)) {
+    world_.Say(fmt::format("chaincode {} keeps running: {} makes no difference to it", name(), NameChanges()));
+  }
+  return is_outdated_;
+}
+
+void DevChaincode::Report(const Result<void>& outcome) {
+  is_outdated_ = !outcome;
+  has_told_unused_ = false;
+  if (outcome) return world_.Say(fmt::format("chaincode {} has changed, and runs anew ({})", name(), NameChanges()));
+  // An error may have several lines.
+  world_.terminal << "Error: " << outcome.error().message << '\n';
+  if (!is_managed()) return world_.Say("The definition of chaincode " + name() + " stays as it was");
+  world_.Say(is_running_
+                 ? "What answers for chaincode " + name() + " is NOT what is on the disk, until that is corrected"
+                 : "Calls of chaincode " + name() + " fail until that is corrected");
 }
 
 // Returns nothing if the network imposes no policy.
@@ -175,6 +271,29 @@ Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
   return terms;
 }
 
+void DevChaincode::NoteTerms(const Definition& definition, const ChaincodeTerms& terms) const {
+  const DevDefinition& planned = *definition.planned;
+  const auto warn = [&](const std::string& text) {
+    world_.Say(fmt::format("Warning: chaincode {} in channel {} {}", name(), planned.channel, text));
+  };
+  const std::string& policy = terms.validation_parameter();
+  if (is_managed() && !planned.policy && policy != *ParseApplicationPolicy(kDefaultPolicy)) {
+    common::ApplicationPolicy kept;
+    kept.ParseFromString(policy);
+    warn(fmt::format(
+        "keeps the policy {} of its earlier definition; --policy {}={} sets the default",
+        kept.has_signature_policy() ? PolicyText(kept.signature_policy()) : kept.channel_config_policy_reference(),
+        name(), kDefaultPolicy));
+  }
+  if (!definition.collections && !terms.collections().empty() && world_.plan.snapshot_hash.empty()) {
+    warn("keeps the collections of its earlier definition, because Fabric removes none; --fresh begins a new chain");
+  }
+  const std::set<std::string> strangers =
+      FindStrangers(planned.policy.value_or(""), world_.plan.channel(planned.channel));
+  if (!strangers.empty())
+    warn(fmt::format("has a policy with {}, which the channel lacks", fmt::join(strangers, ", ")));
+}
+
 // `terms` is null if another peer of the organisation has approved them.
 Result<void> DevChaincode::InstallAndApprove(PeerClient& administrator, const std::string& channel,
                                              const ChaincodeTerms* terms) const {
@@ -204,6 +323,7 @@ Result<void> DevChaincode::DefineIn(Definition& definition, const DevNodes& node
   const auto terms = ChooseTerms(definition, *committed);
   if (!terms) return std::unexpected(terms.error());
   definition.version = terms->version();
+  if (!std::exchange(definition.is_noted, true)) NoteTerms(definition, *terms);
   std::vector<std::string> organizations;
   for (const std::size_t i : peers) {
     const auto administrator = administrators(i);
@@ -259,6 +379,7 @@ Result<void> DevChaincode::Relaunch(const DevNodes& nodes) {
 }
 
 Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
+  is_running_ = false;
   if (!is_managed()) return {};
   const base::Handle notes = NoteWhileWaiting(
       world_.waiter.loop(), [this] { world_.Say("Waiting for chaincode " + name() + " to connect to its peers"); });
@@ -274,6 +395,7 @@ Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
                 "--peer.address names, as shim.Start and `fabric-chaincode-node start` do",
                 name(), running.FailureOf(package_id_));
   }
+  is_running_ = true;
   return {};
 }
 

@@ -11,7 +11,7 @@
 
 #include "app/client/lifecycle_client.h"
 #include "app/dev/dev_nodes.h"
-#include "app/dev/source_watch.h"
+#include "app/dev/sources/source_watch.h"
 #include "base/processes.h"
 
 namespace grapevine::app {
@@ -30,14 +30,21 @@ class DevChaincode {
   // Whether the network starts it; else its developer does, at the first peer of its first channel.
   bool is_managed() const { return !first().source.empty(); }
   bool is_debugged() const;
-  // Whether the source, or the file of its collections, has changed since the last build began.
-  bool has_changed() const;
+  // Whether one of its files, or that of its collections, has changed since the last build began.
+  bool has_changed() const { return watch_->has_changed(); }
+  // Whether its processes have connected, after the last launch that was awaited.
+  bool is_running() const { return is_running_; }
   // Returns lines that tell the developer where it comes from, and how to debug or start it.
   std::vector<std::string> Describe() const;
 
   // Lets the build run beside everything else; its output goes to the terminal.
   void BeginBuild();
+  // After an error it can still be defined, but only code that was built before runs.
   base::Result<void> AwaitBuild();
+  // Says whether the build has changed something that the processes depend on; if not, it tells the terminal.
+  bool TakeOutdated();
+  // Tells the terminal what has become of a change, and which code answers.
+  void Report(const base::Result<void>& outcome);
   // Installs, approves and commits what is not so already. What the plan leaves open is as the channel had it before
   // the network changed it.
   base::Result<void> Define(const DevNodes& nodes, const DevAdministrators& administrators);
@@ -50,12 +57,21 @@ class DevChaincode {
     const DevDefinition* planned;
     std::optional<std::string> collections{};  // as of the last build that succeeded
     std::string version{};                     // in the channel
+    bool is_noted = false;                     // whether the terminal has been told what is unexpected in it
   };
 
   const DevDefinition& first() const { return *definitions_.front().planned; }
   const DevNode& first_peer() const { return world_.plan.PeerFor("", world_.plan.channel(first().channel)); }
   std::set<std::size_t> Peers(const DevNodes& nodes) const;
+  std::string output() const { return world_.layout.Chaincode(name()); }
+  std::string CollectionsFile(const DevDefinition& planned) const;
+  void Watch();
   base::Result<void> WriteDebugPorts() const;
+  base::Result<void> PrepareBuild();
+  void EndBuild(base::Result<void> outcome);
+  base::Result<void> Package();
+  std::string NameChanges() const;
+  void NoteTerms(const Definition& definition, const ChaincodeTerms& terms) const;
   base::Result<std::optional<std::string>> ChoosePolicy(const DevDefinition& planned) const;
   base::Result<ChaincodeTerms> ChooseTerms(const Definition& definition,
                                            const std::optional<LifecycleClient::Committed>& committed) const;
@@ -67,10 +83,16 @@ class DevChaincode {
   base::Processes& processes_;
   std::vector<Definition> definitions_;
   const std::uint16_t debug_port_;
-  std::vector<std::unique_ptr<SourceWatch>> watches_;
+  std::unique_ptr<SourceWatch> watch_;
   base::Handle build_;
+  base::Handle slow_build_;
   std::optional<base::Result<void>> built_;
-  std::string package_;  // as of the last build that succeeded
+  std::set<std::string> edited_;  // the files that the last build is for, and the failed ones just before it
+  bool was_built_ = false;        // since the network has started
+  bool is_running_ = false;
+  bool is_outdated_ = false;      // whether the processes may lack a change
+  bool has_told_unused_ = false;  // since they were started
+  std::string package_;           // as of the last build that succeeded
   std::string package_id_;
 };
 

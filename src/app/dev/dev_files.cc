@@ -202,7 +202,7 @@ Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan) {
     std::error_code ignored;  // a copy of the folder may have lost the mode
     std::filesystem::permissions(path, kExecutable, ignored);
   }
-  return {};
+  return PutFile(layout.builder() + "/node_build.cjs", kNodeBuildScript);
 }
 
 Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPlan& plan) {

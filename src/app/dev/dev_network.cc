@@ -88,6 +88,10 @@ void DevNetwork::BeginBuilds() {
 }
 
 Result<void> DevNetwork::StartNodes() {
+  // Peers that have a chain launch its chaincodes at once, and must not get what an earlier start has built.
+  for (DevChaincode& chaincode : chaincodes_) {
+    if (setup_.is_continued) static_cast<void>(chaincode.AwaitBuild());  // StartChaincodes tells the outcome.
+  }
   // A chain that is lost before it has a transaction is no loss, so joining does not wait for the disk.
   if (!setup_.is_kept || !setup_.is_continued) throwaway_.emplace();
   const auto may_halt = [](const DevChaincode& chaincode) {
@@ -124,14 +128,21 @@ Result<void> DevNetwork::BeginChannels() {
 }
 
 Result<void> DevNetwork::StartChaincodes() {
+  const auto ends_start = [this](const Result<void>& outcome) {
+    return !outcome && (options_.needs_all_chaincodes || world_.waiter.is_interrupted());
+  };
+  std::map<std::string, Result<void>> outcomes;  // by name
   for (DevChaincode& chaincode : chaincodes_) {
-    if (auto built = chaincode.AwaitBuild(); !built) return built;
+    if (const auto& built = outcomes[chaincode.name()] = chaincode.AwaitBuild(); ends_start(built)) return built;
   }
-  Result<void> done = DefineChaincodes();
+  if (auto defined = DefineChaincodes(); !defined) return defined;
   for (DevChaincode& chaincode : chaincodes_) {
-    if (done) done = chaincode.AwaitRunning(*nodes_);
+    Result<void>& outcome = outcomes[chaincode.name()];
+    if (outcome) outcome = chaincode.AwaitRunning(*nodes_);
+    if (ends_start(outcome)) return outcome;
+    if (!outcome) chaincode.Report(outcome);
   }
-  return done ? CallChaincodes() : done;
+  return CallChaincodes();
 }
 
 // Ends when the network is ready for applications.
@@ -158,7 +169,7 @@ Result<void> DevNetwork::DefineChaincodes() {
 Result<void> DevNetwork::CallChaincodes() {
   const base::Handle hurry = nodes_->Hurry();
   for (const DevDefinition& chaincode : setup_.plan.chaincodes) {
-    if (chaincode.source.empty()) continue;
+    if (!std::ranges::find(chaincodes_, chaincode.name, &DevChaincode::name)->is_running()) continue;
     if (auto called = MakeFirstCalls(world_, chaincode); !called) return called;
   }
   return {};
@@ -189,15 +200,14 @@ void DevNetwork::RebuildChanged() {
     if (!chaincode.has_changed()) continue;
     chaincode.BeginBuild();
     Result<void> done = chaincode.AwaitBuild();
+    if (done && !chaincode.TakeOutdated()) continue;
     if (done) done = chaincode.Relaunch(*nodes_);
     if (done) done = DefineChaincodes();
     if (done) done = chaincode.AwaitRunning(*nodes_);
+    const Result<void> called = done ? CallChaincodes() : Result<void>();
     if (world_.waiter.is_interrupted()) return;
-    // An error may have several lines.
-    world_.terminal << (done ? "chaincode " + chaincode.name() + " has changed, and runs anew"
-                             : "Error: " + done.error().message)
-                    << '\n'
-                    << std::flush;
+    chaincode.Report(done);
+    if (!called) world_.Say("Error: " + called.error().message);
   }
 }
 

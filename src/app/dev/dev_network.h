@@ -29,6 +29,7 @@ struct DevNetworkOptions {
   std::uint16_t debug_port = 9229;
   TransactionTicker::Shown shown = TransactionTicker::Shown::kAll;
   runtime::ProgramVersion program{};
+  bool needs_all_chaincodes = true;  // if not, the network starts although a chaincode is not built or does not run
 };
 
 // The network serves while the waiter's loop runs, and its methods block while they run that loop. Errors name the

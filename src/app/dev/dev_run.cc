@@ -207,6 +207,7 @@ Result<int> RunDev(DevNetworkOptions options, const std::optional<std::string>& 
     setrlimit(RLIMIT_NOFILE, &limit);
   }
   if (command) options.shown = TransactionTicker::Shown::kInvalid;
+  options.needs_all_chaincodes = command.has_value();
   return DevProcess(command, terminal).Run(std::move(options));
 }
 

@@ -1,0 +1,29 @@
+// Patterns in the format of .gitignore. Pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace grapevine::app {
+
+class IgnoreRules {
+ public:
+  // Adds the lines of an ignore file in `folder`, an absolute path; "" is the root. Later lines override earlier ones.
+  void Add(const std::string& folder, std::string_view text);
+  // Says whether a pattern excludes the absolute path itself; the caller does not enter folders that are excluded.
+  bool Excludes(const std::string& path, bool is_folder) const;
+
+ private:
+  struct Rule {
+    std::string folder;  // ends with a slash
+    std::vector<std::string> parts{};
+    bool is_anchored = false;  // if not, it has one part, which matches a name at any depth
+    bool is_negated = false;
+    bool is_for_folders = false;
+  };
+
+  std::vector<Rule> rules_;
+};
+
+}  // namespace grapevine::app
