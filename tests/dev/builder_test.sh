@@ -70,7 +70,7 @@ put tools/mvn '#!/bin/sh' 'echo new > target/cc-2.jar'
 chmod +x tools/java tools/mvn
 put jars/src/cc.jar
 put jars/src/lib/shim.jar
-expect 'java -cp .*/jars/\* org.hyperledger.fabric.contract.ContractRouter --peer.address' run_package jars java jars
+expect 'java -cp .*/cc.jar:.*/shim.jar org.hyperledger.fabric.contract.ContractRouter --peer.address' run_package jars java jars
 put maven/pom.xml
 put maven/target/cc-1.jar 'old and large'
 expect 'java -jar .*/cc-2.jar' run_folder maven

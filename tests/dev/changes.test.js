@@ -83,8 +83,10 @@ test('what answers is what is on the disk, or the terminal says that it is not',
   put('cc/index.js', '}');
   fs.mkdirSync(path.join(root, 'node_modules'));
   fs.symlinkSync('../model', path.join(root, 'node_modules/model'));
+  const other = copyOfChaincode();
+  fs.rmSync(path.join(other, 'collections_config.json'));
 
-  const network = await Network.start(t, ['--orgs', '1', '--chaincode', `cc=${root}/cc`, '--chaincode', `assets=${example}`]);
+  const network = await Network.start(t, ['--orgs', '1', '--chaincode', `cc=${root}/cc`, '--chaincode', `assets=${other}`]);
   assert.match(network.output, /\[cc build\] SyntaxError[^]*Calls of chaincode cc fail[^]*DOES NOT RUN/);
   network.run('chaincode', 'invoke', 'assets', 'Create', 'a', 'Tom');
   const edit = async (name, content, line, answer) => {
