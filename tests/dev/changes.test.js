@@ -64,7 +64,7 @@ test('another package of the same definition takes effect: after new indexes, a 
   assert.equal(await second.stop(), 0);
 });
 
-test('what answers is what is on the disk, or the terminal says that it is not', limited, async (t) => {
+test('what answers is what is on the disk, or the terminal says that it is not', { timeout: 600_000 }, async (t) => {
   const root = fs.mkdtempSync(path.join(example, 'test', 'workspace '));
   const put = (name, content) => {
     fs.mkdirSync(path.dirname(path.join(root, name)), { recursive: true });

@@ -221,7 +221,8 @@ std::string DevChaincode::NameChanges() const {
 bool DevChaincode::TakeOutdated() {
   const auto is_used = [this](const std::string& path) { return watch_->IsUsed(path); };
   if (std::ranges::any_of(watch_->TakeChanged(), is_used)) is_outdated_ = true;
-  if (!is_outdated_ && std::ranges::none_of(edited_, is_used) && !std::exchange(has_told_unused_, true)) {
+  const bool is_unused = !is_outdated_ && !edited_.empty() && std::ranges::none_of(edited_, is_used);
+  if (is_unused && !std::exchange(has_told_unused_, true)) {
     world_.Say(fmt::format("chaincode {} keeps running: {} makes no difference to it", name(), NameChanges()));
   }
   return is_outdated_;

@@ -59,11 +59,11 @@ function findPackages(folder = source, seen = new Set([source])) {
   const manifest = manifestOf(folder);
   const isBuilt = Boolean(manifest.scripts?.build) || exists(folder, 'tsconfig.json');
   const needed = { ...manifest.dependencies, ...(isBuilt && mode === 'folder' && manifest.devDependencies) };
-  const own = { folder, manifest, needed, isComplete: true };
+  const own = { folder, manifest, needed, missing: [] };
   const before = [];
   for (const [name, version] of Object.entries({ ...manifest.optionalDependencies, ...manifest.peerDependencies, ...needed })) {
     const above = upFrom(folder).find((one) => exists(one, 'node_modules', name));
-    if (!above && name in needed && !manifest.optionalDependencies?.[name]) own.isComplete = false;
+    if (!above && name in needed && !manifest.optionalDependencies?.[name]) own.missing.push(name);
     const target = above && fs.realpathSync(path.join(above, 'node_modules', name));
     // Some package managers copy a folder that `file:` names. Then an edit there needs another installation.
     const named = /^file:/.test(version) && path.resolve(folder, version.slice('file:'.length));
@@ -183,20 +183,24 @@ function main() {
   // The network lists the files that have changed since the last build that succeeded; before the first one it does not.
   const changed = read(output, 'changed')?.split('\n');
   const isTouched = ({ folder }) => changed?.some((file) => file.startsWith(`${folder}/`));
-  const libraries = () => JSON.stringify([packages.map((one) => one.needed), Object.keys(LOCK_FILES).map((file) => read(manager.root, file))]);
   // Yarn's Plug'n'Play has no node_modules.
   const loader = path.join(manager.root, '.pnp.cjs');
-  const isComplete = exists(loader) || packages.every((one) => one.isComplete);
-  if (!isComplete || (read(output, 'libraries') ?? libraries()) !== libraries() || packages.some((one) => one.isCopy && isTouched(one))) {
+  const missing = () => (exists(loader) ? [] : packages.flatMap((one) => one.missing));
+  const libraries = (absent) => JSON.stringify([absent, packages.map((one) => one.needed), Object.keys(LOCK_FILES).map((file) => read(manager.root, file))]);
+  // What the last installation has left missing is no reason for another one.
+  if ((read(output, 'libraries') ?? libraries([])) !== libraries(missing()) || packages.some((one) => one.isCopy && isTouched(one))) {
     install(manager);
     packages = findPackages();
     listSources(manager, packages);
   }
-  put('libraries', libraries());
+  put('libraries', libraries(missing()));
 
   // Fabric's peers run a package as it was compiled before.
   const first = changed ? packages.findIndex((one) => isTouched(one) || one.folder === source) : 0;
-  if (mode === 'folder' || !entry()) for (const one of packages.slice(first)) build(manager, one);
+  for (const one of mode === 'folder' || !entry() ? packages.slice(first) : []) {
+    // A linked package without its build tools is used as it is, until it is edited.
+    if (one.folder === source || one.missing.length === 0 || isTouched(one)) build(manager, one);
+  }
   const seen = new Set();
   for (const file of [entry(), ...packages.slice(0, -1).map((one) => resolve(one.folder))]) checkSyntax(file, seen);
   if (mode === 'package') return;
