@@ -148,12 +148,14 @@ function checkSyntax(file, seen) {
 function noteUsedFiles() {
   const fs = require('node:fs');
   const list = `${__dirname}/used`;
-  const { appendFileSync, existsSync, readFileSync, realpathSync } = fs;
+  const { appendFileSync, existsSync, readFileSync, realpathSync, statSync } = fs;
   const seen = new Set(existsSync(list) ? readFileSync(list, 'utf8').split('\n') : []);
-  const note = (kind, file) => {
+  const note = (kind, file, isListing) => {
     if (typeof file !== 'string' && !(file instanceof URL)) return;
     const full = require('node:path').resolve(file instanceof URL ? require('node:url').fileURLToPath(file) : file);
     if (full.startsWith(__dirname) || /\/node_modules\/|^\/(proc|sys|dev|etc)\/|\n/.test(full) || seen.has(`${kind} ${full}`)) return;
+    // A folder in the list stands for all its files.
+    if (!isListing && existsSync(full) && statSync(full).isDirectory()) return;
     seen.add(`${kind} ${full}`);
     appendFileSync(list, `${kind} ${existsSync(full) ? realpathSync(full) : full}\n`);
   };
@@ -163,7 +165,7 @@ function noteUsedFiles() {
       owner[name] = new Proxy(owner[name], {
         apply(original, self, args) {
           try {
-            note(verb === 'open' && /^[wa]/.test(args[1]) ? 'written' : kind, args[0]);
+            note(verb === 'open' && /^[wa]/.test(args[1]) ? 'written' : kind, args[0], verb === 'readdir');
           } catch {
             // The call itself tells what is wrong with its path.
           }
