@@ -154,8 +154,8 @@ function noteUsedFiles() {
     if (typeof file !== 'string' && !(file instanceof URL)) return;
     const full = require('node:path').resolve(file instanceof URL ? require('node:url').fileURLToPath(file) : file);
     if (full.startsWith(__dirname) || /\/node_modules\/|^\/(proc|sys|dev|etc)\/|\n/.test(full) || seen.has(`${kind} ${full}`)) return;
-    // A folder in the list stands for all its files.
-    if (!isListing && existsSync(full) && statSync(full).isDirectory()) return;
+    // A folder in the list stands for all its files. Fabric's library lists the working folder, only to find package.json.
+    if (isListing ? full === process.cwd() : existsSync(full) && statSync(full).isDirectory()) return;
     seen.add(`${kind} ${full}`);
     appendFileSync(list, `${kind} ${existsSync(full) ? realpathSync(full) : full}\n`);
   };
