@@ -89,13 +89,13 @@ Result<void> ChangeChaincodes(DevPlan& plan, const char* option, const std::vect
 }
 
 // Returns a policy without rules if the bytes name one of the channel's policies.
-common::SignaturePolicyEnvelope SignaturesOf(const std::string& policy) {
+common::SignaturePolicyEnvelope SignaturePolicyIn(const std::string& policy) {
   common::ApplicationPolicy parsed;
   parsed.ParseFromString(policy);
   return parsed.signature_policy();
 }
 
-std::string MspIdOf(const common::MSPPrincipal& principal) {
+std::string MspIdOfRole(const common::MSPPrincipal& principal) {
   common::MSPRole role;
   role.ParseFromString(principal.principal());
   return role.msp_identifier();
@@ -104,14 +104,14 @@ std::string MspIdOf(const common::MSPPrincipal& principal) {
 // Says whether a rule holds if all organisations but `strangers` sign as often as it asks.
 bool HoldsWithout(const std::set<std::string>& strangers, const common::SignaturePolicyEnvelope& policy,
                   const common::SignaturePolicy& rule) {
-  if (!rule.has_n_out_of()) return !strangers.contains(MspIdOf(policy.identities(rule.signed_by())));
+  if (!rule.has_n_out_of()) return !strangers.contains(MspIdOfRole(policy.identities(rule.signed_by())));
   const auto holds = [&](const common::SignaturePolicy& part) { return HoldsWithout(strangers, policy, part); };
   return std::count_if(rule.n_out_of().rules().begin(), rule.n_out_of().rules().end(), holds) >= rule.n_out_of().n();
 }
 
-Result<void> CheckPolicy(const std::string& policy, const DevChannel& channel) {
+Result<void> CheckSatisfiable(const std::string& policy, const DevChannel& channel) {
   const std::set<std::string> strangers = FindStrangers(policy, channel);
-  const common::SignaturePolicyEnvelope signatures = SignaturesOf(policy);
+  const common::SignaturePolicyEnvelope signatures = SignaturePolicyIn(policy);
   if (strangers.empty() || HoldsWithout(strangers, signatures, signatures.rule())) return {};
   return Fail(ErrorCode::kInvalid, "the policy {} can never be satisfied: channel {} has no {}, but {}",
               PolicyText(signatures), channel.name, fmt::join(strangers, ", "), fmt::join(channel.members, ", "));
@@ -133,7 +133,7 @@ Result<void> CompleteChaincode(const DevPlan& plan, DevDefinition& chaincode) {
     if (auto read = ReadCollectionsFile(chaincode.collections_file); !read) return std::unexpected(read.error());
   }
   const DevChannel& channel = plan.channel(chaincode.channel);
-  if (auto checked = CheckPolicy(chaincode.policy.value_or(""), channel); !checked) return checked;
+  if (auto checked = CheckSatisfiable(chaincode.policy.value_or(""), channel); !checked) return checked;
   for (DevCall& call : chaincode.calls) {
     if (call.msp_id.empty()) call.msp_id = plan.PeerFor("", channel).msp_id;
     const DevOrganization& organization = plan.organization(call.msp_id);
@@ -159,9 +159,9 @@ Result<std::string> ParseApplicationPolicy(const std::string& text) {
 }
 
 std::set<std::string> FindStrangers(const std::string& policy, const DevChannel& channel) {
-  const common::SignaturePolicyEnvelope signatures = SignaturesOf(policy);
+  const common::SignaturePolicyEnvelope signatures = SignaturePolicyIn(policy);
   std::set<std::string> strangers;
-  for (const common::MSPPrincipal& principal : signatures.identities()) strangers.insert(MspIdOf(principal));
+  for (const common::MSPPrincipal& principal : signatures.identities()) strangers.insert(MspIdOfRole(principal));
   for (const std::string& member : channel.members) strangers.erase(member);
   return strangers;
 }
