@@ -155,7 +155,7 @@ void DevChaincode::BeginBuild() {
       [this](const Result<void>& ended) {
         EndBuild(ended ? ended
                        : Fail(ErrorCode::kInvalid,
-                              "chaincode {} cannot be built ({}): mend what the lines above say of '{}'", name(),
+                              "chaincode {} cannot be built ({}): fix what the lines above say of '{}'", name(),
                               ended.error().message, first().source));
       });
 }
