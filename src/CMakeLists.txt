@@ -2,6 +2,7 @@
 grapevine_component(base LIBRARIES fmt::fmt PRIVATE_LIBRARIES yaml-cpp)
 grapevine_component(view DEPENDS base PRIVATE_LIBRARIES nlohmann_json::nlohmann_json)
 include(${PROJECT_SOURCE_DIR}/cmake/GrapevinePage.cmake)
+grapevine_page(grapevine_view view/page record.js ways.js format.js canvas.js map.js charts.js panels.js time.js main.js)
 grapevine_component(wire DEPENDS base LIBRARIES protobuf::libprotobuf)
 include(${PROJECT_SOURCE_DIR}/cmake/GrapevineProto.cmake)
 grapevine_component(crypto DEPENDS base PRIVATE_LIBRARIES OpenSSL::Crypto PkgConfig::GMP)
@@ -45,6 +46,7 @@ if(PROJECT_IS_TOP_LEVEL)
   file(READ app/dev/sources/node_build.cjs NODE_BUILD_SCRIPT)
   configure_file(app/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
   target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
+  grapevine_page(grapevine_app app/dev/page/browser elements.mjs visit.mjs chain.mjs keys.mjs calls.mjs main.mjs)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)

@@ -8,5 +8,6 @@ export default [
   { ignores: ['src/**'], languageOptions: { globals: globals.node } },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs' } },
   { files: ['src/**/*.js'], languageOptions: { sourceType: 'script', globals: globals.browser } },
+  { files: ['src/**/*.mjs'], languageOptions: { globals: globals.browser } },
   ...typescript.configs.strict.map((rules) => ({ ...rules, files: ['**/*.ts', '**/*.mts'] })),
 ];

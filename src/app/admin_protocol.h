@@ -63,6 +63,9 @@ inline constexpr const char* kAdminTransactions = "/grapevine.Admin/Transactions
 //  "transaction", "history": [{"block", "transaction", "id", "time", "deleted", "value" or "valueBase64"}], newest
 //  first, "historyComplete", "snapshotBlock": the last block of the snapshot with which the ledger begins, if any}
 inline constexpr const char* kAdminState = "/grapevine.Admin/State";
+// {"channel", "chaincode", "prefix": optional, "start": optional, the first key} ->
+// {"keys": [{"key", "value" or "valueBase64", "block", "transaction"}], "next": the start of the rest, if there is one}
+inline constexpr const char* kAdminKeys = "/grapevine.Admin/Keys";
 // {"channel"} ->
 // {"channel", "height": private data of blocks below it was looked for, "pushed": {"sets", "bytes"}: not committed yet,
 //  "collections": [{"chaincode", "collection", "sets", "bytes", "missing", "expired": sets, "purged": keys,

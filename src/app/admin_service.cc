@@ -115,6 +115,7 @@ AdminService::AdminService(base::IoLoop& loop, runtime::Peer& peer, std::string 
   Serve(kAdminTransaction, &AdminService::Transaction);
   served_.push_back(server_->ServeUnary(kAdminTransactions, [this](auto call) { feed_.Serve(std::move(call)); }));
   Serve(kAdminState, &AdminService::State);
+  Serve(kAdminKeys, &AdminService::Keys);
   Serve(kAdminPrivateData, &AdminService::PrivateData);
   Serve(kAdminSnapshot, &AdminService::Snapshot);
   Serve(kAdminRelay, &AdminService::Relay);
@@ -272,6 +273,15 @@ void AdminService::State(const CallPtr& call) {
   AnswerFromState(call, channel, [question = std::move(question)](const follower::JudgedBlocks& blocks) {
     return DescribeKey(blocks, question);
   });
+}
+
+void AdminService::Keys(const CallPtr& call) {
+  const KeysQuestion question{.channel = TextOf(*call, "channel"),
+                              .chaincode = TextOf(*call, "chaincode"),
+                              .prefix = TextOf(*call, "prefix"),
+                              .start = TextOf(*call, "start")};
+  AnswerFromState(call, question.channel,
+                  [question](const follower::JudgedBlocks& blocks) { return DescribeKeys(blocks, question); });
 }
 
 void AdminService::PrivateData(const CallPtr& call) {

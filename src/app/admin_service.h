@@ -51,6 +51,7 @@ class AdminService {
   void Peers(const CallPtr& call);
   void Transaction(const CallPtr& call);
   void State(const CallPtr& call);
+  void Keys(const CallPtr& call);
   void PrivateData(const CallPtr& call);
   void Snapshot(const CallPtr& call);
   void Relay(const CallPtr& call);

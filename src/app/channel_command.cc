@@ -23,14 +23,13 @@ namespace {
 
 struct ChannelOptions {
   NodeTarget target;
-  std::string channel;   // -c
   std::string block;     // -b
   std::string snapshot;  // --snapshot
   std::string position;  // fetch
   std::string output;    // fetch
 };
 
-std::string ForChannel(const ChannelOptions& options) { return CompactJson({{"channel", options.channel}}); }
+std::string ForChannel(const ChannelOptions& options) { return CompactJson({{"channel", options.target.channel}}); }
 
 Result<json> OrderJoin(ChannelOptions options) {
   constexpr unsigned kWaitSeconds = 10;  // scripts join right after they have started the node
@@ -78,11 +77,11 @@ Result<void> GetInfo(const ChannelOptions& options, std::ostream& out) {
 Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
   const auto client = ConnectTo(options.target);
   if (!client) return std::unexpected(client.error());
-  const json request = {{"channel", options.channel}, {"position", options.position}};
+  const json request = {{"channel", options.target.channel}, {"position", options.position}};
   const auto block = (*client)->Call(kAdminFetch, base::Bytes(CompactJson(request)));
   if (!block) return std::unexpected(block.error());
   const std::string path =
-      options.output.empty() ? fmt::format("{}_{}.block", options.channel, options.position) : options.output;
+      options.output.empty() ? fmt::format("{}_{}.block", options.target.channel, options.position) : options.output;
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
   file.write(block->data(), static_cast<std::streamsize>(block->size()));
   file.close();
@@ -90,14 +89,14 @@ Result<void> Fetch(const ChannelOptions& options, std::ostream& out) {
   if (options.target.json) {
     fmt::print(out, "{}\n", PrintableJson({{"file", path}, {"bytes", block->size()}}));
   } else {
-    fmt::print(out, "block {} of channel {} is in {}\n", options.position, options.channel, path);
+    fmt::print(out, "block {} of channel {} is in {}\n", options.position, options.target.channel, path);
   }
   return {};
 }
 
 Result<void> Leave(const ChannelOptions& options, std::ostream& out) {
   return PrintAnswer(options.target, CallNode(options.target, kAdminLeave, ForChannel(options)), out, [&](const json&) {
-    fmt::print(out, "left channel {}; its ledger stays on the disk\n", options.channel);
+    fmt::print(out, "left channel {}; its ledger stays on the disk\n", options.target.channel);
   });
 }
 
@@ -113,8 +112,15 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
     context.OnRun(*command, [&context, options, run] { return run(*options, context.out); });
     return command;
   };
-  const auto add_channel = [&](CLI::App* command) {
-    command->add_option("-c,--channelID", options->channel, "Name of the channel")->required()->type_name("CHANNEL");
+  const auto add_for_channel = [&](const char* name, const char* description, auto run) {
+    CLI::App* command = add(name, description, [run](ChannelOptions chosen, std::ostream& out) -> Result<void> {
+      auto target = ChooseChannel(chosen.target);
+      if (!target) return std::unexpected(target.error());
+      chosen.target = std::move(*target);
+      return run(chosen, out);
+    });
+    AddChannelOption(*command, options->target);
+    return command;
   };
   CLI::App* join = add("join", "Join a channel", Join);
   CLI::Option* block = join->add_option("FILE,-b,--blockpath", options->block,
@@ -124,13 +130,15 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
       ->type_name("DIR")
       ->excludes(block);
   add("list", "Show the channels of the peer", List);
-  add_channel(add("getinfo", "Show height and hashes of a channel's ledger", GetInfo));
-  CLI::App* fetch = add("fetch", "Write a block of the peer's ledger to a file", Fetch);
-  add_channel(fetch);
+  add_for_channel("getinfo", "Show height and hashes of a channel's ledger", GetInfo);
+  CLI::App* fetch = add_for_channel("fetch", "Write a block of the peer's ledger to a file", Fetch);
   fetch->add_option("BLOCK", options->position, "newest, oldest, config or a number")->required();
   fetch->add_option("FILE", options->output, "File to write (default: CHANNEL_BLOCK.block)");
   AddTailCommand(*channel, context);
-  add_channel(add("leave", "Leave a channel: the ledger stays on the disk", Leave));
+  add("leave", "Leave a channel: the ledger stays on the disk", Leave)
+      ->add_option("-c,--channelID", options->target.channel, "Name of the channel")
+      ->required()
+      ->type_name("CHANNEL");
   channel->footer(
       "Examples:\n"
       "  grapevine channel join -b mychannel.block\n"

@@ -1,12 +1,15 @@
 #include "app/command_context.h"
 
 #include <fmt/ostream.h>
+#include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 #include <utility>
+#include <vector>
 
-#include "runtime/configuration_file.h"
+#include "app/admin_protocol.h"
+#include "app/peer_choice.h"
 
 namespace grapevine::app {
 
@@ -30,31 +33,45 @@ void AddTargetOptions(CLI::App& command, NodeTarget& target) {
   command
       .add_option("--config", target.config,
                   "core.yaml of the peer (default: in $FABRIC_CFG_PATH, the working directory, /etc/hyperledger/fabric "
-                  "or /etc/grapevine)")
+                  "or /etc/grapevine; or the development network that runs)")
       ->type_name("FILE");
+  command.add_option("--folder", target.folder, "Folder of a development network")->type_name("FOLDER");
+  command.add_option("--org", target.organization, "Organisation of that network whose peer is asked")
+      ->type_name("NAME");
   command.add_flag("--json", target.json, "Print JSON");
   command.add_option("--wait", target.wait, "How long to wait for a peer that is starting (default: 2, for join 10)")
       ->type_name("SECONDS");
 }
 
-Result<std::string> FindSocket(const NodeTarget& target) {
-  if (!target.socket.empty()) return target.socket;
-  const auto environment = runtime::ReadProcessEnvironment();
-  const auto loaded = runtime::LoadConfiguration(target.config, environment);
-  if (loaded && !loaded->reading.configuration.admin_socket.empty()) return loaded->reading.configuration.admin_socket;
-  const std::string folder = runtime::ReadVariable(environment, "CORE_PEER_FILESYSTEMPATH");
-  if (target.config.empty() && !folder.empty()) return folder + "/grapevine/admin.sock";
-  return Fail(ErrorCode::kNotFound,
-              "where is the peer? Name its core.yaml with --config or its socket with --socket, or set FABRIC_CFG_PATH "
-              "or CORE_PEER_FILESYSTEMPATH ({})",
-              loaded ? "peer.fileSystemPath is not set" : loaded.error().message);
+void AddChannelOption(CLI::App& command, NodeTarget& target) {
+  command
+      .add_option("-c,--channelID", target.channel,
+                  "Name of the channel (default: the peer's only one, or that of the development network)")
+      ->type_name("CHANNEL");
+}
+
+Result<NodeTarget> ChooseChannel(NodeTarget target) {
+  const auto peer = ChoosePeer(target);
+  if (!peer) return std::unexpected(peer.error());
+  target.socket = peer->socket;
+  if (target.channel.empty()) target.channel = peer->channel;
+  if (!target.channel.empty()) return target;
+  const auto joined = CallNode(target, kAdminChannels, "{}");
+  if (!joined) return std::unexpected(joined.error());
+  const auto channels = joined->value("channels", std::vector<std::string>());
+  if (channels.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel");
+  if (channels.size() > 1) {
+    return Fail(ErrorCode::kInvalid, "name the channel with -c: the peer is in {}", fmt::join(channels, ", "));
+  }
+  target.channel = channels.front();
+  return target;
 }
 
 Result<std::unique_ptr<AdminClient>> ConnectTo(const NodeTarget& target) {
-  const auto socket = FindSocket(target);
-  if (!socket) return std::unexpected(socket.error());
+  const auto peer = ChoosePeer(target);
+  if (!peer) return std::unexpected(peer.error());
   constexpr unsigned kWaitSeconds = 2;
-  return AdminClient::Connect(*socket, std::chrono::seconds(target.wait.value_or(kWaitSeconds)));
+  return AdminClient::Connect(peer->socket, std::chrono::seconds(target.wait.value_or(kWaitSeconds)));
 }
 
 Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::string request, base::Duration timeout) {

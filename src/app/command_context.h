@@ -45,12 +45,19 @@ struct NodeTarget {
   std::string config;                 // --config
   bool json = false;                  // --json
   std::optional<unsigned> wait = {};  // --wait: the seconds for which a node that is starting is waited for
+  // These choose a development network, and a peer of it that is in the channel or has the chaincode.
+  std::string folder = {};        // --folder
+  std::string organization = {};  // --org
+  std::string channel = {};       // -c
+  std::string chaincode = {};
 };
 void AddTargetOptions(CLI::App& command, NodeTarget& target);
+// Adds -c for a command that calls ChooseChannel.
+void AddChannelOption(CLI::App& command, NodeTarget& target);
 
-// Where the node of `target` listens: its socket, else what its configuration says, else what Fabric's places of
-// core.yaml and the environment say.
-base::Result<std::string> FindSocket(const NodeTarget& target);
+// Returns the target with its socket, and with its channel even if the user has named none: the one that has the
+// chaincode in a development network, else the first one there, else the peer's only one.
+base::Result<NodeTarget> ChooseChannel(NodeTarget target);
 base::Result<std::unique_ptr<AdminClient>> ConnectTo(const NodeTarget& target);
 // A call whose answer is a JSON object.
 base::Result<nlohmann::json> CallNode(AdminClient& client, const char* method, std::string request,

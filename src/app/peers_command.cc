@@ -22,7 +22,6 @@ constexpr std::size_t kShortPkiId = 8;
 
 struct PeersOptions {
   NodeTarget target;
-  std::string channel;
   bool watch = false;
 };
 
@@ -55,13 +54,13 @@ void PrintPeers(const json& peers, const std::string& channel, std::ostream& out
 
 Result<void> Show(AdminClient& client, const PeersOptions& options, std::ostream& out) {
   json request = json::object();
-  if (!options.channel.empty()) request["channel"] = options.channel;
+  if (!options.target.channel.empty()) request["channel"] = options.target.channel;
   const auto answer = CallNode(client, kAdminPeers, CompactJson(request));
   if (!answer) return std::unexpected(answer.error());
   if (options.target.json) {
     fmt::print(out, "{}\n", answer->dump(options.watch ? -1 : 2));
   } else {
-    PrintPeers((*answer)["peers"], options.channel, out);
+    PrintPeers((*answer)["peers"], options.target.channel, out);
   }
   out.flush();
   return {};
@@ -85,7 +84,7 @@ void AddPeersCommand(CLI::App& app, CommandContext& context) {
   CLI::App* peers = app.add_subcommand("peers", "Show the alive and dead members that a running peer knows");
   PeersOptions& options = context.OnRun(*peers, Peers);
   AddTargetOptions(*peers, options.target);
-  peers->add_option("-c,--channelID", options.channel, "Only members of this channel")->type_name("CHANNEL");
+  peers->add_option("-c,--channelID", options.target.channel, "Only members of this channel")->type_name("CHANNEL");
   peers->add_flag("--watch", options.watch,
                   "Refresh every two seconds until the peer stops; with --json, one line each time");
   peers->footer(

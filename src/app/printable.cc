@@ -9,6 +9,7 @@
 #include "app/admin_report.h"
 #include "base/base64.h"
 #include "base/characters.h"
+#include "wire/field_reader.h"
 
 namespace grapevine::app {
 
@@ -62,6 +63,24 @@ std::string TypedKey(ByteView key) {
     }
   }
   return typed;
+}
+
+base::Result<std::string> ParseTypedKey(ByteView typed) {
+  std::string key;
+  for (std::size_t i = 0; i < typed.size(); ++i) {
+    if (typed[i] != '\\') {
+      key += typed[i];
+      continue;
+    }
+    const char next = ++i < typed.size() ? typed[i] : ' ';
+    if (next != '0' && next != '\\') {
+      return base::Fail(base::ErrorCode::kInvalid,
+                        "in a key \\0 stands for a zero byte and \\\\ for a backslash, which must not be alone");
+    }
+    key += next == '0' ? '\0' : '\\';
+  }
+  if (!wire::IsUtf8(key)) return base::Fail(base::ErrorCode::kInvalid, "keys are UTF-8");
+  return key;
 }
 
 std::string PrintableJson(const nlohmann::json& value) {

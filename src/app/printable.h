@@ -19,6 +19,8 @@ std::string Printable(base::ByteView text);
 void AddBytes(base::ByteView bytes, const std::string& name, nlohmann::json& description);
 // A key of the world state as `grapevine state get` takes it: \0 for a zero byte, \\ for a backslash.
 std::string TypedKey(base::ByteView key);
+// Reverses TypedKey. kInvalid explains the form.
+base::Result<std::string> ParseTypedKey(base::ByteView typed);
 // JSON for --json, in ASCII: what does not belong on a terminal is escaped there, too. Here and below, bytes that are
 // no UTF-8 become U+FFFD.
 std::string PrintableJson(const nlohmann::json& value);

@@ -21,7 +21,6 @@ namespace {
 
 struct PrivateDataOptions {
   NodeTarget target;
-  std::string channel;
 };
 
 std::string NumberIn(const json& entry, const char* name) {
@@ -101,12 +100,12 @@ Result<bool> ShowStatus(const PrivateDataOptions& options, std::ostream& out) {
   const auto client = ConnectTo(options.target);
   if (!client) return std::unexpected(client.error());
   json channels = json::array();
-  if (options.channel.empty()) {
+  if (options.target.channel.empty()) {
     auto all = AskForAll(**client);
     if (!all) return std::unexpected(all.error());
     channels = std::move(*all);
   } else {
-    auto one = AskFor(**client, options.channel);
+    auto one = AskFor(**client, options.target.channel);
     if (!one) return std::unexpected(one.error());
     channels.push_back(std::move(*one));
   }
@@ -130,7 +129,7 @@ void AddPrivateDataCommand(CLI::App& app, CommandContext& context) {
   CLI::App* status = data->add_subcommand("status", "Show what is held, missing, expired and purged, by collection");
   const auto options = std::make_shared<PrivateDataOptions>();
   AddTargetOptions(*status, options->target);
-  status->add_option("-c,--channelID", options->channel, "Only this channel")->type_name("CHANNEL");
+  status->add_option("-c,--channelID", options->target.channel, "Only this channel")->type_name("CHANNEL");
   status->callback([&context, options] {
     const auto shown = ShowStatus(*options, context.out);
     if (!shown) return context.Fail(shown.error());

@@ -19,7 +19,6 @@ namespace {
 
 struct RelayOptions {
   NodeTarget target;
-  std::string channel;
   std::string ca_file;
 };
 
@@ -57,7 +56,7 @@ void PrintRelay(const json& relay, std::ostream& out) {
 
 // Whether nothing is in the way.
 Result<bool> CheckRelay(const RelayOptions& options, std::ostream& out) {
-  const json question = {{"channel", options.channel}, {"caCertsFile", options.ca_file}};
+  const json question = {{"channel", options.target.channel}, {"caCertsFile", options.ca_file}};
   const auto relay = CallNode(options.target, kAdminRelay, CompactJson(question));
   if (!relay) return std::unexpected(relay.error());
   if (options.target.json) {
@@ -78,7 +77,7 @@ void AddRelayCommand(CLI::App& app, CommandContext& context) {
       relay->add_subcommand("check", "Check the relay setup, and print the core.yaml settings for Fabric's peers");
   const auto options = std::make_shared<RelayOptions>();
   AddTargetOptions(*check, options->target);
-  check->add_option("-c,--channelID", options->channel, "Only this channel")->type_name("CHANNEL");
+  check->add_option("-c,--channelID", options->target.channel, "Only this channel")->type_name("CHANNEL");
   check
       ->add_option("--ca-file", options->ca_file,
                    "Path of the relay's TLS CA on Fabric's peers (default: the relay's peer.tls.rootcert.file)")

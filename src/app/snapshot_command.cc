@@ -18,18 +18,18 @@ namespace {
 
 struct SnapshotOptions {
   NodeTarget target;
-  std::string channel;
   std::string folder;
 };
 
 Result<void> OrderSnapshot(const SnapshotOptions& options, std::ostream& out) {
+  const auto target = ChooseChannel(options.target);
+  if (!target) return std::unexpected(target.error());
   // The node may work in another folder.
   const std::string folder = options.folder.empty() ? "" : std::filesystem::absolute(options.folder).lexically_normal();
-  const auto answer =
-      CallNode(options.target, kAdminSnapshot, CompactJson({{"channel", options.channel}, {"folder", folder}}),
-               AdminClient::kLongTimeout);
+  const auto answer = CallNode(*target, kAdminSnapshot, CompactJson({{"channel", target->channel}, {"folder", folder}}),
+                               AdminClient::kLongTimeout);
   return PrintAnswer(options.target, answer, out, [&](const json& made) {
-    fmt::print(out, "channel {} after block {}: {}\nsnapshot hash  {}\ncommit hash    {}\n", options.channel,
+    fmt::print(out, "channel {} after block {}: {}\nsnapshot hash  {}\ncommit hash    {}\n", target->channel,
                made.value("lastBlock", std::uint64_t{0}), made.value("folder", ""), made.value("snapshotHash", ""),
                made.value("commitHash", ""));
   });
@@ -41,7 +41,7 @@ void AddSnapshotCommand(CLI::App& app, CommandContext& context) {
   CLI::App* snapshot = app.add_subcommand("snapshot", "Write a snapshot of a channel, from which a peer can join");
   SnapshotOptions& options = context.OnRun(*snapshot, OrderSnapshot);
   AddTargetOptions(*snapshot, options.target);
-  snapshot->add_option("-c,--channelID", options.channel, "Name of the channel")->required()->type_name("CHANNEL");
+  AddChannelOption(*snapshot, options.target);
   snapshot
       ->add_option("--out", options.folder,
                    "Folder to make (default: snapshots/completed/CHANNEL/BLOCK in ledger.snapshots.rootDir)")

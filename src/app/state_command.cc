@@ -1,4 +1,4 @@
-// `grapevine state get`.
+// `grapevine state get` and `list`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -6,14 +6,13 @@
 #include <nlohmann/json.hpp>
 
 #include "app/admin_protocol.h"
+#include "app/dev/calls/shown_text.h"
 #include "app/printable.h"
 #include "app/subcommands.h"
-#include "wire/field_reader.h"
+#include "base/base64.h"
 
 namespace grapevine::app {
 
-using base::ErrorCode;
-using base::Fail;
 using base::Result;
 using nlohmann::json;
 
@@ -21,30 +20,9 @@ namespace {
 
 struct StateOptions {
   NodeTarget target;
-  std::string channel;
-  std::string chaincode;
-  std::string key;  // the text that the user typed
+  std::string key;  // the text that the user typed; for `list` the beginning of the keys
   bool history = false;
 };
-
-// Keys may have zero bytes, which nobody can type.
-Result<std::string> ReadKey(const std::string& typed) {
-  std::string key;
-  for (std::size_t i = 0; i < typed.size(); ++i) {
-    if (typed[i] != '\\') {
-      key += typed[i];
-      continue;
-    }
-    const char next = ++i < typed.size() ? typed[i] : ' ';
-    if (next != '0' && next != '\\') {
-      return Fail(ErrorCode::kInvalid,
-                  "in a key \\0 stands for a zero byte and \\\\ for a backslash, which must not be alone");
-    }
-    key += next == '0' ? '\0' : '\\';
-  }
-  if (!wire::IsUtf8(key)) return Fail(ErrorCode::kInvalid, "keys are UTF-8");
-  return key;
-}
 
 std::string ValueOf(const json& entry) {
   if (entry.contains("value")) return Printable(entry.value("value", ""));
@@ -78,13 +56,56 @@ void PrintKey(const json& state, std::ostream& out) {
 }
 
 Result<void> Get(const StateOptions& options, std::ostream& out) {
-  const auto key = ReadKey(options.key);
+  const auto key = ParseTypedKey(options.key);
   if (!key) return std::unexpected(key.error());
+  const auto target = ChooseChannel(options.target);
+  if (!target) return std::unexpected(target.error());
   const json request = {
-      {"channel", options.channel}, {"chaincode", options.chaincode}, {"key", *key}, {"history", options.history}};
+      {"channel", target->channel}, {"chaincode", target->chaincode}, {"key", *key}, {"history", options.history}};
   const auto print = [&](const json& state) { PrintKey(state, out); };
-  return PrintAnswer(options.target, CallNode(options.target, kAdminState, CompactJson(request)), out, print,
-                     PrintableJson);
+  return PrintAnswer(*target, CallNode(*target, kAdminState, CompactJson(request)), out, print, PrintableJson);
+}
+
+// Prints the keys as their parts arrive, so that a large state needs no memory unless JSON is wanted.
+Result<void> ListState(const StateOptions& options, std::ostream& out) {
+  constexpr std::size_t kShownValueBytes = 200;
+  const auto prefix = ParseTypedKey(options.key);
+  if (!prefix) return std::unexpected(prefix.error());
+  const auto target = ChooseChannel(options.target);
+  if (!target) return std::unexpected(target.error());
+  const auto client = ConnectTo(*target);
+  if (!client) return std::unexpected(client.error());
+  json all = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"keys", json::array()}};
+  json request = {{"channel", target->channel}, {"chaincode", target->chaincode}, {"prefix", *prefix}, {"start", ""}};
+  while (out && !request["start"].is_null()) {
+    auto part = CallNode(**client, kAdminKeys, CompactJson(request));
+    if (!part) return std::unexpected(part.error());
+    for (json& entry : (*part)["keys"]) {
+      if (target->json) {
+        all["keys"].push_back(std::move(entry));
+        continue;
+      }
+      const std::string value = entry.value("value", base::DecodeBase64(entry.value("valueBase64", "")).value_or(""));
+      fmt::print(out, "{}\t{}\n", Printable(TypedKey(entry.value("key", ""))), ShownValue(value, kShownValueBytes));
+    }
+    request["start"] = (*part)["next"];
+  }
+  if (target->json) fmt::print(out, "{}\n", PrintableJson(all));
+  return {};
+}
+
+void AddStateList(CLI::App& state, CommandContext& context) {
+  CLI::App* list = state.add_subcommand("list", "List the keys of a chaincode with their values");
+  StateOptions& options = context.OnRun(*list, ListState);
+  AddTargetOptions(*list, options.target);
+  AddChannelOption(*list, options.target);
+  list->add_option("CHAINCODE", options.target.chaincode, "Name of the chaincode")->required();
+  list->add_option("PREFIX", options.key, "Only keys that begin so, written as for `state get`");
+  list->footer(
+      "Each line has a key, a tab and the beginning of the value; --json has whole values. Private data is not shown.\n"
+      "Examples:\n"
+      "  grapevine state list basic\n"
+      "  grapevine state list -c mychannel basic '\\0owner~asset\\0Tom\\0' --json");
 }
 
 }  // namespace
@@ -95,8 +116,8 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
   CLI::App* get = state->add_subcommand("get", "Show the value of a key, and the transaction that wrote it");
   StateOptions& options = context.OnRun(*get, Get);
   AddTargetOptions(*get, options.target);
-  get->add_option("-c,--channelID", options.channel, "Name of the channel")->required()->type_name("CHANNEL");
-  get->add_option("CHAINCODE", options.chaincode, "Name of the chaincode")->required();
+  AddChannelOption(*get, options.target);
+  get->add_option("CHAINCODE", options.target.chaincode, "Name of the chaincode")->required();
   get->add_option("KEY", options.key, "Key; \\0 in it stands for a zero byte, and \\\\ for a backslash")->required();
   get->add_flag("--history", options.history, "All values that it had, with their transactions");
   get->footer(
@@ -106,6 +127,7 @@ void AddStateCommand(CLI::App& app, CommandContext& context) {
       "  grapevine state get -c mychannel basic asset1\n"
       "  grapevine state get -c mychannel basic asset1 --history --json\n"
       "  grapevine state get -c mychannel basic '\\0owner~asset\\0Tom\\0asset1\\0'");
+  AddStateList(*state, context);
 }
 
 }  // namespace grapevine::app

@@ -1,5 +1,6 @@
 #include "app/state_report.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
 
@@ -35,6 +36,12 @@ bool IsUndefined(const state::StateStore& store, const std::string& chaincode) {
   return definition && !*definition && legacy && !*legacy;
 }
 
+std::unexpected<base::Error> NoSuchChaincode(const follower::JudgedBlocks& blocks, const std::string& channel,
+                                             const std::string& chaincode) {
+  return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}' (height {})", Printable(chaincode),
+              channel, blocks.height());
+}
+
 }  // namespace
 
 Result<json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuestion& question) {
@@ -63,12 +70,33 @@ Result<json> DescribeKey(const follower::JudgedBlocks& blocks, const StateQuesti
     if (blocks.beginning() != nullptr) description["snapshotBlock"] = blocks.beginning()->last_block;
   }
   if (*value || !description.value("history", json::array()).empty()) return description;
-  if (IsUndefined(*blocks.state(), question.chaincode)) {
-    return Fail(ErrorCode::kNotFound, "no chaincode '{}' is defined in channel '{}' (height {})",
-                Printable(question.chaincode), question.channel, blocks.height());
-  }
+  if (IsUndefined(*blocks.state(), question.chaincode))
+    return NoSuchChaincode(blocks, question.channel, question.chaincode);
   return Fail(ErrorCode::kNotFound, "chaincode '{}' has no key '{}' in channel '{}' (height {})", question.chaincode,
               Printable(question.key), question.channel, blocks.height());
+}
+
+Result<json> DescribeKeys(const follower::JudgedBlocks& blocks, const KeysQuestion& question) {
+  json answer = {{"keys", json::array()}};
+  json& keys = answer["keys"];
+  std::size_t bytes = 0;
+  const auto add = [&](base::ByteView key, const state::StoredValue& stored) {
+    if (!key.starts_with(question.prefix)) return false;
+    if (keys.size() >= question.max_keys || bytes >= question.max_bytes) {
+      answer["next"] = key;
+      return false;
+    }
+    json entry = {{"key", key}, {"block", stored.version.block}, {"transaction", stored.version.transaction}};
+    AddBytes(stored.value, "value", keys.emplace_back(std::move(entry)));
+    bytes += key.size() + stored.value.size();
+    return true;
+  };
+  const auto scanned = blocks.Scan(question.chaincode, std::max(question.prefix, question.start), {}, add);
+  if (!scanned) return std::unexpected(scanned.error());
+  if (keys.empty() && IsUndefined(*blocks.state(), question.chaincode)) {
+    return NoSuchChaincode(blocks, question.channel, question.chaincode);
+  }
+  return answer;
 }
 
 }  // namespace grapevine::app

@@ -27,7 +27,6 @@ constexpr base::Duration kPauseBetweenTries = std::chrono::seconds(1);
 
 struct TailOptions {
   NodeTarget target;
-  std::string channel;
   std::string from;       // the text that the user typed
   std::string resume;     // path
   std::string chaincode;  // empty: all
@@ -84,7 +83,7 @@ class Tail {
   // Connects, and finds out where to begin. What is wrong now is told at once.
   Result<void> Begin() {
     if (auto connected = Connect(); !connected) return connected;
-    const auto info = CallNode(*client_, kAdminGetInfo, CompactJson({{"channel", options_.channel}}));
+    const auto info = CallNode(*client_, kAdminGetInfo, CompactJson({{"channel", options_.target.channel}}));
     if (!info) return std::unexpected(info.error());
     const auto position =
         FindPosition(info->value("firstBlock", std::uint64_t{0}), info->value("height", std::uint64_t{0}));
@@ -96,7 +95,7 @@ class Tail {
   Result<FeedPosition> FindPosition(std::uint64_t first, std::uint64_t height) const {
     std::optional<FeedPosition> position;
     if (!options_.resume.empty()) {
-      auto remembered = ReadFeedPosition(options_.resume, options_.channel);
+      auto remembered = ReadFeedPosition(options_.resume, options_.target.channel);
       if (!remembered) return std::unexpected(remembered.error());
       position = *remembered;
     }
@@ -111,7 +110,7 @@ class Tail {
     return Fail(ErrorCode::kNotFound,
                 "block {} is not there: the peer has {} blocks of channel '{}'. If it is still catching up, try again "
                 "later; else this is a position in another chain",
-                position->block, height, options_.channel);
+                position->block, height, options_.target.channel);
   }
 
   Result<void> Connect() {
@@ -126,7 +125,7 @@ class Tail {
 
   // What comes next. A node that is away is waited for.
   Result<TailAnswer> Ask(bool waits) {
-    json question = {{"channel", options_.channel},
+    json question = {{"channel", options_.target.channel},
                      {"chaincode", options_.chaincode},
                      {"block", position_.block},
                      {"transaction", position_.transaction},
@@ -162,7 +161,7 @@ class Tail {
 
   Result<void> Remember() const {
     if (options_.resume.empty()) return {};
-    return WriteFeedPosition(options_.resume, options_.channel, position_);
+    return WriteFeedPosition(options_.resume, options_.target.channel, position_);
   }
 
   const TailOptions& options_;
@@ -179,7 +178,7 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
   CLI::App* tail = channel.add_subcommand("tail", "Print each transaction as a line of JSON, and wait for more");
   const auto options = std::make_shared<TailOptions>();
   AddTargetOptions(*tail, options->target);
-  tail->add_option("-c,--channelID", options->channel, "Name of the channel")->required()->type_name("CHANNEL");
+  AddChannelOption(*tail, options->target);
   tail->add_option("--from", options->from,
                    "Where to begin: BLOCK, BLOCK:TRANSACTION, oldest or newest (default: oldest, also if it is empty)")
       ->type_name("POSITION");
@@ -189,7 +188,13 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
   tail->add_option("--chaincode", options->chaincode, "Only transactions that call this chaincode or touch its data")
       ->type_name("NAME");
   tail->add_flag("--no-wait", options->no_wait, "Exit after the last committed transaction instead of waiting");
-  context.OnRun(*tail, [&context, options] { return Tail(*options, context).Run(); });
+  context.OnRun(*tail, [&context, options]() -> Result<void> {
+    options->target.chaincode = options->chaincode;
+    auto target = ChooseChannel(options->target);
+    if (!target) return std::unexpected(target.error());
+    options->target = std::move(*target);
+    return Tail(*options, context).Run();
+  });
   tail->footer(
       "Each line has the position of its transaction. A program that stores both together can resume exactly after\n"
       "the last one (docs/off-chain.md). The command waits for a peer that restarts.\n"

@@ -3,10 +3,12 @@
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <vector>
 
 #include "app/admin_protocol.h"
+#include "app/peer_choice.h"
 #include "app/printable.h"
 #include "app/subcommands.h"
 
@@ -22,7 +24,6 @@ namespace {
 struct TransactionOptions {
   NodeTarget target;
   std::string id;
-  std::string channel;  // -c; empty: all
 };
 
 // "Org1MSP, CN=peer0.org1.example.com"
@@ -54,19 +55,25 @@ void PrintTransaction(const json& transaction, std::ostream& out) {
   fmt::print(out, "function   {}\n", Printable(transaction.value("function", "")));
 }
 
-// Looks the transaction up in the first channel that has it.
-Result<json> Find(AdminClient& client, const TransactionOptions& options) {
-  std::vector<std::string> channels = {options.channel};
-  if (options.channel.empty()) {
-    const auto joined = CallNode(client, kAdminChannels, "{}");
+// Looks the transaction up in the first channel that has it. A development network may have channels that its first
+// peer is not in.
+Result<json> Find(const TransactionOptions& options) {
+  std::vector<std::string> channels = {options.target.channel};
+  if (options.target.channel.empty()) {
+    const auto joined = CallNode(options.target, kAdminChannels, "{}");
     if (!joined) return joined;
     channels = joined->value("channels", std::vector<std::string>());
+    const ChosenPeer peer = ChoosePeer(options.target).value_or(ChosenPeer());
+    for (const std::string& planned : peer.planned_channels) {
+      if (std::ranges::count(channels, planned) == 0) channels.push_back(planned);
+    }
   }
   if (channels.empty()) return Fail(ErrorCode::kNotFound, "the peer is in no channel");
   std::string reasons;
   for (const std::string& channel : channels) {
-    const json request = {{"channel", channel}, {"id", options.id}};
-    auto found = CallNode(client, kAdminTransaction, CompactJson(request));
+    NodeTarget target = options.target;
+    target.channel = channel;
+    auto found = CallNode(target, kAdminTransaction, CompactJson({{"channel", channel}, {"id", options.id}}));
     if (found) return found;
     if (!reasons.empty()) reasons += "; ";
     reasons += found.error().message;
@@ -75,10 +82,8 @@ Result<json> Find(AdminClient& client, const TransactionOptions& options) {
 }
 
 Result<void> Show(const TransactionOptions& options, std::ostream& out) {
-  const auto client = ConnectTo(options.target);
-  if (!client) return std::unexpected(client.error());
   const auto print = [&](const json& found) { PrintTransaction(found, out); };
-  return PrintAnswer(options.target, Find(**client, options), out, print, PrintableJson);
+  return PrintAnswer(options.target, Find(options), out, print, PrintableJson);
 }
 
 }  // namespace
@@ -87,8 +92,9 @@ void AddTransactionCommand(CLI::App& app, CommandContext& context) {
   CLI::App* transaction = app.add_subcommand("tx", "Show what became of a transaction, and why");
   TransactionOptions& options = context.OnRun(*transaction, Show);
   AddTargetOptions(*transaction, options.target);
-  transaction->add_option("ID", options.id, "Id of the transaction")->required();
-  transaction->add_option("-c,--channelID", options.channel, "Its channel (default: all of the node)")
+  transaction->add_option("ID", options.id, "Id of the transaction, or at least its first eight characters")
+      ->required();
+  transaction->add_option("-c,--channelID", options.target.channel, "Its channel (default: all of the node)")
       ->type_name("CHANNEL");
   transaction->footer(
       "Of several transactions with one id the first one counts, and is shown.\n"

@@ -32,6 +32,19 @@ void AddInvocation(const validation::Transaction& transaction, json& description
   description["function"] = FunctionOf(transaction);
 }
 
+// Returns the only id that begins with the text, else the text. A development network's terminal shows eight
+// characters.
+std::string CompleteTransactionId(const follower::JudgedBlocks& blocks, const std::string& text) {
+  constexpr std::size_t kMinCharacters = 8;
+  if (text.size() < kMinCharacters || blocks.FindTransaction(text)) return text;
+  std::vector<std::string> ids;
+  const auto scanned = blocks.FindTransactionIds(text, [&](ByteView id) {
+    ids.emplace_back(id);
+    return ids.size() < 2;
+  });
+  return scanned && ids.size() == 1 ? ids.front() : text;
+}
+
 }  // namespace
 
 std::vector<std::string> ArgumentsOf(const validation::Transaction& transaction) {
@@ -62,7 +75,8 @@ std::string TimeOf(const validation::Transaction& transaction) {
 }
 
 Result<json> DescribeTransaction(const follower::JudgedBlocks& blocks, const std::string& channel,
-                                 const std::string& id) {
+                                 const std::string& typed_id) {
+  const std::string id = CompleteTransactionId(blocks, typed_id);
   const auto location = id.empty() ? Fail(ErrorCode::kNotFound, "no id") : blocks.FindTransaction(id);
   if (!location && location.error().code == ErrorCode::kNotFound) {
     return Fail(ErrorCode::kNotFound, "no transaction '{}' in channel '{}' up to height {}", id, channel,

@@ -12,10 +12,10 @@
 
 namespace grapevine::app {
 
-// Returns the JSON that admin_protocol.h describes, for the first transaction with this id. kNotFound says up to which
-// height it was looked for. Blocks on the disk.
+// Returns the JSON that admin_protocol.h describes, for the first transaction with this id, or with the only id
+// that begins so. kNotFound says up to which height it was looked for. Blocks on the disk.
 base::Result<nlohmann::json> DescribeTransaction(const follower::JudgedBlocks& blocks, const std::string& channel,
-                                                 const std::string& id);
+                                                 const std::string& typed_id);
 // {"mspId", "subject"} of a serialised identity; both empty if it is none.
 nlohmann::json DescribeIdentity(base::ByteView serialized);
 // Returns the transaction's timestamp, which its client may set to anything. Empty if it is not a valid time.

@@ -81,6 +81,11 @@ class JudgedBlocks : public JudgedState {
   // Visits each id that a transaction in these blocks has, valid or not, once; ascending by length, then bytewise,
   // until `visit` returns false, which must not use the ledger. The ids that came with a snapshot are in the state.
   base::Result<void> ScanTransactionIds(const std::function<bool(base::ByteView id)>& visit) const;
+  // Visits likewise the ids that have Fabric's 64 characters and begin with `beginning`.
+  base::Result<void> FindTransactionIds(base::ByteView beginning,
+                                        const std::function<bool(base::ByteView id)>& visit) const {
+    return blocks_.FindTransactionIds(height_, beginning, visit);
+  }
 
   // Returns the blocks below another height, which must all be judged.
   JudgedBlocks Until(std::uint64_t height) const { return {blocks_, state_, height, first_block_}; }

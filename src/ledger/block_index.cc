@@ -155,11 +155,22 @@ Result<std::optional<TransactionLocation>> BlockIndex::FindTransaction(ByteView 
 }
 
 Result<void> BlockIndex::ScanTransactionIds(std::uint64_t height, const std::function<bool(ByteView)>& visit) const {
-  const std::string prefix = prefix_ + kTransactionIdKind;
+  return ScanIdKeys(prefix_ + kTransactionIdKind, height, visit);
+}
+
+Result<void> BlockIndex::FindTransactionIds(std::uint64_t height, ByteView beginning,
+                                            const std::function<bool(ByteView)>& visit) const {
+  constexpr std::size_t kIdCharacters = 64;
+  if (beginning.size() > kIdCharacters) return {};
+  return ScanIdKeys(NumberKey(kTransactionIdKind, kIdCharacters).append(beginning), height, visit);
+}
+
+Result<void> BlockIndex::ScanIdKeys(ByteView key_prefix, std::uint64_t height,
+                                    const std::function<bool(ByteView)>& visit) const {
   std::string last;
   std::string malformed;
-  const auto scanned = index_.Scan(prefix, [&](ByteView key, ByteView) {
-    ByteView rest = key.substr(prefix.size());
+  const auto scanned = index_.Scan(key_prefix, [&](ByteView key, ByteView) {
+    ByteView rest = key.substr(prefix_.size() + sizeof(kTransactionIdKind));
     const auto size = TakeOrderPreserving(rest);
     const ByteView id = rest.substr(0, size.value_or(0));
     rest.remove_prefix(id.size());

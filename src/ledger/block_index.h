@@ -67,6 +67,9 @@ class BlockIndex {
   // returns false; it must not use the index.
   base::Result<void> ScanTransactionIds(std::uint64_t height,
                                         const std::function<bool(base::ByteView id)>& visit) const;
+  // Visits likewise the ids that have Fabric's 64 characters and begin with `beginning`.
+  base::Result<void> FindTransactionIds(std::uint64_t height, base::ByteView beginning,
+                                        const std::function<bool(base::ByteView id)>& visit) const;
 
   // Adds all entries of one block to `batch`; slot 2 of its metadata must have one code per transaction.
   void AddBlock(base::IndexBatch& batch, const BlockView& block, RecordLocation location) const;
@@ -80,6 +83,8 @@ class BlockIndex {
   base::Result<std::optional<std::uint64_t>> FindNumber(const std::string& key) const;
   base::Result<std::optional<RecordLocation>> FindLocation(const std::string& key) const;
   std::string Key(base::ByteView key) const { return prefix_ + std::string(key); }
+  base::Result<void> ScanIdKeys(base::ByteView key_prefix, std::uint64_t height,
+                                const std::function<bool(base::ByteView id)>& visit) const;
   std::string NumberKey(char kind, std::uint64_t number) const;
 
   base::KeyValueIndex& index_;

@@ -48,6 +48,10 @@ class BlockReader {
                                         const std::function<bool(base::ByteView id)>& visit) const {
     return index_.ScanTransactionIds(height, visit);
   }
+  base::Result<void> FindTransactionIds(std::uint64_t height, base::ByteView beginning,
+                                        const std::function<bool(base::ByteView id)>& visit) const {
+    return index_.FindTransactionIds(height, beginning, visit);
+  }
 
   // A short text that others keep beside the blocks, in a file of this name: it is there as long as they are, whatever
   // happens elsewhere on the disk. Empty if there is none.

@@ -122,15 +122,24 @@ Result<std::optional<MissingRecord>> CommittedReader::FindMissing(const SetPlace
 
 Result<std::vector<std::pair<std::uint64_t, std::uint64_t>>> CommittedReader::TransactionsWith(
     const CollectionName& collection, ByteView key_hash) const {
-  const std::string prefix = Key(kKeyKind, CollectionKey(collection) + std::string(key_hash));
   std::vector<std::pair<std::uint64_t, std::uint64_t>> transactions;
-  const auto scanned = index_->Scan(prefix, [&](ByteView key, ByteView) {
-    ByteView rest = key.substr(prefix.size());
-    if (const auto version = TakeVersion(rest)) transactions.push_back(*version);
+  const auto scanned = ScanTransactionsWith(collection, key_hash, {}, [&](const state::Version& version) {
+    transactions.emplace_back(version.block, version.transaction);
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
   return transactions;
+}
+
+Result<void> CommittedReader::ScanTransactionsWith(const CollectionName& collection, ByteView key_hash,
+                                                   const state::Version& oldest,
+                                                   const std::function<bool(const state::Version&)>& visit) const {
+  const std::string prefix = Key(kKeyKind, CollectionKey(collection) + std::string(key_hash));
+  return index_->ScanFrom(prefix, prefix + VersionKey(oldest.block, oldest.transaction), [&](ByteView key, ByteView) {
+    ByteView rest = key.substr(prefix.size());
+    const auto version = TakeVersion(rest);
+    return !version || visit({.block = version->first, .transaction = version->second});
+  });
 }
 
 Result<void> CommittedReader::ForEachHeld(

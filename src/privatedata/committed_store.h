@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "privatedata/private_set.h"
 #include "privatedata/set_keys.h"
+#include "state/state_reader.h"
 
 namespace grapevine::privatedata {
 
@@ -107,6 +108,10 @@ class CommittedReader {
   // The transactions whose sets name the key, oldest first: block, index in it.
   base::Result<std::vector<std::pair<std::uint64_t, std::uint64_t>>> TransactionsWith(const CollectionName& collection,
                                                                                       base::ByteView key_hash) const;
+  // Visits the same transactions from `oldest` on, until `visit` returns false.
+  base::Result<void> ScanTransactionsWith(const CollectionName& collection, base::ByteView key_hash,
+                                          const state::Version& oldest,
+                                          const std::function<bool(const state::Version&)>& visit) const;
   // Visits what is held of blocks from `first` up to `end` in their order, until `visit` returns false.
   base::Result<void> ForEachHeld(std::uint64_t first, std::uint64_t end,
                                  const std::function<bool(const SetPlace& place, base::ByteView rwset)>& visit) const;

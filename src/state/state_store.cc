@@ -318,9 +318,17 @@ Result<void> StateStore::ScanSnapshotCollections(ByteView chaincode,
 
 Result<void> StateStore::HistoryOf(ByteView name_space, ByteView key,
                                    const std::function<bool(const Version&)>& visit) const {
+  return HistoryFrom(name_space, key, {.block = UINT64_MAX, .transaction = UINT64_MAX}, visit);
+}
+
+Result<void> StateStore::HistoryFrom(ByteView name_space, ByteView key, const Version& newest,
+                                     const std::function<bool(const Version&)>& visit) const {
   const std::string prefix = HistoryPrefix(name_space, key);
+  std::string start = prefix;
+  // The whole history begins with the prefix itself, so that a damaged key there is noticed.
+  if (newest.block != UINT64_MAX) AppendHistoryVersion(start, newest);
   std::string damaged;
-  const auto scanned = index_.Scan(prefix, [&](ByteView full_key, ByteView) {
+  const auto scanned = index_.ScanFrom(prefix, start, [&](ByteView full_key, ByteView) {
     const auto version = DecodeHistoryVersion(full_key.substr(prefix.size()));
     if (!version) damaged = full_key;
     return version && visit(*version);

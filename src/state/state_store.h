@@ -77,6 +77,9 @@ class StateStore final : public StateReader {
   // they wrote is in their blocks.
   base::Result<void> HistoryOf(base::ByteView name_space, base::ByteView key,
                                const std::function<bool(const Version&)>& visit) const;
+  // Visits like HistoryOf, without the transactions that come after `newest`.
+  base::Result<void> HistoryFrom(base::ByteView name_space, base::ByteView key, const Version& newest,
+                                 const std::function<bool(const Version&)>& visit) const;
 
   // What came with a snapshot, until `visit` returns false: ids behind `after`, ascending by length, then bytewise;
   // packages of a chaincode, newest first.

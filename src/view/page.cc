@@ -4,7 +4,7 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
-#include "view/page_parts.h"
+#include "view/assembled_page.h"
 
 namespace grapevine::view {
 namespace {
@@ -19,22 +19,28 @@ std::string PolicyHash(std::string_view hex) {
 
 }  // namespace
 
-const std::string& PagePolicy() {
-  static const std::string policy = fmt::format(
+std::string PolicyOf(const PageParts& parts) {
+  return fmt::format(
       "default-src 'none'; script-src {}; style-src {}; connect-src 'self'; img-src data:; base-uri 'none'; "
       "form-action 'none'",
-      PolicyHash(kPageParts.script_hash), PolicyHash(kPageParts.style_hash));
+      PolicyHash(parts.script_hash), PolicyHash(parts.style_hash));
+}
+
+std::string Assemble(const PageParts& parts) {
+  std::string html(parts.html);
+  FillIn(html, "<!--policy-->", PolicyOf(parts));
+  FillIn(html, "/*style*/", parts.style);
+  FillIn(html, "/*script*/", parts.script);
+  return html;
+}
+
+const std::string& PagePolicy() {
+  static const std::string policy = PolicyOf(kPageParts);
   return policy;
 }
 
 const std::string& Page() {
-  static const std::string page = [] {
-    std::string html(kPageParts.html);
-    FillIn(html, "<!--policy-->", PagePolicy());
-    FillIn(html, "/*style*/", kPageParts.style);
-    FillIn(html, "/*script*/", kPageParts.script);
-    return html;
-  }();
+  static const std::string page = Assemble(kPageParts);
   return page;
 }
 

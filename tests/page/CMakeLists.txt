@@ -3,3 +3,8 @@ add_executable(page_sample sample.cc)
 target_link_libraries(page_sample PRIVATE grapevine_view grapevine_crypto)
 add_test(NAME page COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page_test.sh $<TARGET_FILE:page_sample> ${CMAKE_SOURCE_DIR})
 set_tests_properties(page PROPERTIES LABELS loopback TIMEOUT 300 SKIP_RETURN_CODE 77)
+if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TESTS_FROM)
+  add_test(NAME page-ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ledger_test.sh $<TARGET_FILE:grapevine>
+           $<TARGET_FILE:store_chaincode>)
+  set_tests_properties(page-ledger PROPERTIES LABELS loopback TIMEOUT 900 SKIP_RETURN_CODE 77)
+endif()

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "app/dev/transaction_list.h"
+#include "app/dev/page/ledger_page.h"
 #include "app/printable.h"
 #include "node/channel_peer.h"
 #include "runtime/configuration_file.h"
@@ -152,7 +152,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
       {.configuration = std::move(configuration), .files = std::move(*files), .hooks = std::move(hooks), .seed = {}},
       {.log = node.log->output(),
        .program = options_.program,
-       .extend = [this, index](runtime::OperationsSources& sources) { ShowTransactions(index, sources); }});
+       .extend = [this, index](runtime::OperationsSources& sources) { AddPage(index, sources); }});
   if (!hosted) return std::unexpected(hosted.error());
   node.hosted = std::move(*hosted);
   Result<void> started = peer(index).Start();
@@ -161,17 +161,20 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   return started;
 }
 
-// A peer's page has the transactions of its first channel.
-void DevNodes::ShowTransactions(std::size_t index, runtime::OperationsSources& sources) const {
-  const auto channel = std::ranges::find_if(world_.plan.channels, [&](const DevChannel& one) {
-    return std::ranges::count(planned_.at(one.name), index) > 0;
-  });
-  if (channel == world_.plan.channels.end()) return;
-  const auto list =
-      std::make_shared<TransactionList>([this, index, name = channel->name] { return FindFollower(index, name); },
-                                        std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()));
-  sources.transactions = [list](std::string_view since) { return list->Answer(since); };
-  sources.when_transactions_are_read = [list](base::Task ready) { return list->WhenRead(std::move(ready)); };
+void DevNodes::AddPage(std::size_t index, runtime::OperationsSources& sources) {
+  const auto list_peers = [this, index] {
+    std::vector<BrowsedPeer> peers = {{world_.plan.peers[index].name, &peer(index)}};
+    for (std::size_t i = 0; i < peers_.size(); ++i) {
+      if (i != index && peers_[i]->hosted != nullptr) peers.push_back({world_.plan.peers[i].name, &peer(i)});
+    }
+    return peers;
+  };
+  LedgerPageSources page{.peers = list_peers,
+                         .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
+                         .list_calls = [this](std::string_view cursor) { return calls_.List(cursor); },
+                         .describe_call = [this](std::uint64_t number) { return calls_.Describe(number); }};
+  for (const DevChannel& channel : world_.plan.channels) page.planned_channels.push_back(channel.name);
+  AddLedgerPage(std::move(page), sources);
 }
 
 // The peers join all channels at once, so that one contact with an anchor peer serves them all.

@@ -73,7 +73,7 @@ class DevNodes {
   runtime::PeerHost HostOf(DevLog& log) const;
   base::Result<void> StartOrderer();
   base::Result<void> StartPeer(std::size_t index);
-  void ShowTransactions(std::size_t index, runtime::OperationsSources& sources) const;
+  void AddPage(std::size_t index, runtime::OperationsSources& sources);
   // Says why a peer of the plan takes no part in a channel, and is empty if it does.
   std::string FindAbsence(std::size_t index, const std::string& channel) const;
   std::string FindTrouble(std::size_t index, const std::string& channel) const;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "base/executor.h"
 #include "base/handle.h"
+#include "base/http.h"
 #include "base/metrics.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/process_metrics.h"
@@ -35,11 +37,17 @@ struct OperationsSources {
   std::function<std::vector<FailedCheck>()> find_troubles = {};
   // Runs before the metrics are shown, to set those that nothing keeps up to date.
   std::function<void()> update_metrics = {};
-  // Returns the transactions that the page shows, as JSON. Only development networks have it: a channel's data is for
-  // its readers.
+  // Returns the JSON of /transactions.json. A peer leaves it empty: a channel's data is for its readers.
   std::function<std::string(std::string_view since)> transactions = {};
   // Runs `ready`, perhaps within the call, when `transactions` is up to date. Requests for them wait for that.
   std::function<base::Handle(base::Task ready)> when_transactions_are_read = {};
+
+  // A route responds once, within the call or later, but not after its handle has been destroyed.
+  using Respond = std::move_only_function<void(base::HttpResponse)>;
+  using Route = std::function<base::Handle(const base::HttpRequest& request, Respond respond)>;
+  // These answer GET and HEAD of their paths in the handler's place, for the clients that may see the page. Only
+  // development networks have them.
+  std::map<std::string, Route> routes = {};
 };
 
 struct OperationsRequest {

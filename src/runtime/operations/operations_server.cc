@@ -32,6 +32,14 @@ bool IsOwnMachine(const std::string& client, const std::string& server) {
   return !host.empty() && (host == "127.0.0.1:" || host == "[::1]:" || server.starts_with(host));
 }
 
+bool IsTrusted(const OperationsOptions& options, const base::HttpRequest& request) {
+  return !options.tls || request.has_trusted_certificate;
+}
+
+bool IsRemote(const OperationsOptions& options, const base::HttpRequest& request) {
+  return !options.tls && !options.trust_all_hosts && !IsOwnMachine(request.client, request.server);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<OperationsServer>> OperationsServer::Listen(base::IoLoop& loop, OperationsOptions options,
@@ -67,6 +75,12 @@ Result<void> OperationsServer::Start(base::IoLoop& loop) {
 }
 
 base::Handle OperationsServer::AnswerWhenReady(const base::HttpRequest& request, HttpServer::Respond respond) {
+  const auto& routes = handler_.sources().routes;
+  if (const auto route = routes.find(request.path); route != routes.end()) {
+    const bool is_read = request.method == "GET" || request.method == "HEAD";
+    if (is_read && IsTrusted(options_, request) && !IsRemote(options_, request))
+      return route->second(request, std::move(respond));
+  }
   const auto& when_read = handler_.sources().when_transactions_are_read;
   if (when_read && request.path == "/transactions.json") {
     return when_read([this, request, respond = std::move(respond)]() mutable { respond(Answer(request)); });
@@ -78,15 +92,15 @@ base::Handle OperationsServer::AnswerWhenReady(const base::HttpRequest& request,
 base::HttpResponse OperationsServer::Answer(const base::HttpRequest& request) {
   const auto host = request.headers.find("host");
   const auto since = request.arguments.find("since");
-  OperationsResponse answer = handler_.Handle(
-      {.method = request.method,
-       .path = request.path,
-       .body = request.body,
-       .trusted = !options_.tls || request.has_trusted_certificate,
-       .since = since == request.arguments.end() ? std::string_view() : since->second,
-       .is_remote = !options_.tls && !options_.trust_all_hosts && !IsOwnMachine(request.client, request.server),
-       .client = request.client,
-       .host = host == request.headers.end() ? std::string_view() : host->second});
+  OperationsResponse answer =
+      handler_.Handle({.method = request.method,
+                       .path = request.path,
+                       .body = request.body,
+                       .trusted = IsTrusted(options_, request),
+                       .since = since == request.arguments.end() ? std::string_view() : since->second,
+                       .is_remote = IsRemote(options_, request),
+                       .client = request.client,
+                       .host = host == request.headers.end() ? std::string_view() : host->second});
   base::HttpResponse response{.status = answer.status, .body = std::move(answer.body)};
   if (answer.status != 204) response.headers.emplace_back("Content-Type", answer.content_type);
   if (!answer.allow.empty()) response.headers.emplace_back("Allow", answer.allow);

@@ -204,6 +204,7 @@ if (embedded.startsWith('{')) {
 } else {
   showStatus('Asking the peer\u2026');
   watch();
-  watchTransactions();
+  // A development network has this page at /network, and its ledger at /.
+  document.getElementById('ledger').hidden = !location.pathname.endsWith('/network');
 }
 requestAnimationFrame(drawFrame);

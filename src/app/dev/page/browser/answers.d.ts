@@ -1,0 +1,136 @@
+// What the routes below /ledger/ answer (../ledger_views.h, ../../calls/call_log.h). All texts are what users wrote, and
+// must be shown as text. A place is "BLOCK.TRANSACTION".
+
+/** The arguments of a request or of the page's address; an empty one is left out. */
+type Query = Record<string, string | number | undefined>;
+
+/** A part of a list. `next` is where the following part begins. */
+interface Part<Row> {
+  rows: Row[];
+  next?: string;
+  height?: number;
+}
+
+interface Overview {
+  generation: string; // changes with each start, save and restore
+  stamp: number; // changes with the chosen channel's ledgers
+  channels: string[];
+  peers: { name: string; height: number }[]; // in the chosen channel
+}
+
+interface Block {
+  number: number;
+  transactions: number;
+  invalid: number;
+  time: string; // of its last transaction
+  bytes: number;
+  configuration: boolean;
+  hash: string;
+  previousHash: string;
+  dataHash: string;
+}
+
+interface TransactionRow {
+  block: number;
+  transaction: number;
+  id: string;
+  time: string;
+  valid: boolean;
+  codeName: string;
+  creator: string;
+  chaincode?: string; // absent in a configuration
+  function?: string;
+  summary?: string; // of the arguments
+  eventName?: string;
+  eventPayload?: string;
+}
+
+/** A key that was read or written. */
+interface Access {
+  place: string; // chaincode and collection, for the eye
+  key: string;
+  text: string;
+  link?: string; // the key as requests take it; absent if it is a range, a hash, or very long
+  chaincode?: string;
+  collection?: string;
+  version?: string; // the place of the value that was read
+  stale?: boolean;
+  changedBy?: string; // the place of the transaction that made it stale
+}
+
+interface Transaction extends TransactionRow {
+  reasons: string[];
+  endorsers: string[];
+  arguments: string[];
+  reads: Access[];
+  writes: Access[];
+  event?: string;
+  leftOut?: number;
+}
+
+interface Chaincodes {
+  chaincodes: string[];
+  chaincode: string;
+  collections: string[];
+}
+
+interface KeyRow {
+  key: string;
+  link?: string;
+  value: string;
+  version: string;
+}
+
+/** A key and its changes. It has no value or version if it does not exist, and a change has no value if it deletes. */
+interface KeyDetails extends Part<TransactionRow & { value?: string }> {
+  key: string;
+  value?: string;
+  version?: string;
+  first: number; // the ledger's first block
+}
+
+interface Found {
+  block?: number;
+  ids: string[];
+  keys: (KeyRow & { chaincode: string; collection?: string })[];
+  more?: boolean;
+}
+
+interface CallRow {
+  number: number;
+  id: string;
+  channel: string;
+  time: string;
+  kind: 'query' | 'submit' | 'proposal';
+  state: 'running' | 'answered' | 'endorsed' | 'submitted' | 'failed' | 'valid' | 'invalid' | 'undone';
+  creator: string;
+  chaincode: string;
+  function: string;
+  arguments: string[];
+  peers: string[];
+  milliseconds: number;
+  error?: string;
+  remedy?: string;
+  warnings?: string[];
+  block?: number;
+  differences?: { what: string; first: string; second: string }[];
+  differingPeers?: [string, string];
+  cause?: string;
+}
+
+interface Call extends CallRow {
+  transient?: string[];
+  reads?: Access[];
+  writes?: Access[];
+  response?: string;
+  event?: string;
+  leftOut?: number;
+  detailsDropped?: boolean;
+}
+
+interface CallChanges {
+  next: string;
+  first: number;
+  reset?: boolean;
+  calls: CallRow[];
+}

@@ -1,0 +1,102 @@
+// The view of the calls that chaincodes have had since the network started, in all channels.
+import {accessText, callText} from './chain.mjs';
+import {choice, code, counted, facts, link, make, note, shortUser, span, table, timeText} from './elements.mjs';
+import {PAGE_ROWS, request} from './visit.mjs';
+
+/** @type {Map<number, CallRow>} The calls that the network keeps, by their numbers. */
+export const calls = new Map();
+let callsCursor = '';
+
+/** Fetches the calls that are new or have changed, and tells whether there were any. */
+export async function updateCalls() {
+  /** @type {CallChanges} */
+  const changes = await request('calls', {since: callsCursor});
+  const before = calls.size;
+  callsCursor = changes.next;
+  for (const number of calls.keys()) if (changes.reset || number < changes.first) calls.delete(number);
+  for (const call of changes.calls) calls.set(call.number, call);
+  return changes.calls.length > 0 || calls.size !== before;
+}
+
+/** @type {(call: CallRow) => boolean} */
+export const hasFailed = (call) => call.state === 'failed' || call.state === 'invalid';
+
+/** @type {(call: CallRow) => HTMLElement} */
+const stateText = (call) => span(hasFailed(call) ? 'bad' : '', call.state);
+
+/** @type {import('./elements.mjs').Column<CallRow>[]} */
+const callColumns = [
+  {title: 'Time', className: 'wide', cell: (call) => timeText(call.time)},
+  {title: 'Call', className: 'grow', cell: (call) => span('', callText(call, call.arguments.join(', ')),
+    call.error && make('div', {className: 'bad'}, call.error), call.warnings?.[0] && make('div', {className: 'warning'}, call.warnings[0]))},
+  {title: 'User', className: 'wide', cell: (call) => shortUser(call.creator)},
+  {title: 'Kind', cell: (call) => call.kind},
+  {title: 'Outcome', cell: stateText},
+];
+
+/**
+ * @param {import('./visit.mjs').Visit} visit
+ * @param {Call} call
+ * @param {Transaction | undefined} transaction has the reasons of an invalid call
+ */
+function callDetails(visit, call, transaction) {
+  const access = (/** @type {Access} */ one) => accessText(visit, one, call.chaincode);
+  const [first, second] = call.differingPeers ?? ['first', 'second'];
+  const differences = (call.differences ?? []).map((one) => span('', one.what,
+    make('div', {}, span('muted', `${first} `), code(one.first)), make('div', {}, span('muted', `${second} `), code(one.second))));
+  return [make('h2', {}, callText(call)), facts([
+    ['Outcome', stateText(call), call.error, ...(transaction?.reasons.slice(1) ?? [])],
+    ['Differences', ...differences],
+    ['Likely cause', call.cause],
+    ['Remedy', call.remedy],
+    ['Warnings', ...(call.warnings ?? []).map((warning) => span('warning', warning))],
+    ['Arguments', ...call.arguments.map((argument) => code(argument || '""'))],
+    ['Transient data', ...(call.transient ?? []).map(code)],
+    ['Read', ...(call.reads ?? []).map(access)],
+    [call.state === 'valid' ? 'Written' : 'Not written', ...(call.writes ?? []).map(access)],
+    ['Response', call.response && code(call.response)],
+    ['Event', call.event && code(call.event)],
+    ['Left out', (call.leftOut ?? 0) > 0 && counted(call.leftOut ?? 0, 'more row'), call.detailsDropped && 'the details, which are kept for newer calls only'],
+    ['Called by', `${call.creator}, as a ${call.kind}`],
+    ['Executed by', ...call.peers],
+    ['Time', `${timeText(call.time)}, for ${Math.round(call.milliseconds)} ms`],
+    ['Channel', call.channel],
+    ['Transaction', isCommitted(call) && link(visit.address('transactions', {channel: call.channel, id: call.id}), `in block ${call.block}`)],
+    ['Id', code(call.id)],
+  ])];
+}
+
+/** @type {(call: CallRow) => boolean} */
+const isCommitted = (call) => call.state === 'valid' || call.state === 'invalid';
+
+/** @type {Record<string, (call: CallRow) => boolean>} */
+const callFilters = {
+  failed: (call) => hasFailed(call) || (call.warnings ?? []).length > 0,
+  queries: (call) => call.kind === 'query',
+};
+
+/** @param {import('./visit.mjs').Visit} visit */
+export async function showCalls(visit) {
+  const {only = '', from = 'Infinity', call: named} = visit.query;
+  const passes = Object.hasOwn(callFilters, only) ? callFilters[only] : () => true;
+  const all = [...calls.values()].filter((call) => call.number <= Number(from) && passes(call)).sort((a, b) => b.number - a.number);
+  const rows = all.slice(0, PAGE_ROWS);
+  const number = named === undefined ? rows[0]?.number : Number(named);
+  /** @type {import('./elements.mjs').Column<CallRow>[]} */
+  const channel = visit.overview.channels.length > 1 ? [{title: 'Channel', className: 'wide', cell: (call) => call.channel}] : [];
+  visit.fill('tools', null, () => [choice('Show', [['', 'all calls'], ['failed', 'failures and warnings'], ['queries', 'queries']], only,
+    (value) => visit.address('calls', {only: value}))]);
+  visit.fill('list', rows, () => [rows.length === 0 ? note(calls.size === 0 ? 'No chaincode has been called since the network started.' : 'There is no such call.')
+    : table(callColumns.toSpliced(2, 0, ...channel), rows, (call) => visit.with({call: call.number}), calls.get(number))]);
+  const next = all[PAGE_ROWS]?.number.toString();
+  visit.fill('pages', next, () => visit.pageLinks('from', next, ['Newest', 'Older'], {call: undefined}));
+  if (number === undefined) return visit.fill('detail', null, () => []);
+  await visit.attempt('detail', async () => {
+    /** @type {Call | null} */
+    const call = await request('call', {number});
+    if (call === null) throw new Error(`call ${named ?? number} is not kept: the network has only the newest calls since its start`);
+    /** @type {Transaction | undefined} */
+    const transaction = call.state === 'invalid' ? await request('transaction', {channel: call.channel, id: call.id}).catch(() => undefined) : undefined;
+    visit.fill('detail', [call, transaction], () => callDetails(visit, call, transaction));
+  });
+}

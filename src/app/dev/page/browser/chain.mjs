@@ -1,0 +1,166 @@
+// The views of transactions, events and blocks.
+import {choice, code, count, counted, facts, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
+
+/** @typedef {import('./visit.mjs').Visit} Visit */
+
+/** @type {(row: TransactionRow) => string} */
+export const placeOf = (row) => `${row.block}.${row.transaction}`;
+
+/**
+ * Returns the arguments that name a transaction. Its id outlasts a restore, but names only its first occurrence.
+ * @param {TransactionRow} row
+ * @returns {Query}
+ */
+export function naming(row) {
+  return row.valid && /^[0-9a-f]{64}$/.test(row.id) ? {id: row.id, at: undefined} : {id: undefined, at: placeOf(row)};
+}
+
+/** @type {(visit: Visit, place: string) => HTMLElement} */
+export const placeLink = (visit, place) => link(visit.address('transactions', {at: place}), `block ${place.replace('.', ', transaction ')}`);
+
+/** @type {(row: {chaincode?: string, function?: string}, summary?: string) => HTMLElement} */
+export function callText(row, summary) {
+  if (row.chaincode === undefined) return span('muted', 'configuration');
+  return span('', span('muted', `${row.chaincode} `), row.function, summary && span('muted', `(${summary})`));
+}
+
+/**
+ * Shows a key that was read or written. Its chaincode is named only if it is another one than was called.
+ * @param {Visit} visit
+ * @param {Access} access
+ * @param {string | undefined} called
+ */
+export function accessText(visit, access, called) {
+  const {place, chaincode, collection, link: key, version, changedBy} = access;
+  return span('', place !== called && span('muted', `${place} `),
+    key === undefined ? keyText(access.key) : link(visit.address('keys', {chaincode, collection, key}), keyText(access.key)), ' ',
+    version === undefined ? code(access.text) : span('muted', 'as of ', placeLink(visit, version)),
+    changedBy !== undefined && span('', ', ', span('bad', 'changed by '), placeLink(visit, changedBy)));
+}
+
+/** @type {(row: TransactionRow) => HTMLElement} */
+const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad', row.codeName));
+
+/**
+ * @param {Visit} visit
+ * @param {Transaction} transaction
+ */
+function transactionDetails(visit, transaction) {
+  const access = (/** @type {Access} */ one) => accessText(visit, one, transaction.chaincode);
+  return [make('h2', {}, callText(transaction)), facts([
+    ['Outcome', outcomeText(transaction), ...transaction.reasons],
+    ['Arguments', ...transaction.arguments.map((argument) => code(argument || '""'))],
+    ['Read', ...transaction.reads.map(access)],
+    [transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)],
+    [transaction.valid ? 'Event' : 'Event, not sent', transaction.event && code(transaction.event)],
+    ['Left out', transaction.leftOut !== undefined && counted(transaction.leftOut, 'more row')],
+    ['Submitted by', transaction.creator],
+    ['Endorsed by', ...transaction.endorsers],
+    ['Time', timeText(transaction.time)],
+    ['Place', span('', link(visit.address('blocks', {block: transaction.block}), `block ${transaction.block}`), `, transaction ${transaction.transaction}`)],
+    ['Id', transaction.id && code(transaction.id)],
+  ])];
+}
+
+/** @type {import('./elements.mjs').Column<TransactionRow>[]} */
+const transactionColumns = [
+  {title: 'Block', className: 'number', cell: (row) => count(row.block)},
+  {title: 'Call', className: 'grow', cell: (row) => callText(row, row.chaincode === '_lifecycle' ? '' : row.summary)},
+  {title: 'Submitted by', className: 'wide', cell: (row) => shortUser(row.creator)},
+  {title: 'Outcome', cell: outcomeText},
+];
+
+/** @type {import('./elements.mjs').Column<TransactionRow>[]} */
+const eventColumns = [
+  transactionColumns[0],
+  {title: 'Event', className: 'grow', cell: (row) => span('', `${row.eventName} `, span('muted', code(row.eventPayload ?? '')))},
+  {title: 'Chaincode', cell: (row) => row.chaincode},
+  {title: 'Time', className: 'wide', cell: (row) => timeText(row.time)},
+];
+
+/**
+ * Shows the views "transactions" and "events".
+ * @param {Visit} visit
+ */
+export async function showTransactions(visit) {
+  const {from, chaincode = '', only = '', id, at} = visit.query;
+  const isEvents = visit.view === 'events';
+  const unchosen = {id: undefined, at: undefined};
+  const isNamed = id !== undefined || at !== undefined;
+  const showDetails = (/** @type {Query} */ query) => visit.attempt('detail', async () => {
+    /** @type {Transaction} */
+    const transaction = await visit.ask('transaction', query);
+    visit.fill('detail', transaction, () => transactionDetails(visit, transaction));
+  });
+  const showTools = async () => {
+    /** @type {Chaincodes} */
+    const {chaincodes} = await visit.ask('chaincodes', {});
+    const filtered = (/** @type {Query} */ changes) => visit.with({...unchosen, from: undefined, ...changes});
+    visit.fill('tools', chaincodes, () => [
+      choice('Chaincode', [['', 'all'], ...optionsOf(chaincodes)], chaincode, (value) => filtered({chaincode: value})),
+      !isEvents && choice('Outcome', [['', 'any'], ['invalid', 'invalid']], only, (value) => filtered({only: value}))]);
+  };
+  /** @type {(part: Part<TransactionRow>, isComplete: boolean) => void} */
+  const showList = ({rows, next}, isComplete) => {
+    const chosen = isNamed ? rows.find((row) => (id === undefined ? placeOf(row) === at : naming(row).id === id)) : rows[0];
+    visit.fill('list', [rows, isComplete], () => [
+      rows.length > 0 && table(isEvents ? eventColumns : transactionColumns, rows, (row) => visit.with(naming(row)), chosen),
+      rows.length === 0 && isComplete && note(isEvents ? 'No valid transaction has set an event.' : 'There is no such transaction.')]);
+    visit.fill('pages', [next, isComplete], () => (isComplete ? visit.pageLinks('from', next, ['Newest', 'Older'], unchosen)
+      : [span('muted', `Searching, at block ${count(Number.parseInt(next ?? '0', 10))}\u2026`)]));
+    if (!isNamed && rows.length === 0) visit.fill('detail', null, () => []);
+  };
+  const query = {from, chaincode, only: isEvents ? 'events' : only};
+  const [{rows}] = await Promise.all([visit.list('transactions', query, showList, placeOf), showTools(), isNamed && showDetails({id, from: at})]);
+  if (!isNamed && rows.length > 0) await showDetails({from: placeOf(rows[0])});
+}
+
+/**
+ * @param {Visit} visit
+ * @param {number | string} number
+ */
+async function showBlock(visit, number) {
+  /** @type {[Part<Block> & {first: number}, Part<TransactionRow>]} */
+  const [{rows: [block], height = 0, first}, {rows, next}] = await Promise.all([visit.ask('blocks', {from: number, since: number}),
+    visit.ask('transactions', {from: visit.query.rest ?? number, since: number})]);
+  if (block === undefined) throw new Error(`there is no block ${number}: the ledger has the blocks ${first} to ${height - 1}`);
+  const neighbour = (/** @type {number} */ other, /** @type {string} */ text) =>
+    other >= first && other < height && link(visit.with({block: other, rest: undefined}), text);
+  /** @type {import('./elements.mjs').Column<TransactionRow>[]} */
+  const columns = [{title: 'No.', className: 'number', cell: (row) => String(row.transaction)}, transactionColumns[1], transactionColumns[3]];
+  visit.fill('detail', [block, rows, block.number + 1 < height], () => [
+    make('h2', {}, `Block ${block.number}`),
+    facts([['Time', timeText(block.time)], ['Size', counted(block.bytes, 'byte')], ['Hash', code(block.hash)],
+      ['Previous hash', block.previousHash && code(block.previousHash)], ['Data hash', code(block.dataHash)]]),
+    make('nav', {}, neighbour(block.number - 1, '\u2039 Previous block'), neighbour(block.number + 1, 'Next block \u203a')),
+    make('h3', {}, counted(block.transactions, 'transaction')),
+    table(columns, rows, (row) => visit.address('transactions', {...naming(row), from: block.number})),
+    make('nav', {}, ...visit.pageLinks('rest', next, ['Last', 'Earlier'], {block: block.number}))]);
+}
+
+/** @type {import('./elements.mjs').Column<Block>[]} */
+const blockColumns = [
+  {title: 'Block', className: 'number', cell: (block) => count(block.number)},
+  {title: 'Content', className: 'grow', cell: (block) => span('', block.configuration ? 'configuration' : counted(block.transactions, 'transaction'),
+    block.invalid > 0 && span('bad', `, ${count(block.invalid)} invalid`))},
+  {title: 'Time', cell: (block) => timeText(block.time)},
+  {title: 'Bytes', className: 'number', cell: (block) => count(block.bytes)},
+  {title: 'Hash', className: 'wide', cell: (block) => code(block.hash.slice(0, 12))},
+];
+
+/** @param {Visit} visit */
+export async function showBlocks(visit) {
+  const {from, block: named} = visit.query;
+  visit.fill('tools', null, () => []);
+  /** @type {(part: Part<Block>) => void} */
+  const showList = ({rows, next}) => {
+    const chosen = named === undefined ? rows[0] : rows.find((block) => String(block.number) === named);
+    visit.fill('list', rows, () => [rows.length === 0 ? note('There is no such block.')
+      : table(blockColumns, rows, (block) => visit.with({block: block.number, rest: undefined}), chosen)]);
+    visit.fill('pages', next, () => visit.pageLinks('from', next, ['Newest', 'Older'], {block: undefined, rest: undefined}));
+  };
+  const {rows} = await visit.list('blocks', {from}, showList, (block) => String(block.number));
+  const number = named ?? rows[0]?.number;
+  if (number === undefined) visit.fill('detail', null, () => []);
+  else await visit.attempt('detail', () => showBlock(visit, number));
+}

@@ -1,0 +1,135 @@
+// The view of a chaincode's keys, and the search.
+import {callText, naming, placeLink} from './chain.mjs';
+import {choice, code, count, facts, indented, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
+
+/**
+ * @param {import('./visit.mjs').Visit} visit
+ * @param {string} chaincode
+ * @param {string} key
+ */
+async function showKey(visit, chaincode, key) {
+  const {collection, changes} = visit.query;
+  /** @type {KeyDetails} */
+  const details = await visit.ask('key', {chaincode, collection, key, from: changes});
+  // The peer lists the changes of a private key from the oldest on. One page of them can be turned round.
+  const isOldestFirst = collection !== undefined && (changes !== undefined || details.next !== undefined);
+  const rows = collection === undefined || isOldestFirst ? details.rows : details.rows.toReversed();
+  visit.fill('detail', details, () => [
+    make('h2', {}, keyText(details.key)),
+    facts([['Chaincode', chaincode], ['Collection', collection],
+      ['Version', details.version === undefined ? 'the key does not exist' : placeLink(visit, details.version)]]),
+    details.value !== undefined && make('pre', {tabIndex: 0}, indented(details.value)),
+    rows.length > 0 && make('h3', {}, `History, ${isOldestFirst ? 'oldest' : 'newest'} first`),
+    ...rows.map((row) => make('div', {className: 'change'},
+      link(visit.address('transactions', naming(row)), `Block ${row.block}`), ' ', callText(row),
+      span('muted', ` \u00b7 ${shortUser(row.creator)} \u00b7 ${timeText(row.time)}`),
+      row.value === undefined ? make('div', {className: 'warning'}, 'deleted') : code(row.value))),
+    details.first > 0 && details.next === undefined && note(`The ledger begins with block ${count(details.first)}, after a snapshot.`),
+    make('nav', {}, ...visit.pageLinks('changes', details.next, isOldestFirst ? ['Oldest', 'Newer'] : ['Newest', 'Older'], {chaincode, key}))]);
+}
+
+/**
+ * @param {import('./visit.mjs').Visit} visit
+ * @param {Chaincodes} defined
+ */
+function keyTools(visit, {chaincodes, chaincode, collections}) {
+  const {collection = '', text = ''} = visit.query;
+  const input = make('input', {type: 'search', name: 'text', value: text, placeholder: 'Keys that contain\u2026',
+    ariaLabel: 'Keys that contain', autocomplete: 'off', spellcheck: false});
+  const filter = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    location.hash = visit.address('keys', {chaincode, collection, text: input.value});
+  };
+  return [choice('Chaincode', optionsOf(chaincodes), chaincode, (value) => visit.address('keys', {chaincode: value})),
+    (collections.length > 0 || collection !== '') && choice('Collection', [['', 'none (public)'], ...optionsOf(collections)], collection,
+      (value) => visit.address('keys', {chaincode, collection: value})),
+    make('form', {onsubmit: filter}, input)];
+}
+
+/** @type {import('./elements.mjs').Column<KeyRow>[]} */
+const keyColumns = [
+  {title: 'Key', className: 'half', cell: (row) => keyText(row.key)},
+  {title: 'Value', className: 'grow', cell: (row) => code(row.value)},
+  {title: 'Block', className: 'number', cell: (row) => count(Number.parseInt(row.version, 10))},
+];
+
+/** @param {import('./visit.mjs').Visit} visit */
+export async function showKeys(visit) {
+  const {collection, text, start, key} = visit.query;
+  /** @type {Chaincodes} */
+  const defined = await visit.ask('chaincodes', {chaincode: visit.query.chaincode});
+  const {chaincode} = defined;
+  if (chaincode === '') {
+    for (const region of /** @type {const} */ (['tools', 'pages', 'detail'])) visit.fill(region, null, () => []);
+    return visit.fill('list', null, () => [note('This channel has no chaincode. ', code('grapevine dev --chaincode NAME=PATH'), ' defines one.')]);
+  }
+  visit.fill('tools', defined, () => keyTools(visit, defined));
+  /** @type {(rows: KeyRow[]) => KeyRow[]} */
+  const sorted = (rows) => (collection === undefined ? rows : rows.toSorted((a, b) => (a.key < b.key ? -1 : 1)));
+  /** @type {(part: Part<KeyRow>, isComplete: boolean) => void} */
+  const showList = (part, isComplete) => {
+    const rows = sorted(part.rows);
+    const chosen = key === undefined ? rows[0] : rows.find((row) => row.link === key);
+    visit.fill('list', [rows, isComplete], () => [
+      rows.length > 0 && table(keyColumns, rows, (row) => row.link && visit.with({chaincode, key: row.link, changes: undefined}), chosen),
+      rows.length === 0 && isComplete && note(text === undefined ? 'There are no keys.' : `No key contains '${text}'.`)]);
+    visit.fill('pages', [part.next, isComplete], () => (!isComplete ? [span('muted', 'Searching\u2026')] : [
+      ...visit.pageLinks('start', part.next, ['First', 'Next'], {chaincode, key: undefined, changes: undefined}),
+      collection !== undefined && (part.next ?? start) !== undefined && span('muted', 'Private keys are divided into pages by their hashes.')]));
+  };
+  const show = (/** @type {string} */ shown) => visit.attempt('detail', () => showKey(visit, chaincode, shown));
+  const [{rows}] = await Promise.all([visit.list('keys', {chaincode, collection, text, start}, showList), key !== undefined && show(key)]);
+  if (key !== undefined) return;
+  const first = sorted(rows)[0]?.link;
+  if (first === undefined) visit.fill('detail', null, () => []);
+  else await show(first);
+}
+
+/** @typedef {{kind: string, what: Node | string, value?: string, where: string, address?: string}} Hit */
+
+/**
+ * @param {import('./visit.mjs').Visit} visit
+ * @param {string} channel
+ * @param {Found} found
+ * @returns {Hit[]}
+ */
+function hitsOf(visit, channel, {block, ids, keys}) {
+  const blocks = block === undefined || channel !== visit.channel ? [] : [block];
+  return [
+    ...blocks.map((number) => ({kind: 'Block', what: String(number), where: channel, address: visit.address('blocks', {from: number, block: number})})),
+    ...ids.map((id) => ({kind: 'Transaction', what: code(id), where: channel, address: visit.address('transactions', {channel, id})})),
+    ...keys.map(({key, link: typed, value, chaincode, collection}) => ({kind: 'Key', what: keyText(key), value,
+      where: [channel, chaincode, collection].filter(Boolean).join(' / '),
+      address: typed && visit.address('keys', {channel, chaincode, collection, key: typed})}))];
+}
+
+/** @type {import('./elements.mjs').Column<Hit>[]} */
+const hitColumns = [
+  {title: 'Kind', cell: (hit) => hit.kind},
+  {title: 'Found', className: 'half', cell: (hit) => hit.what},
+  {title: 'Value', className: 'grow', cell: (hit) => hit.value && code(hit.value)},
+  {title: 'Where', cell: (hit) => hit.where},
+];
+
+/**
+ * Searches all channels, the chosen one first. A single hit takes the place of the search in the browser's history.
+ * @param {import('./visit.mjs').Visit} visit
+ */
+export async function showSearch(visit) {
+  const {text = ''} = visit.query;
+  for (const region of /** @type {const} */ (['tools', 'detail'])) visit.fill(region, null, () => []);
+  /** @type {Hit[]} */
+  const hits = [];
+  let hasMore = false;
+  for (const channel of new Set([visit.channel, ...visit.overview.channels])) {
+    /** @type {Found} */
+    const found = await visit.ask('search', channel === visit.channel ? {text} : {text, channel, peer: undefined});
+    if (visit.isOver) return;
+    hits.push(...hitsOf(visit, channel, found));
+    hasMore ||= found.more === true;
+  }
+  if (hits.length === 1 && hits[0].address !== undefined) return location.replace(hits[0].address);
+  visit.fill('list', hits.map((hit) => [hit.address, hit.value]), () => [hits.length > 0 ? table(hitColumns, hits, (hit) => hit.address)
+    : note(`No block has the number '${text}', and no key or transaction id begins so.`)]);
+  visit.fill('pages', hasMore, () => [hasMore && span('muted', 'There are more keys.'), link(visit.address('keys', {text}), `Keys that contain '${text}' \u203a`)]);
+}

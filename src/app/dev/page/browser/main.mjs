@@ -1,0 +1,109 @@
+// Shows what the address names, and shows it again when the network has changed. The address is #VIEW?ARGUMENTS.
+import {calls, hasFailed, showCalls, updateCalls} from './calls.mjs';
+import {showBlocks, showTransactions} from './chain.mjs';
+import {byId, choice, count, link, make, optionsOf, span} from './elements.mjs';
+import {showKeys, showSearch} from './keys.mjs';
+import {fillRegion, request, Visit} from './visit.mjs';
+
+const POLL_INTERVAL = 500; // milliseconds
+
+/** @type {Map<string, {title: string, show: (visit: Visit) => Promise<void>}>} */
+const views = new Map([
+  ['calls', {title: 'Calls', show: showCalls}],
+  ['transactions', {title: 'Transactions', show: showTransactions}],
+  ['keys', {title: 'Keys', show: showKeys}],
+  ['events', {title: 'Events', show: showTransactions}],
+  ['blocks', {title: 'Blocks', show: showBlocks}],
+  ['search', {title: 'Search', show: showSearch}],
+]);
+
+const panels = /** @type {HTMLElement} */ (document.querySelector('main'));
+const searchField = /** @type {HTMLInputElement} */ (byId('search').querySelector('input'));
+
+/** @type {Visit | undefined} */
+let current;
+let isCurrentFinished = true;
+let navigations = 0;
+
+function readAddress() {
+  const [, view, query] = /^#?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
+  return {view, query: Object.fromEntries([...new URLSearchParams(query)].filter(([, value]) => value !== ''))};
+}
+
+/** @param {Visit} visit */
+function showHead(visit) {
+  const {view, channel, query, overview: {channels, peers}} = visit;
+  const peer = peers.find(({name}) => name === query.peer) ?? peers[0];
+  const failures = [...calls.values()].filter(hasFailed).length;
+  document.title = `${views.get(view)?.title} \u2013 ${channel} \u2013 Grapevine`;
+  fillRegion('tabs', [view, channel, query.peer, failures], () => [
+    ...[...views].filter(([name]) => name !== 'search').map(([name, {title}]) => make('a', {href: visit.address(name), ariaCurrent: name === view ? 'page' : null},
+      title, name === 'calls' && failures > 0 && span('bad', `${count(failures)} failed`))),
+    link('network', 'Network')]);
+  fillRegion('choices', [view, channel, query, channels, peers.map(({name}) => name)], () => [
+    choice('Channel', optionsOf(channels), channel, (value) => visit.address(view === 'calls' || view === 'search' ? 'transactions' : view, {channel: value})),
+    peers.length > 1 && choice('Peer', optionsOf(peers.map(({name}) => name)), peer.name, (value) => visit.with({peer: value}))]);
+  fillRegion('status', peer?.height ?? null, () => [peer && `Live \u00b7 height ${count(peer.height)}`]);
+}
+
+/**
+ * Asks what has changed, and shows the address again if anything has.
+ * @param {boolean} isNavigation
+ */
+async function refresh(isNavigation) {
+  const navigation = isNavigation ? ++navigations : navigations;
+  if (isNavigation && current) current.isOver = true;
+  const {view, query} = readAddress();
+  /** @type {[Overview, boolean]} */
+  const [overview, hasNewCalls] = await Promise.all([request('overview', {channel: query.channel}), updateCalls()]);
+  if (navigation !== navigations) return;
+  const visit = new Visit(views.has(view) ? view : calls.size > 0 ? 'calls' : 'transactions', query, overview);
+  showHead(visit);
+  const isSame = current?.view === visit.view && JSON.stringify(current.overview) === JSON.stringify(overview);
+  if (isSame && !current?.isOver && !(hasNewCalls && visit.view === 'calls')) return;
+  if (current) current.isOver = true;
+  current = visit;
+  isCurrentFinished = false;
+  await visit.attempt('list', async () => views.get(visit.view)?.show(visit));
+  if (visit.isOver) return;
+  isCurrentFinished = true;
+  panels.ariaBusy = 'false';
+}
+
+/** @param {boolean} isNavigation */
+async function refreshOrReport(isNavigation) {
+  try {
+    await refresh(isNavigation);
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    fillRegion('status', message, () => [span('bad', `Not live: ${message}`)]);
+    // The next answer shows everything again.
+    if (current) current.isOver = true;
+    isCurrentFinished = true;
+  }
+}
+
+/**
+ * Returns what decides the rows of the list, as opposed to the row that is chosen.
+ * @param {string} address
+ */
+const listOf = (address) => address.replace(/&(id|at|block|rest|key|changes|call)=[^&]*/g, '');
+
+addEventListener('hashchange', ({oldURL, newURL}) => {
+  panels.ariaBusy = 'true';
+  if (listOf(oldURL) !== listOf(newURL)) byId('list').scrollTop = 0;
+  byId('detail').scrollTop = 0;
+  void refreshOrReport(true);
+});
+
+byId('search').addEventListener('submit', (event) => {
+  event.preventDefault();
+  const text = searchField.value.trim();
+  if (text !== '' && current) location.hash = current.address('search', {text});
+});
+
+await refreshOrReport(true);
+for (;;) {
+  await new Promise((resolve) => { setTimeout(resolve, POLL_INTERVAL); });
+  if (isCurrentFinished && !document.hidden) await refreshOrReport(false);
+}

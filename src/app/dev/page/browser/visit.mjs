@@ -1,0 +1,163 @@
+// One attempt to show what the page's address names: it asks the network, makes addresses, and fills the page's regions.
+import {byId, link, make} from './elements.mjs';
+
+export const PAGE_ROWS = 50;
+const ANSWER_TIMEOUT = 8000; // milliseconds
+
+/** @param {Query} query */
+function encode(query) {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '');
+  return new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
+}
+
+/**
+ * Asks a route below /ledger/. The error has the network's explanation.
+ * @template Answer
+ * @param {string} route
+ * @param {Query} query
+ * @returns {Promise<Answer>}
+ */
+export async function request(route, query) {
+  const response = await fetch(`ledger/${route}.json?${encode(query)}`, {signal: AbortSignal.timeout(ANSWER_TIMEOUT)}).catch(() => undefined);
+  if (response === undefined) throw new Error('the network does not answer');
+  if (response.ok) return response.json();
+  const refusal = await response.json().catch(() => ({}));
+  throw new Error(refusal.error ?? `the network answers with status ${response.status}`);
+}
+
+/** @type {Map<string, string>} What each region was made from. */
+const shownData = new Map();
+
+/**
+ * Replaces a region only if its data has changed, so that selections and what is being typed stay. The focus stays, too.
+ * @param {string} id
+ * @param {unknown} data
+ * @param {() => import('./elements.mjs').Content[]} build
+ */
+export function fillRegion(id, data, build) {
+  const text = JSON.stringify(data);
+  if (shownData.get(id) === text) return;
+  shownData.set(id, text);
+  const region = byId(id);
+  const identify = (/** @type {Element} */ element) => element.getAttribute('name') ?? element.getAttribute('href');
+  const focused = document.activeElement && region.contains(document.activeElement) ? identify(document.activeElement) : null;
+  region.replaceChildren(...make('div', {}, ...build()).childNodes);
+  const again = focused === null ? undefined : [...region.querySelectorAll('a, input, select')].find((one) => identify(one) === focused);
+  if (again instanceof HTMLElement) again.focus({preventScroll: true});
+}
+
+/** @type {{name: string, stamp: number, part: Part<unknown>} | undefined} The list that was last read to its end. */
+let lastList;
+
+export class Visit {
+  /** A later visit sets it. Then this one asks and shows nothing more. */
+  isOver = false;
+
+  /**
+   * @param {string} view
+   * @param {Record<string, string | undefined>} query the arguments in the address
+   * @param {Overview} overview
+   */
+  constructor(view, query, overview) {
+    this.view = view;
+    this.query = query;
+    this.overview = overview;
+    this.channel = query.channel ?? overview.channels[0] ?? '';
+  }
+
+  /**
+   * Returns the address of a view, in the same channel and at the same peer unless `query` has others.
+   * @param {string} view
+   * @param {Query} [query]
+   */
+  address(view, query = {}) {
+    const peer = (query.channel ?? this.channel) === this.channel ? this.query.peer : undefined;
+    return `#${view}?${encode({channel: this.channel, peer, ...query})}`;
+  }
+
+  /**
+   * Returns this address with other arguments.
+   * @param {Query} changes
+   */
+  with(changes) {
+    return this.address(this.view, {...this.query, ...changes});
+  }
+
+  /**
+   * @template Answer
+   * @param {string} route
+   * @param {Query} query
+   * @returns {Promise<Answer>}
+   */
+  ask(route, query) {
+    return request(route, {channel: this.channel, peer: this.query.peer, ...query});
+  }
+
+  /**
+   * @param {'tools' | 'list' | 'pages' | 'detail'} region
+   * @param {unknown} data
+   * @param {() => import('./elements.mjs').Content[]} build
+   */
+  fill(region, data, build) {
+    if (!this.isOver) fillRegion(region, [this.view, this.channel, this.query, data], build);
+  }
+
+  /**
+   * Shows an error in the place of a region whose work fails.
+   * @param {'list' | 'detail'} region
+   * @param {() => Promise<void>} work
+   */
+  async attempt(region, work) {
+    try {
+      await work();
+    } catch (error) {
+      const message = error instanceof Error ? error.message : String(error);
+      this.fill(region, message, () => [make('p', {className: 'note bad'}, message)]);
+      if (region === 'list') for (const other of /** @type {const} */ (['pages', 'detail'])) this.fill(other, null, () => []);
+    }
+  }
+
+  /**
+   * Reads a page of a list. Each request examines a bounded part of the ledger, so a filter may need many of them, and
+   * `show` gets what has been found so far. Transactions that were examined before are not examined again.
+   * @template Row
+   * @param {'blocks' | 'transactions' | 'keys'} route
+   * @param {Query} query
+   * @param {(part: Part<Row>, isComplete: boolean) => void} show
+   * @param {(row: Row) => string} [placeOf] is given for a list whose rows never change
+   * @returns {Promise<Part<Row>>}
+   */
+  async list(route, query, show, placeOf) {
+    const {generation, stamp} = this.overview;
+    const name = JSON.stringify([generation, this.channel, this.query.peer, route, query]);
+    const known = lastList?.name === name ? /** @type {Part<Row>} */ (lastList.part) : undefined;
+    let part = lastList?.stamp === stamp ? known : undefined;
+    if (part === undefined) {
+      const since = placeOf && known?.height;
+      part = /** @type {Part<Row>} */ (await this.ask(route, {...query, since}));
+      while (part.next !== undefined && part.rows.length < PAGE_ROWS && !this.isOver) {
+        if (known === undefined) show(part, false);
+        /** @type {Part<Row>} */
+        const more = await this.ask(route, {...query, since, [route === 'keys' ? 'start' : 'from']: part.next});
+        part = {...part, rows: [...part.rows, ...more.rows], next: more.next};
+      }
+      if (since !== undefined && known && part.next === undefined) part = {...part, rows: [...part.rows, ...known.rows], next: known.next};
+      if (placeOf && part.rows.length > PAGE_ROWS) part = {...part, rows: part.rows.slice(0, PAGE_ROWS), next: placeOf(part.rows[PAGE_ROWS])};
+      if (!this.isOver) lastList = {name, stamp, part};
+    }
+    show(part, true);
+    return part;
+  }
+
+  /**
+   * Makes the links to the first and to the following page of a list.
+   * @param {string} cursor the argument that says where a page begins
+   * @param {string | undefined} next
+   * @param {[first: string, following: string]} names
+   * @param {Query} [forgotten] the arguments that do not apply to another page
+   */
+  pageLinks(cursor, next, [first, following], forgotten = {}) {
+    return [this.query[cursor] !== undefined && link(this.with({...forgotten, [cursor]: undefined}), `\u00ab ${first}`),
+      next !== undefined && link(this.with({...forgotten, [cursor]: next}), `${following} \u203a`)];
+  }
+}

@@ -1,0 +1,10 @@
+// The files of the folder browser as the build puts them into the program (cmake/GrapevinePage.cmake).
+#pragma once
+
+#include "view/page_parts.h"
+
+namespace grapevine::app {
+
+extern const view::PageParts kBrowserParts;
+
+}  // namespace grapevine::app

@@ -1,0 +1,81 @@
+// The views of a ledger that the page of a development network shows (docs/development.md#the-page). Each answers one
+// request with the JSON that browser/answers.d.ts describes, and does a bounded amount of work however long the ledger
+// is. A list that ends early has "next", where the following request goes on.
+//
+// Any thread; all views block on the disk. Errors: kInvalid and kNotFound for the request, and those of reading.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "follower/judged_blocks.h"
+#include "privatedata/committed_store.h"
+
+namespace grapevine::app {
+
+// The bounds of one answer. Every list advances by at least one entry, however large that is.
+struct LedgerViewBounds {
+  std::size_t rows = 50;
+  std::size_t detail_rows = 1000;  // arguments, reads and writes of one transaction, each
+  std::size_t examined_transactions = 1000;
+  std::size_t examined_keys = 20'000;
+  std::size_t read_bytes = 8UL << 20;          // blocks and values
+  std::size_t private_read_bytes = 1UL << 20;  // private sets, whose keys have to be hashed
+  std::size_t row_value_bytes = 200;
+  std::size_t detail_value_bytes = 2000;
+  std::size_t whole_value_bytes = 100'000;  // in the view of one key
+  std::size_t linked_key_bytes = 2000;      // a longer key does not fit into an address
+};
+
+// One channel at one peer. It is a value that a job may keep.
+struct BrowsedLedger {
+  follower::JudgedBlocks blocks;
+  std::optional<privatedata::CommittedReader> private_sets{};  // nothing: the peer holds none
+  std::vector<std::string> organizations{};                    // the channel's MSP ids, for implicit collections
+  LedgerViewBounds bounds{};
+};
+
+// The arguments of a request. Each view says which ones it takes.
+struct LedgerQuestion {
+  std::optional<state::Version> from{};  // "BLOCK" or "BLOCK.TRANSACTION"; the first form includes the whole block
+  std::uint64_t since = 0;
+  std::string id{};
+  std::string chaincode{};
+  std::string collection{};
+  std::string key{};    // arrives in the form of TypedKey, as do `start` and `text`
+  std::string start{};  // in a collection: a hash in hexadecimal
+  std::string text{};
+  bool only_invalid = false;  // only=invalid
+  bool only_events = false;   // only=events
+};
+base::Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::string>& arguments);
+
+// Lists blocks, from `from` back to the oldest.
+base::Result<nlohmann::json> ViewBlocks(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Lists transactions, from `from` back to block `since`. `chaincode` and `only` filter them.
+base::Result<nlohmann::json> ViewTransactions(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Describes the transaction with `id`, or else the one at `from`.
+base::Result<nlohmann::json> ViewTransaction(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Describes the newest 200 transactions in detail, for /transactions.json.
+base::Result<nlohmann::json> ViewNewestTransactions(const BrowsedLedger& ledger);
+
+// Lists the chaincodes, and the collections of `chaincode` or else of the first one.
+base::Result<nlohmann::json> ViewChaincodes(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Lists the keys of `chaincode` or its `collection` that contain `text`, from `start` on. The keys of a collection are
+// in the order of their hashes.
+base::Result<nlohmann::json> ViewKeys(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Shows `key` with its value, and its changes from `from` on.
+base::Result<nlohmann::json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question);
+// Finds the block with the number `text`, and the transaction ids and keys that begin with it.
+base::Result<nlohmann::json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& question);
+
+// Returns "BLOCK.TRANSACTION".
+std::string PlaceText(const state::Version& place);
+
+}  // namespace grapevine::app
