@@ -1,4 +1,4 @@
-// Keys of the world state, as a running node's follower has them: for the admin socket.
+// Keys of the world state, as a running peer has them: for the admin socket.
 #pragma once
 
 #include <cstddef>

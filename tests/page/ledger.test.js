@@ -47,6 +47,11 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   t.after(() => browser.stop());
   const invoke = (...words) => JSON.parse(network.run('chaincode', 'invoke', ...words, '--json')).id;
   const ids = await fill(network.variables, 'store', 60 + oddities.length, (i) => oddities[i - 60] ?? ordinary(i));
+  // A peer that is far behind endorses nothing.
+  for (const peer of ['peer0.org1.example.com', 'peer0.org2.example.com']) {
+    await browser.open(`${network.page}/#transactions?peer=${peer}&id=${ids.at(-1)}`);
+    await browser.shows('#detail', /^store Late/, 300_000);
+  }
   const noteId = invoke('notes', 'put', 'note1', 'of the second channel');
   invoke('store', 'putpvt', 'prices', 'price1', '--transient', 'value=4711', '--org', 'Org2', '--endorser', 'Org2MSP');
   invoke('store', 'put', 'colour', 'green');

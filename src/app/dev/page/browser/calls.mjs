@@ -7,19 +7,21 @@ import {PAGE_ROWS, request} from './visit.mjs';
 export const calls = new Map();
 let callsCursor = '';
 
-/** Fetches the calls that are new or have changed, and tells whether there were any. */
+/** Fetches the calls that are new or have changed, and returns a text that differs after each change. */
 export async function updateCalls() {
   /** @type {CallChanges} */
   const changes = await request('calls', {since: callsCursor});
-  const before = calls.size;
   callsCursor = changes.next;
   for (const number of calls.keys()) if (changes.reset || number < changes.first) calls.delete(number);
   for (const call of changes.calls) calls.set(call.number, call);
-  return changes.calls.length > 0 || calls.size !== before;
+  return changes.next;
 }
 
 /** @type {(call: CallRow) => boolean} */
 export const hasFailed = (call) => call.state === 'failed' || call.state === 'invalid';
+
+/** @type {(call: CallRow) => boolean} */
+const isCommitted = (call) => call.state === 'valid' || call.state === 'invalid';
 
 /** @type {(call: CallRow) => HTMLElement} */
 const stateText = (call) => span(hasFailed(call) ? 'bad' : '', call.state);
@@ -53,7 +55,7 @@ function callDetails(visit, call, transaction) {
     ['Arguments', ...call.arguments.map((argument) => code(argument || '""'))],
     ['Transient data', ...(call.transient ?? []).map(code)],
     ['Read', ...(call.reads ?? []).map(access)],
-    [call.state === 'valid' ? 'Written' : 'Not written', ...(call.writes ?? []).map(access)],
+    [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(access)],
     ['Response', call.response && code(call.response)],
     ['Event', call.event && code(call.event)],
     ['Left out', (call.leftOut ?? 0) > 0 && counted(call.leftOut ?? 0, 'more row'), call.detailsDropped && 'the details, which are kept for newer calls only'],
@@ -65,9 +67,6 @@ function callDetails(visit, call, transaction) {
     ['Id', code(call.id)],
   ])];
 }
-
-/** @type {(call: CallRow) => boolean} */
-const isCommitted = (call) => call.state === 'valid' || call.state === 'invalid';
 
 /** @type {Record<string, (call: CallRow) => boolean>} */
 const callFilters = {

@@ -22,6 +22,7 @@ const searchField = /** @type {HTMLInputElement} */ (byId('search').querySelecto
 
 /** @type {Visit | undefined} */
 let current;
+let currentData = ''; // what the network had said when the current visit began
 let isCurrentFinished = true;
 let navigations = 0;
 
@@ -54,19 +55,21 @@ async function refresh(isNavigation) {
   const navigation = isNavigation ? ++navigations : navigations;
   if (isNavigation && current) current.isOver = true;
   const {view, query} = readAddress();
-  /** @type {[Overview, boolean]} */
-  const [overview, hasNewCalls] = await Promise.all([request('overview', {channel: query.channel}), updateCalls()]);
+  /** @type {[Overview, string]} */
+  const [overview, callsState] = await Promise.all([request('overview', {channel: query.channel}), updateCalls()]);
   if (navigation !== navigations) return;
   const visit = new Visit(views.has(view) ? view : calls.size > 0 ? 'calls' : 'transactions', query, overview);
   showHead(visit);
-  const isSame = current?.view === visit.view && JSON.stringify(current.overview) === JSON.stringify(overview);
-  if (isSame && !current?.isOver && !(hasNewCalls && visit.view === 'calls')) return;
+  const data = JSON.stringify([visit.view, overview, visit.view === 'calls' && callsState]);
+  if (current && !current.isOver && !current.hasError && data === currentData) return;
+  currentData = data;
   if (current) current.isOver = true;
   current = visit;
   isCurrentFinished = false;
   await visit.attempt('list', async () => views.get(visit.view)?.show(visit));
   if (visit.isOver) return;
   isCurrentFinished = true;
+  if (isNavigation) document.querySelector('#list [aria-current]')?.scrollIntoView({block: 'nearest'});
   panels.ariaBusy = 'false';
 }
 

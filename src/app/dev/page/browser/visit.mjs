@@ -52,6 +52,8 @@ let lastList;
 export class Visit {
   /** A later visit sets it. Then this one asks and shows nothing more. */
   isOver = false;
+  /** A region shows an error, which may have gone at the next attempt. */
+  hasError = false;
 
   /**
    * @param {string} view
@@ -112,6 +114,7 @@ export class Visit {
       await work();
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
+      this.hasError = true;
       this.fill(region, message, () => [make('p', {className: 'note bad'}, message)]);
       if (region === 'list') for (const other of /** @type {const} */ (['pages', 'detail'])) this.fill(other, null, () => []);
     }
