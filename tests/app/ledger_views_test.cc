@@ -93,7 +93,7 @@ TEST_F(LedgerViewsTest, PagesLeaveNothingOutAtAnyBound) {
   EXPECT_EQ(RunJson({"state", "list", "s"})["keys"].size(), keys.size());
   const json two = DescribeKeys(Blocks(), {.channel = "mychannel", .chaincode = "s", .max_keys = 2}).value();
   EXPECT_EQ(two["keys"].size(), 2U);
-  EXPECT_EQ(TypedKey(two["next"].get<std::string>()), keys[2]["link"]);
+  EXPECT_EQ(keys[2]["link"], TypedKey(two["next"].get<std::string>()));
 }
 
 TEST_F(LedgerViewsTest, FindsWhatIsThereAndExplainsWhatIsNot) {

@@ -76,13 +76,20 @@ class Browser extends EventEmitter {
     }), selector, pattern.source, milliseconds);
   }
 
+  // Waits until the page of a development network has all parts of its view.
+  settled() {
+    return this.shows('main[aria-busy=false]', /./);
+  }
+
   // Clicks the first of the elements that has the text.
-  click(selector, text) {
+  async click(selector, text) {
+    await this.settled();
     return this.run((wanted, label) => [...globalThis.document.querySelectorAll(wanted)].find((one) => one.textContent.includes(label)).click(), selector, text);
   }
 
   // Fills a field or a choice, and confirms it.
-  enter(selector, value) {
+  async enter(selector, value) {
+    await this.settled();
     return this.run((wanted, typed) => {
       const field = Object.assign(globalThis.document.querySelector(wanted), { value: typed });
       return field.form ? field.form.requestSubmit() : field.dispatchEvent(new Event('change'));

@@ -104,6 +104,7 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
     await browser.shows('#detail', /Written car03 value 3 /);
     const bookmark = await browser.run(() => globalThis.location.href);
     await back();
+    await browser.shows('#detail', /^(?!.*car03)store Create/);
     await back();
     await browser.shows('#list', /store put\(colour, green\)/);
     await browser.open(bookmark);

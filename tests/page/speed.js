@@ -43,6 +43,7 @@ async function measure(network, browser) {
   const ids = await fill(network.variables, 'bench', count, transaction);
   await browser.open(`${network.page}/#transactions?id=${ids.at(-1)}`);
   await browser.shows('#detail', /^bench Create Outcome valid/, 3_600_000);
+  await browser.settled();
   const { height } = JSON.parse(network.run('channel', 'getinfo', '--json'));
   const middle = Math.floor(height / 2);
   console.log(`${count} transactions and keys in ${height} blocks; medians of ${RUNS} in ms\n${'appears  complete'.padStart(62)}`);
