@@ -44,4 +44,5 @@ if [ "$option" = --arm64 ]; then
   rm -rf build/package-arm64
   STRIP=aarch64-linux-gnu-strip make_archive package-arm64 build/sysroot-arm64 arm64
 fi
+[ "$option" = --deb-only ] || packaging/npm/pack.sh build/packages/grapevine-*-linux-*.tar.gz >&2
 ls -d build/packages/*

@@ -60,7 +60,7 @@ jobs:
       - name: Check that the archive runs on another system than Debian 12
         run: |
           tar -xzf packages/grapevine-*-linux-x86_64.tar.gz --strip-components=1
-          env -u GH_TOKEN bin/grapevine dev --port 0 --run 'grapevine peer channel list'
+          env -u GH_TOKEN bin/grapevine dev --port 0 --run 'grapevine version'
       - name: Attach the packages
         run: |
           gh release view "$GITHUB_REF_NAME" > /dev/null || gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes

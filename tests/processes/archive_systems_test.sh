@@ -17,6 +17,7 @@ cd /tmp
 tar -xzf /archive.tar.gz
 PATH=$(echo /tmp/grapevine-*/bin):$PATH
 grapevine dev --couchdb --run 'set -e
+  export FABRIC_CFG_PATH=$GRAPEVINE_DEV/grapevine-dev/nodes/peer0.org1.example.com
   grapevine peer lifecycle chaincode approveformyorg -C mychannel -n trial -v 1 --sequence 1 \
     -o "$ORDERER_ADDRESS" --tls --cafile "$ORDERER_CA"
   grapevine peer lifecycle chaincode checkcommitreadiness -C mychannel -n trial -v 1 --sequence 1' > approvals

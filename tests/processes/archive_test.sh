@@ -12,6 +12,9 @@ trap '[ -z "$node_pid" ] || kill "$node_pid"; wait; rm -rf "$work"' EXIT
 fail() { echo "$*" >&2; exit 1; }
 for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
 
+max_archive_bytes=15000000
+bytes=$(stat -Lc %s "$1")
+[ "$bytes" -lt $max_archive_bytes ] || fail "the archive has $bytes bytes; the limit is $max_archive_bytes"
 tar -xzf "$1" -C "$work" --strip-components=1
 PATH=$work/bin:$PATH
 token_library=/usr/lib/softhsm/libsofthsm2.so
