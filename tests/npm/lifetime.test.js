@@ -56,7 +56,7 @@ test("kill -9 of the runner's process group ends the network", async () => {
 test('kill -9 of the runner ends a network that still builds its chaincode', async () => {
   const chaincode = folderWith({ 'package.json': '{}', 'tsconfig.json': '{}' });
   fs.mkdirSync(`${chaincode}/node_modules/.bin`, { recursive: true });
-  fs.writeFileSync(`${chaincode}/node_modules/.bin/tsc`, '#!/bin/sh\necho building; tail -f /dev/null\n', { mode: 0o755 });
+  fs.writeFileSync(`${chaincode}/node_modules/.bin/tsc`, '#!/bin/sh\necho building >&2; tail -f /dev/null\n', { mode: 0o755 });
   await assertNothingIsLeft(chaincode, /] building/, (runner) => runner.kill('SIGKILL'));
 });
 
