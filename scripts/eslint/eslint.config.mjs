@@ -1,4 +1,4 @@
-// The recommended rules of ESLint and typescript-eslint. Scripts below src/ run in a browser, all others in Node.js.
+// The recommended rules of ESLint and typescript-eslint. Scripts below src/ run in a browser, but .cjs files and all others in Node.js.
 import js from '@eslint/js';
 import globals from 'globals';
 import typescript from 'typescript-eslint';
@@ -9,5 +9,6 @@ export default [
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs' } },
   { files: ['src/**/*.js'], languageOptions: { sourceType: 'script', globals: globals.browser } },
   { files: ['src/**/*.mjs'], languageOptions: { globals: globals.browser } },
+  { files: ['src/**/*.cjs'], languageOptions: { globals: globals.node } },
   ...typescript.configs.strict.map((rules) => ({ ...rules, files: ['**/*.ts', '**/*.mts'] })),
 ];
