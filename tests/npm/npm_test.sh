@@ -23,4 +23,4 @@ cp -r "$SOURCES"/tests/npm/{*.js,*.mjs,probe} "$work/assets/test"
 cd "$work/assets"
 npm install --no-save --include=optional "$PACKAGES/grapevine-1.2.3.tgz"
 npm test
-for file in command library lifetime tutorial; do node --test-reporter=spec "test/$file.test.js"; done
+for file in command library lifetime builds tutorial; do node --test-reporter=spec "test/$file.test.js"; done

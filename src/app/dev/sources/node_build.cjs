@@ -1,12 +1,13 @@
 // The part of builder.sh for Node.js: installs, builds and checks the chaincode in the working folder.
-// Arguments: the output folder, and `folder` or `package`. It runs on the developer's Node.js as it is, so it is no TypeScript.
+// Arguments: the output folder, `folder` or `package`, and the network's process id.
+// It runs on the developer's Node.js as it is, so it is no TypeScript.
 'use strict';
 const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 const vm = require('node:vm');
 
-const [output, mode] = process.argv.slice(2);
+const [output, mode, network] = process.argv.slice(2);
 const source = process.cwd();
 const LOCK_FILES = {
   'pnpm-lock.yaml': 'pnpm', 'pnpm-workspace.yaml': 'pnpm', 'yarn.lock': 'yarn', 'bun.lock': 'bun', 'bun.lockb': 'bun',
@@ -114,6 +115,26 @@ function build(manager, { folder, manifest }) {
   console.error('Warning: the code runs in spite of these type errors. "noEmitOnError" in tsconfig.json prevents that.');
 }
 
+// A build rewrites what the chaincodes of other running networks are loading. So if one of them has built since this network
+// did, and no file has changed since, that build is used. A list has the process ids of the networks that use it.
+function buildUnlessShared(packages, buildAll) {
+  if (!packages.some(({ folder, manifest }) => manifest.scripts?.build || exists(folder, 'tsconfig.json'))) return;
+  const list = path.join(source, 'node_modules', '.cache', 'grapevine-networks');
+  const users = read(list)?.match(/\d+/g) ?? [];
+  const findNewer = ['.', '(', '-name', 'node_modules', '-o', '-name', '.?*', ')', '-prune', '-o', '-newer', list, '-print'];
+  const hasChanged = ({ folder }) => spawnSync('find', findNewer, { cwd: folder, encoding: 'utf8' }).stdout !== '';
+  if (users.includes(network) || !users.some((other) => exists('/proc', other)) || packages.some(hasChanged)) {
+    fs.rmSync(list, { force: true });
+    buildAll();
+  }
+  try {
+    fs.mkdirSync(path.dirname(list), { recursive: true });
+    fs.appendFileSync(list, `${network}\n`);
+  } catch {
+    // Without the list every network builds.
+  }
+}
+
 function resolve(file) {
   try {
     return require.resolve(file);
@@ -199,10 +220,12 @@ function main() {
 
   // Fabric's peers run a package as it was compiled before.
   const first = changed ? packages.findIndex((one) => isTouched(one) || one.folder === source) : 0;
-  for (const one of mode === 'folder' || !entry() ? packages.slice(first) : []) {
-    // A linked package without its build tools is used as it is, until it is edited.
-    if (one.folder === source || one.missing.length === 0 || isTouched(one)) build(manager, one);
-  }
+  buildUnlessShared(packages, () => {
+    for (const one of mode === 'folder' || !entry() ? packages.slice(first) : []) {
+      // A linked package without its build tools is used as it is, until it is edited.
+      if (one.folder === source || one.missing.length === 0 || isTouched(one)) build(manager, one);
+    }
+  });
   const seen = new Set();
   for (const file of [entry(), ...packages.slice(0, -1).map((one) => resolve(one.folder))]) checkSyntax(file, seen);
   if (mode === 'package') return;
