@@ -124,6 +124,8 @@ chaincodes:
   ASSERT_EQ(Start(), "");
   EXPECT_EQ(Query("farm", {"harvest", "store", {"get", "a"}}), "first");
   EXPECT_THAT(Query("farm", {"harvest", "store", {"getpvt", "prices", "a"}}), ::testing::HasSubstr("read access"));
+  EXPECT_THAT(terminal_.str(), ::testing::ContainsRegex("store get  answered .*arguments 'a'; read 'a']\n"
+                                                        "harvest  query .* store getpvt  failed: .*--collections"));
   EXPECT_THAT(network_->nodes().PeersIn("own"), ::testing::ElementsAre(1));
   ASSERT_TRUE(network_->Save("first"));
   EXPECT_EQ(Submit("Press", {"harvest", "store", {"put", "a", "second"}}), "code 0");

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "chaincode/chaincode_monitor.h"
 #include "chaincode/given_stream.h"
 
 namespace grapevine::chaincode::testing {
@@ -39,8 +40,23 @@ class GivenLauncher final : public Launcher {
   base::Executor& executor_;
 };
 
+class GivenMonitor final : public ChaincodeMonitor {
+ public:
+  void AskedLate(const Message& request) override { reports.push_back("late " + request.txid()); }
+  bool ShouldReplace(const std::string& package_id, const std::string& transaction_id) override {
+    reports.push_back(package_id + " stuck in " + transaction_id);
+    return replaces;
+  }
+
+  bool replaces = true;
+  std::vector<std::string> reports;
+};
+
 class ChaincodesTest : public ::testing::Test {
  protected:
+  explicit ChaincodesTest(bool has_monitor = false)
+      : chaincodes_(world_.environment(), launcher_, {.stream = {.monitor = has_monitor ? &monitor_ : nullptr}}) {}
+
   void Invoke(const std::string& transaction_id) {
     running_.push_back(chaincodes_.Invoke(
         "basic:1", {.is_init = false, .channel = "ch", .transaction_id = transaction_id, .input = {}, .proposal = {}},
@@ -55,10 +71,52 @@ class ChaincodesTest : public ::testing::Test {
 
   ChaincodeWorld world_;
   GivenLauncher launcher_{world_.executor};
-  Chaincodes chaincodes_{world_.environment(), launcher_};
+  GivenMonitor monitor_;
+  Chaincodes chaincodes_;
   std::vector<base::Handle> running_;
   std::vector<std::string> outcomes_;
 };
+
+class MonitoredChaincodesTest : public ChaincodesTest {
+ protected:
+  MonitoredChaincodesTest() : ChaincodesTest(/*has_monitor=*/true) {
+    Invoke("t1");
+    world_.scheduler.RunFor(2s);
+  }
+};
+
+TEST_F(MonitoredChaincodesTest, AProcessIsReplacedAtTheTimeoutAlsoIfTheCallerHasLeft) {
+  running_.clear();
+  world_.scheduler.RunFor(20s);
+  Invoke("t2");
+  EXPECT_EQ(launcher_.launches, 1);
+  world_.scheduler.RunFor(11s);
+  EXPECT_THAT(monitor_.reports, ElementsAre("basic:1 stuck in t1"));
+  EXPECT_THAT(outcomes_, ElementsAre(HasSubstr("its process is replaced")));
+  world_.scheduler.RunFor(1h);
+  EXPECT_EQ(launcher_.launches, 2);
+  EXPECT_TRUE(chaincodes_.IsRunning("basic:1"));
+}
+
+TEST_F(MonitoredChaincodesTest, ASlowProcessStaysIfItEndsTheTransactionInTime) {
+  running_.clear();
+  launcher_.chaincode.Send(MessageOf(Message::PUT_STATE, "t1"));
+  launcher_.chaincode.Send(MessageOf(Message::COMPLETED, "t1"));
+  world_.scheduler.RunFor(1h);
+  EXPECT_THAT(monitor_.reports, ElementsAre("late t1"));
+  EXPECT_EQ(launcher_.launches, 1);
+}
+
+TEST_F(MonitoredChaincodesTest, AServiceAndADebuggedProcessStay) {
+  launcher_.is_service = true;
+  world_.scheduler.RunFor(1min);
+  launcher_.is_service = monitor_.replaces = false;
+  Invoke("t2");
+  world_.scheduler.RunFor(1min);
+  EXPECT_THAT(monitor_.reports, ElementsAre("basic:1 stuck in t2"));
+  EXPECT_THAT(outcomes_, ::testing::Each(HasSubstr("timeout expired")));
+  EXPECT_EQ(launcher_.launches, 1);
+}
 
 TEST_F(ChaincodesTest, OneLaunchServesAllWhoWait) {
   Invoke("t1");

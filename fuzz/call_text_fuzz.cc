@@ -1,0 +1,37 @@
+// Requests of chaincodes and their values, as a development network shows them: any bytes give printable text.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+
+#include "app/dev/calls/differences.h"
+#include "app/dev/calls/effects.h"
+#include "app/dev/calls/likely_cause.h"
+#include "app/dev/calls/shown_text.h"
+#include "app/printable.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace app = grapevine::app;
+  if (size == 0) return 0;
+  const std::string bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
+  const std::string first = bytes.substr(0, bytes.size() / 2);
+  const std::string second = bytes.substr(bytes.size() / 2);
+  const auto check = [](const std::string& text) {
+    if (app::Printable(text) != text) std::abort();
+  };
+  const auto execute = [data](const std::string& payload, const std::string& answer) {
+    grapevine::chaincode::Message request;
+    request.set_type(static_cast<grapevine::chaincode::Message::Type>(data[0] % request.Type_ARRAYSIZE));
+    request.set_payload(payload);
+    return grapevine::endorsement::Execution{.exchanges = {{.chaincode = "a", .request = request, .answer = answer}}};
+  };
+  const auto one = execute(first, second);
+  check(app::DescribeRequest(one.exchanges.front().request));
+  for (const app::LedgerAccess& read : app::EffectsOf(one).reads) check(app::DescribeResult(read, false, data[0]));
+  for (const app::Difference& difference : app::Compare(one, execute(second, first), {}).list) {
+    check(difference.what + difference.first + difference.second);
+  }
+  check(app::ShownDifference(first, second).first);
+  static_cast<void>(app::GuessCause(first, second, {}));
+  return 0;
+}
