@@ -1,9 +1,11 @@
 #include "app/dev/dev_log.h"
 
+#include <fmt/format.h>
+
 #include <filesystem>
 #include <utility>
 
-#include "app/dev/dev_keys.h"
+#include "app/dev/calls/remedies.h"
 #include "endorsement/system_chaincode.h"
 
 namespace grapevine::app {
@@ -45,8 +47,8 @@ void DevLog::Write(base::LogLevel level, std::string_view logger, std::string_vi
   output_.Write(level, logger, line);
   if (logger.starts_with(kBuilderLogger)) return listener_.chaincode_said(logger.substr(kBuilderLogger.size()), line);
   if (level < base::LogLevel::kWarn || IsToldAsCall(line)) return;
-  const bool has_other_keys = line.contains("refused ") && line.contains("has no chain to a root certificate");
-  listener_.warned(std::string(line) + (has_other_keys ? kOtherKeysRemedy : ""));
+  const std::string_view remedy = line.contains("refused ") ? FindRemedy(line) : "";
+  listener_.warned(remedy.empty() ? std::string(line) : fmt::format("{}; {}", line, remedy));
 }
 
 }  // namespace grapevine::app

@@ -10,7 +10,7 @@ const FabricCAServices = require('fabric-ca-client');
 const { Gateway, Wallets } = require('fabric-network');
 const { Network, copyOfChaincode, newFolder } = require('../network');
 
-// Its function Attribute returns an attribute of the caller's certificate, and stores it.
+// Its function Attribute returns an attribute of the caller's certificate, and stores it. Draw is not deterministic.
 function withAttributeChaincode() {
   const folder = copyOfChaincode();
   fs.rmSync(path.join(folder, 'collections_config.json'));
@@ -21,6 +21,9 @@ function withAttributeChaincode() {
         const value = ctx.clientIdentity.getAttributeValue(name) ?? 'none';
         await ctx.stub.putState(name, Buffer.from(value));
         return value;
+      }
+      async Draw(ctx) {
+        await ctx.stub.putState('lot', Buffer.from(require('node:crypto').randomUUID()));
       }
     }];`);
   return ['--chaincode', `who=${folder}`];
@@ -63,8 +66,15 @@ test('a chaincode reads the attributes of users whom an application or a command
   const application = new Application(network);
   await application.enroll('admin', 'adminpw');
   await application.enroll('ann', await application.register('ann', { attrs: [{ name: 'role', value: 'nurse', ecert: true }] }));
-  const contract = (await application.connect(t, 'ann')).getContract('who');
+  const channel = await application.connect(t, 'ann');
+  const contract = channel.getContract('who');
   assert.equal(String(await contract.submitTransaction('Attribute', 'role')), 'nurse');
+
+  // This library asks the peers itself, and compares their answers.
+  await assert.rejects(contract.submitTransaction('Draw'));
+  await network.says(/proposal .* who Draw {2}failed: the endorsements differ {2}\[by ann .*\n +write of 'lot' in who\n.*\n.*\n.*random numbers/);
+  await assert.rejects(channel.getContract('other').submitTransaction('Draw'));
+  await network.says(/chaincode 'other' is not defined; .*--chaincode NAME/);
 
   const attribute = (user, name) => network.run('chaincode', 'invoke', 'who', 'Attribute', name, '--user', user);
   assert.match(network.run('dev', 'user', 'add', 'alice', '--org', 'Org1', '--attr', 'role=doctor'), /Added alice of Org1MSP.*role=doctor/);
