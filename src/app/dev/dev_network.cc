@@ -37,7 +37,6 @@ Result<std::unique_ptr<DevNetwork>> DevNetwork::Start(Waiter& waiter, DevNetwork
   if (done) done = network->authorities_.Start();
   if (done) done = network->StartChaincodes();
   if (!done) return std::unexpected(done.error());
-  network->StartTickers();
   return network;
 }
 
@@ -167,6 +166,7 @@ Result<void> DevNetwork::DefineChaincodes() {
 }
 
 Result<void> DevNetwork::CallChaincodes() {
+  StartTickers();
   const base::Handle hurry = nodes_->Hurry();
   for (const DevDefinition& chaincode : setup_.plan.chaincodes) {
     if (!std::ranges::find(chaincodes_, chaincode.name, &DevChaincode::name)->is_running()) continue;
@@ -176,6 +176,7 @@ Result<void> DevNetwork::CallChaincodes() {
 }
 
 void DevNetwork::StartTickers() {
+  if (!tickers_.empty()) return;
   for (const DevChannel& channel : setup_.plan.channels) {
     const std::vector<std::size_t> peers = nodes_->PeersIn(channel.name);
     if (peers.empty()) continue;

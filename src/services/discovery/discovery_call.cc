@@ -33,6 +33,13 @@ std::string DescribeFailure(const Chaincodes& chaincodes, Name name, const base:
   return text + ": " + error.message;
 }
 
+// A client that gets this error sends no proposal, so nothing else tells of its call.
+void LogMissingEndorsers(const base::Logger& log, base::ByteView client, const std::string& error) {
+  log.Named("discovery")
+      .Warn("refused to name endorsers to {}: {}", endorsement::DescribeCreator(client),
+            endorsement::ShortenForLog(error));
+}
+
 // Peers that hide from applications are not mentioned.
 std::vector<Member> Listed(std::vector<Member> members) {
   std::erase_if(members, [](const Member& member) { return member.external_endpoint.empty(); });
@@ -202,14 +209,16 @@ void DiscoveryCall::ReadTerms(std::vector<protos::ChaincodeInterest> interests, 
         return base::Bytes();
       },
       [this, terms, &channel, search = std::move(search)](const Result<base::Bytes>& read) mutable {
-        if (!read) return AddError(read.error().message);
-        RunSearch(terms, channel, std::move(search));
+        if (read) return RunSearch(terms, channel, std::move(search));
+        LogMissingEndorsers(context_.environment.log, signature_.identity, read.error().message);
+        AddError(read.error().message);
       });
 }
 
 void DiscoveryCall::RunSearch(std::shared_ptr<Terms> terms, DiscoveryChannel& channel, Search search) {
   struct Found {
     std::string result;
+    std::string error;
     std::vector<Candidate> candidates;
   };
   const msp::ChannelConfigPtr config = channel.judged.config();
@@ -218,11 +227,12 @@ void DiscoveryCall::RunSearch(std::shared_ptr<Terms> terms, DiscoveryChannel& ch
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kBlock,
       [terms = std::move(terms), config, search = std::move(search), candidates = std::move(candidates)]() mutable {
-        std::string result = search(*terms, *config, candidates).SerializeAsString();
-        return Found{std::move(result), std::move(candidates)};
+        const discovery::QueryResult result = search(*terms, *config, candidates);
+        return Found{result.SerializeAsString(), result.error().content(), std::move(candidates)};
       },
       [this, config, &channel](const Found& found) {
         channel.identities.Remember(found.candidates, config);
+        if (!found.error.empty()) LogMissingEndorsers(context_.environment.log, signature_.identity, found.error);
         AddSerialized(found.result);
       });
 }
