@@ -79,6 +79,7 @@ TEST(SourceTree, CommentsCanBeReadAlone) { EXPECT_EQ(Report(CheckComments, "src/
 TEST(SourceTree, TestsWaitForEvents) {
   // These files and folders have to use a clock. Each must still need its entry.
   const std::string_view exempt[] = {
+      "tests/dev/faulty/node/index.js",    // Reading the clock is one of this chaincode's mistakes.
       "tests/interop/",                    // Fabric's own processes can only be polled; CI does not run these.
       "tests/page/clicks.js",              // The browser runs in virtual time.
       "tests/processes/kill_test.cc",      // It kills the peer at random moments.

@@ -1,6 +1,7 @@
 // What docs/development.md promises about calls, with a chaincode that makes the usual mistakes.
 'use strict';
 const assert = require('node:assert/strict');
+const { spawn } = require('node:child_process');
 const path = require('node:path');
 const { test } = require('node:test');
 const { Network } = require('../network');
@@ -65,8 +66,10 @@ test('a stuck process is replaced, also if its caller has left, and the next cal
   const network = await Network.start(t, ['--orgs', '1', ...withFaulty]);
   const { contract } = network.connect();
   assert.equal(text(await contract.evaluateTransaction('Count')), '1');
-  await assert.rejects(contract.newProposal('Spin').evaluate({ deadline: Date.now() + 2500 }));
-  await network.says(/assets Spin {2}failed: the call was given up after .*--debug/);
+  const caller = spawn('grapevine', ['chaincode', 'query', 'assets', 'Spin', '--folder', network.folder]);
+  await network.says(/spinning/);
+  caller.kill('SIGKILL');
+  await network.says(/assets Spin {2}failed: .*--debug/);
   // A process of Node.js cannot answer while it spins, so this call waits for the new one.
   const waiting = contract.evaluateTransaction('Get', 'a');
   await network.says(/assets Spin: chaincode assets is stuck .* replaced/);
