@@ -47,6 +47,10 @@ if(PROJECT_IS_TOP_LEVEL)
   configure_file(app/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
   target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
   grapevine_page(grapevine_app app/dev/page/browser elements.mjs visit.mjs chain.mjs keys.mjs calls.mjs main.mjs)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/check/clock.sh)
+  file(READ app/dev/check/clock.sh CLOCK_SCRIPT)
+  configure_file(app/dev/check/clock_script.cc.in ${CMAKE_BINARY_DIR}/clock_script.cc @ONLY)
+  target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/clock_script.cc)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)

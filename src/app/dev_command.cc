@@ -92,6 +92,8 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
       ->capture_default_str()
       ->type_name("PORT");
   dev.add_option("--run", arguments.command, "Run this in a shell, and end with its status")->type_name("COMMAND");
+  dev.add_flag("--check", options.is_checked,
+               "Execute each transaction again, in a new process and under another clock, and report what differs");
   dev.add_option("--file", options.wishes.file,
                  "The network's description (default: grapevine-dev.yaml, if there is one)")
       ->type_name("FILE");

@@ -4,6 +4,13 @@ set_tests_properties(dev PROPERTIES LABELS loopback TIMEOUT 1800 COST 30)
 add_test(NAME dev-earlier-folder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_folder_test.sh $<TARGET_FILE:grapevine>
          $<TARGET_FILE:store_chaincode> ${PROJECT_SOURCE_DIR}/tests/data/data-folder-4.tar.gz)
 set_tests_properties(dev-earlier-folder PROPERTIES LABELS loopback TIMEOUT 600 SKIP_RETURN_CODE 77)
+if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TESTS_FROM)
+  foreach(language JavaScript Go)
+    add_test(NAME dev-check-${language} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check/check_test.sh $<TARGET_FILE:grapevine>
+             ${PROJECT_SOURCE_DIR} ${language})
+    set_tests_properties(dev-check-${language} PROPERTIES LABELS loopback TIMEOUT 1800 COST 60 SKIP_RETURN_CODE 77)
+  endforeach()
+endif()
 add_test(NAME dev-ca COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ca_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 set_tests_properties(dev-ca PROPERTIES LABELS loopback TIMEOUT 900 COST 15)
 if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TESTS_FROM)

@@ -30,6 +30,8 @@ class DevChaincode {
   // Whether the network starts it; else its developer does, at the first peer of its first channel.
   bool is_managed() const { return !first().source.empty(); }
   bool is_debugged() const;
+  const std::string& source() const { return first().source; }
+  const std::string& package_id() const { return package_id_; }
   // Whether one of its files, or that of its collections, has changed since the last build began.
   bool has_changed() const { return watch_->has_changed(); }
   // Whether its processes have connected, after the last launch that was awaited.

@@ -32,6 +32,7 @@ Result<std::unique_ptr<DevNetwork>> DevNetwork::Start(Waiter& waiter, DevNetwork
   if (!setup) return std::unexpected(setup.error());
   network->setup_ = std::move(*setup);
   Result<void> done = network->WriteFiles();
+  if (done && network->options_.is_checked) done = check::WriteClockScript(network->setup_.layout);
   if (done) network->BeginBuilds();
   if (done) done = network->StartNodes();
   if (done) done = network->authorities_.Start();
@@ -127,12 +128,14 @@ Result<void> DevNetwork::BeginChannels() {
 }
 
 Result<void> DevNetwork::StartChaincodes() {
+  if (options_.is_checked) checker_.emplace(world_, processes_, *nodes_);
   const auto ends_start = [this](const Result<void>& outcome) {
     return !outcome && (options_.needs_all_chaincodes || world_.waiter.is_interrupted());
   };
   std::map<std::string, Result<void>> outcomes;  // by name
   for (DevChaincode& chaincode : chaincodes_) {
     if (const auto& built = outcomes[chaincode.name()] = chaincode.AwaitBuild(); ends_start(built)) return built;
+    CheckFromNowOn(chaincode);
   }
   if (auto defined = DefineChaincodes(); !defined) return defined;
   for (DevChaincode& chaincode : chaincodes_) {
@@ -142,6 +145,15 @@ Result<void> DevNetwork::StartChaincodes() {
     if (!outcome) chaincode.Report(outcome);
   }
   return CallChaincodes();
+}
+
+void DevNetwork::CheckFromNowOn(const DevChaincode& chaincode) {
+  if (!checker_ || !chaincode.is_managed()) return;
+  checker_->Use(chaincode.name(),
+                {.package_id = chaincode.package_id(),
+                 .source = chaincode.source(),
+                 .output = setup_.layout.Chaincode(chaincode.name())},
+                [&chaincode] { return chaincode.has_changed(); });
 }
 
 // Ends when the network is ready for applications.
@@ -199,10 +211,13 @@ Result<std::unique_ptr<PeerClient>> DevNetwork::Connect(const std::string& organ
 void DevNetwork::RebuildChanged() {
   for (DevChaincode& chaincode : chaincodes_) {
     if (!chaincode.has_changed()) continue;
+    const base::Handle pause = checker_ ? checker_->Pause() : base::Handle();
     chaincode.BeginBuild();
     Result<void> done = chaincode.AwaitBuild();
     if (done && !chaincode.TakeOutdated()) continue;
+    if (checker_) checker_->NoteEdit(chaincode.name());
     if (done) done = chaincode.Relaunch(*nodes_);
+    if (done) CheckFromNowOn(chaincode);
     if (done) done = DefineChaincodes();
     if (done) done = chaincode.AwaitRunning(*nodes_);
     const Result<void> called = done ? CallChaincodes() : Result<void>();
@@ -220,6 +235,7 @@ Result<void> DevNetwork::Save(const std::string& name) {
 Result<void> DevNetwork::Restore(const std::string& name) {
   if (auto checked = SavedStates::CheckName(name); !checked) return checked;
   if (auto prepared = states().PrepareRestore(name); !prepared) return prepared;
+  if (checker_) checker_->NoteRestore();
   return ChangeData([&] {
     Result<void> finished = states().FinishRestore();
     is_half_restored_ = !finished;

@@ -12,6 +12,7 @@
 #include <ostream>
 #include <string>
 
+#include "app/dev/check/checker.h"
 #include "app/dev/dev_chaincode.h"
 #include "app/dev/dev_setup.h"
 #include "app/dev/dev_users.h"
@@ -30,6 +31,7 @@ struct DevNetworkOptions {
   TransactionTicker::Shown shown = TransactionTicker::Shown::kAll;
   runtime::ProgramVersion program{};
   bool needs_all_chaincodes = true;  // if not, the network starts although a chaincode is not built or does not run
+  bool is_checked = false;           // --check
 };
 
 // The network serves while the waiter's loop runs, and its methods block while they run that loop. Errors name the
@@ -57,6 +59,9 @@ class DevNetwork {
   // Builds and starts the chaincodes whose source has changed. A failure goes to the terminal.
   void RebuildChanged();
 
+  // Waits for the checks of --check, writes their summary, and returns their exit status; 0 without that option.
+  int FinishChecks() { return checker_ ? checker_->Finish() : 0; }
+
   // Both return when the network is ready again.
   base::Result<void> Save(const std::string& name);
   base::Result<void> Restore(const std::string& name);
@@ -74,6 +79,7 @@ class DevNetwork {
   base::Result<void> DefineChaincodes();
   base::Result<void> CallChaincodes();
   void StartTickers();
+  void CheckFromNowOn(const DevChaincode& chaincode);
   base::Result<void> ChangeData(const std::function<base::Result<void>()>& change);
   SavedStates states() const { return {setup_.layout, setup_.plan}; }
 
@@ -90,6 +96,7 @@ class DevNetwork {
   bool is_half_restored_ = false;
   std::optional<runtime::ThrowawayData> throwaway_;
   std::optional<DevNodes> nodes_;
+  std::optional<check::Checker> checker_;
   DevAuthorities authorities_{world_};
   std::list<TransactionTicker> tickers_;
 };

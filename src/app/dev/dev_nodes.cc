@@ -23,15 +23,6 @@ namespace {
 constexpr base::Duration kReadyTimeout = std::chrono::seconds(60);
 constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
 
-// Chaincodes get the developer's environment, without what is meant for clients and for chaincodes that are services.
-std::vector<std::string> InheritedVariables() {
-  std::vector<std::string> names;
-  for (const auto& [name, unused] : runtime::ReadProcessEnvironment()) {
-    if (!name.starts_with("CORE_PEER_") && name != "CHAINCODE_SERVER_ADDRESS") names.push_back(name);
-  }
-  return names;
-}
-
 // Fabric's variable for the time that a transaction may take is the only one that reaches the peers.
 auto TimeoutVariable() {
   auto variables = runtime::ReadProcessEnvironment();
@@ -59,6 +50,14 @@ void DropLaterAnchors(const DevPlan& plan, std::size_t index, std::vector<member
 }
 
 }  // namespace
+
+std::vector<std::string> InheritedVariables() {
+  std::vector<std::string> names;
+  for (const auto& [name, unused] : runtime::ReadProcessEnvironment()) {
+    if (!name.starts_with("CORE_PEER_") && name != "CHAINCODE_SERVER_ADDRESS") names.push_back(name);
+  }
+  return names;
+}
 
 DevNodes::DevNodes(const DevWorld& world, DevNodesOptions options) : world_(world), options_(std::move(options)) {
   for (const DevChannel& channel : world_.plan.channels) {

@@ -24,6 +24,10 @@ struct DevNodesOptions {
   bool shows_successes = true;  // else only calls that fail have a line in the terminal
 };
 
+// Returns the names of the variables that chaincodes get: the developer's environment, without what is meant for
+// clients and for chaincodes that are services.
+std::vector<std::string> InheritedVariables();
+
 // A peer is known by its index in the plan. Methods block while they run the waiter's loop. Destroying it stops the
 // nodes and their chaincodes.
 class DevNodes {

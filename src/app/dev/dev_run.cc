@@ -80,9 +80,13 @@ class DevProcess {
     if (network) network_ = std::move(*network);
     Result<void> done = network ? Announce() : std::unexpected(network.error());
     while (done && !(command_ && command_->status())) done = ServeNext();
+    const std::optional<int> status = command_ ? command_->status() : std::nullopt;
+    // What the command has left running must not submit while the checks are awaited.
+    if (done) command_.reset();
+    const int checked = network_ && (done || signal_ != 0) && !network_->is_broken() ? network_->FinishChecks() : 0;
     if (signal_ != 0) return command_line_ ? kSignalStatus + signal_ : 0;
     if (!done) return std::unexpected(WithRemedy(done.error()));
-    return *command_->status();
+    return *status != 0 ? *status : checked;
   }
 
  private:

@@ -181,6 +181,7 @@ void CallLog::Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr
   if (!unanswered.empty() || !ended.late_request.empty()) {
     WarnOfLateRequest(*call, unanswered.empty() ? ended.late_request : unanswered);
   }
+  if (observer_.endorsed) observer_.endorsed(*call, ended.peer, execution);
   Succeeded(*call, ended.peer, std::move(execution));
   if (call->state != CallState::kRunning || call->is_at_gateway) return;
   call->state = CallState::kEndorsed;
@@ -238,6 +239,7 @@ CallLog::GatewayEnded CallLog::BeginSubmit(std::string_view id) {
 }
 
 std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown) {
+  if (observer_.committed) observer_.committed(id);
   const std::string remedy(code == 0 ? "" : FindRemedy(validation::CodeName(code)));
   const CallPtr call = Find(id);
   // A transaction that is sent again does not change what became of the first one.

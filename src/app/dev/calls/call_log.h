@@ -40,6 +40,19 @@ class CallLog {
   CallLog(const CallLog&) = delete;
   CallLog& operator=(const CallLog&) = delete;
 
+  struct Observer {
+    // A peer is about to answer with an endorsement.
+    std::function<void(const LoggedCall&, const std::string& peer,
+                       const std::shared_ptr<const endorsement::Execution>&)>
+        endorsed;
+    std::function<void(std::string_view id)> committed;
+  };
+  // There is one observer at a time, as long as the handle lives. The handle must not outlive the log.
+  base::Handle Observe(Observer observer) {
+    observer_ = std::move(observer);
+    return base::Handle([this] { observer_ = {}; });
+  }
+
   // These report the steps of a call. Proposals and ids may be anything. Each returns the function to call when the
   // step ends, which for the gateway's steps may be null.
   GatewayEnded BeginAtGateway(CallKind kind, const base::Bytes& signed_proposal);
@@ -91,6 +104,7 @@ class CallLog {
   std::map<std::string, std::string, std::less<>> creators_;  // names, by serialised identity
   std::deque<std::pair<base::SteadyTime, std::weak_ptr<LoggedCall>>> unsubmitted_;
   base::Handle timer_;
+  Observer observer_;
 };
 
 }  // namespace grapevine::app

@@ -1,0 +1,48 @@
+// Counts what `grapevine dev --check` has found, for the lines and the status with which it ends. Pure logic.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace grapevine::app::check {
+
+inline constexpr int kNotDeterministicStatus = 3;
+inline constexpr int kNotCheckedStatus = 4;
+
+struct Verdict {
+  // A verdict replaces one of an earlier kind only.
+  enum class Kind : std::uint8_t { kDeterministic, kNotChecked, kNotDeterministic };
+
+  Kind kind = Kind::kDeterministic;
+  // Printable text. By the kind: why the date stayed the same, if it did; why it was not checked; chaincode and
+  // function.
+  std::string detail{};
+
+  friend auto operator<=>(const Verdict&, const Verdict&) = default;
+};
+
+class Summary {
+ public:
+  // Gives a transaction a verdict, and counts it. `current` is the one that it has so far.
+  void Settle(std::optional<Verdict>& current, Verdict verdict);
+  // Names the likely cause for a chaincode's function. A guess from values replaces no cause.
+  enum class Evidence : std::uint8_t { kValues, kReruns };
+  void Explain(const std::string& call, const std::string& cause, Evidence evidence) {
+    if (evidence == Evidence::kReruns || !causes_.contains(call)) causes_[call] = cause;
+  }
+
+  std::string Lines() const;
+  int status() const;
+
+ private:
+  std::size_t Count(Verdict::Kind kind) const;
+
+  std::map<Verdict, std::size_t> counts_;
+  std::map<std::string, std::string> causes_;
+};
+
+}  // namespace grapevine::app::check
