@@ -131,7 +131,12 @@ std::string CheckOwnIdentity(const PeerChannelsParts& parts, const msp::ChannelC
 std::string CheckOwnTls(const PeerChannelsParts& parts, const msp::ChannelConfig& config) {
   const auto& own = parts.files.tls.server;
   if (own == nullptr || config.application_tls_authorities().empty()) return {};
-  const auto trust = rpc::TlsTrust::FromPem(PemOf(config.application_tls_authorities()));
+  // Each of them is trusted by itself, so mostly the certificate's issuer decides, and the others need not be parsed.
+  auto issuers = config.application_tls_authorities();
+  const auto leaf = msp::Certificate::FromDer(own->certificate());
+  std::erase_if(issuers, [&](const auto& authority) { return !leaf || authority->subject() != (*leaf)->issuer(); });
+  if (issuers.empty()) issuers = config.application_tls_authorities();
+  const auto trust = rpc::TlsTrust::FromPem(PemOf(issuers));
   if (!trust) return {};
   const auto accepted = own->CheckFor(rpc::TlsRole::kServer, **trust);
   if (accepted) return {};
