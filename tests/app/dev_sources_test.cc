@@ -136,6 +136,19 @@ TEST(SourceChangesTest, WhatABuildWritesNeedsNoBuildButAnEditDuringItDoes) {
   EXPECT_THAT(changes.TakeChanged(), ElementsAre("new", "program", "same"));
 }
 
+TEST(SourceChangesTest, AFileThatIsSavedTwiceOrAddedDuringABuildIsNoOutput) {
+  SourceChanges changes;
+  changes.Written({.path = "a.js", .before = 1, .after = 2});
+  changes.BeginBuild();
+  changes.Written({.path = "a.js", .before = 2, .after = 2});
+  changes.Written({.path = "b.go", .after = 1});
+  changes.EndBuild();
+  EXPECT_THAT(changes.BeginBuild(), ElementsAre("b.go"));
+  changes.Written({.path = "a.js", .before = 2, .after = 3});
+  changes.EndBuild();
+  EXPECT_THAT(changes.BeginBuild(), ElementsAre("a.js"));
+}
+
 TEST(SourceChangesTest, ABuildThatStampsAFileDoesNotStartItselfForEver) {
   SourceChanges changes;
   for (std::size_t build = 1; build <= 5; ++build) {

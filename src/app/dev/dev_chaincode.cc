@@ -222,7 +222,7 @@ bool DevChaincode::TakeOutdated() {
   const auto is_used = [this](const std::string& path) { return watch_->IsUsed(path); };
   if (std::ranges::any_of(watch_->TakeChanged(), is_used)) is_outdated_ = true;
   const bool is_unused = !is_outdated_ && !edited_.empty() && std::ranges::none_of(edited_, is_used);
-  if (is_unused && !std::exchange(has_told_unused_, true)) {
+  if (is_unused && std::exchange(told_unused_, edited_) != edited_) {
     world_.Say(fmt::format("chaincode {} keeps running: {} makes no difference to it", name(), NameChanges()));
   }
   return is_outdated_;
@@ -230,7 +230,7 @@ bool DevChaincode::TakeOutdated() {
 
 void DevChaincode::Report(const Result<void>& outcome) {
   is_outdated_ = !outcome;
-  has_told_unused_ = false;
+  told_unused_.clear();
   if (outcome) return world_.Say(fmt::format("chaincode {} has changed, and runs anew ({})", name(), NameChanges()));
   // An error may have several lines.
   world_.terminal << "Error: " << outcome.error().message << '\n';

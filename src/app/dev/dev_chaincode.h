@@ -92,9 +92,9 @@ class DevChaincode {
   std::set<std::string> edited_;  // the files that the last build is for, and the failed ones just before it
   bool was_built_ = false;        // since the network has started
   bool is_running_ = false;
-  bool is_outdated_ = false;      // whether the processes may lack a change
-  bool has_told_unused_ = false;  // since they were started
-  std::string package_;           // as of the last build that succeeded
+  bool is_outdated_ = false;           // whether the processes may lack a change
+  std::set<std::string> told_unused_;  // the files of the last such line, since they were started
+  std::string package_;                // as of the last build that succeeded
   std::string package_id_;
 };
 

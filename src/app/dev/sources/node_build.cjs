@@ -66,13 +66,14 @@ function findPackages(folder = source, seen = new Set([source])) {
     const above = upFrom(folder).find((one) => exists(one, 'node_modules', name));
     if (!above && name in needed && !manifest.optionalDependencies?.[name]) own.missing.push(name);
     const target = above && fs.realpathSync(path.join(above, 'node_modules', name));
-    // Some package managers copy a folder that `file:` names. Then an edit there needs another installation.
+    // Some package managers copy a folder that `file:` names. Then an edit there has to be copied, too.
     const named = /^file:/.test(version) && path.resolve(folder, version.slice('file:'.length));
     const isCopy = Boolean(target?.includes('/node_modules/'));
     const linked = isCopy ? named : target;
     if (!linked || seen.has(linked) || !exists(linked, 'package.json')) continue;
     before.push(...findPackages(linked, seen.add(linked)));
     before.at(-1).isCopy = isCopy;
+    before.at(-1).installed = target;
   }
   return [...before, own];
 }
@@ -101,6 +102,24 @@ function install({ name, root }) {
   if (!commands[name].some(succeeds)) fail(`${name} cannot install the libraries in '${root}'`);
 }
 
+// After `git pull`, for example, npm's lock file names other versions than are installed.
+function hasOtherVersions({ name, root }, { needed }) {
+  if (name !== 'npm' || !parses(() => JSON.parse(read(root, 'package-lock.json')))) return false;
+  const locked = JSON.parse(read(root, 'package-lock.json')).packages ?? {};
+  return Object.keys(needed).map((library) => `node_modules/${library}`).some((place) =>
+    locked[place]?.version && exists(root, place) && manifestOf(path.join(root, place)).version !== locked[place].version);
+}
+
+// Files are replaced and not overwritten, since a package manager may have linked them to its store.
+function refreshCopy(manager, { folder, installed }) {
+  if (installed.startsWith(`${folder}/`)) return install(manager);
+  fs.cpSync(folder, installed, { recursive: true, filter(from, to) {
+    if (from !== folder && ['node_modules', '.git'].includes(path.basename(from))) return false;
+    if (!fs.lstatSync(from).isDirectory()) fs.rmSync(to, { force: true });
+    return true;
+  } });
+}
+
 function build(manager, { folder, manifest }) {
   const hasCompiler = process.env.PATH.split(':').some((one) => exists(one, 'tsc'));
   const script = manifest.scripts?.build ?? (hasCompiler && exists(folder, 'tsconfig.json') && 'tsc');
@@ -116,20 +135,25 @@ function build(manager, { folder, manifest }) {
 }
 
 // A build rewrites what the chaincodes of other running networks are loading. So if one of them has built since this network
-// did, and no file has changed since, that build is used. A list has the process ids of the networks that use it.
+// did, and no file has changed since, that build is used. A list has the processes of the networks that use it.
 function buildUnlessShared(packages, buildAll) {
-  if (!packages.some(({ folder, manifest }) => manifest.scripts?.build || exists(folder, 'tsconfig.json'))) return;
+  if (!packages.some(({ folder, manifest }) => manifest.scripts?.build || exists(folder, 'tsconfig.json'))) return buildAll();
   const list = path.join(source, 'node_modules', '.cache', 'grapevine-networks');
-  const users = read(list)?.match(/\d+/g) ?? [];
-  const findNewer = ['.', '(', '-name', 'node_modules', '-o', '-name', '.?*', ')', '-prune', '-o', '-newer', list, '-print'];
+  const users = read(list)?.match(/\d+:\d+/g) ?? [];
+  // Process ids are used again, so a process is known by its id and its time of start.
+  const processOf = (id) => `${id}:${read('/proc', id, 'stat')?.replace(/^.*\) /s, '').split(' ')[19]}`;
+  const findNewer = ['.', '(', '-name', 'node_modules', '-o', '-name', '.?*', '-type', 'd', ')', '-prune', '-o', '-newer', list, '-print'];
   const hasChanged = ({ folder }) => spawnSync('find', findNewer, { cwd: folder, encoding: 'utf8' }).stdout !== '';
-  if (users.includes(network) || !users.some((other) => exists('/proc', other)) || packages.some(hasChanged)) {
+  const isNewer = (file) => exists(file) && fs.statSync(file).mtimeMs > fs.statSync(list).mtimeMs;
+  const named = [...read(output, 'sources').matchAll(/^(?:file|used) (.*)/gm)].map(([, file]) => file);
+  const isShared = !users.includes(processOf(network)) && users.some((other) => other === processOf(other.split(':')[0]));
+  if (!isShared || packages.some(hasChanged) || named.some(isNewer)) {
     fs.rmSync(list, { force: true });
     buildAll();
   }
   try {
     fs.mkdirSync(path.dirname(list), { recursive: true });
-    fs.appendFileSync(list, `${network}\n`);
+    fs.appendFileSync(list, `${processOf(network)}\n`);
   } catch {
     // Without the list every network builds.
   }
@@ -211,9 +235,15 @@ function main() {
   const missing = () => (exists(loader) ? [] : packages.flatMap((one) => one.missing));
   const libraries = (absent) => JSON.stringify([absent, packages.map((one) => one.needed), Object.keys(LOCK_FILES).map((file) => read(manager.root, file))]);
   // What the last installation has left missing is no reason for another one.
-  if ((read(output, 'libraries') ?? libraries([])) !== libraries(missing()) || packages.some((one) => one.isCopy && isTouched(one))) {
+  const noted = read(output, 'libraries');
+  if (noted ? noted !== libraries(missing()) : missing().length > 0 || hasOtherVersions(manager, packages.at(-1))) {
     install(manager);
     packages = findPackages();
+    // A workspace above the chaincode may not include it.
+    if (manager.root !== source && !exists(loader) && packages.at(-1).missing.length > 0) {
+      install({ name: 'npm', root: source });
+      packages = findPackages();
+    }
     listSources(manager, packages);
   }
   put('libraries', libraries(missing()));
@@ -224,6 +254,7 @@ function main() {
     for (const one of mode === 'folder' || !entry() ? packages.slice(first) : []) {
       // A linked package without its build tools is used as it is, until it is edited.
       if (one.folder === source || one.missing.length === 0 || isTouched(one)) build(manager, one);
+      if (one.isCopy && mode === 'folder') refreshCopy(manager, one);
     }
   });
   const seen = new Set();

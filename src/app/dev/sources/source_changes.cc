@@ -1,8 +1,17 @@
 #include "app/dev/sources/source_changes.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 namespace grapevine::app {
+
+// A wrong guess here costs one more build. The opposite one would leave old code running.
+bool SourceChanges::MayBeOutput(const std::string& path) const {
+  constexpr std::array kCompiled = {".go", ".java", ".kt", ".ts"};
+  const bool is_compiled = std::ranges::any_of(kCompiled, [&](const char* ending) { return path.ends_with(ending); });
+  return !ever_edited_.contains(path) && (!is_compiled || path.ends_with(".d.ts"));
+}
 
 void SourceChanges::Written(const SourceWrite& write) {
   const std::string& path = write.path;
@@ -15,8 +24,10 @@ void SourceChanges::Written(const SourceWrite& write) {
   note(edited_);
   if (is_building_) {
     // Editors seldom save a file without a change, or a new one, just while a build runs.
-    if (!edited_.contains(path) || !edited_.at(path)) new_outputs_.insert(path);
+    if ((!edited_.contains(path) || !edited_.at(path)) && MayBeOutput(path)) new_outputs_.insert(path);
   } else if (write.before != write.after) {
+    ever_edited_.insert(path);
+    if (!write.after) ever_edited_.erase(path);
     outputs_.erase(path);
     suspects_.erase(path);
   }
@@ -34,7 +45,7 @@ std::vector<std::string> SourceChanges::EndBuild() {
   std::vector<std::string> restless;
   std::map<std::string, int> suspects;
   for (const auto& [path, original] : std::exchange(edited_, {})) {
-    if (!original) continue;
+    if (!original && MayBeOutput(path)) continue;
     new_outputs_.erase(path);
     if (suspects_[path] + 1 < kBuildsUntilOutput) {
       suspects[path] = suspects_[path] + 1;

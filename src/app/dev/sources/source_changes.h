@@ -30,9 +30,12 @@ class SourceChanges {
  private:
   using Originals = std::map<std::string, SourceWrite::Content>;  // by path: the content before the first change
 
+  bool MayBeOutput(const std::string& path) const;
+
   bool is_building_ = false;
   Originals edited_;
   Originals changed_;
+  std::set<std::string> ever_edited_;  // between builds
   std::set<std::string> outputs_;
   std::set<std::string> new_outputs_;    // of the build that runs
   std::map<std::string, int> suspects_;  // by path: during how many builds in a row it has changed

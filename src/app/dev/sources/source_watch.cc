@@ -58,9 +58,9 @@ std::vector<std::string> SourceWatch::EndBuild() {
   return changes_.EndBuild();
 }
 
-// Node.js loads some modules in ways that the chaincode's process cannot note, so every script counts.
+// Node.js loads some modules in ways that the chaincode's process cannot note, so every script and addon counts.
 bool SourceWatch::IsUsed(const std::string& path) const {
-  constexpr std::array kScripts = {".js", ".cjs", ".mjs", ".ts", ".cts", ".mts"};
+  constexpr std::array kScripts = {".js", ".cjs", ".mjs", ".ts", ".cts", ".mts", ".node"};
   const std::set<std::string>& used = files_.list().used;
   return used.contains(path) || used.contains(path.substr(0, path.rfind('/'))) ||
          std::ranges::any_of(kScripts, [&](const char* ending) { return path.ends_with(ending); });
