@@ -35,9 +35,12 @@ void AddTargetOptions(CLI::App& command, NodeTarget& target) {
                   "core.yaml of the peer (default: in $FABRIC_CFG_PATH, the working directory, /etc/hyperledger/fabric "
                   "or /etc/grapevine; or the development network that runs)")
       ->type_name("FILE");
-  command.add_option("--folder", target.folder, "Folder of a development network")->type_name("FOLDER");
+  command.add_option("--folder", target.folder, "Folder of a development network")
+      ->type_name("FOLDER")
+      ->excludes("--socket", "--config");
   command.add_option("--org", target.organization, "Organisation of that network whose peer is asked")
-      ->type_name("NAME");
+      ->type_name("NAME")
+      ->excludes("--socket", "--config");
   command.add_flag("--json", target.json, "Print JSON");
   command.add_option("--wait", target.wait, "How long to wait for a peer that is starting (default: 2, for join 10)")
       ->type_name("SECONDS");

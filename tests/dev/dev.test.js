@@ -79,6 +79,11 @@ test('states come back with their private data, in any order, and a client stays
   const network = await Network.start(t, withExample);
   const client = network.connect('Org2');
   const price = async () => text(await client.contract.evaluateTransaction('ReadPrice', 'a'));
+  const view = async (address) => {
+    const page = /http:\S+/.exec(network.output)[0];
+    const [response] = await once(http.get(`${page}ledger/${address}channel=mychannel&chaincode=assets`, { agent: false }), 'response');
+    return `${response.statusCode} ${await consumers.text(response)}`;
+  };
   network.run('dev', 'save', 'empty');
   for (const owner of ['Tom', 'Ann']) {
     await client.contract.submitTransaction(owner === 'Tom' ? 'Create' : 'Transfer', 'a', owner);
@@ -88,6 +93,10 @@ test('states come back with their private data, in any order, and a client stays
   for (const owner of ['Tom', 'Ann', 'Tom', 'Tom']) {
     network.run('dev', 'restore', owner);
     assert.equal(await price(), `${owner}'s`);
+    const [keys, key, prices, ...others] = await Promise.all(['keys.json?', 'key.json?key=a&', 'keys.json?collection=prices&', 'blocks.json?',
+      'transactions.json?', 'search.json?text=a&', 'chaincodes.json?', 'calls.json?', 'overview.json?'].map(view));
+    for (const shown of [keys, key, prices]) assert.match(shown, new RegExp(`^200 .*${owner}`));
+    for (const shown of others) assert.match(shown, /^200 /);
     assert.equal(text(await client.contract.submitTransaction('Transfer', 'a', 'Eve')), owner);
   }
   network.run('dev', 'save', 'Tom');

@@ -185,6 +185,9 @@ std::optional<state::Version> TransactionDescriber::FindLaterChange(ByteView cha
   });
   if (!scanned || !last || last == read.version) return std::nullopt;
   if (read.version) return last;
+  // Whether that change deleted the key is written only in its transaction, which is parsed as a whole.
+  constexpr std::size_t kMaxParsedTransactions = 20;
+  if (++parsed_transactions_ > kMaxParsedTransactions) return std::nullopt;
   const auto changes = blocks.ReadChanges(chaincode, read.key, {&*last, 1});
   return changes && !changes->empty() && changes->front().value ? last : std::nullopt;
 }

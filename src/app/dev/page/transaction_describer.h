@@ -57,6 +57,7 @@ class TransactionDescriber {
   PrivateWrites private_;
   std::map<std::string, std::string> names_;  // by serialised identity
   std::size_t searched_keys_ = 0;
+  std::size_t parsed_transactions_ = 0;
   state::Version place_;
   std::uint8_t code_ = 0;
   nlohmann::json described_;
