@@ -26,6 +26,7 @@ struct DiscoveryConfig {
   bool mutual_tls = true;           // clients are told apart by their certificates, else by their hosts
   std::size_t max_questions = 100;  // per call: queries, and the interests in them
   LayoutLimits layouts{};
+  bool logs_missing_endorsers = false;  // as a warning, for a development network
 };
 
 struct DiscoverySources {

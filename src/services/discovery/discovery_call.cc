@@ -34,8 +34,9 @@ std::string DescribeFailure(const Chaincodes& chaincodes, Name name, const base:
 }
 
 // A client that gets this error sends no proposal, so nothing else tells of its call.
-void LogMissingEndorsers(const base::Logger& log, base::ByteView client, const std::string& error) {
-  log.Named("discovery")
+void LogMissingEndorsers(const DiscoveryContext& context, base::ByteView client, const std::string& error) {
+  if (!context.config.logs_missing_endorsers) return;
+  context.environment.log.Named("discovery")
       .Warn("refused to name endorsers to {}: {}", endorsement::DescribeCreator(client),
             endorsement::ShortenForLog(error));
 }
@@ -210,7 +211,7 @@ void DiscoveryCall::ReadTerms(std::vector<protos::ChaincodeInterest> interests, 
       },
       [this, terms, &channel, search = std::move(search)](const Result<base::Bytes>& read) mutable {
         if (read) return RunSearch(terms, channel, std::move(search));
-        LogMissingEndorsers(context_.environment.log, signature_.identity, read.error().message);
+        LogMissingEndorsers(context_, signature_.identity, read.error().message);
         AddError(read.error().message);
       });
 }
@@ -232,7 +233,7 @@ void DiscoveryCall::RunSearch(std::shared_ptr<Terms> terms, DiscoveryChannel& ch
       },
       [this, config, &channel](const Found& found) {
         channel.identities.Remember(found.candidates, config);
-        if (!found.error.empty()) LogMissingEndorsers(context_.environment.log, signature_.identity, found.error);
+        if (!found.error.empty()) LogMissingEndorsers(context_, signature_.identity, found.error);
         AddSerialized(found.result);
       });
 }

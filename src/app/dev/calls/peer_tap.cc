@@ -15,6 +15,7 @@ void PeerTap::Attach(runtime::PeerHooks& hooks) {
   hooks.services_config = [this](node::MoreServices& services) {
     services.chaincode_support.endorsing.observer = this;
     services.gateway.observer = this;
+    services.discovery.logs_missing_endorsers = true;
   };
 }
 
