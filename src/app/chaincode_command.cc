@@ -34,6 +34,8 @@ struct ChaincodeOptions {
   std::string function;
   std::string transaction_id;
   std::vector<std::string> transient;  // KEY=VALUE or KEY=@FILE
+  std::optional<std::string> time;
+  bool skips_waiting = false;
   bool json = false;
 };
 
@@ -61,6 +63,12 @@ Result<std::string> FindOnlyChannel(PeerClient& peer) {
 Result<ChaincodeRequest> CompleteRequest(const ChaincodeOptions& options) {
   ChaincodeRequest request = options.request;
   request.arguments.insert(request.arguments.begin(), options.function);
+  if (options.time) {
+    const auto time =
+        ParseTransactionTime(*options.time, std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
+    if (!time) return base::Wrap(time.error(), "--time");
+    request.time = *time;
+  }
   for (const std::string& pair : options.transient) {
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos) return Fail(ErrorCode::kInvalid, "--transient takes KEY=VALUE or KEY=@FILE");
@@ -90,9 +98,17 @@ Result<void> QueryChaincode(const ChaincodeCaller& caller) {
 
 Result<void> InvokeChaincode(const ChaincodeCaller& caller) {
   std::optional<InterruptNotice> notice;
-  const auto committed = caller.peer.Submit(caller.request, [&](const std::string& id) {
+  const auto watch = [&](const std::string& id) {
     notice.emplace(UnknownTransactionAdvice(caller.request.channel, id));
-  });
+  };
+  if (caller.options.skips_waiting) {
+    const auto submitted = caller.peer.SubmitWithoutWaiting(caller.request, watch);
+    if (!submitted) return std::unexpected(submitted.error());
+    PrintResult(caller, submitted->result, {{"id", submitted->id}});
+    if (!caller.options.json) fmt::print(caller.context.err, "transaction {} is submitted\n", submitted->id);
+    return {};
+  }
+  const auto committed = caller.peer.Submit(caller.request, watch);
   if (!committed) return std::unexpected(committed.error());
   const auto code = static_cast<std::uint8_t>(committed->code);
   if (code == 0 || caller.options.json) {
@@ -216,9 +232,15 @@ CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* 
                      "Organisation that executes it (default: as the policy needs)")
         ->type_name("MSPID")
         ->allow_extra_args(false);
+    command
+        ->add_option("--time", options->time,
+                     "The transaction's time, in a development network: 2031-05-01T12:00:00Z, 2031-05-01, +30d, -2h")
+        ->type_name("WHEN");
   }
-  if (action == &InvokeChaincode)
+  if (action == &InvokeChaincode) {
     command->add_flag("--init", options->request.is_init, "Call Init, if the definition requires that");
+    command->add_flag("--no-wait", options->skips_waiting, "End before the commit; `outcome` tells the result later");
+  }
   command->add_flag("--json", options->json, "Print JSON");
   AddClientOptions(*command, options->client);
   command->callback([&context, options, action, command] {

@@ -14,7 +14,8 @@
 
 namespace CLI {  // NOLINT: CLI11's name
 class App;
-}
+class Option;
+}  // namespace CLI
 
 namespace grapevine::app {
 

@@ -49,13 +49,9 @@ Result<void> PrintDevVariables(const DevArguments& arguments, std::ostream& out)
 
 Result<void> CallDevNetwork(const DevArguments& arguments, const char* method, const std::string& request,
                             std::ostream& out) {
-  const auto network = FindRunningNetwork(arguments.options.wishes.folder);
-  if (!network) return std::unexpected(network.error());
-  const auto client = AdminClient::Connect(network->socket);
-  if (!client) return std::unexpected(client.error());
-  const auto answer = (*client)->Call(method, base::Bytes(request), AdminClient::kLongTimeout);
+  const auto answer = CallRunningNetwork(arguments.options.wishes.folder, method, request);
   if (!answer) return std::unexpected(answer.error());
-  out << answer->view();
+  out << *answer;
   return {};
 }
 
@@ -123,10 +119,7 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
 
 CLI::App* AddDevSubcommand(CLI::App& dev, DevArguments& arguments, const char* name, const char* text) {
   CLI::App* const command = dev.add_subcommand(name, text);
-  command
-      ->add_option("--folder", arguments.options.wishes.folder,
-                   "Folder of the network (default: $GRAPEVINE_DEV, or the only one that runs)")
-      ->type_name("FOLDER");
+  AddDevFolderOption(*command, arguments.options.wishes.folder);
   return command;
 }
 
@@ -182,6 +175,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   env->footer("Example:\n  eval \"$(grapevine dev env Org2)\"");
   context.OnRun(*env, [&context, arguments] { return PrintDevVariables(*arguments, context.out); });
   AddDevUserCommand(*dev, arguments, context);
+  AddDevControlCommands(*dev, context);
   for (const bool is_save : {true, false}) {
     CLI::App* const command =
         is_save

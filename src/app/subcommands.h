@@ -25,6 +25,9 @@ void AddVersionCommand(CLI::App& app, CommandContext& context);
 // The man page and the completion describe all commands of `app`, those that are added later, too.
 void AddManualCommands(CLI::App& app, CommandContext& context);
 
+void AddDevControlCommands(CLI::App& dev, CommandContext& context);
+// Adds --folder, which names a running development network.
+CLI::Option* AddDevFolderOption(CLI::App& command, std::string& folder);
 void AddTailCommand(CLI::App& channel, CommandContext& context);
 void AddImportCommand(CLI::App& node, CommandContext& context);
 void AddOfflineCommands(CLI::App& node, CommandContext& context);

@@ -1,8 +1,10 @@
 #include "delivery/deliver_service_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "crypto/hash.h"
+#include "delivery/resumable_stream.h"
 
 namespace grapevine::delivery {
 
@@ -128,7 +130,12 @@ void DeliverStream::CheckAccess(std::function<void()> granted) {
 }
 
 void DeliverStream::Begin() {
-  const auto range = ResolveSeek(request_->seek, request_->source.height(), request_->source.first_block());
+  std::uint64_t height = request_->source.height();
+  if (const auto resumed = FindResumedBlock(*stream_)) {
+    request_->seek.start = {.kind = SeekPosition::Kind::kSpecified, .number = *resumed};
+    height = std::max(height, *resumed);  // the peer may still be committing the blocks before it
+  }
+  const auto range = ResolveSeek(request_->seek, height, request_->source.first_block());
   if (!range) return Refuse(range.error());
   request_->next = range->first;
   request_->last = range->last;
@@ -138,6 +145,7 @@ void DeliverStream::Begin() {
 // Does what is to be done next for the request, if anything can be done now.
 void DeliverStream::Continue() {
   if (!request_ || busy_) return;
+  RecordPosition(*stream_, request_->envelope.channel, request_->next);
   growth_.Reset();
   room_.Reset();
   if (IsCutOff(request_->source, request_->seek)) return Refuse(kCutOff);

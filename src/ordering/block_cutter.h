@@ -32,6 +32,7 @@ class BlockCutter {
   }
 
   bool has_pending() const { return !pending_.empty(); }
+  std::size_t pending() const { return pending_.size(); }
   // Returns the messages that wait for others. Precondition: has_pending().
   Batch Cut() {
     pending_bytes_ = 0;

@@ -73,7 +73,7 @@ void Chain::CheckTransactions() {
           Entry entry = TakeWaiting();
           result ? Accept(std::move(entry)) : Reply(entry, result.error());
         }
-        if (!config_.block_time || (config_.is_hurried && config_.is_hurried())) CutPending();
+        if (is_hurried() || (!config_.block_time && !is_held())) CutPending();
         is_busy_ = false;
         Continue();
       });
@@ -100,19 +100,24 @@ void Chain::CheckUpdate() {
 }
 
 void Chain::Accept(Entry entry) {
-  if (config_.block_time) Reply(entry, {});
+  if (config_.block_time || is_held()) Reply(entry, {});
+  const BatchSize held{.max_message_count = config_.max_held_messages, .preferred_max_bytes = config_.max_held_bytes};
   const std::size_t bytes = entry.message.size();
-  for (auto& entries : cutter_.Add(std::move(entry), bytes, rules_->batch_size)) {
+  for (auto& entries : cutter_.Add(std::move(entry), bytes, is_held() ? held : rules_->batch_size)) {
     batches_.push_back({.entries = std::move(entries)});
   }
   if (!cutter_.has_pending()) {
     block_timer_.reset();
   } else if (config_.block_time && !block_timer_) {
     block_timer_ = environment_.executor.After(*config_.block_time, [this] {
-      CutPending();
-      Continue();
+      if (!is_held()) Cut();
     });
   }
+}
+
+void Chain::Cut() {
+  CutPending();
+  Continue();
 }
 
 void Chain::CutPending() {

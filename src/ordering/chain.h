@@ -33,6 +33,11 @@ struct ChainConfig {
   std::size_t max_waiting_bytes = 256UL << 20;
   // A block that could not be written is tried again after this time, and whenever a message arrives.
   base::Duration write_retry = std::chrono::seconds(1);
+  // Optional: while it returns true and the chain is not hurried, a message is answered when it has been checked, and
+  // waits for Chain::Cut. The channel's batch size does not count then; these two bounds cut a block instead.
+  std::function<bool()> is_held = {};
+  std::size_t max_held_messages = 10'000;
+  std::size_t max_held_bytes = 64UL << 20;
 };
 
 // A chain belongs to one executor and does one thing at a time: it checks some messages, or it writes a block. So every
@@ -50,6 +55,12 @@ class Chain final : public delivery::BlockChain {
   // Refuses all messages that have no answer yet; no further ones may come. `closed` runs as an event of its own when
   // nothing is being written any more.
   void Close(base::Task closed);
+  // Makes a block of the messages that wait for others, if there are any.
+  void Cut();
+  // Returns the number of messages that wait for others.
+  std::size_t pending() const { return cutter_.pending(); }
+  // Returns the height at which all blocks that are cut will have been written.
+  std::uint64_t cut_height() const { return height() + batches_.size(); }
 
   // Returns the number of the newest configuration block.
   std::uint64_t last_config() const { return ledger_.config_block()->number; }
@@ -73,6 +84,8 @@ class Chain final : public delivery::BlockChain {
     base::Bytes block = {};                // kept once it is signed, since a failed write may have stored it
   };
 
+  bool is_hurried() const { return config_.is_hurried && config_.is_hurried(); }
+  bool is_held() const { return config_.is_held && config_.is_held() && !is_hurried(); }
   void Continue();
   void CheckTransactions();
   void CheckUpdate();

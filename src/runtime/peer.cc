@@ -254,6 +254,7 @@ Result<void> Peer::Listen() {
   gated.insert("/protos.Endorser/ProcessProposal");
   endorse_gate_ = std::make_unique<CallGate>(host_.loop, *server_, std::set<std::string>{"/gateway.Gateway/Endorse"});
   gate_ = std::make_unique<CallGate>(host_.loop, *endorse_gate_, std::move(gated));
+  if (hooks_.application_server) application_server_ = hooks_.application_server(*gate_);
   server_->ExpectMethods(
       [this] { return !running() || !OpeningChannels().empty() || (services_ && services_->is_starting()); });
   listening_ = server_->address();
@@ -326,7 +327,7 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                           .opens_ledgers = [this] { return !OpeningChannels().empty(); }};
   if (hooks_.services_config) hooks_.services_config(more);
   return std::make_unique<node::ApplicationServices>(
-      MakeEnvironment(), *gate_,
+      MakeEnvironment(), application_server_ ? *application_server_ : *gate_,
       services::EndorserIdentity{.msp = local_->msp,
                                  .identity = local_->serialized_identity,
                                  .crypto = *crypto_,
@@ -406,6 +407,7 @@ void Peer::Kill() {
   chaincode_host_->Stop();
   orderers_.reset();
   transport_.reset();
+  application_server_.reset();
   gate_.reset();
   endorse_gate_.reset();
   server_.reset();

@@ -75,6 +75,9 @@ struct PeerHooks {
   // These change how chaincodes are run and how applications are served, as a development network does to observe them.
   std::function<void(chaincode::ChaincodeConfig&)> chaincode_config = {};
   std::function<void(node::MoreServices&)> services_config = {};
+  // Returns a server that stands between the peer's and its services for applications. The peer owns it while it
+  // listens, also while it replaces those services.
+  std::function<std::unique_ptr<base::Server>(base::Server&)> application_server = {};
 };
 
 struct PeerOptions {
@@ -265,6 +268,7 @@ class Peer {
   // Both stand between the server and the services for applications. The gateway's Endorse waits at the outer one.
   std::unique_ptr<CallGate> endorse_gate_;
   std::unique_ptr<CallGate> gate_;
+  std::unique_ptr<base::Server> application_server_;  // null without its hook
   std::optional<Renewal> renewal_;
   base::Handle held_chaincodes_;  // keeps them running while calls are held
   std::unique_ptr<rpc::GrpcTransport> transport_;

@@ -9,6 +9,7 @@
 #include "peer/proposal.pb.h"
 #include "peer/transaction.pb.h"
 #include "testnet/encoding.h"
+#include "wire/endorsed_transaction.h"
 
 namespace grapevine::testnet {
 namespace {
@@ -100,20 +101,15 @@ std::string MakeTransaction(const Network& network, const TransactionRequest& re
 
   const std::string proposal = Proposal(request.invocation);
   const std::string proposal_hash = crypto::Sha256({Encode(channel), Encode(creator), proposal}).ToString();
-  protos::ChaincodeActionPayload action;
-  action.set_chaincode_proposal_payload(proposal);
-  protos::ChaincodeEndorsedAction& endorsed = *action.mutable_action();
-  endorsed.set_proposal_response_payload(ProposalResponse(request.invocation, channel.tx_id(), proposal_hash));
+  const std::string response = ProposalResponse(request.invocation, channel.tx_id(), proposal_hash);
+  std::vector<protos::Endorsement> endorsements;
   for (const Member* endorser : request.endorsers) {
-    protos::Endorsement& endorsement = *endorsed.add_endorsements();
+    protos::Endorsement& endorsement = endorsements.emplace_back();
     endorsement.set_endorser(endorser->SerializedIdentity().ToString());
-    endorsement.set_signature(endorser->key.Sign(endorsed.proposal_response_payload() + endorsement.endorser()));
+    endorsement.set_signature(endorser->key.Sign(response + endorsement.endorser()));
   }
-  protos::Transaction transaction;
-  protos::TransactionAction& entry = *transaction.add_actions();
-  entry.set_header(Encode(creator));
-  entry.set_payload(Encode(action));
-  return MakeEnvelope(channel, creator, Encode(transaction), request.client);
+  return MakeEnvelope(channel, creator, wire::AssembleTransaction(Encode(creator), proposal, response, endorsements),
+                      request.client);
 }
 
 }  // namespace grapevine::testnet

@@ -10,4 +10,6 @@ tar -C "$2/tests/dev" --exclude node_modules -c network.js ca | tar -C "$work/as
 for folder in "$work/assets" "$work/assets/test/ca"; do
   (cd "$folder" && npm ci --prefer-offline --ignore-scripts --omit=optional --no-audit --no-fund --loglevel=error)
 done
-PATH=$work/bin:$PATH TMPDIR=$work/tmp node --test-reporter=spec ${3:+--test-name-pattern="$3"} "$work/assets/test/ca/ca.test.js"
+for file in "$work"/assets/test/ca/*.test.js; do
+  PATH=$work/bin:$PATH TMPDIR=$work/tmp node --test-reporter=spec ${3:+--test-name-pattern="$3"} "$file"
+done

@@ -174,6 +174,39 @@ TEST_F(Ordering, WithABlockTimeEachBatchWaitsSoLongFromItsFirstMessage) {
   EXPECT_THAT(BlockSizes(), ElementsAre(2, 2));
 }
 
+TEST_F(Ordering, HeldTransactionsAreAnsweredAndWaitForACutOrTheirBound) {
+  bool is_hurried = false;
+  config.chain.is_held = [] { return true; };
+  config.chain.is_hurried = [&] { return is_hurried; };
+  config.chain.max_held_messages = 15;
+  Begin();
+  EXPECT_THAT(OrderTogether(Transactions(12)), Each(Answer{}));
+  world.scheduler().RunFor(1h);
+  EXPECT_EQ(height(), 1U);
+  service->Find(kChannel)->Cut();
+  EXPECT_EQ(service->Find(kChannel)->cut_height(), 2U);
+  EXPECT_THAT(OrderTogether(Transactions(16)), Each(Answer{}));
+  is_hurried = true;
+  EXPECT_EQ(Broadcast(channel.Transaction()), Answer{});
+  EXPECT_THAT(BlockSizes(), ElementsAre(12, 15, 2));
+}
+
+TEST_F(Ordering, AHoldOutlastsTheBlockTime) {
+  bool is_held = false;
+  config.chain.block_time = 2s;
+  config.chain.is_held = [&] { return is_held; };
+  Begin();
+  EXPECT_EQ(Broadcast(channel.Transaction()), Answer{});
+  is_held = true;
+  world.scheduler().RunFor(1h);
+  EXPECT_EQ(service->Find(kChannel)->pending(), 1U);
+  is_held = false;
+  service->Find(kChannel)->Cut();
+  EXPECT_EQ(Broadcast(channel.Transaction()), Answer{});
+  world.scheduler().RunFor(2s);
+  EXPECT_THAT(BlockSizes(), ElementsAre(1, 1));
+}
+
 TEST_F(Ordering, AClientThatHasClosedItsSideGetsAllAnswersAndTheEnd) {
   Begin();
   const auto call = Send(kBroadcastMethod, Transactions(3));

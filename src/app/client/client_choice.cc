@@ -79,7 +79,23 @@ std::string FindHomeOfUser(const RunningNetwork& network, const std::string& use
   return homes.size() == 1 ? homes.front() : std::string();
 }
 
-Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArguments& arguments,
+// Returns the MSP id for which `dev env` or --run has set the variables, else an empty text. They name the
+// administrator only because Fabric's command line needs that one.
+std::string FindPresetOrganization(const RunningNetwork& network, const runtime::ProcessEnvironment& environment) {
+  const auto has = [&](const char* name, const std::string& value) {
+    return runtime::ReadVariable(environment, name) == value;
+  };
+  for (const DevOrganization& one : network.plan.organizations) {
+    if (has("GRAPEVINE_DEV", network.layout.root) && has("MSP_ID", one.msp_id) &&
+        has("CORE_PEER_LOCALMSPID", one.msp_id) &&
+        has("CORE_PEER_MSPCONFIGPATH", network.layout.UserMsp(one, kDevAdmin))) {
+      return one.msp_id;
+    }
+  }
+  return {};
+}
+
+Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArguments& arguments, const std::string& preset,
                              const std::string& default_user, ChosenClient& chosen) {
   const DevPlan& plan = network.plan;
   const auto addressed =
@@ -92,6 +108,11 @@ Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArgument
   }
   if (!chosen.profile.address.empty() && addressed == plan.peers.end()) return {};
   if (msp_id.empty() && !arguments.user.empty()) msp_id = FindHomeOfUser(network, arguments.user);
+  if (msp_id.empty()) msp_id = preset;
+  if (!preset.empty() && !chosen.profile.msp_folder.empty() && arguments.given.msp_folder.empty()) {
+    msp_id = preset;
+    chosen.profile.msp_folder.clear();
+  }
   const DevChannel& channel = ChooseDevChannel(plan, arguments, msp_id);
   const DevNode& peer = addressed == plan.peers.end() ? plan.PeerFor(msp_id, channel) : *addressed;
   const DevOrganization& organization = plan.organization(msp_id.empty() ? peer.msp_id : msp_id);
@@ -146,7 +167,8 @@ Result<ChosenClient> ChooseClient(const ClientArguments& arguments, const runtim
     const bool is_unclear = !network && network.error().code == ErrorCode::kInvalid && chosen.profile.address.empty();
     if (!network && (names_network || is_unclear)) return std::unexpected(network.error());
     if (network) {
-      if (auto found = ChooseInNetwork(*network, arguments, default_user, chosen); !found)
+      const std::string preset = FindPresetOrganization(*network, environment);
+      if (auto found = ChooseInNetwork(*network, arguments, preset, default_user, chosen); !found)
         return std::unexpected(found.error());
     }
   }

@@ -27,8 +27,8 @@ struct ChosenClient {
 
 // Each setting comes from the first of these that has it: the options; the variables of Fabric's command line; a
 // development network that runs; a node's core.yaml. Options that name a development network or a core.yaml go before
-// the variables. `default_user` acts in a development network, or else the organisation's own default user. Blocks on
-// the disk; errors say what is missing.
+// the variables. `default_user` acts in a development network, also with the variables of `dev env`; an organisation
+// that lacks this user takes its own default one. Blocks on the disk; errors say what is missing.
 base::Result<ChosenClient> ChooseClient(const ClientArguments& arguments,
                                         const runtime::ProcessEnvironment& environment,
                                         const std::string& default_user);

@@ -33,6 +33,11 @@ Result<std::string> ClientUser::MakeProposal(const ChaincodeRequest& request, co
   extension.mutable_chaincode_id()->set_name(request.chaincode);
   common::ChannelHeader channel =
       testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, request.channel, std::chrono::system_clock::now());
+  if (request.time) {
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(*request.time);
+    channel.mutable_timestamp()->set_seconds(seconds.time_since_epoch().count());
+    channel.mutable_timestamp()->set_nanos(static_cast<std::int32_t>(base::Duration(*request.time - seconds).count()));
+  }
   channel.set_tx_id(testnet::MakeTransactionId(creator.nonce(), creator.creator()));
   channel.set_extension(extension.SerializeAsString());
   channel.set_tls_cert_hash(certificate_hash);

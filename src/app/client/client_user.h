@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "app/client/transaction_time.h"
 #include "base/result.h"
 #include "common/common.pb.h"
 #include "msp/msp_folder.h"
@@ -24,6 +26,7 @@ struct ChaincodeRequest {
   std::vector<std::string> organizations{};  // MSP ids of the endorsers; empty: the gateway chooses
   bool is_init = false;
   std::int32_t type = 0;  // ChaincodeSpec.type, which peers keep in the transaction without looking at it
+  std::optional<TransactionTime> time{};  // nothing: now
 };
 
 // `certificate_hash` binds a message to the TLS client certificate of its connection, and may be empty. Errors are

@@ -190,8 +190,8 @@ Result<void> PeerClient::Order(const std::string& channel, const std::string& id
                     UnknownTransactionAdvice(channel, id));
 }
 
-Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
-                                                const std::function<void(const std::string& id)>& before_sending) {
+Result<SubmittedTransaction> PeerClient::SubmitWithoutWaiting(
+    const ChaincodeRequest& request, const std::function<void(const std::string& id)>& before_sending) {
   ::gateway::EndorseRequest endorse;
   const auto id = user_.MakeProposal(request, connection_->certificate_hash(), *endorse.mutable_proposed_transaction());
   if (!id) return std::unexpected(id.error());
@@ -200,31 +200,36 @@ Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
   endorse.mutable_endorsing_organizations()->Add(request.organizations.begin(), request.organizations.end());
   const auto endorsed = Call<::gateway::EndorseResponse>("/gateway.Gateway/Endorse", endorse);
   if (!endorsed) return std::unexpected(endorsed.error());
-
-  ::gateway::CommitStatusRequest question;
-  question.set_transaction_id(*id);
-  question.set_channel_id(request.channel);
-  question.set_identity(user_.identity());
-  ::gateway::SignedCommitStatusRequest signed_question;
-  signed_question.set_request(question.SerializeAsString());
   const auto signature = user_.Sign(endorsed->prepared_transaction().payload());
-  const auto questions_signature = signature ? user_.Sign(signed_question.request()) : signature;
-  if (!questions_signature) return std::unexpected(questions_signature.error());
-  signed_question.set_signature(*questions_signature);
-
+  if (!signature) return std::unexpected(signature.error());
   common::Envelope transaction = endorsed->prepared_transaction();
   transaction.set_signature(*signature);
   if (before_sending) before_sending(*id);
   if (auto sent = Order(request.channel, *id, std::move(transaction)); !sent) return std::unexpected(sent.error());
-  const auto status = Call<::gateway::CommitStatusResponse>("/gateway.Gateway/CommitStatus", signed_question);
+  return SubmittedTransaction{.id = *id, .result = ResultIn(endorsed->prepared_transaction())};
+}
+
+Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
+                                                const std::function<void(const std::string& id)>& before_sending) {
+  const auto submitted = SubmitWithoutWaiting(request, before_sending);
+  if (!submitted) return std::unexpected(submitted.error());
+  ::gateway::CommitStatusRequest question;
+  question.set_transaction_id(submitted->id);
+  question.set_channel_id(request.channel);
+  question.set_identity(user_.identity());
+  ::gateway::SignedCommitStatusRequest signed_question;
+  signed_question.set_request(question.SerializeAsString());
+  const auto signature = user_.Sign(signed_question.request());
+  if (signature) signed_question.set_signature(*signature);
+  const auto status = signature
+                          ? Call<::gateway::CommitStatusResponse>("/gateway.Gateway/CommitStatus", signed_question)
+                          : std::unexpected(signature.error());
   if (!status) {
     return WithAdvice(base::Wrap(status.error(), "the transaction is submitted, but no commit was reported").error(),
-                      UnknownTransactionAdvice(request.channel, *id));
+                      UnknownTransactionAdvice(request.channel, submitted->id));
   }
-  return CommittedTransaction{.id = *id,
-                              .block = status->block_number(),
-                              .code = status->result(),
-                              .result = ResultIn(endorsed->prepared_transaction())};
+  return CommittedTransaction{
+      .id = submitted->id, .block = status->block_number(), .code = status->result(), .result = submitted->result};
 }
 
 }  // namespace grapevine::app

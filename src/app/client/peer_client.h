@@ -27,6 +27,11 @@ struct ClientProfile {
   std::optional<config::Pkcs11Keys> token{};
 };
 
+struct SubmittedTransaction {
+  std::string id;
+  std::string result;  // what the chaincode has returned
+};
+
 struct CommittedTransaction {
   std::string id;
   std::uint64_t block = 0;
@@ -53,6 +58,9 @@ class PeerClient {
   // error. An error says so if the transaction may still be committed. `before_sending` gets the transaction's id.
   base::Result<CommittedTransaction> Submit(const ChaincodeRequest& request,
                                             const std::function<void(const std::string& id)>& before_sending = {});
+  // Does as Submit does, but returns when the ordering service has accepted the transaction.
+  base::Result<SubmittedTransaction> SubmitWithoutWaiting(
+      const ChaincodeRequest& request, const std::function<void(const std::string& id)>& before_sending = {});
   // Returns the validation code of a transaction in this peer's ledger, or nothing if it is not there.
   base::Result<std::optional<int>> FindOutcome(const std::string& channel, const std::string& id);
 

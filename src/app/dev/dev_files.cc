@@ -37,6 +37,8 @@ peer:
   chaincodeListenAddress: 127.0.0.1:{chaincode_port}
   mspConfigPath: {msp}
   fileSystemPath: data
+  # Fabric's command line needs this section, and finds this file by FABRIC_CFG_PATH.
+  BCCSP: {{Default: SW, SW: {{Hash: SHA2, Security: 256}}}}
   tls:
     enabled: {has_tls}
     cert: {{file: {certificate}}}

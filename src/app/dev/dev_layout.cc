@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <filesystem>
+#include <string_view>
 
 namespace grapevine::app {
 
@@ -58,6 +60,11 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
                             {"ORDERER_ADDRESS", DevAddress(plan.orderer().port)},
                             {"ORDERER_ADMIN_ADDRESS", DevAddress(plan.orderer_admin_port)},
                             {"ORDERER_CA", layout.TlsRoot(plan.organization(plan.orderer().msp_id))}};
+  // The user's own folder may have a configtx.yaml, too.
+  const char* const given = std::getenv("FABRIC_CFG_PATH");
+  if (given == nullptr || *given == 0 || std::string_view(given).contains("/grapevine-dev/nodes/")) {
+    variables.emplace_back("FABRIC_CFG_PATH", layout.Node(peer.name));
+  }
   for (const DevNode& other : plan.peers) {
     const DevOrganization& owner = plan.organization(other.msp_id);
     variables.emplace_back(VariableOfPeer(other, owner) + "_ADDRESS", DevAddress(other.port));

@@ -229,14 +229,14 @@ void DevNetwork::RebuildChanged() {
 
 Result<void> DevNetwork::Save(const std::string& name) {
   if (auto checked = SavedStates::CheckName(name); !checked) return checked;
-  return ChangeData([&] { return states().Save(name); });
+  return ChangeData(false, [&] { return states().Save(name); });
 }
 
 Result<void> DevNetwork::Restore(const std::string& name) {
   if (auto checked = SavedStates::CheckName(name); !checked) return checked;
   if (auto prepared = states().PrepareRestore(name); !prepared) return prepared;
   if (checker_) checker_->NoteRestore();
-  return ChangeData([&] {
+  return ChangeData(true, [&] {
     Result<void> finished = states().FinishRestore();
     is_half_restored_ = !finished;
     return finished;
@@ -244,15 +244,16 @@ Result<void> DevNetwork::Restore(const std::string& name) {
 }
 
 // A restored state may be older than the definitions of the chaincodes, and than their first calls.
-Result<void> DevNetwork::ChangeData(const std::function<Result<void>()>& change) {
+Result<void> DevNetwork::ChangeData(bool replaces_chains, const std::function<Result<void>()>& change) {
+  if (auto held = nodes_->HoldClients(); !held) return held;
   tickers_.clear();
-  Result<void> changed = nodes_->WhileClosed([&] {
+  const auto close_and_change = [&] {
     authorities_.CloseRegistries();
     return change();
-  });
+  };
+  Result<void> changed = nodes_->WhileClosed(close_and_change, replaces_chains);
   if (is_broken() || world_.waiter.is_interrupted()) return changed;
-  Result<void> ready = nodes_->AwaitReady(false);
-  for (std::size_t i = 0; i < setup_.plan.peers.size(); ++i) nodes_->peer(i).ReleaseCalls();
+  Result<void> ready = nodes_->ReleaseClients();
   if (ready) ready = DefineChaincodes();
   if (ready) ready = CallChaincodes();
   StartTickers();

@@ -62,7 +62,10 @@ class DevNetwork {
   // Waits for the checks of --check, writes their summary, and returns their exit status; 0 without that option.
   int FinishChecks() { return checker_ ? checker_->Finish() : 0; }
 
-  // Both return when the network is ready again.
+  // While blocks are held, transactions wait for CutBlocks.
+  void HoldBlocks(bool holds) { nodes_->HoldBlocks(holds); }
+
+  // Both commit the transactions that wait for a block, and return when the network is ready again.
   base::Result<void> Save(const std::string& name);
   base::Result<void> Restore(const std::string& name);
   // One of these two has failed halfway: the loop must not turn any more. The next start finishes a restore.
@@ -80,7 +83,7 @@ class DevNetwork {
   base::Result<void> CallChaincodes();
   void StartTickers();
   void CheckFromNowOn(const DevChaincode& chaincode);
-  base::Result<void> ChangeData(const std::function<base::Result<void>()>& change);
+  base::Result<void> ChangeData(bool replaces_chains, const std::function<base::Result<void>()>& change);
   SavedStates states() const { return {setup_.layout, setup_.plan}; }
 
   // The members are in the order in which they are made, and end in the opposite one.

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "app/dev/control/cut_blocks.h"
 #include "app/dev/page/ledger_page.h"
 #include "app/printable.h"
 #include "node/channel_peer.h"
@@ -22,6 +23,8 @@ namespace {
 // Nodes of one process find each other at once; without progress for so long something is wrong.
 constexpr base::Duration kReadyTimeout = std::chrono::seconds(60);
 constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
+// A test may fake its clock, and a stream that is kept repeats its old request. base::WallTime holds no wider window.
+constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
 
 // Fabric's variable for the time that a transaction may take is the only one that reaches the peers.
 auto TimeoutVariable() {
@@ -108,7 +111,8 @@ Result<void> DevNodes::StartOrderer() {
                                   .admin_listen_address = fmt::format("127.0.0.1:{}", world_.plan.orderer_admin_port),
                                   .data_folder = world_.layout.Node(node.name) + "/data",
                                   .block_time = options_.block_time,
-                                  .is_hurried = [this] { return is_hurried_; }};
+                                  .is_hurried = [this] { return is_hurried_; },
+                                  .is_held = [this] { return holds_blocks_; }};
   if (world_.plan.has_tls) {
     options.tls_certificate = member.tls_certificate;
     options.tls_key = member.tls_key.PrivatePem();
@@ -128,6 +132,8 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   config::Configuration& configuration = loaded->reading.configuration;
   configuration.chaincode.builders.at(0).variables = InheritedVariables();
   configuration.chaincode.service_values = ServiceValuesOf(planned, world_.plan.organization(planned.msp_id));
+  configuration.authentication_time_window = kDevTimeWindow;
+  configuration.has_time_window_check = false;
   if (options_.is_debugging) {
     configuration.chaincode.execute_timeout = configuration.gateway_endorsement_timeout = kDebuggingTimeout;
   }
@@ -145,6 +151,12 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   };
   hooks.configuration = [this, index](const std::string&, node::AppliedConfiguration& applied) {
     DropLaterAnchors(world_.plan, index, applied.join.anchor_peers);
+  };
+  hooks.application_server = [this, &node](base::Server& server) {
+    auto streams = std::make_unique<KeptStreams>(world_.waiter.loop(), server,
+                                                 [this](const std::string& channel) { return height(channel); });
+    node.streams = streams.get();
+    return streams;
   };
   auto hosted = HostedPeer::Open(
       HostOf(*node.log),
@@ -343,14 +355,35 @@ base::Handle DevNodes::Hurry() {
   return base::Handle([this] { is_hurried_ = false; });
 }
 
-Result<void> DevNodes::WhileClosed(const std::function<Result<void>()>& change) {
+// The first cut lets calls that wait for a commit end; the second one takes what has come meanwhile. A peer that does
+// not commit must not prevent a restore, so their timeouts are ignored.
+Result<void> DevNodes::HoldClients() {
+  const base::Handle hurry = Hurry();
+  static_cast<void>(CutBlocks(world_, *this));
   std::size_t busy = peers_.size();
   const base::Lifetime waiting;
   for (const auto& node : peers_) node->hosted->peer().HoldCalls(waiting.Guard([&] { --busy; }));
-  base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [this] { world_.Say("Waiting for calls to end"); });
+  const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [this] { world_.Say("Waiting for calls to end"); });
   if (auto waited = world_.waiter.Until([&] { return busy == 0; }, Waiter::kForever, "calls"); !waited) return waited;
-  notes.Reset();
+  const auto cut = CutBlocks(world_, *this);
+  if (!cut && cut.error().code == ErrorCode::kCancelled) return std::unexpected(cut.error());
+  for (const auto& node : peers_) node->streams->Detach();
+  return {};
+}
 
+Result<void> DevNodes::ReleaseClients() {
+  Result<void> ready = AwaitReady(false);
+  if (ready) ready = AwaitCommits(world_, *this);  // also in the channels that the plan does not have
+  for (const auto& node : peers_) {
+    node->streams->Attach();
+    node->hosted->peer().ReleaseCalls();
+  }
+  return ready;
+}
+
+Result<void> DevNodes::WhileClosed(const std::function<Result<void>()>& change, bool replaces_chains) {
+  ChannelHeights before;
+  for (const std::string& channel : orderer_->Channels()) before[channel] = height(channel);
   shows_warnings_ = false;
   is_broken_ = true;
   for (const auto& node : peers_) {
@@ -365,6 +398,7 @@ Result<void> DevNodes::WhileClosed(const std::function<Result<void>()>& change) 
   Result<void> changed = change();
   Result<void> opened = StartOrderer();
   for (std::size_t i = 0; opened && i < peers_.size(); ++i) {
+    if (replaces_chains) peers_[i]->streams->Rewind(before);
     opened = peer(i).Resume();
     if (opened) opened = peers_[i]->hosted->Listen();
   }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "app/dev/calls/peer_tap.h"
+#include "app/dev/control/kept_streams.h"
 #include "app/dev/dev_log.h"
 #include "app/dev/dev_world.h"
 #include "app/hosted_peer.h"
@@ -46,16 +47,26 @@ class DevNodes {
   // Waits until, in each channel, each peer has committed all blocks and knows the other peers; with `has_chaincodes`
   // also that they have the plan's chaincodes. From then on a transaction succeeds at the first attempt.
   base::Result<void> AwaitReady(bool has_chaincodes);
-  // Closes all ledgers, calls `change`, and opens them again, also if that fails. Clients stay connected, and their
-  // calls wait; chaincodes keep running. The caller lets the calls go with ReleaseCalls of each peer.
-  // After an error of opening the network is broken, and the loop must not turn any more.
-  base::Result<void> WhileClosed(const std::function<base::Result<void>()>& change);
-  // The block time does not count while the handle lives.
+  // The next three are called in this order. Clients stay connected, and chaincodes keep running.
+  // Commits the transactions that wait for a block, and lets clients' calls and streams wait. Only an interruption
+  // is an error.
+  base::Result<void> HoldClients();
+  // Closes all ledgers, calls `change`, and opens them again, also if that fails. After an error of opening the network
+  // is broken, and the loop must not turn any more.
+  base::Result<void> WhileClosed(const std::function<base::Result<void>()>& change, bool replaces_chains);
+  // Waits until the nodes are ready, and lets the clients go on, also if that fails.
+  base::Result<void> ReleaseClients();
+  // While blocks are held, transactions wait for CutBlocks.
+  void HoldBlocks(bool holds) { holds_blocks_ = holds; }
+  bool holds_blocks() const { return holds_blocks_; }
+  // Neither the block time nor a hold counts while the handle lives.
   base::Handle Hurry();
   bool is_broken() const { return is_broken_; }
 
   CallLog& calls() { return calls_; }
   const CallLog& calls() const { return calls_; }
+  // Returns null while the ledgers are closed.
+  runtime::Orderer* orderer() const { return orderer_.get(); }
   runtime::Peer& peer(std::size_t index) const { return peers_[index]->hosted->peer(); }
   // Returns the plan's peers of a channel, without those that have left it or whose organisation was removed from it.
   std::vector<std::size_t> PeersIn(const std::string& channel) const;
@@ -69,6 +80,7 @@ class DevNodes {
     std::unique_ptr<DevLog> log;
     std::optional<PeerTap> tap;
     std::unique_ptr<HostedPeer> hosted;
+    KeptStreams* streams = nullptr;  // the peer owns them
   };
   // Says what a peer still lacks, and is empty if it lacks nothing.
   using FindObstacle = std::function<std::string(std::size_t index)>;
@@ -98,6 +110,7 @@ class DevNodes {
   bool shows_warnings_ = false;  // nodes that come and go warn of each other for no reason
   bool is_broken_ = false;
   bool is_hurried_ = false;
+  bool holds_blocks_ = false;
   std::unique_ptr<DevLog> orderer_log_;
   std::unique_ptr<runtime::Orderer> orderer_;
   std::vector<std::unique_ptr<DevPeer>> peers_;

@@ -1,5 +1,5 @@
 // What commands say to a running development network, over a socket that is this user's alone. Answers are lines for
-// people.
+// people, unless their comment says otherwise.
 #pragma once
 
 namespace grapevine::app {
@@ -9,5 +9,12 @@ inline constexpr const char* kDevSave = "/grapevine.Dev/Save";
 inline constexpr const char* kDevRestore = "/grapevine.Dev/Restore";
 // The request is the result of EncodeUserRequest.
 inline constexpr const char* kDevAddUser = "/grapevine.Dev/AddUser";
+// The following requests are empty.
+inline constexpr const char* kDevHold = "/grapevine.Dev/Hold";
+// These two answer when the blocks are committed: {"blocks": [{"channel": "trade", "number": 7, "transactions": 2}]}.
+inline constexpr const char* kDevCut = "/grapevine.Dev/Cut";
+inline constexpr const char* kDevRelease = "/grapevine.Dev/Release";
+// The network may end before its empty answer has left.
+inline constexpr const char* kDevStop = "/grapevine.Dev/Stop";
 
 }  // namespace grapevine::app

@@ -5,14 +5,12 @@
 #include <sys/resource.h>
 
 #include <csignal>
-#include <deque>
 #include <list>
 #include <utility>
 
-#include "app/dev/dev_protocol.h"
+#include "app/dev/control/control_socket.h"
 #include "app/dev/user_command.h"
 #include "app/printable.h"
-#include "rpc/server.h"
 #include "runtime/platform/signal_watch.h"
 
 namespace grapevine::app {
@@ -85,40 +83,30 @@ class DevProcess {
     if (done) command_.reset();
     const int checked = network_ && (done || signal_ != 0) && !network_->is_broken() ? network_->FinishChecks() : 0;
     if (signal_ != 0) return command_line_ ? kSignalStatus + signal_ : 0;
-    if (!done) return std::unexpected(WithRemedy(done.error()));
+    if (!done) return std::unexpected(WithDiskRemedy(done.error()));
     return *status != 0 ? *status : checked;
   }
 
  private:
-  struct Request {
-    bool is_save = false;
-    std::unique_ptr<base::UnaryCall> call;
-  };
+  void EndBy(int signal) {
+    signal_ = signal;
+    waiter_.Interrupt();
+  }
 
   std::list<runtime::SignalWatch> WatchSignals() {
     std::list<runtime::SignalWatch> watches;
     for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-      watches.emplace_back(loop_, signal, [this, signal] {
-        signal_ = signal;
-        waiter_.Interrupt();
-      });
+      watches.emplace_back(loop_, signal, [this, signal] { EndBy(signal); });
     }
     return watches;
   }
 
   Result<void> Announce() {
     const DevSetup& setup = network_->setup();
-    rpc::ServerOptions listening;
-    listening.listen_address = "unix:" + setup.entry->socket();
-    auto control = rpc::GrpcServer::Listen(loop_, std::move(listening));
+    auto control =
+        ControlSocket::Listen(*network_, {.is_quiet = command_line_.has_value(), .stop = [this] { EndBy(SIGTERM); }});
     if (!control) return std::unexpected(control.error());
     control_ = std::move(*control);
-    for (const bool is_save : {true, false}) {
-      served_.push_back(control_->ServeUnary(is_save ? kDevSave : kDevRestore, [this, is_save](auto call) {
-        requests_.push_back({.is_save = is_save, .call = std::move(call)});
-      }));
-    }
-    served_.push_back(control_->ServeUnary(kDevAddUser, [this](auto call) { AddUser(*call); }));
     if (auto published = setup.entry->Publish(setup.layout.root); !published) return published;
     if (!command_line_) {
       PrintGreeting(*network_, terminal_);
@@ -134,58 +122,15 @@ class DevProcess {
     return {};
   }
 
-  void AddUser(base::UnaryCall& call) {
-    const auto request = DecodeUserRequest(call.request().ToString());
-    const auto added = request ? network_->AddUser(*request) : std::unexpected(request.error());
-    call.Respond(added ? base::UnaryResult{.status = {}, .response = base::Bytes(*added)} : Refusal(added.error()));
-  }
-
-  static base::UnaryResult Refusal(const base::Error& error) {
-    return {.status = {.code = base::StatusCode::kAborted, .message = WithRemedy(error).message, .details = {}},
-            .response = {}};
-  }
-
   // An error ends the network.
   Result<void> ServeNext() {
     const auto has_work = [this] {
-      return !requests_.empty() || network_->has_changed_source() || (command_ && command_->status());
+      return control_->has_calls() || network_->has_changed_source() || (command_ && command_->status());
     };
     if (auto waited = waiter_.Until(has_work, Waiter::kForever, "work"); !waited) return waited;
     if (command_ && command_->status()) return {};
     network_->RebuildChanged();
-    if (requests_.empty()) return {};
-    const Request request = std::move(requests_.front());
-    requests_.pop_front();
-    const std::string name = request.call->request().ToString();
-    const Result<void> done = request.is_save ? network_->Save(name) : network_->Restore(name);
-    base::UnaryResult answer;
-    if (done) {
-      answer.response =
-          base::Bytes(fmt::format("{} '{}' at height {}\n", request.is_save ? "Saved" : "Restored", name, Heights()));
-      if (!command_line_) terminal_ << answer.response.view() << std::flush;
-    } else {
-      answer = Refusal(done.error());
-    }
-    request.call->Respond(std::move(answer));
-    return network_->is_broken() ? done : Result<void>();
-  }
-
-  // Returns "8", or for several channels "8 (bread), 1 (cake)".
-  std::string Heights() const {
-    const std::vector<DevChannel>& channels = network_->setup().plan.channels;
-    std::vector<std::string> heights;
-    for (const DevChannel& channel : channels) {
-      heights.push_back(std::to_string(network_->nodes().height(channel.name)));
-      if (channels.size() > 1) heights.back() += " (" + channel.name + ")";
-    }
-    return fmt::format("{}", fmt::join(heights, ", "));
-  }
-
-  static base::Error WithRemedy(base::Error error) {
-    if (error.message.contains("No space left on device") || error.message.contains("Disk quota exceeded")) {
-      error.message += "; make room on that disk, or name a --folder on another one";
-    }
-    return error;
+    return control_->has_calls() && !waiter_.is_interrupted() ? control_->ServeNext() : Result<void>();
   }
 
   const std::optional<std::string>& command_line_;
@@ -195,9 +140,7 @@ class DevProcess {
   int signal_ = 0;
   std::list<runtime::SignalWatch> signals_ = WatchSignals();  // made before the first thread
   std::unique_ptr<DevNetwork> network_;
-  std::unique_ptr<rpc::GrpcServer> control_;
-  std::vector<base::Handle> served_;
-  std::deque<Request> requests_;
+  std::unique_ptr<ControlSocket> control_;
   std::unique_ptr<UserCommand> command_;
 };
 

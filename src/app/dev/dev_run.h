@@ -10,8 +10,8 @@
 namespace grapevine::app {
 
 // Returns the exit status: that of `command`, which is for the shell; without one 0 after SIGINT, SIGTERM or SIGHUP.
-// `terminal` gets what an application needs to know, the output of chaincodes, and a line for each transaction. Nothing
-// runs afterwards.
+// `dev stop` counts as SIGTERM. `terminal` gets what an application needs to know, the output of chaincodes, and a line
+// for each transaction. Nothing runs afterwards.
 base::Result<int> RunDev(DevNetworkOptions options, const std::optional<std::string>& command, std::ostream& terminal);
 
 }  // namespace grapevine::app

@@ -41,8 +41,8 @@ struct DevSetup {
   bool is_kept = false;       // the folder stays when the network ends
   bool is_continued = false;  // the nodes have the channels already
   std::vector<std::string> warnings;
+  std::unique_ptr<NetworkEntry> entry;  // `dev stop` waits for its end, which follows that of the ports and the lock
   std::unique_ptr<PortReservation> ports;
-  std::unique_ptr<NetworkEntry> entry;
   std::unique_ptr<base::FolderLock> lock;
 };
 

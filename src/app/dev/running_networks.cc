@@ -18,8 +18,11 @@
 #include <limits>
 #include <vector>
 
+#include "app/admin_client.h"
 #include "app/dev/dev_files.h"
+#include "app/dev/dev_protocol.h"
 #include "app/dev/stored_plan.h"
+#include "base/ascii.h"
 #include "runtime/platform/read_file.h"
 #include "runtime/platform/remove_folder.h"
 
@@ -33,7 +36,10 @@ namespace {
 
 constexpr char kControlSocket[] = "/control.sock";
 constexpr char kFolderFile[] = "/folder";
+constexpr char kProcessFile[] = "/process";
 constexpr int kMaxEntriesOfPort = 1000;  // networks in namespaces of their own can have equal ports
+constexpr base::Duration kStopTimeout = std::chrono::minutes(1);
+constexpr base::Duration kBetweenLockAttempts = std::chrono::milliseconds(5);  // flock has no timeout
 
 // The cleaner reads until its input ends, which is when the network's process has. Its output holds the entry's lock.
 constexpr char kCleaner[] = R"(group=0
@@ -77,9 +83,24 @@ std::vector<RunningNetwork> ListRunning(const std::string& entries) {
     }
     const DevLayout layout{.root = *folder};
     const auto plan = ParsePlan(runtime::ReadFile(layout.plan_file(), "the plan").value_or(""));
-    if (plan) running.push_back({.layout = layout, .plan = *plan, .socket = entry + kControlSocket});
+    if (!plan) continue;
+    const auto process = base::ParseNumber<pid_t>(runtime::ReadFile(entry + kProcessFile, "an entry").value_or(""));
+    running.push_back(
+        {.layout = layout, .plan = *plan, .socket = entry + kControlSocket, .process = process.value_or(0)});
   }
+  std::ranges::sort(running, {}, [](const RunningNetwork& network) { return network.layout.root; });
   return running;
+}
+
+Result<std::string> CallNetwork(const RunningNetwork& network, const char* method, const std::string& request) {
+  const auto client = AdminClient::Connect(network.socket);
+  if (!client) {
+    return Fail(client.error().code, "the development network in '{}' does not answer: it is ending, or suspended",
+                network.layout.root);
+  }
+  const auto answer = (*client)->Call(method, base::Bytes(request), AdminClient::kLongTimeout);
+  if (!answer) return std::unexpected(answer.error());
+  return answer->ToString();
 }
 
 }  // namespace
@@ -142,12 +163,21 @@ NetworkEntry::~NetworkEntry() {
 
 std::string NetworkEntry::socket() const { return path_ + kControlSocket; }
 
-Result<void> NetworkEntry::Publish(const std::string& folder) const { return PutFile(path_ + kFolderFile, folder); }
+Result<void> NetworkEntry::Publish(const std::string& folder) const {
+  const auto put = PutFile(path_ + kProcessFile, std::to_string(getpid()));
+  return put ? PutFile(path_ + kFolderFile, folder) : put;
+}
 
 void NetworkEntry::EndAfterKill(pid_t group) const {
   std::array<char, std::numeric_limits<pid_t>::digits10 + 3> line{};
   const char* const end = fmt::format_to(line.data(), "{}\n", group);
   static_cast<void>(!write(to_cleaner_, line.data(), static_cast<std::size_t>(end - line.data())));
+}
+
+Result<std::vector<RunningNetwork>> ListRunningNetworks() {
+  const auto entries = EntriesFolder();
+  if (!entries) return std::unexpected(entries.error());
+  return ListRunning(*entries);
 }
 
 Result<RunningNetwork> FindRunningNetwork(std::string folder) {
@@ -167,6 +197,28 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder) {
   if (running.empty()) return Fail(ErrorCode::kNotFound, "no development network runs: start one with `grapevine dev`");
   return Fail(ErrorCode::kInvalid, "several development networks run; name one with --folder or GRAPEVINE_DEV: {}",
               fmt::join(folders, ", "));
+}
+
+Result<std::string> CallRunningNetwork(const std::string& folder, const char* method, const std::string& request) {
+  const auto network = FindRunningNetwork(folder);
+  return network ? CallNetwork(*network, method, request) : std::unexpected(network.error());
+}
+
+// The network has the lock of its entry until its end. A network that ends cuts the call off, and takes no further one.
+Result<void> StopRunningNetwork(const RunningNetwork& network) {
+  const int entry =
+      open(std::filesystem::path(network.socket).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (entry < 0) return {};
+  const base::Handle closing([entry] { close(entry); });
+  const auto called = CallNetwork(network, kDevStop, {});
+  if (!called && called.error().code != ErrorCode::kUnavailable) return std::unexpected(called.error());
+  runtime::EventLoop loop;
+  for (const base::SteadyTime end = loop.Now() + kStopTimeout; flock(entry, LOCK_SH | LOCK_NB) != 0;) {
+    if (loop.Now() >= end)
+      return Fail(ErrorCode::kTimeout, "it has not ended in a minute: `dev list` shows its process");
+    loop.RunUntil([] { return false; }, kBetweenLockAttempts);
+  }
+  return {};
 }
 
 }  // namespace grapevine::app

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "app/dev/dev_layout.h"
 
@@ -43,10 +44,20 @@ struct RunningNetwork {
   DevLayout layout;
   DevPlan plan;
   std::string socket;  // takes the calls of dev_protocol.h
+  pid_t process = 0;   // a network of an earlier release does not tell it
 };
+
+// Returns the networks that are ready, in the order of their folders.
+base::Result<std::vector<RunningNetwork>> ListRunningNetworks();
 
 // Returns the network in `folder`; if that is empty, the one that GRAPEVINE_DEV names, else that of the working folder,
 // else the only one. kNotFound if there is none, kInvalid if there are several to choose from.
 base::Result<RunningNetwork> FindRunningNetwork(std::string folder);
+
+// Makes a call of dev_protocol.h at the network that FindRunningNetwork finds, and returns the answer.
+base::Result<std::string> CallRunningNetwork(const std::string& folder, const char* method, const std::string& request);
+
+// Ends a network, and returns when its ports and its folder are free. kTimeout if that takes more than a minute.
+base::Result<void> StopRunningNetwork(const RunningNetwork& network);
 
 }  // namespace grapevine::app

@@ -127,7 +127,7 @@ Result<void> Orderer::Serve(const msp::LocalMsp& local) {
       environment, *server_, ordering::LedgerFolder(host_.files, *index_, options_.data_folder),
       {.identity = {.serialized = local.serialized_identity, .sign = msp::SignerOf(local)},
        .tls_certificate = options_.tls_certificate,
-       .chain = {.block_time = options_.block_time, .is_hurried = options_.is_hurried}});
+       .chain = {.block_time = options_.block_time, .is_hurried = options_.is_hurried, .is_held = options_.is_held}});
   if (!service) return base::Wrap(service.error(), "the orderer's data folder '{}'", options_.data_folder);
   service_ = std::move(*service);
   participation_.emplace(host_.loop, *service_);

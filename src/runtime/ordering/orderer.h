@@ -38,6 +38,8 @@ struct OrdererOptions {
   std::optional<base::Duration> block_time = std::nullopt;
   // Optional: while it returns true, the block time does not count.
   std::function<bool()> is_hurried = {};
+  // Optional: while it returns true and the orderer is not hurried, transactions wait for ordering::Chain::Cut.
+  std::function<bool()> is_held = {};
 };
 
 // The orderer belongs to the loop's executor. Destroying it closes its ports and ledgers, so that it can be opened
@@ -58,6 +60,8 @@ class Orderer {
   std::vector<std::string> Channels() const { return service_->Channels(); }
   // Returns 0 if the channel is not served.
   std::uint64_t height(const std::string& channel) const;
+  // Returns null unless the channel is served. The chain is valid until the loop turns.
+  ordering::Chain* FindChain(const std::string& channel) const { return service_->Find(channel); }
 
   // Both have the real port. The second is empty if there is no admin port.
   const base::Endpoint& endpoint() const { return server_->address(); }

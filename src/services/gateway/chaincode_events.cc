@@ -1,5 +1,6 @@
 #include "services/gateway/chaincode_events.h"
 
+#include "delivery/resumable_stream.h"
 #include "gateway/gateway.pb.h"
 
 namespace grapevine::services {
@@ -64,11 +65,14 @@ void ChaincodeEvents::AskPermission(void (ChaincodeEvents::*next)()) {
 
 // Begins after the named transaction if that is known, with an event or without; otherwise where the request says.
 void ChaincodeEvents::Begin() {
+  const auto resumed = delivery::FindResumedBlock(call_.stream());
+  next_block_ = resumed.value_or(next_block_);
   if (after_transaction_.empty()) return Continue();
   busy_ = true;
-  read_ = channel_->outcomes.Find(after_transaction_, [this](const base::Result<BlockOutcomePtr>& outcome) {
+  read_ = channel_->outcomes.Find(after_transaction_, [this, resumed](const base::Result<BlockOutcomePtr>& outcome) {
     busy_ = false;
     if (outcome) {
+      if (resumed && *resumed != (*outcome)->number) return Continue();
       next_block_ = (*outcome)->number;
       next_position_ = (*outcome)->transactions.at(after_transaction_).position + 1;
     } else if (outcome.error().code != base::ErrorCode::kNotFound) {
@@ -81,6 +85,7 @@ void ChaincodeEvents::Begin() {
 // Does what is to be done next, if anything can be done now.
 void ChaincodeEvents::Continue() {
   if (busy_) return;
+  delivery::RecordPosition(call_.stream(), channel_name_, next_block_);
   growth_.Reset();
   const GatewayConfig& config = context_.config;
   if (unsent_.size() >= config.max_unsent || unsent_bytes_ >= config.max_unsent_bytes) return;

@@ -43,6 +43,7 @@ class GatewayCall final : public base::StreamHandler {
   const base::Bytes& request() const { return *request_; }
   std::optional<base::SteadyTime> deadline() const { return stream_->deadline(); }
   const std::string& client() const { return client_; }
+  base::Stream& stream() { return *stream_; }
   bool Concerns(const std::string& channel) const { return task_ != nullptr && task_->Concerns(channel); }
 
   // Takes a place of `limit`, until it is over. False: there is none, and the call is over.

@@ -2,6 +2,7 @@
 
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
+#include "wire/endorsed_transaction.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::services {
@@ -17,16 +18,9 @@ common::Envelope PrepareTransaction(base::ByteView signed_proposal, const std::s
   asked.ParseFromString(proposal.payload());
   content.mutable_header()->ParseFromString(proposal.header());
 
-  protos::ChaincodeActionPayload action;
-  // Just the bytes whose hash the endorsers have signed.
-  action.set_chaincode_proposal_payload(wire::FieldWriter().Bytes(1, asked.input()).Take());
-  action.mutable_action()->set_proposal_response_payload(payload);
-  for (const protos::Endorsement& endorsement : endorsements)
-    *action.mutable_action()->add_endorsements() = endorsement;
-  protos::Transaction transaction;
-  transaction.add_actions()->set_header(content.header().signature_header());
-  transaction.mutable_actions(0)->set_payload(action.SerializeAsString());
-  content.set_data(transaction.SerializeAsString());
+  // The proposal's payload is reduced to the bytes whose hash the endorsers have signed.
+  content.set_data(wire::AssembleTransaction(
+      content.header().signature_header(), wire::FieldWriter().Bytes(1, asked.input()).Take(), payload, endorsements));
   common::Envelope envelope;
   envelope.set_payload(content.SerializeAsString());
   return envelope;
