@@ -38,19 +38,25 @@ include(${PROJECT_SOURCE_DIR}/cmake/GrapevineScenarios.cmake)
 add_subdirectory(${PROJECT_SOURCE_DIR}/testing ${PROJECT_BINARY_DIR}/testing)
 
 if(PROJECT_IS_TOP_LEVEL)
-  grapevine_component(app DEPENDS ca runtime scenario testnet validation LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
-    PRIVATE_LIBRARIES yaml-cpp)
+  grapevine_component(dev DEPENDS ca runtime testnet LIBRARIES nlohmann_json::nlohmann_json PRIVATE_LIBRARIES yaml-cpp)
+  grapevine_component(app DEPENDS dev scenario LIBRARIES CLI11::CLI11 PRIVATE_LIBRARIES yaml-cpp)
+  file(GLOB_RECURSE app_files CONFIGURE_DEPENDS app/*.cc app/*.h)
+  add_custom_command(OUTPUT dev_includes.checked DEPENDS ${app_files} VERBATIM
+    COMMAND ${CMAKE_COMMAND} -D SOURCES=${CMAKE_CURRENT_SOURCE_DIR} -P ${PROJECT_SOURCE_DIR}/cmake/GrapevineDevIncludes.cmake
+    COMMAND ${CMAKE_COMMAND} -E touch dev_includes.checked)
+  add_custom_target(dev_includes DEPENDS dev_includes.checked)
+  add_dependencies(grapevine_dev dev_includes)
   # The builder of development networks is two texts in the program.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/builder.sh app/dev/sources/node_build.cjs)
   file(READ app/dev/builder.sh BUILDER_SCRIPT)
   file(READ app/dev/sources/node_build.cjs NODE_BUILD_SCRIPT)
   configure_file(app/dev/builder_script.cc.in ${CMAKE_BINARY_DIR}/builder_script.cc @ONLY)
-  target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
-  grapevine_page(grapevine_app app/dev/page/browser elements.mjs visit.mjs chain.mjs keys.mjs calls.mjs main.mjs)
+  target_sources(grapevine_dev PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
+  grapevine_page(grapevine_dev app/dev/page/browser elements.mjs visit.mjs chain.mjs keys.mjs calls.mjs main.mjs)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS app/dev/check/clock.sh)
   file(READ app/dev/check/clock.sh CLOCK_SCRIPT)
   configure_file(app/dev/check/clock_script.cc.in ${CMAKE_BINARY_DIR}/clock_script.cc @ONLY)
-  target_sources(grapevine_app PRIVATE ${CMAKE_BINARY_DIR}/clock_script.cc)
+  target_sources(grapevine_dev PRIVATE ${CMAKE_BINARY_DIR}/clock_script.cc)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
@@ -65,7 +71,7 @@ if(PROJECT_IS_TOP_LEVEL)
   if(GRAPEVINE_JOIN_ROOMS)
     grapevine_join(gossip base wire crypto msp comm gossip membership channel ledger statetransfer election delivery
                    config simulation)
-    grapevine_join(app ca ordering view testnet scenario app)
+    grapevine_join(app ca ordering view testnet scenario dev app)
     grapevine_join(peer services node rpc runtime)
     grapevine_join(state state query validation chaincode endorsement follower privatedata)
     target_include_directories(grapevine_base PRIVATE . compat)

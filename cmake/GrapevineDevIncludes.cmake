@@ -1,0 +1,20 @@
+# cmake -D SOURCES=FOLDER -P GrapevineDevIncludes.cmake: fails if a file of the library dev includes one of the commands.
+# Both libraries lie in src/app, so their include roots cannot keep them apart.
+cmake_minimum_required(VERSION 3.25)
+include(${CMAKE_CURRENT_LIST_DIR}/GrapevineComponent.cmake)
+file(GLOB_RECURSE files RELATIVE ${SOURCES} ${SOURCES}/app/*.cc ${SOURCES}/app/*.h)
+foreach(file ${files})
+  grapevine_library_in_app(${file} library)
+  if(NOT library STREQUAL "dev")
+    continue()
+  endif()
+  file(STRINGS ${SOURCES}/${file} lines REGEX "^#include [\"<](app|CLI)/")
+  foreach(line ${lines})
+    string(REGEX REPLACE "^#include [\"<]([^\">]+).*" "\\1" header "${line}")
+    grapevine_library_in_app(${header} library)
+    if(NOT library STREQUAL "dev")
+      message(SEND_ERROR "src/${file} is part of the library dev, and must not include ${header} of the commands. "
+                         "grapevine_library_in_app in cmake/GrapevineComponent.cmake says which files belong to dev.")
+    endif()
+  endforeach()
+endforeach()
