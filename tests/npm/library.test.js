@@ -47,6 +47,28 @@ describe('a network', () => {
     }
   });
 
+  it('gives transactions the time that is set', async () => {
+    const [time, original] = ['2001-05-01T12:00:00.250Z', Date];
+    network.setTime(time);
+    assert.equal(Buffer.from(await contract.submitTransaction('Time')).toString(), String(Date.parse(time)));
+    assert.equal(Date, original);
+    network.setTime();
+    assert.ok((await ask(contract, 'Time')) > Date.parse(time));
+    assert.throws(() => network.setTime('soon'), /'soon' is not a time/);
+  });
+
+  it('holds transactions for one block', async () => {
+    const toggle = () => contract.submitAsync('Toggle', { arguments: ['lamp'] });
+    await network.hold();
+    const commits = [await toggle(), await toggle()];
+    const blocks = await network.cut();
+    const statuses = await Promise.all(commits.map((commit) => commit.getStatus()));
+    assert.deepEqual(blocks, [{ channel: 'second', number: Number(statuses[0].blockNumber), transactions: 2 }]);
+    assert.deepEqual(statuses.map(({ code }) => code), [0, 11]);
+    assert.deepEqual(await network.release(), []);
+    await contract.submitTransaction('Toggle', 'lamp');
+  });
+
   it("passes on the chaincode's output, and runs commands", async () => {
     await Promise.all([once(lines, 'hello'), contract.evaluateTransaction('Say', 'hello')]);
     assert.equal((await network.run('chaincode', 'query', 'probe', 'Has', 'car', '-c', 'second')).trim(), 'false');

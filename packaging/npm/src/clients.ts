@@ -27,8 +27,23 @@ export interface User {
   channel(name?: string): Channel;
 }
 
+// Fabric's client takes a proposal's timestamp from `new Date()`. It builds proposals synchronously, so no other code
+// sees the replacement.
+function withDate<T>(time: number | undefined, build: () => T): T {
+  if (time === undefined) return build();
+  const original = globalThis.Date;
+  globalThis.Date = new Proxy(original, { construct: () => new original(time) });
+  try {
+    return build();
+  } finally {
+    globalThis.Date = original;
+  }
+}
+
 /** @internal */
 export class Clients {
+  /** The timestamp of proposals in milliseconds. Without one they have the real time. */
+  time?: number;
   private readonly connections = new Map<string, grpc.Client>();
   private isClosed = false;
 
@@ -44,7 +59,11 @@ export class Clients {
     };
     const contract = (chaincode: string, options: ContractOptions = {}) => {
       checkOptions('contract()', options, ['channel', 'contract']);
-      return channel(options.channel ?? this.layout.channelFor(mspId, chaincode)).getContract(chaincode, options.contract);
+      const made = channel(options.channel ?? this.layout.channelFor(mspId, chaincode)).getContract(chaincode, options.contract);
+      // All methods that submit or evaluate call this one.
+      const newProposal = made.newProposal.bind(made);
+      made.newProposal = (...args) => withDate(this.time, () => newProposal(...args));
+      return made;
     };
     return { name, mspId, certificate: certificate.toString(), privateKey: key.toString(), contract, channel };
   }

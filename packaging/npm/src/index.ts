@@ -4,7 +4,7 @@ import { argumentsOf, type StartOptions } from './options';
 import { NetworkProcess } from './process';
 
 export type { ContractOptions, User } from './clients';
-export type { Network, Snapshot, UserOptions } from './network';
+export type { Block, Network, Snapshot, UserOptions } from './network';
 export type { ChaincodeOptions, StartOptions } from './options';
 
 /**

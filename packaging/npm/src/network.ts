@@ -18,6 +18,14 @@ export interface Snapshot {
   readonly name: string;
 }
 
+/** A block that every peer of its channel has committed. */
+export interface Block {
+  channel: string;
+  number: number;
+  /** The number of its transactions. */
+  transactions: number;
+}
+
 export class Network {
   /** The temporary folder with the network's keys, connection profiles and logs. */
   readonly folder: string;
@@ -74,6 +82,28 @@ export class Network {
     });
   }
 
+  /** Gives all later calls of `user.contract()` this timestamp, which stands still. Without a time they have the real one again. */
+  setTime(time?: Date | string | number): void {
+    const milliseconds = time === undefined ? undefined : new Date(time).getTime();
+    if (Number.isNaN(milliseconds)) throw new TypeError(`'${time}' is not a time such as 2031-05-01T12:00:00Z`);
+    this.#clients.time = milliseconds;
+  }
+
+  /** Lets transactions wait until `cut()` or `release()`. Submit them with `submitAsync`, which does not wait for the commit. */
+  async hold(): Promise<void> {
+    await this.#inTurn(() => this.#process.run(['dev', 'hold']));
+  }
+
+  /** Commits the waiting transactions in one block for each channel. Later ones wait again. */
+  cut(): Promise<Block[]> {
+    return this.#cutBlocks('cut');
+  }
+
+  /** Commits the waiting transactions as `cut()` does, and ends the hold. */
+  release(): Promise<Block[]> {
+    return this.#cutBlocks('release');
+  }
+
   /** Returns the variables with which an application, or Fabric's `peer`, acts for an organisation. */
   async env(org?: string): Promise<Record<string, string>> {
     return JSON.parse(await this.#process.run(['dev', 'env', '--json', ...(org ? ['--', org] : [])])) as Record<string, string>;
@@ -95,6 +125,11 @@ export class Network {
     const result = this.#lastCommand.then(command);
     this.#lastCommand = result.catch(() => undefined);
     return result;
+  }
+
+  async #cutBlocks(command: string): Promise<Block[]> {
+    const answer = await this.#inTurn(() => this.#process.run(['dev', command, '--json']));
+    return (JSON.parse(answer) as { blocks: Block[] }).blocks;
   }
 
   // An empty value removes an attribute.

@@ -16,6 +16,14 @@ class Probe extends Contract {
     return { mspId: clientIdentity.getMSPID(), channel: stub.getChannelID(), ...Object.fromEntries(attributes) };
   }
 
+  async Toggle(ctx, key) {
+    await ctx.stub.putState(key, Buffer.from(String(await this.Has(ctx, key))));
+  }
+
+  async Time(ctx) {
+    return ctx.stub.getDateTimestamp().getTime();
+  }
+
   async Say(ctx, line) {
     console.error(line);
   }
