@@ -112,6 +112,12 @@ chaincodes: [{name: probe, channel: bread, path: ../probe, calls: [[Create, rye]
     assert.deepEqual(fs.readdirSync(cwd), ['grapevine-dev.yaml']);
   });
 
+  it('with check makes stop() reject if a transaction is not deterministic', async () => {
+    const network = await start({ chaincodes: { probe }, organizations: 1, check: true, log() {} });
+    await (await network.user()).contract('probe').submitTransaction('StoreYear');
+    await assert.rejects(network.stop(), /status 3[^]*StoreYear/);
+  });
+
   it('rejects with the reason, and leaves nothing', async () => {
     const broken = folderWith({ chaincode: '#!/bin/sh\necho "no database" >&2; exit 3\n', 'bad.yaml': 'organisations: []\n' });
     for (const [options, reason] of [

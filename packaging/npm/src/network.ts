@@ -114,7 +114,7 @@ export class Network {
     return this.#process.run(args, await this.env());
   }
 
-  /** Ends the network and its chaincodes, and removes its folder. Rejects if the network has failed. */
+  /** Ends the network and its chaincodes, and removes its folder. Rejects if the network or its `check` has failed. */
   async stop(): Promise<void> {
     this.#clients.close();
     await this.#process.stop();

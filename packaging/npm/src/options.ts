@@ -22,6 +22,8 @@ export interface StartOptions {
   channels?: string[];
   /** Whether rich queries are answered, as by peers with CouchDB. */
   couchdb?: boolean;
+  /** Whether each transaction is executed once more, in a new process and under another clock. If they differ, `stop()` rejects. */
+  check?: boolean;
   /** Further arguments of `grapevine dev`, such as `['--block-time', '2s']`. */
   args?: string[];
   /** The folder that relative paths start from. The default is the working folder. */
@@ -55,8 +57,8 @@ function chaincodeArguments(name: string, given: string | ChaincodeOptions): str
 
 /** @internal */
 export function argumentsOf(options: StartOptions): string[] {
-  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'args', 'cwd', 'log', 'signal']);
-  const { chaincodes = {}, file, organizations = [], channels = [], couchdb, args = [] } = options;
+  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'check', 'args', 'cwd', 'log', 'signal']);
+  const { chaincodes = {}, file, organizations = [], channels = [], couchdb, check, args = [] } = options;
   if (typeof chaincodes !== 'object' || Array.isArray(chaincodes)) {
     throw new TypeError("chaincodes must map names to paths, as in { assets: './chaincode' }");
   }
@@ -69,6 +71,7 @@ export function argumentsOf(options: StartOptions): string[] {
     ...(Array.isArray(organizations) ? organizations.map((id) => `--org=${id}`) : [`--orgs=${organizations}`]),
     ...channels.map((name) => `--channel=${name}`),
     ...(couchdb ? ['--couchdb'] : []),
+    ...(check ? ['--check'] : []),
     ...args,
   ];
 }

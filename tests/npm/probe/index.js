@@ -24,6 +24,10 @@ class Probe extends Contract {
     return ctx.stub.getDateTimestamp().getTime();
   }
 
+  async StoreYear(ctx) {
+    await ctx.stub.putState('year', Buffer.from(String(new Date().getFullYear())));
+  }
+
   async Say(ctx, line) {
     console.error(line);
   }
