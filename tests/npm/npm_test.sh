@@ -8,6 +8,7 @@ trap 'rm -rf "$work"' EXIT
 export SOURCES PACKAGES="$work/packed files" TMPDIR=$work/tmp
 export npm_config_prefer_offline=true npm_config_audit=false npm_config_fund=false npm_config_loglevel=error
 export npm_config_ignore_scripts=true npm_config_update_notifier=false
+export npm_config_before=2026-12-26 # The tutorial has no lock file, so later releases of its libraries are left out.
 unset GRAPEVINE_PROGRAM
 mkdir -p "$TMPDIR" "$PACKAGES" "$work/assets" "$work/top/bin" "$work/top/licenses"
 

@@ -296,7 +296,7 @@ void DevChaincode::NoteTerms(const Definition& definition, const ChaincodeTerms&
 }
 
 // `terms` is null if another peer of the organisation has approved them.
-Result<void> DevChaincode::InstallAndApprove(PeerClient& administrator, const std::string& channel,
+Result<void> DevChaincode::InstallAndApprove(DevNodes& nodes, PeerClient& administrator, const std::string& channel,
                                              const ChaincodeTerms* terms) const {
   LifecycleClient lifecycle(administrator, channel);
   const auto installed = lifecycle.Installed();
@@ -308,11 +308,11 @@ Result<void> DevChaincode::InstallAndApprove(PeerClient& administrator, const st
   const auto approved = lifecycle.FindApproved(name(), terms->sequence());
   if (!approved) return std::unexpected(approved.error());
   if (*approved && AreEqual((*approved)->terms, *terms) && (*approved)->package_id == package_id_) return {};
+  const base::Handle hurry = nodes.Hurry();
   return lifecycle.Approve(*terms, package_id_);
 }
 
-Result<void> DevChaincode::DefineIn(Definition& definition, const DevNodes& nodes,
-                                    const DevAdministrators& administrators) {
+Result<void> DevChaincode::DefineIn(Definition& definition, DevNodes& nodes, const DevAdministrators& administrators) {
   const DevDefinition& planned = *definition.planned;
   const std::vector<std::size_t> peers = nodes.PeersIn(planned.channel);
   if (peers.empty()) return Fail(ErrorCode::kUnavailable, "no peer is in the channel; --fresh begins a new chain");
@@ -331,10 +331,11 @@ Result<void> DevChaincode::DefineIn(Definition& definition, const DevNodes& node
     if (!administrator) return std::unexpected(administrator.error());
     const bool approves = std::ranges::count(organizations, world_.plan.peers[i].msp_id) == 0;
     if (approves) organizations.push_back(world_.plan.peers[i].msp_id);
-    if (auto done = InstallAndApprove(**administrator, planned.channel, approves ? &*terms : nullptr); !done)
+    if (auto done = InstallAndApprove(nodes, **administrator, planned.channel, approves ? &*terms : nullptr); !done)
       return done;
   }
   if (!*committed || !AreEqual(*terms, (*committed)->terms)) {
+    const base::Handle hurry = nodes.Hurry();
     if (auto done = lifecycle.Commit(*terms, std::move(organizations)); !done) return done;
   }
   std::error_code ignored;  // a file that stays has the policy that is in force now
@@ -342,7 +343,7 @@ Result<void> DevChaincode::DefineIn(Definition& definition, const DevNodes& node
   return {};
 }
 
-Result<void> DevChaincode::Define(const DevNodes& nodes, const DevAdministrators& administrators) {
+Result<void> DevChaincode::Define(DevNodes& nodes, const DevAdministrators& administrators) {
   for (Definition& definition : definitions_) {
     const std::string& channel = definition.planned->channel;
     const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [&] {

@@ -49,7 +49,7 @@ class DevChaincode {
   void Report(const base::Result<void>& outcome);
   // Installs, approves and commits what is not so already. What the plan leaves open is as the channel had it before
   // the network changed it.
-  base::Result<void> Define(const DevNodes& nodes, const DevAdministrators& administrators);
+  base::Result<void> Define(DevNodes& nodes, const DevAdministrators& administrators);
   // Replaces its processes by new ones; proposals wait for them.
   base::Result<void> Relaunch(const DevNodes& nodes);
   base::Result<void> AwaitRunning(const DevNodes& nodes);
@@ -77,9 +77,9 @@ class DevChaincode {
   base::Result<std::optional<std::string>> ChoosePolicy(const DevDefinition& planned) const;
   base::Result<ChaincodeTerms> ChooseTerms(const Definition& definition,
                                            const std::optional<LifecycleClient::Committed>& committed) const;
-  base::Result<void> InstallAndApprove(PeerClient& administrator, const std::string& channel,
+  base::Result<void> InstallAndApprove(DevNodes& nodes, PeerClient& administrator, const std::string& channel,
                                        const ChaincodeTerms* terms) const;
-  base::Result<void> DefineIn(Definition& definition, const DevNodes& nodes, const DevAdministrators& administrators);
+  base::Result<void> DefineIn(Definition& definition, DevNodes& nodes, const DevAdministrators& administrators);
 
   const DevWorld world_;
   base::Processes& processes_;

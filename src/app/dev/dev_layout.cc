@@ -1,5 +1,7 @@
 #include "app/dev/dev_layout.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
@@ -60,9 +62,10 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
                             {"ORDERER_ADDRESS", DevAddress(plan.orderer().port)},
                             {"ORDERER_ADMIN_ADDRESS", DevAddress(plan.orderer_admin_port)},
                             {"ORDERER_CA", layout.TlsRoot(plan.organization(plan.orderer().msp_id))}};
-  // The user's own folder may have a configtx.yaml, too.
+  // Without the variable, Fabric's programs read their files in the working folder.
   const char* const given = std::getenv("FABRIC_CFG_PATH");
-  if (given == nullptr || *given == 0 || std::string_view(given).contains("/grapevine-dev/nodes/")) {
+  const bool has_own_files = access("core.yaml", F_OK) == 0 || access("configtx.yaml", F_OK) == 0;
+  if (given == nullptr || *given == 0 ? !has_own_files : std::string_view(given).contains("/grapevine-dev/nodes/")) {
     variables.emplace_back("FABRIC_CFG_PATH", layout.Node(peer.name));
   }
   for (const DevNode& other : plan.peers) {

@@ -159,7 +159,6 @@ void DevNetwork::CheckFromNowOn(const DevChaincode& chaincode) {
 // Ends when the network is ready for applications.
 Result<void> DevNetwork::DefineChaincodes() {
   if (chaincodes_.empty()) return {};
-  const base::Handle hurry = nodes_->Hurry();
   const DevPlan& plan = setup_.plan;
   std::vector<std::unique_ptr<PeerClient>> clients(plan.peers.size());
   const DevAdministrators administrators = [&](std::size_t i) -> Result<PeerClient*> {
@@ -179,10 +178,9 @@ Result<void> DevNetwork::DefineChaincodes() {
 
 Result<void> DevNetwork::CallChaincodes() {
   StartTickers();
-  const base::Handle hurry = nodes_->Hurry();
   for (const DevDefinition& chaincode : setup_.plan.chaincodes) {
     if (!std::ranges::find(chaincodes_, chaincode.name, &DevChaincode::name)->is_running()) continue;
-    if (auto called = MakeFirstCalls(world_, chaincode); !called) return called;
+    if (auto called = MakeFirstCalls(world_, *nodes_, chaincode); !called) return called;
   }
   return {};
 }
@@ -246,6 +244,8 @@ Result<void> DevNetwork::Restore(const std::string& name) {
 // A restored state may be older than the definitions of the chaincodes, and than their first calls.
 Result<void> DevNetwork::ChangeData(bool replaces_chains, const std::function<Result<void>()>& change) {
   if (auto held = nodes_->HoldClients(); !held) return held;
+  const auto are_told = [this] { return std::ranges::all_of(tickers_, &TransactionTicker::is_idle); };
+  static_cast<void>(world_.waiter.Until(are_told, kFirstWaitingNote, "the last transactions"));
   tickers_.clear();
   const auto close_and_change = [&] {
     authorities_.CloseRegistries();
@@ -253,10 +253,9 @@ Result<void> DevNetwork::ChangeData(bool replaces_chains, const std::function<Re
   };
   Result<void> changed = nodes_->WhileClosed(close_and_change, replaces_chains);
   if (is_broken() || world_.waiter.is_interrupted()) return changed;
-  Result<void> ready = nodes_->ReleaseClients();
+  Result<void> ready = nodes_->ReleaseClients([this] { StartTickers(); });
   if (ready) ready = DefineChaincodes();
   if (ready) ready = CallChaincodes();
-  StartTickers();
   return changed ? ready : changed;
 }
 

@@ -371,9 +371,10 @@ Result<void> DevNodes::HoldClients() {
   return {};
 }
 
-Result<void> DevNodes::ReleaseClients() {
+Result<void> DevNodes::ReleaseClients(const std::function<void()>& before) {
   Result<void> ready = AwaitReady(false);
   if (ready) ready = AwaitCommits(world_, *this);  // also in the channels that the plan does not have
+  before();
   for (const auto& node : peers_) {
     node->streams->Attach();
     node->hosted->peer().ReleaseCalls();

@@ -54,8 +54,8 @@ class DevNodes {
   // Closes all ledgers, calls `change`, and opens them again, also if that fails. After an error of opening the network
   // is broken, and the loop must not turn any more.
   base::Result<void> WhileClosed(const std::function<base::Result<void>()>& change, bool replaces_chains);
-  // Waits until the nodes are ready, and lets the clients go on, also if that fails.
-  base::Result<void> ReleaseClients();
+  // Waits until the nodes are ready. Also if that fails, it then calls `before` and lets the clients go on.
+  base::Result<void> ReleaseClients(const std::function<void()>& before);
   // While blocks are held, transactions wait for CutBlocks.
   void HoldBlocks(bool holds) { holds_blocks_ = holds; }
   bool holds_blocks() const { return holds_blocks_; }

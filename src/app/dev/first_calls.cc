@@ -31,7 +31,7 @@ Result<void> SubmitFirstCall(const DevWorld& world, const DevDefinition& chainco
 
 }  // namespace
 
-Result<void> MakeFirstCalls(const DevWorld& world, const DevDefinition& chaincode) {
+Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const DevDefinition& chaincode) {
   const std::string file = fmt::format("{}/{}/{}.calls", world.layout.definitions(), chaincode.channel, chaincode.name);
   const std::string text = runtime::ReadFile(file, "the number of first calls").value_or("0");
   std::size_t made = 0;
@@ -40,6 +40,7 @@ Result<void> MakeFirstCalls(const DevWorld& world, const DevDefinition& chaincod
     const std::string call =
         fmt::format("call {} of chaincode {} ({})", made + 1, chaincode.name, chaincode.calls[made].arguments.front());
     const base::Handle notes = NoteWhileWaiting(world.waiter.loop(), [&] { world.Say("Waiting for " + call); });
+    const base::Handle hurry = nodes.Hurry();
     if (auto done = SubmitFirstCall(world, chaincode, made); !done) {
       return base::Fail(
           done.error().code,

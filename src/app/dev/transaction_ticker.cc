@@ -61,6 +61,11 @@ TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, 
   growth_ = follower->OnGrowth([this] { Read(); });
 }
 
+bool TransactionTicker::is_idle() const {
+  const follower::Follower* const follower = find_();
+  return follower == nullptr || (!is_reading_ && next_ >= follower->height());
+}
+
 void TransactionTicker::Read() {
   const follower::Follower* const follower = find_();  // the peer may have left the channel during a read
   if (is_reading_ || follower == nullptr || next_ >= follower->height()) return;

@@ -24,6 +24,9 @@ class TransactionTicker {
   TransactionTicker(const TransactionTicker&) = delete;
   TransactionTicker& operator=(const TransactionTicker&) = delete;
 
+  // Says whether every committed block has been told.
+  bool is_idle() const;
+
  private:
   void Read();
 
