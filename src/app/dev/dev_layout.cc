@@ -62,7 +62,7 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
                             {"ORDERER_ADDRESS", DevAddress(plan.orderer().port)},
                             {"ORDERER_ADMIN_ADDRESS", DevAddress(plan.orderer_admin_port)},
                             {"ORDERER_CA", layout.TlsRoot(plan.organization(plan.orderer().msp_id))}};
-  // Without the variable, Fabric's programs read their files in the working folder.
+  // Fabric's programs read their files in the working folder if the variable is not set.
   const char* const given = std::getenv("FABRIC_CFG_PATH");
   const bool has_own_files = access("core.yaml", F_OK) == 0 || access("configtx.yaml", F_OK) == 0;
   if (given == nullptr || *given == 0 ? !has_own_files : std::string_view(given).contains("/grapevine-dev/nodes/")) {
