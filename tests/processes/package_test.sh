@@ -23,7 +23,7 @@ diff <(sed '1,/^\[Service\]/d; /^EnvironmentFile=/d' "$work/lib/systemd/system/g
 "$grapevine" demo --peers 2 --rate 0 > "$work/log" || fail "$(cat "$work/log")"
 
 # The man page and the completion know a command and its options, also behind another option.
-zcat "$work/usr/share/man/man1/grapevine.1.gz" | grep -A 20 -F '.SS "grapevine channel join"' | grep -q -F '\-\-snapshot' ||
+zcat "$work/usr/share/man/man1/grapevine.1.gz" | sed -n '/^\.SS "grapevine channel join"/,/^\.SS/p' | grep -F '\-\-snapshot' > /dev/null ||
   fail "the man page lacks an option"
 . "$work/usr/share/bash-completion/completions/grapevine"
 completes() { # completes WANTED WORD...
