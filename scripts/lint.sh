@@ -17,6 +17,8 @@ files=("$@")
 scripts=("$@")
 analyser=""
 without_analyser=",-clang-analyzer-*"
+# These checks take nearly half of the time, and find no defect that the compiler does not.
+without_slow=",-performance-unnecessary-value-param,-misc-unused-using-decls,-bugprone-stringview-nullptr,-bugprone-standalone-empty"
 for_tests=$without_analyser",-performance-*"
 base=""
 declare -A former_name=()
@@ -25,7 +27,8 @@ has_new_code() { # has_new_code FILE: whether more than its place, comments and 
   [ -z "$base" ] || [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
 }
 if [ "${1:-}" = --changed ]; then
-  analyser=$without_analyser
+  analyser=$without_analyser$without_slow
+  for_tests+=$without_slow
   releases=(tests/api/releases/[0-9]*)
   base=${BASE:-${releases[-1]##*-}}
   changed=$(git diff --name-only --diff-filter=d "$base")
