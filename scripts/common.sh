@@ -9,7 +9,7 @@ say() { printf '== %s\n' "$*" >&2; }
 # say_duration PRESET...: says about how long these builds and their tests take from an empty ccache. The minutes are CPU
 # time on a 2.45 GHz EPYC, after the demo (docs/benchmarks.md).
 say_duration() {
-  local -A cpu_minutes=([demo]=5 [test]=19 [optimised]=27 [asan]=38 [tsan]=20)
+  local -A cpu_minutes=([demo]=7 [test]=24 [optimised]=28 [asan]=41 [tsan]=23)
   local preset total=0 cores
   for preset; do total=$((total + ${cpu_minutes[$preset]:-45})); done
   cores=$(nproc)
