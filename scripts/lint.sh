@@ -17,7 +17,7 @@ files=("$@")
 scripts=("$@")
 analyser=""
 without_analyser=",-clang-analyzer-*"
-# These checks take nearly half of the time, and find no defect that the compiler does not.
+# --changed leaves out these checks, which take nearly half of the time. So it does not report a parameter that is copied needlessly.
 without_slow=",-performance-unnecessary-value-param,-misc-unused-using-decls,-bugprone-stringview-nullptr,-bugprone-standalone-empty"
 for_tests=$without_analyser",-performance-*"
 base=""
