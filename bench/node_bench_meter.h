@@ -37,9 +37,9 @@ MemoryUsage ReadMemory();
 // Workers that count the jobs of each kind and their CPU. Must outlive the jobs: destroy the pool first.
 class MeteredWorkers final : public base::Workers {
  public:
-  static constexpr std::size_t kKinds = 8;
-  static constexpr std::array<const char*, kKinds> kNames = {"sign", "verify",  "identity", "block",
-                                                             "disk", "resolve", "judge",    "catch up"};
+  static constexpr std::size_t kKinds = 9;
+  static constexpr std::array<const char*, kKinds> kNames = {"sign",    "verify", "identity", "block",    "disk",
+                                                             "resolve", "judge",  "catch up", "handshake"};
   struct Totals {
     std::array<std::int64_t, kKinds> jobs{};
     std::array<std::int64_t, kKinds> microseconds{};

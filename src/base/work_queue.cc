@@ -22,6 +22,8 @@ WorkQueue::LaneIndex WorkQueue::LaneOf(WorkKind kind) {
       return kDisk;
     case WorkKind::kResolve:
       return kNames;
+    case WorkKind::kHandshake:
+      return kHandshakes;
   }
   return kDisk;
 }
@@ -53,6 +55,7 @@ bool WorkQueue::HasRoom(LaneIndex index) const {
   if (running == 0) return true;
   if (index == kDisk) return running < kMaxDiskJobs;
   if (index == kNames) return running < kMaxLookUps;
+  if (index == kHandshakes) return running < cores_;
   if (index == kJudging) return running <= cores_;
   return lanes_[kSigning].running + lanes_[kVerifying].running + lanes_[kBlocks].running < cores_;
 }

@@ -22,7 +22,8 @@ enum class WorkKind {
   kDisk,      // reading and writing
   kResolve,   // names: may take for ever
   kJudge,     // what blocks mean: others wait for the blocks, but hardly for this
-  kCatchUp    // kJudge's work while many blocks wait for it, and applications with them
+  kCatchUp,   // kJudge's work while many blocks wait for it, and applications with them
+  kHandshake  // a step of a TLS handshake: any client can cause one, and open connections do not wait for it
 };
 
 // A bounded set of threads, or its simulation. Submit is called on the executor.

@@ -6,8 +6,6 @@
 #include <cstring>
 #include <utility>
 
-#include "base/workers.h"
-
 namespace grapevine::rpc {
 
 using base::ByteView;
@@ -19,30 +17,11 @@ using base::Result;
 namespace {
 // Far above one Write; only answers of TLS itself can add to what is pending.
 constexpr std::size_t kMaxPendingBytes = 2UL << 20;
-constexpr base::Duration kCrowdedFor = std::chrono::milliseconds(10);
 
 // The other side has closed. What it said before may still wait to be read, a status or an alert for example: reading
 // goes on and finds the end.
 bool RemoteHasClosed(int error) { return error == EPIPE || error == ECONNRESET; }
 }  // namespace
-
-bool HandshakeGate::Enter() {
-  if (left_ == 0) {
-    has_refused_ = is_crowded_ = true;
-    return false;
-  }
-  if (left_ == kStepsPerTurn) refill_ = loop_.BeforeWait([this] { Refill(); });
-  --left_;
-  return true;
-}
-
-void HandshakeGate::Refill() {
-  left_ = kStepsPerTurn;
-  is_crowded_ = std::exchange(has_refused_, false);
-  if (!is_crowded_) return;
-  // The connections that have waited may be gone by the next turn, and never enter again.
-  refill_ = loop_.After(kCrowdedFor, [this] { is_crowded_ = false; });
-}
 
 Link::Link(base::IoLoop& loop, Socket socket, std::unique_ptr<TlsConnection> tls,
            std::shared_ptr<SharedBuffers> buffers, RpcMetrics& metrics)
@@ -56,7 +35,7 @@ void Link::Start(const std::shared_ptr<LinkEvents>& events) {
   Watch();
   start_ = loop_.After(base::Duration::zero(), [this] {
     const auto keep = events_.lock();
-    if (keep) Handshake();
+    if (keep) BeginHandshake();
   });
 }
 
@@ -72,6 +51,7 @@ void Link::Close() {
   if (!socket_.is_open()) return;
   watch_.reset();
   start_.Reset();
+  counted_step_.Reset();
   if (tls_ && secured_ && pending_.empty()) {
     buffers_->cipher.clear();
     tls_->WriteCloseNotify(buffers_->cipher);
@@ -102,7 +82,7 @@ void Link::OnReady(base::IoReady ready) {
 // One read per event: what is left makes the descriptor ready again, after others have had their turn.
 void Link::ReadAvailable() {
   // What is not read now makes the descriptor ready again in the next turn.
-  if (tls_ && !secured_ && !buffers_->gate.Enter()) return;
+  if (tls_ && !secured_ && !MayReadHandshake()) return;
   const auto size = recv(socket_.descriptor(), buffers_->received.get(), SharedBuffers::kReadBytes, 0);
   if (size < 0) {
     if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR) return;
@@ -119,60 +99,9 @@ void Link::ReadAvailable() {
     if (const auto events = events_.lock()) events->OnReceived(bytes);
     return;
   }
-  if (!secured_ && tls_->handshake_workers() != nullptr) return HandshakeOnWorker(bytes);
+  if (!secured_) return Handshake(bytes);
   tls_->SetInput(bytes);
-  if (!secured_) Handshake();
-  if (is_open() && secured_) Decrypt();
-}
-
-void Link::Handshake() {
-  if (secured_) return;
-  if (!tls_) {
-    Secured();
-    return;
-  }
-  buffers_->cipher.clear();
-  EndHandshakeStep(tls_->Handshake(buffers_->cipher));
-}
-
-// Only a step with input can need a signature. The socket is left alone until the step is over.
-void Link::HandshakeOnWorker(ByteView received) {
-  struct Step {
-    std::string input;
-    std::string output{};
-  };
-  const auto step = std::make_shared<Step>(std::string(received));
-  watch_.reset();
-  start_ = tls_->handshake_workers()->Run(
-      base::WorkKind::kSign,
-      [tls = tls_, step] {
-        tls->SetInput(step->input);
-        return tls->Handshake(step->output);
-      },
-      [this, step](const Result<bool>& is_over) {
-        const auto keep = events_.lock();
-        if (!keep) return;
-        Watch();
-        buffers_->cipher.assign(step->output);
-        EndHandshakeStep(is_over);
-        if (is_open() && secured_) Decrypt();
-      });
-}
-
-void Link::EndHandshakeStep(const Result<bool>& is_over) {
-  const auto sent = SendCipher();  // also the alert that tells the other side why
-  if (!is_over) {
-    Broken(is_over.error());
-  } else if (!sent) {
-    Broken(sent.error());
-  } else if (*is_over) {
-    Secured();
-  }
-}
-
-void Link::Secured() {
-  secured_ = true;
-  if (const auto events = events_.lock()) events->OnSecured();
+  Decrypt();
 }
 
 void Link::Decrypt() {

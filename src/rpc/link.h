@@ -14,7 +14,8 @@
 
 namespace grapevine::rpc {
 
-// Keeps connecting peers from delaying everybody else: a TLS handshake costs 1-2 ms of the loop.
+// Keeps connecting peers from delaying everybody else: a TLS handshake costs several milliseconds of a processor. The
+// gate spreads the steps that run on the loop over its turns, and counts those that workers have.
 class HandshakeGate {
  public:
   explicit HandshakeGate(base::IoLoop& loop) : loop_(loop) {}
@@ -22,15 +23,21 @@ class HandshakeGate {
   bool Enter();
   // Whether a step had to wait in this turn or the one before. More connections would then only make all of them slow.
   bool is_crowded() const { return is_crowded_; }
+  // Counts a step as given to workers until the handle is destroyed. The gate must outlive the handle.
+  base::Handle CountStepOnWorker();
+  // Whether so many steps wait for workers that those of further connections would only use up their timeouts.
+  bool has_backlog() const { return steps_on_workers_ >= kBacklogSteps; }
 
  private:
   static constexpr int kStepsPerTurn = 4;
+  static constexpr int kBacklogSteps = 64;
   void Refill();
 
   base::IoLoop& loop_;
   int left_ = kStepsPerTurn;
   bool has_refused_ = false;  // in this turn
   bool is_crowded_ = false;
+  int steps_on_workers_ = 0;
   base::Handle refill_;
 };
 
@@ -89,14 +96,18 @@ class Link {
   void OnReady(base::IoReady ready);
   void ReadAvailable();
   void Decrypt();
-  void Handshake();
-  void HandshakeOnWorker(base::ByteView received);
-  void EndHandshakeStep(const base::Result<bool>& is_over);
-  void Secured();
   base::Result<void> SendCipher();
   base::Result<void> SendBytes(base::ByteView bytes);
   void SendPending();
   void Broken(const base::Error& error);
+
+  // These are defined in link_handshake.cc.
+  void BeginHandshake();
+  bool MayReadHandshake();
+  void Handshake(base::ByteView received);
+  void HandshakeOnWorker(base::ByteView received);
+  void EndHandshakeStep(const base::Result<bool>& is_over);
+  void Secured();
 
   base::IoLoop& loop_;
   Socket socket_;
@@ -108,7 +119,8 @@ class Link {
   std::string pending_;  // ciphertext, or plaintext without TLS, that the operating system has not taken
   std::size_t pending_sent_ = 0;
   bool secured_ = false;
-  base::Handle start_;  // the first step of the handshake, or the one on a worker
+  base::Handle start_;         // the first step of the handshake, or the one on a worker
+  base::Handle counted_step_;  // in the gate of `buffers_`
 };
 
 }  // namespace grapevine::rpc

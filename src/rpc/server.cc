@@ -26,9 +26,9 @@ using base::Result;
 
 namespace {
 
-constexpr int kAcceptsPerEvent = 64;
+constexpr int kAcceptsPerEvent = 16;
 constexpr Duration kAcceptPause = 100ms;  // when the process has no descriptors left
-constexpr Duration kRoomPause = 10ms;     // when all places for handshakes are taken
+constexpr Duration kRoomPause = 10ms;     // when all places for handshakes are taken, or workers are behind
 
 // What clients on the same machine can dial when every interface is listened on.
 std::string DialableHost(const std::string& host) {
@@ -143,6 +143,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   // Clients that come faster than handshakes are computed wait in the system's queue, where their time does not run.
   void AcceptAvailable() {
     if (buffers_->gate.is_crowded()) return;
+    if (buffers_->gate.has_backlog()) return PauseAccepting(kRoomPause);
     for (int i = 0; i < kAcceptsPerEvent && listener_.is_open(); ++i) {
       if (IsFull() && !MayDropOldest()) return PauseAccepting(kRoomPause);
       Socket socket(accept4(listener_.descriptor(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));

@@ -35,6 +35,8 @@ Result<X509StackPtr> ReadCertificates(ByteView pem) {
   X509StackPtr certificates(sk_X509_new_null());
   while (X509* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) {
     sk_X509_push(certificates.get(), certificate);
+    // OpenSSL decodes the extensions at their first use, which is to happen before threads share the certificate.
+    X509_check_purpose(certificate, -1, 0);
   }
   const auto error = ERR_peek_last_error();
   const bool at_end = ERR_GET_LIB(error) == ERR_LIB_PEM && ERR_GET_REASON(error) == PEM_R_NO_START_LINE;

@@ -76,7 +76,8 @@ class TlsTrust {
   std::unique_ptr<const Native> native_;
 };
 
-// Asked at each handshake, so that what they return may be replaced at run time.
+// The sources are asked on the loop when a handshake begins, so that what they return may be replaced at run time. A
+// handshake that has begun keeps what it got.
 using TlsIdentitySource = std::function<std::shared_ptr<const TlsIdentity>()>;
 using TlsTrustSource = std::function<std::shared_ptr<const TlsTrust>()>;
 
@@ -84,9 +85,11 @@ struct TlsClientConfig {
   TlsIdentitySource identity;  // may return null: no certificate is shown
   TlsTrustSource trust;
   std::string server_name = {};  // the name that servers' certificates must have; empty: the dialled host
-  // Handshakes with an identity that has a signer run on these workers, which are borrowed; null: on the loop.
+  // Handshakes with an identity that has a signer run on these workers, which are borrowed; null: on `workers`.
   base::Workers* signing_workers = nullptr;
   std::chrono::nanoseconds time_shift = {};  // servers' certificates are checked for a moment this much earlier
+  // Handshakes run on these workers, which must outlive the connections; null: on the loop.
+  base::Workers* workers = nullptr;
 };
 
 struct TlsServerConfig {
@@ -97,6 +100,7 @@ struct TlsServerConfig {
   TlsTrustSource client_trust;
   bool require_client_certificate = false;
   base::Workers* signing_workers = nullptr;  // as in TlsClientConfig
+  base::Workers* workers = nullptr;          // as in TlsClientConfig
 };
 
 }  // namespace grapevine::rpc

@@ -92,7 +92,7 @@ ContextPtr NewContext(bool server) {
 
 }  // namespace
 
-TlsContext::TlsContext(Role role) : native_(std::make_unique<Native>()) {
+TlsContext::TlsContext(Role role) : native_(std::make_shared<Native>()) {
   native_->context = NewContext(role == Role::kServer);
   if (role == Role::kServer) {
     native_->unverified = NewContext(true);
@@ -102,6 +102,12 @@ TlsContext::TlsContext(Role role) : native_(std::make_unique<Native>()) {
 TlsContext::~TlsContext() = default;
 
 struct TlsConnection::Native {
+  // A worker may be the last owner of what `ssl` shares with other connections. OpenSSL counts references too, but
+  // ThreadSanitizer sees only these.
+  std::shared_ptr<const void> context;
+  std::shared_ptr<const TlsIdentity> identity;
+  std::shared_ptr<const TlsTrust> trust;
+
   SslPtr ssl;
   ByteView input;
   std::string* output = nullptr;  // only during a call that writes
@@ -140,8 +146,8 @@ struct TlsConnection::Native {
     }();
     return method;
   }
-  void Attach(SSL_CTX* context) {
-    ssl.reset(SSL_new(context));
+  void Attach(SSL_CTX* settings) {
+    ssl.reset(SSL_new(settings));
     SSL_set_app_data(ssl.get(), &refusal);
     BIO* bio = BIO_new(Method());
     BIO_set_data(bio, this);
@@ -157,13 +163,17 @@ struct TlsConnection::Native {
 TlsConnection::TlsConnection(std::unique_ptr<Native> native) : native_(std::move(native)) {}
 TlsConnection::~TlsConnection() = default;
 
-Result<void> TlsConnection::UseIdentity(const TlsIdentity& identity, base::Workers* signing_workers) {
-  if (identity.signer()) handshake_workers_ = signing_workers;
-  const auto& own = identity.native();
+Result<void> TlsConnection::UseIdentity(std::shared_ptr<const TlsIdentity> identity, base::Workers* workers,
+                                        base::Workers* signing_workers) {
+  handshake_workers_ = workers;
+  if (!identity) return {};
+  if (identity->signer() && signing_workers != nullptr) handshake_workers_ = signing_workers;
+  const auto& own = identity->native();
   if (SSL_use_cert_and_key(native_->ssl.get(), own.leaf.get(), own.key.get(), own.chain.get(), 1) != 1) {
     return Fail(ErrorCode::kInvalid, "own TLS certificate cannot be used: {}", TakeOpenSslError());
   }
-  local_certificate_ = identity.certificate();
+  local_certificate_ = identity->certificate();
+  native_->identity = std::move(identity);
   return {};
 }
 
@@ -173,6 +183,8 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Connect(const TlsContext& 
   const auto trust = config.trust ? config.trust() : nullptr;
   if (!trust) return Fail(ErrorCode::kInvalid, "TLS client configuration has no trusted roots");
   auto native = std::make_unique<Native>();
+  native->context = context.native_;
+  native->trust = trust;
   native->client = true;
   native->Attach(context.native_->context.get());
   SSL* const ssl = native->ssl.get();
@@ -192,10 +204,9 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Connect(const TlsContext& 
   if (!named) return Fail(ErrorCode::kInvalid, "TLS: '{}' is not a host that a certificate can name", host);
   if (!address) SSL_set_tlsext_host_name(ssl, host.c_str());
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));
-  if (const auto identity = config.identity ? config.identity() : nullptr) {
-    if (const auto used = connection->UseIdentity(*identity, config.signing_workers); !used)
-      return std::unexpected(used.error());
-  }
+  const auto used =
+      connection->UseIdentity(config.identity ? config.identity() : nullptr, config.workers, config.signing_workers);
+  if (!used) return std::unexpected(used.error());
   return connection;
 }
 
@@ -205,6 +216,7 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Accept(const TlsContext& c
   const auto identity = config.identity ? config.identity() : nullptr;
   if (!identity) return Fail(ErrorCode::kInvalid, "TLS server configuration has no certificate");
   auto native = std::make_unique<Native>();
+  native->context = context.native_;
   const bool verify = config.require_client_certificate;
   native->Attach(verify ? context.native_->context.get() : context.native_->unverified.get());
   SSL* const ssl = native->ssl.get();
@@ -213,6 +225,7 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Accept(const TlsContext& c
   if (verify) {
     const auto trust = config.client_trust ? config.client_trust() : nullptr;
     if (!trust) return Fail(ErrorCode::kInvalid, "client certificates are required, but no client CAs are configured");
+    native->trust = trust;
     SSL_set1_verify_cert_store(ssl, trust->native().store.get());
     X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     const STACK_OF(X509)* const certificates = trust->native().certificates.get();
@@ -220,10 +233,12 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Accept(const TlsContext& c
   }
   SSL_set_verify(ssl, SSL_VERIFY_PEER | (verify ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0), AcceptClientAsGo());
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));
-  if (const auto used = connection->UseIdentity(*identity, config.signing_workers); !used)
-    return std::unexpected(used.error());
+  const auto used = connection->UseIdentity(identity, config.workers, config.signing_workers);
+  if (!used) return std::unexpected(used.error());
   return connection;
 }
+
+bool TlsConnection::is_client() const { return native_->client; }
 
 void TlsConnection::SetInput(ByteView ciphertext) { native_->input = ciphertext; }
 

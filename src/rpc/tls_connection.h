@@ -22,10 +22,11 @@ class TlsContext {
  private:
   friend class TlsConnection;
   struct Native;
-  std::unique_ptr<Native> native_;
+  std::shared_ptr<Native> native_;
 };
 
-// Uses no buffers of its own while idle: OpenSSL's are released, input and output belong to the caller.
+// Uses no buffers of its own while idle: OpenSSL's are released, input and output belong to the caller. One thread at a
+// time may use or destroy it, and it may outlive its context and configuration.
 class TlsConnection {
  public:
   // `host`: what was dialled, a name or an address without brackets; the certificate must name it. Certificates are
@@ -36,6 +37,8 @@ class TlsConnection {
                                                              base::WallTime now);
   ~TlsConnection();
 
+  // Whether this side has dialled, and so sends the first message.
+  bool is_client() const;
   // Makes the connection one for HTTP/1.1: it neither offers HTTP/2 nor insists on it. Call it before the handshake.
   void UseHttp1();
 
@@ -57,13 +60,14 @@ class TlsConnection {
   // SHA-256 of the trusted certificate at which the other side's chain ends; empty when no chain was verified.
   std::string remote_root() const;
   const base::Bytes& local_certificate() const { return local_certificate_; }
-  // Returns the workers on which Handshake is to be called because it may block; null if it is called on the loop.
+  // Returns the workers on which Handshake is to be called; null if it is called on the loop.
   base::Workers* handshake_workers() const { return handshake_workers_; }
 
  private:
   struct Native;
   explicit TlsConnection(std::unique_ptr<Native> native);
-  base::Result<void> UseIdentity(const TlsIdentity& identity, base::Workers* signing_workers);
+  base::Result<void> UseIdentity(std::shared_ptr<const TlsIdentity> identity, base::Workers* workers,
+                                 base::Workers* signing_workers);
   std::unexpected<base::Error> Failure(const char* what, int result) const;
 
   std::unique_ptr<Native> native_;

@@ -66,7 +66,8 @@ Result<std::shared_ptr<rpc::GrpcTransport>> OrdererDialer::TransportFor(Authorit
     if (!trust) return base::Wrap(trust.error(), "the TLS CAs of the ordering service");
     client.tls = {.identity = options_.identity ? options_.identity : [] { return nullptr; },
                   .trust = [trust = std::move(*trust)] { return trust; },
-                  .signing_workers = options_.signing_workers};
+                  .signing_workers = options_.signing_workers,
+                  .workers = &workers_};
   }
   if (transports_.size() >= kMaxTransports) transports_.clear();
   auto transport = std::make_shared<rpc::GrpcTransport>(loop_, workers_, std::move(client), metrics_);

@@ -233,6 +233,7 @@ Result<void> Peer::Listen() {
       listening_.empty() ? configuration_.listen_address : WithPort(configuration_.listen_address, listening_);
   if (configuration_.tls.enabled) {
     options.tls = tls_.ForServer(configuration_.tls.client_auth_required);
+    options.tls->workers = &host_.workers;
     if (token_work_) options.tls->signing_workers = &token_work_->handshakes();
   }
   options.limits = LimitsOf(configuration_);
@@ -271,6 +272,7 @@ Result<void> Peer::Start() {
   rpc::ClientOptions client;
   if (configuration_.tls.enabled) {
     client.tls = tls_.ForClient();
+    client.tls->workers = &host_.workers;
     if (token_work_) client.tls->signing_workers = &token_work_->handshakes();
   }
   client.limits = LimitsOf(configuration_);

@@ -12,6 +12,7 @@ base::Duration WorkCosts::Of(base::WorkKind kind) const {
     case base::WorkKind::kVerify:
       return verify;
     case base::WorkKind::kIdentity:
+    case base::WorkKind::kHandshake:  // Simulated connections submit none.
       return identity;
     case base::WorkKind::kBlock:
     case base::WorkKind::kJudge:

@@ -52,6 +52,15 @@ TEST_F(WorkQueueTest, JudgingTakesNoRoomFromOthers) {
   EXPECT_EQ(Begin(), Ids{4});
 }
 
+TEST_F(WorkQueueTest, HandshakesAndOtherJobsDoNotWaitForEachOther) {
+  Add(std::vector(4, WorkKind::kHandshake));
+  EXPECT_EQ(Begin(), (Ids{1, 2}));
+  Add({WorkKind::kSign, WorkKind::kSign, WorkKind::kSign});
+  EXPECT_EQ(Begin(), (Ids{5, 6}));
+  queue_.End(WorkKind::kHandshake);
+  EXPECT_EQ(Begin(), Ids{3});
+}
+
 TEST_F(WorkQueueTest, DiskAndNamesHaveBoundsOfTheirOwn) {
   Add(std::vector(WorkQueue::kMaxDiskJobs + 1, WorkKind::kDisk));
   EXPECT_EQ(Begin().size(), WorkQueue::kMaxDiskJobs);

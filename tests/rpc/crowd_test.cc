@@ -50,6 +50,39 @@ TEST_F(Crowd, ClientsThatConnectAtOnceDoNotPushEachOtherOut) {
   ExpectAllGetThrough(100);
 }
 
+// This test is mainly for ThreadSanitizer: steps share certificates, roots and settings, and may be their last owners.
+TEST_F(Crowd, HandshakesRunSideBySideWhileCertificatesAreReplaced) {
+  constexpr std::size_t kClients = 24;
+  runtime::WorkerPool pool(loop_, 4);
+  auto identity = PeerIdentity(1, 0).source()();
+  auto trust = PeerIdentity(1, 0).trust()();
+  ServerOptions serving = SecureServer();
+  serving.handshake_timeout = kPatience;
+  serving.tls->identity = [&] { return identity; };
+  serving.tls->client_trust = [&] { return trust; };
+  serving.tls->workers = &pool;
+  const auto server = Listen(std::move(serving));
+  ClientOptions dialling = SecureClient();
+  dialling.tls->workers = &pool;
+  const auto transport = Transport(std::move(dialling));
+  std::size_t connected = 0;
+  std::vector<base::Handle> dials;
+  const auto dial = [&] {
+    dials.push_back(transport->Dial(server->address(), kPatience, [&](const auto& connection) {
+      EXPECT_TRUE(connection.has_value());
+      ++connected;
+    }));
+  };
+  for (std::size_t i = 0; i < kClients / 2; ++i) dial();
+  for (std::size_t wanted = 1; wanted <= kClients / 2; ++wanted) {
+    ASSERT_TRUE(Wait([&] { return connected >= wanted; }, "the next client"));
+    identity = PeerIdentity(1, 0).source()();
+    trust = PeerIdentity(1, 0).trust()();
+    dial();
+  }
+  // The server and the transport end while the later handshakes are under way.
+}
+
 TEST_F(Crowd, SilentConnectionsMakeRoomAgainAndAgain) {
   ServerOptions options = PlainServer();
   options.max_unauthenticated = 4;

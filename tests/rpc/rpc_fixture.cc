@@ -10,6 +10,11 @@ namespace {
 
 std::string ReadCrypto(const std::string& file) { return testing::ReadFixture(file); }
 
+// Makes handshakes run on workers, as a peer's do, unless the test has chosen other workers.
+void UseWorkers(auto& options, base::Workers& workers) {
+  if (options.tls && options.tls->workers == nullptr) options.tls->workers = &workers;
+}
+
 }  // namespace
 
 Identity PeerIdentity(int organization, int peer) {
@@ -57,10 +62,12 @@ ClientOptions RpcFixture::SecureClient() {
 ClientOptions RpcFixture::PlainClient() { return {}; }
 
 std::unique_ptr<GrpcServer> RpcFixture::Listen(ServerOptions options) {
+  UseWorkers(options, workers_);
   return GrpcServer::Listen(*rpc_loop_, std::move(options), &server_metrics_).value();
 }
 
 std::unique_ptr<base::Transport> RpcFixture::Transport(ClientOptions options) {
+  UseWorkers(options, workers_);
   return std::make_unique<GrpcTransport>(*rpc_loop_, workers_, std::move(options), &client_metrics_);
 }
 

@@ -49,6 +49,7 @@ Result<std::unique_ptr<ClientConnection>> ClientConnection::Dial(Waiter& waiter,
     if (!tls) return std::unexpected(tls.error());
     if (const auto own = tls->identity()) client->certificate_hash_ = crypto::Sha256(own->certificate()).ToString();
     options.tls = std::move(*tls);
+    options.tls->workers = &workers;
   }
   client->transport_ = std::make_unique<rpc::GrpcTransport>(waiter.loop(), workers, std::move(options));
   auto connection = waiter.For<std::unique_ptr<base::Connection>>(

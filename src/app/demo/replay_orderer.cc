@@ -37,6 +37,7 @@ base::Result<std::unique_ptr<ReplayOrderer>> ReplayOrderer::Start(base::Environm
   rpc::ServerOptions server_options;
   server_options.listen_address = options.listen;
   server_options.tls = std::move(*tls);
+  if (server_options.tls) server_options.tls->workers = &environment.workers;
   auto server = rpc::GrpcServer::Listen(loop, std::move(server_options), &environment.metrics);
   if (!server) return std::unexpected(server.error());
 

@@ -181,6 +181,7 @@ Result<void> ChaincodeHost::Listen() {
     auto tls = TlsFor(*setup.authority, CertifiedHost(*named));
     if (!tls) return std::unexpected(tls.error());
     options.tls = std::move(*tls);
+    options.tls->workers = &parts_.resolvers;
   }
   auto server = rpc::GrpcServer::Listen(parts_.loop, std::move(options), &environment_.metrics);
   if (!server) return base::Wrap(server.error(), "peer.chaincodeListenAddress '{}'", wanted);

@@ -47,6 +47,7 @@ base::Handle ServiceDialer::Dial(const chaincode::Connection& connection, chainc
     });
   }
   options->proxies = proxies_;
+  if (options->tls) options->tls->workers = &workers_;
   auto transport = std::make_unique<rpc::GrpcTransport>(loop_, workers_, std::move(*options), metrics_);
   auto dialling = transport->DialOnce(
       connection.address, connection.dial_timeout,

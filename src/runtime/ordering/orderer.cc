@@ -63,7 +63,8 @@ Result<void> Orderer::Listen() {
   options.listen_address = options_.listen_address;
   if (tls_) {
     options.tls = rpc::TlsServerConfig{.identity = [this] { return tls_; },
-                                       .client_trust = [nobody = *rpc::TlsTrust::FromPem({})] { return nobody; }};
+                                       .client_trust = [nobody = *rpc::TlsTrust::FromPem({})] { return nobody; },
+                                       .workers = &host_.workers};
   }
   options.refused = [this](const std::string& client, const base::Error& reason) {
     log_.Warn("client {} did not get through TLS: {}", client, reason.message);

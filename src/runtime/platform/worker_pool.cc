@@ -86,6 +86,7 @@ class WorkerPool::State {
     self_ = self;
     AddThread(workers_);
     AddThread(judges_);
+    AddThread(handshakers_);
     AddThread(resolvers_);
   }
 
@@ -144,13 +145,14 @@ class WorkerPool::State {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
     std::swap(waiting, queue_);
-    for (Crew* const crew : {&workers_, &judges_, &resolvers_}) {
+    for (Crew* const crew : {&workers_, &judges_, &handshakers_, &resolvers_}) {
       ready.push_back(std::exchange(crew->ready, {}));
       Wake(std::exchange(crew->sleeping, {}));
     }
     for (auto& thread : std::exchange(resolvers_.threads, {})) thread.detach();
     auto threads = std::exchange(workers_.threads, {});
     std::ranges::move(std::exchange(judges_.threads, {}), std::back_inserter(threads));
+    std::ranges::move(std::exchange(handshakers_.threads, {}), std::back_inserter(threads));
     return threads;
   }
 
@@ -189,6 +191,7 @@ class WorkerPool::State {
   }
   Crew& CrewFor(base::WorkKind kind) {
     if (kind == base::WorkKind::kResolve) return resolvers_;
+    if (kind == base::WorkKind::kHandshake) return handshakers_;
     return kind == base::WorkKind::kJudge ? judges_ : workers_;
   }
   void AddThread(Crew& crew) {
@@ -257,6 +260,8 @@ class WorkerPool::State {
   WorkQueue queue_;
   Crew workers_;
   Crew judges_{10};  // a tenth of a processor is left to them where another thread uses it all the time
+  // Handshakes have timeouts, so they keep a third of a processor that another thread uses all the time.
+  Crew handshakers_{3};
   Crew resolvers_;
   bool stopping_ = false;
 };
