@@ -188,6 +188,8 @@ TEST_F(OperationsServerTest, MetricsOfTheProcessAndItsLog) {
   EXPECT_EQ(value_of(R"(logging_entries_written{level="warn"})"), 1);
   EXPECT_EQ(value_of(R"(logging_entries_checked{level="debug"})"), 0);
   EXPECT_GT(value_of("process_resident_memory_bytes"), 1e6);
+  EXPECT_GT(value_of("process_resident_memory_file_bytes"), 1e6);
+  EXPECT_LT(value_of("process_resident_memory_file_bytes"), value_of("process_resident_memory_bytes"));
   EXPECT_GT(value_of("process_virtual_memory_bytes"), value_of("process_resident_memory_bytes"));
   EXPECT_GT(value_of("process_open_fds"), 3);
   EXPECT_GT(value_of("process_max_fds"), value_of("process_open_fds"));

@@ -48,6 +48,16 @@ std::optional<ProcessStatus> ReadStatus() {
   return status;
 }
 
+// Returns the resident pages that belong to files or to shared memory.
+std::uint64_t ResidentFilePages() {
+  std::ifstream file("/proc/self/statm");
+  std::uint64_t all = 0;
+  std::uint64_t resident = 0;
+  std::uint64_t of_files = 0;
+  file >> all >> resident >> of_files;
+  return of_files;
+}
+
 double Seconds(std::uint64_t ticks) { return static_cast<double>(ticks) / static_cast<double>(sysconf(_SC_CLK_TCK)); }
 
 template <typename Resource>
@@ -85,8 +95,10 @@ std::vector<ProcessMetric> ProcessMetrics::Read(const base::Metrics& metrics) co
   if (const auto status = ReadStatus()) {
     add("process_cpu_seconds_total", "counter", "Processor time used, in seconds.", Seconds(status->cpu_ticks));
     add("process_virtual_memory_bytes", "gauge", "Virtual memory.", status->virtual_bytes);
-    add("process_resident_memory_bytes", "gauge", "Memory in use.",
-        status->resident_pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)));
+    const auto page_bytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+    add("process_resident_memory_bytes", "gauge", "Memory in use.", status->resident_pages * page_bytes);
+    add("process_resident_memory_file_bytes", "gauge", "The part of the memory in use that is mapped files.",
+        ResidentFilePages() * page_bytes);
     add("go_threads", "gauge", "Threads of the operating system.", status->threads);
   }
   if (const auto open = CountDescriptors()) add("process_open_fds", "gauge", "Open file descriptors.", *open);

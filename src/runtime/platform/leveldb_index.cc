@@ -1,7 +1,7 @@
 #include "runtime/platform/leveldb_index.h"
 
+#include <leveldb/cache.h>
 #include <leveldb/db.h>
-#include <leveldb/env.h>
 #include <leveldb/filter_policy.h>
 #include <leveldb/iterator.h>
 #include <leveldb/write_batch.h>
@@ -10,6 +10,9 @@
 #include <mutex>
 #include <utility>
 
+#include "runtime/platform/leveldb_environment.h"
+#include "runtime/platform/leveldb_write_buffer.h"
+#include "runtime/platform/storage_memory.h"
 #include "runtime/platform/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -26,38 +29,21 @@ const leveldb::FilterPolicy* Filter() {
   return kFilter;
 }
 
-// LevelDB flushes a table after each block of 4 KiB, which is a system call each. Nothing reads a table before it is
-// synced and closed, so its file may as well fill its buffer first.
-class TableFile final : public leveldb::WritableFile {
- public:
-  explicit TableFile(leveldb::WritableFile* file) : file_(file) {}
+// All databases share one cache, which is never destroyed.
+leveldb::Cache* SharedCache() {
+  static leveldb::Cache* const kCache = leveldb::NewLRUCache(StorageMemory::cache_bytes());
+  return kCache;
+}
 
-  leveldb::Status Append(const leveldb::Slice& data) override { return file_->Append(data); }
-  leveldb::Status Flush() override { return leveldb::Status::OK(); }
-  leveldb::Status Sync() override { return file_->Sync(); }
-  leveldb::Status Close() override { return file_->Close(); }
+// An open table keeps its index and its filter in memory, some 30 KiB. LevelDB cannot share this bound among databases.
+int MaxOpenTables() {
+  constexpr std::size_t kMemoryPerTable = std::size_t{64} << 10;
+  constexpr std::size_t kMostThatLevelDbTakes = 50'000;
+  return static_cast<int>(std::min(StorageMemory::total_bytes() / kMemoryPerTable, kMostThatLevelDbTakes));
+}
 
- private:
-  std::unique_ptr<leveldb::WritableFile> file_;
-};
-
-class BufferedTables final : public leveldb::EnvWrapper {
- public:
-  // Like LevelDB's own environment it is never destroyed, because its background thread never ends.
-  static leveldb::Env* Instance() {
-    static leveldb::Env* const kInstance = new BufferedTables();
-    return kInstance;
-  }
-
-  leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override {
-    leveldb::Status status = target()->NewWritableFile(name, file);
-    if (status.ok() && name.ends_with(".ldb")) *file = new TableFile(*file);
-    return status;
-  }
-
- private:
-  BufferedTables() : EnvWrapper(leveldb::Env::Default()) {}
-};
+// An entry of a write buffer takes so much beside what it takes in a batch.
+constexpr std::size_t kBufferBytesPerEntry = 32;
 
 leveldb::Slice ToSlice(base::ByteView bytes) { return {bytes.data(), bytes.size()}; }
 base::ByteView ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
@@ -82,6 +68,7 @@ std::unexpected<base::Error> LevelDbIndex::Refused(const char* what, const level
 
 Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& folder, Damage damage) {
   std::unique_ptr<LevelDbIndex> index(new LevelDbIndex(folder, damage));
+  const std::unique_lock lock(index->mutex_);
   auto opened = index->OpenDatabase();
   if (!opened && opened.error().code == ErrorCode::kCorrupt &&
       (damage == Damage::kDiscard || damage == Damage::kRepair)) {
@@ -96,21 +83,38 @@ Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& fold
   return index;
 }
 
-LevelDbIndex::LevelDbIndex(std::string folder, Damage damage) : folder_(std::move(folder)), damage_(damage) {}
+LevelDbIndex::LevelDbIndex(std::string folder, Damage damage)
+    : folder_(std::move(folder)),
+      damage_(damage),
+      environment_(std::make_unique<LevelDbEnvironment>([this] { write_buffer_->Clear(); })),
+      write_buffer_(std::make_unique<LevelDbWriteBuffer>([this] { return FlushWriteBuffer(); })) {}
 
-LevelDbIndex::~LevelDbIndex() = default;
+LevelDbIndex::~LevelDbIndex() {
+  const std::unique_lock lock(mutex_);  // The writer of another database may be flushing this one.
+  CloseDatabase();
+}
+
+void LevelDbIndex::CloseDatabase() {
+  const LevelDbEnvironment::Unhindered unhindered(*environment_);
+  database_.reset();
+  environment_->WaitUntilIdle();
+  write_buffer_->Clear();
+}
 
 Result<void> LevelDbIndex::OpenDatabase() {
   for (const leveldb::Snapshot* snapshot : snapshots_) database_->ReleaseSnapshot(snapshot);
   snapshots_.clear();
   ++openings_;
-  database_.reset();
+  CloseDatabase();
   leveldb::Options options;
   options.create_if_missing = true;
   // A damaged index must be noticed: silently skipping entries would make blocks disappear.
   options.paranoid_checks = damage_ != Damage::kAsFabric;
   options.filter_policy = Filter();
-  options.env = BufferedTables::Instance();
+  options.env = environment_.get();
+  options.block_cache = SharedCache();
+  options.write_buffer_size = StorageMemory::write_buffer_bytes();
+  options.max_open_files = MaxOpenTables();
   leveldb::DB* database = nullptr;
   const leveldb::Status status = leveldb::DB::Open(options, folder_, &database);
   if (!status.ok()) return Refused("open", status);
@@ -129,6 +133,7 @@ Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key, const l
   options.verify_checksums = true;
   options.snapshot = snapshot;
   std::string value;
+  const LevelDbEnvironment::Reading reading(*environment_);
   const leveldb::Status status = database_->Get(options, ToSlice(key), &value);
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) return Refused("read", status);
@@ -148,6 +153,7 @@ Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
   leveldb::ReadOptions options;
   options.verify_checksums = true;
   options.snapshot = snapshot;
+  const LevelDbEnvironment::Reading reading(*environment_);
   const std::unique_ptr<leveldb::Iterator> iterator(database_->NewIterator(options));
   for (iterator->Seek(ToSlice(std::max(prefix, start))); iterator->Valid(); iterator->Next()) {
     const base::ByteView key = ToView(iterator->key());
@@ -184,11 +190,22 @@ Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
     if (database_ == nullptr) return Closed(folder_);
   }
   const leveldb::Status status = database_->Write(options, &writes);
-  if (status.ok()) return {};
+  write_buffer_->Add(writes.ApproximateSize() + kBufferBytesPerEntry * batch.changes.size());
   lock.unlock();
+  if (status.ok()) {
+    LevelDbWriteBuffer::EnforceBound();
+    return {};
+  }
   const std::unique_lock exclusive(mutex_);
   write_failed_ = true;
   return Refused("write to", status);
+}
+
+// A write without a batch begins a new buffer. CompactRange does the same, but then waits for the disk. The cause of a
+// failure is reported by the next write to this database.
+bool LevelDbIndex::FlushWriteBuffer() {
+  const std::shared_lock lock(mutex_, std::try_to_lock);
+  return lock && database_ != nullptr && !write_failed_ && database_->Write({}, nullptr).ok();
 }
 
 // LevelDB rewrites a table of its lowest level only when a table above overlaps it. The first pass moves everything
@@ -203,6 +220,7 @@ Result<void> LevelDbIndex::Erase(base::ByteView first, base::ByteView end) {
     if (auto written = Write(span, false); !written) return written;
     const std::shared_lock lock(mutex_);
     if (database_ == nullptr) return Closed(folder_);
+    const LevelDbEnvironment::Unhindered unhindered(*environment_);
     database_->CompactRange(&from, &to);
   }
   return Write({}, false);  // A failed compaction shows only in the next write.

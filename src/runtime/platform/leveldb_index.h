@@ -20,8 +20,11 @@ class Status;
 
 namespace grapevine::runtime {
 
+class LevelDbEnvironment;
+class LevelDbWriteBuffer;
+
 // See base/files.h for the contract. LevelDB runs a thread of its own for compaction and locks its folder against other
-// processes.
+// processes. All databases of the process share their cache and the bound on their write buffers.
 class LevelDbIndex final : public base::KeyValueIndex {
  public:
   // What to do with a damaged database.
@@ -64,7 +67,10 @@ class LevelDbIndex final : public base::KeyValueIndex {
                               const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
                               const leveldb::Snapshot* snapshot) const;
   base::Result<void> OpenDatabase();
+  void CloseDatabase();
+  // These lock mutex_.
   base::Result<void> OpenAfterFailure();
+  bool FlushWriteBuffer();
 
   std::unexpected<base::Error> Refused(const char* what, const leveldb::Status& status) const;
 
@@ -79,6 +85,8 @@ class LevelDbIndex final : public base::KeyValueIndex {
   mutable std::mutex snapshots_mutex_;     // locked after mutex_
   // The open snapshots of database_; guarded by snapshots_mutex_.
   mutable std::set<const leveldb::Snapshot*> snapshots_;
+  const std::unique_ptr<LevelDbEnvironment> environment_;
+  const std::unique_ptr<LevelDbWriteBuffer> write_buffer_;  // is destroyed first, because it calls this object
 };
 
 }  // namespace grapevine::runtime

@@ -1,0 +1,81 @@
+// How one LevelDB database uses files and its background thread (docs/internals.md#why-are-compactions-postponed).
+#pragma once
+
+#include <leveldb/env.h>
+
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <string>
+
+namespace grapevine::runtime {
+
+// Differs from LevelDB's default environment in three ways: tables are read with pread instead of being mapped, they
+// are written through a buffer, and compactions that only reads have asked for are postponed. Any thread. It must
+// outlive its database, which must be closed within an Unhindered.
+class LevelDbEnvironment final : public leveldb::EnvWrapper {
+ public:
+  // Reads get one compaction for each such time that they have taken, which bounds what they cost beyond themselves.
+  static constexpr std::chrono::seconds kReadTimePerCompaction{5};
+
+  // Marks a read of the database by this thread.
+  class Reading {
+   public:
+    explicit Reading(LevelDbEnvironment& environment);
+    ~Reading();
+    Reading(const Reading&) = delete;
+    Reading& operator=(const Reading&) = delete;
+
+   private:
+    LevelDbEnvironment& environment_;
+    const LevelDbEnvironment* const outer_;
+    const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
+  };
+
+  // Nothing is postponed while such an object lives. It must surround every call other than a write that waits for the
+  // background thread.
+  class Unhindered {
+   public:
+    explicit Unhindered(LevelDbEnvironment& environment);
+    ~Unhindered();
+    Unhindered(const Unhindered&) = delete;
+    Unhindered& operator=(const Unhindered&) = delete;
+
+   private:
+    LevelDbEnvironment& environment_;
+  };
+
+  // `on_new_buffer` runs inside a call of the database when it begins a new write buffer.
+  explicit LevelDbEnvironment(std::function<void()> on_new_buffer);
+
+  // Waits until the background thread has finished with the files of a database that has been closed.
+  void WaitUntilIdle();
+
+  leveldb::Status NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) override;
+  leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
+  leveldb::Status RemoveFile(const std::string& name) override;
+  void Schedule(void (*function)(void*), void* argument) override;
+
+ private:
+  // LevelDB has one job at a time for each database, which decides what to do when it runs.
+  struct Job {
+    void (*function)(void*) = nullptr;
+    void* argument = nullptr;
+  };
+
+  // The caller holds mutex_.
+  void StartPostponedJob();
+  void RunJob();
+
+  const std::function<void()> on_new_buffer_;
+  std::mutex mutex_;  // guards all below; it is locked after LevelDB's own
+  std::condition_variable idle_;
+  Job job_;
+  bool is_postponed_ = false;
+  int started_jobs_ = 0;
+  int unhindered_ = 0;
+  std::chrono::steady_clock::duration read_time_{};  // since the last job was started
+};
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,83 @@
+#include "runtime/platform/leveldb_write_buffer.h"
+
+#include <leveldb/env.h>
+
+#include <condition_variable>
+#include <mutex>
+#include <set>
+#include <utility>
+
+#include "runtime/platform/storage_memory.h"
+
+namespace grapevine::runtime {
+namespace {
+
+struct AllWriteBuffers {
+  // It is never destroyed, because LevelDB's background thread never ends.
+  static AllWriteBuffers& Instance() {
+    static auto* const kInstance = new AllWriteBuffers();
+    return *kInstance;
+  }
+
+  bool exceed_bound() const { return std::cmp_greater(bytes.load(), StorageMemory::write_buffer_bytes()); }
+
+  std::atomic<std::ptrdiff_t> bytes = 0;
+  std::mutex mutex;  // guards all below
+  std::condition_variable changed;
+  std::set<LevelDbWriteBuffer*> buffers;
+  const LevelDbWriteBuffer* called = nullptr;  // Its flush_ is running.
+  bool is_flushing = false;
+};
+
+void EndFlush(void* /*unused*/) {
+  AllWriteBuffers& all = AllWriteBuffers::Instance();
+  const std::scoped_lock lock(all.mutex);
+  all.is_flushing = false;
+  all.changed.notify_all();
+}
+
+}  // namespace
+
+LevelDbWriteBuffer::LevelDbWriteBuffer(std::function<bool()> flush) : flush_(std::move(flush)) {
+  AllWriteBuffers& all = AllWriteBuffers::Instance();
+  const std::scoped_lock lock(all.mutex);
+  all.buffers.insert(this);
+}
+
+LevelDbWriteBuffer::~LevelDbWriteBuffer() {
+  AllWriteBuffers& all = AllWriteBuffers::Instance();
+  std::unique_lock lock(all.mutex);
+  all.changed.wait(lock, [&] { return all.called != this; });
+  all.buffers.erase(this);
+  Clear();
+}
+
+void LevelDbWriteBuffer::Add(std::size_t bytes) {
+  bytes_ += static_cast<std::ptrdiff_t>(bytes);
+  AllWriteBuffers::Instance().bytes += static_cast<std::ptrdiff_t>(bytes);
+}
+
+void LevelDbWriteBuffer::Clear() { AllWriteBuffers::Instance().bytes -= bytes_.exchange(0); }
+
+void LevelDbWriteBuffer::EnforceBound() {
+  AllWriteBuffers& all = AllWriteBuffers::Instance();
+  if (!all.exceed_bound()) return;
+  std::unique_lock lock(all.mutex);
+  all.changed.wait(lock, [&] { return !all.is_flushing; });
+  LevelDbWriteBuffer* largest = nullptr;
+  for (LevelDbWriteBuffer* buffer : all.buffers) {
+    if (largest == nullptr || buffer->bytes_ > largest->bytes_) largest = buffer;
+  }
+  if (largest == nullptr || !all.exceed_bound()) return;
+  all.is_flushing = true;
+  all.called = largest;
+  lock.unlock();
+  if (!largest->flush_()) largest->Clear();  // A database in trouble must not keep the others from being flushed.
+  lock.lock();
+  all.called = nullptr;
+  all.changed.notify_all();
+  // All databases share one background thread, which takes its jobs in order.
+  leveldb::Env::Default()->Schedule(EndFlush, nullptr);
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,34 @@
+// One bound on the write buffers of all LevelDB databases of the process.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+
+namespace grapevine::runtime {
+
+// Accounts for the write buffer of one database. A single busy database may use all of
+// StorageMemory::write_buffer_bytes, and many of them share it. Any thread.
+class LevelDbWriteBuffer {
+ public:
+  // `flush` makes the database begin a new buffer and write the old one in the background, or returns false. It is
+  // called by the writers of any database until this object is destroyed.
+  explicit LevelDbWriteBuffer(std::function<bool()> flush);
+  ~LevelDbWriteBuffer();
+  LevelDbWriteBuffer(const LevelDbWriteBuffer&) = delete;
+  LevelDbWriteBuffer& operator=(const LevelDbWriteBuffer&) = delete;
+
+  void Add(std::size_t bytes);
+  // Notes that the database has begun a new buffer.
+  void Clear();
+
+  // Flushes the largest buffer if all together exceed the bound. It first waits for the previous flush, which slows
+  // down writers that are faster than the disk. The caller must hold no lock of a database.
+  static void EnforceBound();
+
+ private:
+  const std::function<bool()> flush_;
+  std::atomic<std::ptrdiff_t> bytes_ = 0;
+};
+
+}  // namespace grapevine::runtime

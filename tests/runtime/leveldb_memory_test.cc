@@ -1,0 +1,164 @@
+// What all LevelDB databases of a process share, and what reads may cost.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+#include <sys/resource.h>
+
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <iterator>
+#include <map>
+#include <thread>
+#include <vector>
+
+#include "runtime/platform/leveldb_environment.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/storage_memory.h"
+#include "runtime/platform/throwaway_data.h"
+#include "support/scratch_folder.h"
+
+namespace grapevine::runtime {
+namespace {
+
+class LevelDbMemory : public ::testing::Test {
+ protected:
+  static constexpr std::size_t kValueBytes = 1000;
+  static constexpr int kKeysInABatch = 20;
+
+  LevelDbMemory() { StorageMemory::Set(std::size_t{1} << 20); }
+  ~LevelDbMemory() override { StorageMemory::Set(StorageMemory::kDefaultBytes); }
+
+  std::filesystem::path Folder(int number = 0) const { return scratch_.path() / fmt::format("database{}", number); }
+  std::unique_ptr<LevelDbIndex> Open(int number = 0) const {
+    return LevelDbIndex::Open(Folder(number), LevelDbIndex::Damage::kReport).value();
+  }
+
+  static std::string Key(int number) { return fmt::format("k{:06}", number); }
+  // Writes every second key from `first` on.
+  static void Write(LevelDbIndex& index, int first, int batches) {
+    for (int i = 0; i < batches; ++i) {
+      base::IndexBatch batch;
+      for (int j = 0; j < kKeysInABatch; ++j, first += 2) batch.Put(Key(first), std::string(kValueBytes, 'v'));
+      ASSERT_TRUE(index.Write(batch, false));
+    }
+  }
+
+  // Returns the sizes of a database's files with this extension, by name.
+  std::map<std::string, std::uintmax_t> Files(const std::string& extension, int number = 0) const {
+    std::map<std::string, std::uintmax_t> files;
+    for (const auto& file : std::filesystem::directory_iterator(Folder(number))) {
+      if (file.path().extension() == extension) files[file.path().filename()] = file.file_size();
+    }
+    return files;
+  }
+
+  // Makes two tables that span the same keys, so that a read of an even key passes the newer one in vain. Opening a
+  // database turns its log into a table.
+  std::unique_ptr<LevelDbIndex> OpenWithTwoTables() const {
+    Write(*Open(), 0, 2);
+    Write(*Open(), 1, 2);
+    return Open();
+  }
+  // LevelDB asks for a compaction after 100 such reads.
+  static void ReadOften(const LevelDbIndex& index) {
+    for (int i = 0; i < 500; ++i) ASSERT_TRUE(index.Get(Key(10)).value());
+  }
+  static void WaitForBackgroundThread() {
+    static std::promise<void> reached;
+    reached = {};
+    const std::future<void> done = reached.get_future();
+    leveldb::Env::Default()->Schedule([](void*) { std::exchange(reached, {}).set_value(); }, nullptr);
+    done.wait();
+  }
+
+  const test::ScratchFolder scratch_;
+  const ThrowawayData throwaway_;
+};
+
+TEST_F(LevelDbMemory, TablesAreNotMapped) {
+  const auto index = OpenWithTwoTables();
+  ASSERT_TRUE(index->Get(Key(10)).value());
+  std::ifstream file("/proc/self/maps");
+  const std::string mappings((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  ASSERT_FALSE(mappings.empty());
+  EXPECT_FALSE(mappings.contains(Folder().string()));
+}
+
+TEST_F(LevelDbMemory, ReadsStartNoCompaction) {
+  const auto index = OpenWithTwoTables();
+  const auto tables = Files(".ldb");
+  ASSERT_EQ(tables.size(), 2U);
+  ReadOften(*index);
+  WaitForBackgroundThread();
+  EXPECT_EQ(Files(".ldb"), tables);
+}
+
+TEST_F(LevelDbMemory, APostponedCompactionHoldsUpNeitherWritesNorErasing) {
+  const auto index = OpenWithTwoTables();
+  ReadOften(*index);
+  Write(*index, 1000, 100);
+  ReadOften(*index);
+  ASSERT_TRUE(index->Erase("a", "z"));
+  EXPECT_EQ(Files(".ldb").size(), 1U);
+  EXPECT_TRUE(index->Get(Key(1000)).value());
+}
+
+// Each database stays below the bound by itself.
+TEST_F(LevelDbMemory, DatabasesShareTheBoundOnWriteBuffers) {
+  constexpr int kDatabases = 8;
+  constexpr int kBatches = 10;
+  std::vector<std::unique_ptr<LevelDbIndex>> indexes;
+  for (int i = 0; i < kDatabases; ++i) indexes.push_back(Open(i));
+  for (const auto& index : indexes) Write(*index, 0, kBatches);
+  WaitForBackgroundThread();
+  std::uintmax_t buffered = 0;
+  for (int i = 0; i < kDatabases; ++i) {
+    for (const auto& [name, size] : Files(".log", i)) buffered += size;
+  }
+  EXPECT_LE(buffered, StorageMemory::write_buffer_bytes());
+  for (const auto& index : indexes) EXPECT_TRUE(index->Get(Key(2 * (kBatches * kKeysInABatch - 1))).value());
+}
+
+TEST_F(LevelDbMemory, DatabasesFlushEachOtherWhileTheyAreReadAndClosed) {
+  constexpr int kRounds = 5;
+  constexpr int kBatches = 8;
+  std::vector<std::jthread> threads;
+  for (int number = 0; number < 4; ++number) {
+    threads.emplace_back([this, number] {
+      for (int round = 0; round < kRounds; ++round) {
+        const auto index = Open(number);
+        Write(*index, round % 2, kBatches);
+        ReadOften(*index);
+      }
+      int keys = 0;
+      EXPECT_TRUE(Open(number)->Scan("", [&](base::ByteView, base::ByteView) { return ++keys > 0; }));
+      EXPECT_EQ(keys, 2 * kBatches * kKeysInABatch);
+    });
+  }
+}
+
+TEST_F(LevelDbMemory, MoreTablesThanDescriptorsCanBeRead) {
+  constexpr rlim_t kDescriptors = 200;
+  const std::string name = scratch_.path() / "table.ldb";
+  std::ofstream(name) << "0123456789";
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit lowered{.rlim_cur = kDescriptors, .rlim_max = before.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &lowered), 0);
+  LevelDbEnvironment environment([] {});
+  std::vector<std::unique_ptr<leveldb::RandomAccessFile>> tables;
+  for (rlim_t i = 0; i < 2 * kDescriptors; ++i) {
+    leveldb::RandomAccessFile* table = nullptr;
+    if (!environment.NewRandomAccessFile(name, &table).ok()) break;
+    tables.emplace_back(table);
+    std::string scratch(8, '\0');
+    leveldb::Slice content;
+    EXPECT_TRUE(table->Read(7, scratch.size(), &content, scratch.data()).ok());
+    EXPECT_EQ(content.ToString(), "789");
+  }
+  EXPECT_EQ(tables.size(), 2 * kDescriptors);
+  EXPECT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
