@@ -192,7 +192,7 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
       outcome.error = judged.error();
       break;
     }
-    pending_.Apply(*judged);
+    if (&block != &blocks.back()) pending_.Apply(*judged);  // Only the later blocks of the group read it.
     if (ids_.is_complete()) AddIds(block, ids_);
     if (!IsPublic(block)) state_->public_from = block.number + 1;
     Count(block, judged->codes, outcome.transactions);

@@ -29,15 +29,20 @@ struct KeyOperations {
 using KeyName = std::tuple<ByteView, ByteView, ByteView>;  // namespace, collection or nothing, key
 using TransactionOperations = std::map<KeyName, KeyOperations>;
 
+// Endorsers list the keys in ascending order, so that the hint spares the search.
+KeyOperations& EntryOf(const KeyName& name, TransactionOperations& operations) {
+  return operations.try_emplace(operations.end(), name)->second;
+}
+
 void Collect(ByteView name_space, ByteView collection, const std::vector<KeyWrite>& writes,
              const std::vector<MetadataWrite>& metadata_writes, TransactionOperations& operations) {
   for (const KeyWrite& write : writes) {
-    KeyOperations& key = operations[{name_space, collection, write.key}];
+    KeyOperations& key = EntryOf({name_space, collection, write.key}, operations);
     key.sum += write.is_delete ? KeyOperations::kDelete : KeyOperations::kPut;
     if (!write.is_delete) key.value = write.value;
   }
   for (const MetadataWrite& write : metadata_writes) {
-    KeyOperations& key = operations[{name_space, collection, write.key}];
+    KeyOperations& key = EntryOf({name_space, collection, write.key}, operations);
     key.sum += write.entries.empty() ? KeyOperations::kRemoveMetadata : KeyOperations::kSetMetadata;
     if (!write.entries.empty()) key.metadata_write = &write;
   }
