@@ -7,6 +7,7 @@
 #include "ledger/transaction_id.h"
 #include "msp/policy.h"
 #include "validation/chaincode_definitions.h"
+#include "validation/key_change.h"
 #include "validation/parsed_block.h"
 #include "validation/policy_resolver.h"
 
@@ -24,7 +25,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const auto block = grapevine::validation::ParsedBlock::Parse(grapevine::base::Bytes(content));
   if (!block) return 0;
-  for (const auto envelope : block->view.transactions) (void)grapevine::ledger::TransactionId(envelope);
+  for (const auto envelope : block->view.transactions) {
+    (void)grapevine::ledger::TransactionId(envelope);
+    (void)grapevine::validation::FindKeyChange(envelope, "s", "a", {});
+  }
   for (const Transaction& transaction : block->transactions) {
     (void)grapevine::validation::ParseEvent(transaction.event);
     // Whoever judges a good transaction relies on these.

@@ -74,6 +74,9 @@ class JudgedBlocks : public JudgedState {
   base::Result<std::vector<state::ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
   base::Result<std::vector<state::Version>> VersionsOf(base::ByteView chaincode, base::ByteView key,
                                                        std::size_t max) const override;
+  using JudgedState::ReadChanges;
+  base::Result<std::vector<validation::KeyChange>> ReadChanges(base::ByteView chaincode, base::ByteView key,
+                                                               std::span<const state::Version> versions) const override;
   base::Result<std::vector<std::string>> Chaincodes() const override;
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override;
   bool IsPublic(std::uint64_t number) const override { return state_ != nullptr && number >= state_->public_from; }

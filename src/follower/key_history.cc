@@ -37,6 +37,20 @@ Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode
   return changes;
 }
 
+// It reads single transactions. Where that fails, the whole blocks give the answer or the more precise error.
+Result<std::vector<KeyChange>> JudgedBlocks::ReadChanges(base::ByteView chaincode, base::ByteView key,
+                                                         std::span<const state::Version> versions) const {
+  std::vector<KeyChange> changes;
+  for (const state::Version& version : versions) {
+    if (!is_open() || version.block >= height_) break;
+    const auto transaction = blocks_.ReadTransaction(version.block, version.transaction);
+    if (!transaction) break;
+    changes.push_back(validation::FindKeyChange(*transaction, chaincode, key, version));
+  }
+  if (changes.size() < versions.size()) return JudgedState::ReadChanges(chaincode, key, versions);
+  return changes;
+}
+
 // It reads one block at a time, so that no block is read beyond the limit.
 Result<std::vector<KeyChange>> JudgedState::ReadChanges(base::ByteView chaincode, base::ByteView key,
                                                         std::span<const state::Version> versions,

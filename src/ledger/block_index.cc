@@ -133,6 +133,20 @@ Result<std::optional<RecordLocation>> BlockIndex::FindBlock(ByteView header_hash
   return FindLocation(prefix_ + kHashKind + std::string(header_hash));
 }
 
+Result<std::optional<TransactionExtent>> BlockIndex::FindExtent(std::uint64_t block, std::uint64_t index) const {
+  std::string key = NumberKey(kTransactionKind, block);
+  AppendOrderPreserving(key, index);
+  const auto value = index_.Get(key);
+  if (!value) return std::unexpected(value.error());
+  if (!*value) return std::nullopt;
+  ByteReader reader(**value);
+  const auto file = reader.Varint();
+  const auto offset = reader.Varint();
+  const auto size = reader.Varint();
+  if (!file || !offset || !size) return Corrupt(key);
+  return TransactionExtent{.begin = {*file, *offset}, .size = *size};
+}
+
 Result<std::optional<TransactionLocation>> BlockIndex::FindTransaction(ByteView id, std::uint64_t height) const {
   std::string prefix = NumberKey(kTransactionIdKind, id.size());
   prefix += id;

@@ -43,6 +43,12 @@ struct TransactionLocation {
   friend bool operator==(const TransactionLocation&, const TransactionLocation&) = default;
 };
 
+// Where a transaction is in the block files, with the varint of its length before it.
+struct TransactionExtent {
+  RecordLocation begin;
+  std::uint64_t size = 0;
+};
+
 // Order-preserving encoding of integers: count of significant bytes, then these, big-endian.
 void AppendOrderPreserving(std::string& out, std::uint64_t value);
 std::optional<std::uint64_t> TakeOrderPreserving(base::ByteView& in);
@@ -61,6 +67,7 @@ class BlockIndex {
   base::Result<std::optional<std::uint64_t>> RebuiltTo() const;
   base::Result<std::optional<RecordLocation>> FindBlock(std::uint64_t number) const;
   base::Result<std::optional<RecordLocation>> FindBlock(base::ByteView header_hash) const;
+  base::Result<std::optional<TransactionExtent>> FindExtent(std::uint64_t block, std::uint64_t index) const;
   // The occurrence in the lowest block below `height`.
   base::Result<std::optional<TransactionLocation>> FindTransaction(base::ByteView id, std::uint64_t height) const;
   // Each id of the transactions in blocks below `height` once, ascending by length, then bytewise, until `visit`

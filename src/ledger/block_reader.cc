@@ -1,4 +1,8 @@
+#include <algorithm>
+#include <utility>
+
 #include "ledger/block_store.h"
+#include "ledger/varint.h"
 
 namespace grapevine::ledger {
 
@@ -46,6 +50,28 @@ Result<Bytes> BlockReader::ReadByTransactionId(base::ByteView id, std::uint64_t 
   const auto found = FindTransaction(id, height);
   if (!found) return std::unexpected(found.error());
   return Read(found->block);
+}
+
+Result<Bytes> BlockReader::ReadTransaction(std::uint64_t block, std::uint64_t index) const {
+  const auto extent = index_.FindExtent(block, index);
+  if (!extent) return std::unexpected(extent.error());
+  if (!*extent) return Fail(ErrorCode::kNotFound, "transaction {} of block {} is not in '{}'", index, block, folder_);
+  const auto& [begin, size] = **extent;
+  const std::string path = BlockFilePath(folder_, begin.file);
+  const auto file = files_->OpenForRead(path);
+  if (!file) return std::unexpected(file.error());
+  auto content = (*file)->ReadAt(begin.offset, static_cast<std::size_t>(std::min(size, max_record_bytes_)));
+  if (!content) return std::unexpected(content.error());
+  const Bytes bytes(std::move(*content));
+  ByteReader reader(bytes);
+  const auto envelope = reader.LengthPrefixed();
+  if (!envelope || !reader.empty()) {
+    return Fail(ErrorCode::kCorrupt,
+                "'{}', offset {}: the transaction that the index names is not here: stop the peer and run `grapevine "
+                "ledger verify`",
+                path, begin.offset);
+  }
+  return bytes.Slice(*envelope);
 }
 
 Result<std::string> BlockReader::ReadNote(const std::string& name) const {

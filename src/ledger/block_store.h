@@ -41,6 +41,8 @@ class BlockReader {
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
   // The lowest block below `height` with a transaction of this id.
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id, std::uint64_t height) const;
+  // Reads one serialised common.Envelope without the rest of its block. The errors are those of Read.
+  base::Result<base::Bytes> ReadTransaction(std::uint64_t block, std::uint64_t index) const;
   // kNotFound if no block below `height` has it.
   base::Result<TransactionLocation> FindTransaction(base::ByteView id, std::uint64_t height) const;
   // Calls BlockIndex::ScanTransactionIds.

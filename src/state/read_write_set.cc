@@ -1,6 +1,8 @@
 #include "state/read_write_set.h"
 
 #include "crypto/hash.h"
+#include "ledger/varint.h"
+#include "state/written_value.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -196,6 +198,18 @@ std::string MetadataWrite::Stored() const {
     writer.Element(2, element);
   }
   return writer.Take();
+}
+
+ByteView FindWrittenValue(ByteView serialized, ByteView name_space, ByteView key) {
+  for (FieldReader set(serialized); set.Next();) {
+    if (!set.field().IsBytes(2) || ledger::BytesField(set.field().bytes, 1) != name_space) continue;
+    for (FieldReader part(ledger::BytesField(set.field().bytes, 2)); part.Next();) {
+      if (!part.field().IsBytes(3) || ledger::BytesField(part.field().bytes, 1) != key) continue;
+      KeyWrite write;
+      return ReadKeyWrite(part.field().bytes, write) && !write.is_delete ? write.value : ByteView();
+    }
+  }
+  return {};
 }
 
 base::Result<ReadWriteSet> ParseReadWriteSet(ByteView serialized) {

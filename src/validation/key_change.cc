@@ -1,8 +1,7 @@
 #include "validation/key_change.h"
 
-#include <algorithm>
-
-#include "validation/transaction.h"
+#include "state/written_value.h"
+#include "validation/transaction_outline.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::validation {
@@ -32,17 +31,11 @@ void ReadTime(base::ByteView channel_header, KeyChange& change) {
 
 KeyChange FindKeyChange(base::ByteView transaction, base::ByteView chaincode, base::ByteView key,
                         const state::Version& version) {
-  const Transaction parsed = ParseTransaction(transaction);
+  const TransactionOutline parsed = ReadOutline(transaction);
   KeyChange change{.version = version, .transaction_id = std::string(parsed.id), .seconds = {}, .value = {}};
   ReadTime(parsed.channel_header, change);
-  if (!parsed.results) return change;
-  for (const state::NamespaceSet& set : parsed.results->namespaces) {
-    if (set.name != chaincode) continue;
-    const auto write = std::ranges::find(set.writes, key, &state::KeyWrite::key);
-    if (write == set.writes.end()) continue;
-    if (!write->is_delete) change.value = std::string(write->value);
-    break;
-  }
+  const base::ByteView value = state::FindWrittenValue(parsed.results, chaincode, key);
+  if (!value.empty()) change.value = std::string(value);
   return change;
 }
 

@@ -5,6 +5,7 @@
 #include "common/common.pb.h"
 #include "crypto/hash.h"
 #include "validation/read_fields.h"
+#include "validation/transaction_outline.h"
 
 namespace grapevine::validation {
 namespace {
@@ -160,6 +161,9 @@ class TransactionParser {
     if (const Code code = ReadHeaders(envelope); code != Code::kValid) Break(code, Stage::kHeaders);
     // Others of the block depend on what it writes, whatever else is wrong with it.
     if (parsed_.type != ::common::CONFIG) parsed_.action = ReadAction();
+    if (parsed_.action == ActionState::kComplete) {
+      if (auto set = state::ParseReadWriteSet(results_)) parsed_.results = std::move(*set);
+    }
     if (parsed_.form != Code::kValid) return std::move(parsed_);
     if (parsed_.type == ::common::CONFIG) {
       if (parsed_.data.empty()) Break(Code::kInvalidConfigTransaction, Stage::kId);
@@ -171,6 +175,12 @@ class TransactionParser {
       Break(CheckContent(), Stage::kContent);
     }
     return std::move(parsed_);
+  }
+
+  TransactionOutline Outline(ByteView envelope) {
+    ReadHeaders(envelope);
+    const bool has_results = parsed_.type != ::common::CONFIG && ReadAction() == ActionState::kComplete;
+    return {.channel_header = parsed_.channel_header, .id = parsed_.id, .results = has_results ? results_ : ByteView()};
   }
 
  private:
@@ -206,9 +216,7 @@ class TransactionParser {
     if (!has_action_) return ActionState::kMissing;
     response_decodes_ = ReadProposalResponse(parsed_.response, response_);
     if (!response_decodes_) return ActionState::kUndecodable;
-    ByteView results;
-    if (!ReadChaincodeAction(response_.extension, parsed_, results)) return ActionState::kUndecodable;
-    if (auto set = state::ParseReadWriteSet(results)) parsed_.results = std::move(*set);
+    if (!ReadChaincodeAction(response_.extension, parsed_, results_)) return ActionState::kUndecodable;
     return ActionState::kComplete;
   }
 
@@ -255,6 +263,7 @@ class TransactionParser {
   Transaction parsed_;
   Actions actions_;
   ProposalResponse response_;
+  ByteView results_;
   bool payload_is_known_ = false;
   bool payload_decodes_ = false;  // the action's payload
   bool has_action_ = false;
@@ -279,5 +288,7 @@ std::optional<ChaincodeEvent> ParseEvent(ByteView message) {
 }
 
 Transaction ParseTransaction(ByteView envelope, Rules rules) { return TransactionParser(rules).Parse(envelope); }
+
+TransactionOutline ReadOutline(ByteView envelope) { return TransactionParser(Rules::kV2_0).Outline(envelope); }
 
 }  // namespace grapevine::validation

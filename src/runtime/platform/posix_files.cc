@@ -68,17 +68,20 @@ class PosixFile final : public base::File {
     const auto size = Size();
     if (!size) return std::unexpected(size.error());
     if (offset >= *size) return std::string();
-    std::string content(static_cast<std::size_t>(std::min<std::uint64_t>(length, *size - offset)), '\0');
-    std::size_t done = 0;
-    while (done < content.size()) {
-      const ssize_t count =
-          ::pread(descriptor_.value(), content.data() + done, content.size() - done, static_cast<off_t>(offset + done));
-      if (count < 0 && errno == EINTR) continue;
-      if (count < 0) return Refused("read", path_);
-      if (count == 0) break;  // shortened meanwhile
-      done += static_cast<std::size_t>(count);
-    }
-    content.resize(done);
+    const auto wanted = static_cast<std::size_t>(std::min<std::uint64_t>(length, *size - offset));
+    ssize_t count = 0;
+    std::string content;
+    content.resize_and_overwrite(wanted, [&](char* data, std::size_t /*capacity*/) {
+      std::size_t done = 0;
+      while (done < wanted) {
+        count = ::pread(descriptor_.value(), data + done, wanted - done, static_cast<off_t>(offset + done));
+        if (count < 0 && errno == EINTR) continue;
+        if (count <= 0) break;  // The file may have been shortened meanwhile.
+        done += static_cast<std::size_t>(count);
+      }
+      return done;
+    });
+    if (count < 0) return Refused("read", path_);
     return content;
   }
 
