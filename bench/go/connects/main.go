@@ -16,6 +16,7 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
@@ -28,6 +29,7 @@ var (
 	folder  = flag.String("tls", "", "a user's folder with ca.crt, client.crt and client.key")
 	clients = flag.Int("clients", 1500, "clients that connect at once")
 	group   = flag.String("group", "P-384", "the group of the key exchange: P-384, P-256 or X25519")
+	isCrowd = flag.Bool("crowd", false, "only connect the clients")
 	groups  = map[string]tls.CurveID{"P-384": tls.CurveP384, "P-256": tls.CurveP256, "X25519": tls.X25519}
 )
 
@@ -88,24 +90,15 @@ func measure(title string, client *http.Client, goOn func(calls int) bool) {
 		times[count*99/100], times[count-1])
 }
 
-func main() {
-	flag.Parse()
-	settings := readSettings()
-	connected := newClient(settings)
-	must(ping(connected))
-	measure("connected client, alone", connected, func(calls int) bool { return calls < 200 })
-
+func connectCrowd(settings *tls.Config) {
 	start := time.Now()
-	outcomes := make(chan error, *clients)
-	go func() {
-		for range *clients {
-			go func() {
-				_, err := ping(newClient(settings))
-				outcomes <- err
-			}()
-		}
-	}()
-	measure("connected client, meanwhile", connected, func(int) bool { return len(outcomes) < *clients })
+	outcomes := make(chan error)
+	for range *clients {
+		go func() {
+			_, err := ping(newClient(settings))
+			outcomes <- err
+		}()
+	}
 	var failures []error
 	for range *clients {
 		if err := <-outcomes; err != nil {
@@ -116,4 +109,24 @@ func main() {
 	if len(failures) > 0 {
 		log.Fatal(failures[0])
 	}
+}
+
+func main() {
+	flag.Parse()
+	settings := readSettings()
+	if *isCrowd {
+		connectCrowd(settings)
+		return
+	}
+	connected := newClient(settings)
+	must(ping(connected))
+	measure("connected client, alone", connected, func(calls int) bool { return calls < 200 })
+
+	// The crowd has a process of its own, or the connected client would wait for Go's scheduler.
+	crowd := exec.Command(must(os.Executable()), append([]string{"-crowd"}, os.Args[1:]...)...)
+	crowd.Stdout, crowd.Stderr = os.Stdout, os.Stderr
+	ended := make(chan error, 1)
+	go func() { ended <- crowd.Run() }()
+	measure("connected client, meanwhile", connected, func(int) bool { return len(ended) == 0 })
+	must(0, <-ended)
 }
