@@ -34,7 +34,8 @@ Result<void> PeerTls::Trust(const TlsMaterial& material) {
   };
   auto as_client = renew(as_client_, std::move(texts));
   if (!as_client) return std::unexpected(as_client.error());
-  auto as_server = renew(as_server_, std::move(client_texts));
+  // Both roles usually trust the same authorities, and OpenSSL is slow to parse them.
+  auto as_server = renew(as_client->texts == client_texts ? *as_client : as_server_, client_texts);
   if (!as_server) return std::unexpected(as_server.error());
   as_client_ = std::move(*as_client);
   as_server_ = std::move(*as_server);
