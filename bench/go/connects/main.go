@@ -22,7 +22,7 @@ import (
 	"time"
 )
 
-const pauseBetweenCalls = 5 * time.Millisecond
+const callInterval = 5 * time.Millisecond
 
 var (
 	peer    = flag.String("peer", "localhost:7051", "the peer's address")
@@ -77,12 +77,13 @@ func ping(client *http.Client) (time.Duration, error) {
 	return time.Since(start), nil
 }
 
-// measure calls again and again until goOn returns false, and prints the times.
+// measure calls at a steady rate, one call at a time, until goOn returns false, and prints the times.
 func measure(title string, client *http.Client, goOn func(calls int) bool) {
 	var times []float64
+	turns := time.Tick(callInterval)
 	for len(times) == 0 || goOn(len(times)) {
 		times = append(times, must(ping(client)).Seconds()*1000)
-		time.Sleep(pauseBetweenCalls)
+		<-turns
 	}
 	slices.Sort(times)
 	count := len(times)
