@@ -1,6 +1,5 @@
 #include "endorsement/collections.h"
 
-#include <array>
 #include <memory>
 
 #include "chaincode/definition.h"
@@ -67,7 +66,7 @@ Result<void> Collections::CheckExists(const std::string& collection) {
 }
 
 Result<Collections::Permission> Collections::PermissionOf(const std::string& collection,
-                                                          const msp::SignedData& request) {
+                                                          Signers signers) {
   if (const auto known = permissions_.find(collection); known != permissions_.end()) return known->second;
   if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
   const auto defined = defined_.find(collection);
@@ -83,7 +82,7 @@ Result<Collections::Permission> Collections::PermissionOf(const std::string& col
         msp::MakeSignaturePolicy(defined->second.member_orgs_policy().signature_policy().SerializeAsString(), manager,
                                  msp::PolicyVersions::kAll);
     if (!policy) return std::unexpected(policy.error());
-    const bool is_member = (*policy)->Evaluate(std::array{request}).has_value();
+    const bool is_member = (*policy)->EvaluateSigners(signers).has_value();
     permission.read = is_member || !defined->second.member_only_read();
     permission.write = is_member || !defined->second.member_only_write();
   }
@@ -91,9 +90,9 @@ Result<Collections::Permission> Collections::PermissionOf(const std::string& col
   return permission;
 }
 
-Result<void> Collections::Check(const std::string& collection, const msp::SignedData& request, bool Permission::* what,
+Result<void> Collections::Check(const std::string& collection, Signers signers, bool Permission::* what,
                                 const char* name) {
-  const auto permission = PermissionOf(collection, request);
+  const auto permission = PermissionOf(collection, signers);
   if (!permission) return std::unexpected(permission.error());
   if ((*permission).*what) return {};
   return Fail(ErrorCode::kDenied,
@@ -101,12 +100,12 @@ Result<void> Collections::Check(const std::string& collection, const msp::Signed
               name, chaincode_, collection);
 }
 
-Result<void> Collections::CheckRead(const std::string& collection, const msp::SignedData& request) {
-  return Check(collection, request, &Permission::read, "read");
+Result<void> Collections::CheckRead(const std::string& collection, Signers signers) {
+  return Check(collection, signers, &Permission::read, "read");
 }
 
-Result<void> Collections::CheckWrite(const std::string& collection, const msp::SignedData& request) {
-  return Check(collection, request, &Permission::write, "write");
+Result<void> Collections::CheckWrite(const std::string& collection, Signers signers) {
+  return Check(collection, signers, &Permission::write, "write");
 }
 
 }  // namespace grapevine::endorsement

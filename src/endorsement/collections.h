@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "base/bytes.h"
@@ -27,15 +28,17 @@ protos::StaticCollectionConfig ImplicitCollection(const std::string& organizatio
 // The collections of one chaincode. What is looked up is part of what the transaction reads. One thread at a time.
 class Collections {
  public:
+  using Signers = std::span<const msp::IdentityPtr>;
+
   // `simulation` and `config` must outlive it.
   Collections(Simulation& simulation, const msp::ChannelConfig& config, std::string chaincode)
       : simulation_(simulation), config_(config), chaincode_(std::move(chaincode)) {}
 
   // Errors are those that the chaincode gets.
   base::Result<void> CheckExists(const std::string& collection);
-  // These check the rights of the client that signed `request`. Call them first.
-  base::Result<void> CheckRead(const std::string& collection, const msp::SignedData& request);
-  base::Result<void> CheckWrite(const std::string& collection, const msp::SignedData& request);
+  // These check the rights of the client, whose signature was verified under `config`. Call them first.
+  base::Result<void> CheckRead(const std::string& collection, Signers signers);
+  base::Result<void> CheckWrite(const std::string& collection, Signers signers);
 
   // Nothing if there is no such collection. Of implicit ones only the name is given.
   base::Result<std::optional<protos::StaticCollectionConfig>> Find(const std::string& collection);
@@ -47,8 +50,8 @@ class Collections {
   };
 
   base::Result<void> Load();
-  base::Result<Permission> PermissionOf(const std::string& collection, const msp::SignedData& request);
-  base::Result<void> Check(const std::string& collection, const msp::SignedData& request, bool Permission::* what,
+  base::Result<Permission> PermissionOf(const std::string& collection, Signers signers);
+  base::Result<void> Check(const std::string& collection, Signers signers, bool Permission::* what,
                            const char* name);
 
   Simulation& simulation_;

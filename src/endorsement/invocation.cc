@@ -157,7 +157,7 @@ void Invocation::Run(const std::string& package_id) {
                                                      .is_init = input_.is_init(),
                                                      .indexes = has_rich_queries ? indexes->second : nullptr,
                                                      .config = scope_->config,
-                                                     .proposal = proposal_->request},
+                                                     .signers = scope_->signers},
                                               context_.config);
   pending_ = context_.parts.chaincodes->Invoke(
       package_id,

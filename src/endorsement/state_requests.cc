@@ -100,12 +100,12 @@ bool StateRequests::IsSearch(const Message& request) const {
 
 Result<void> StateRequests::BeginRead(const std::string& collection) {
   if (auto allowed = RefuseInInit(caller_.is_init); !allowed) return allowed;
-  return collections_.CheckRead(collection, caller_.proposal);
+  return collections_.CheckRead(collection, caller_.signers);
 }
 
 Result<void> StateRequests::BeginWrite(const std::string& collection) {
   if (auto allowed = RefuseInInit(caller_.is_init); !allowed) return allowed;
-  if (auto allowed = collections_.CheckWrite(collection, caller_.proposal); !allowed) return allowed;
+  if (auto allowed = collections_.CheckWrite(collection, caller_.signers); !allowed) return allowed;
   return collections_.CheckExists(collection);
 }
 

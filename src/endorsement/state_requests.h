@@ -25,7 +25,7 @@ struct Caller {
   bool is_init = false;
   std::shared_ptr<const PackageIndexes> indexes;  // null: there are no rich queries
   msp::ChannelConfigPtr config;                   // the channel in which it runs
-  msp::SignedData proposal;                       // by the client
+  std::vector<msp::IdentityPtr> signers;          // the proposal's signers under that configuration
 };
 
 // Answers the requests of one invocation. One thread at a time; calls may block on the disk.
