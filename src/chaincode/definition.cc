@@ -163,6 +163,12 @@ Result<std::optional<Definition>> ReadDefinition(const ReadKey& get, const std::
   return Definition{.sequence = *sequence, .parameters = std::move(*parameters)};
 }
 
+Result<::protos::CollectionConfigPackage> ReadCollections(const ReadKey& get, const std::string& name) {
+  ::protos::CollectionConfigPackage collections;
+  if (auto read = ReadMessage(get, name, kCollections, collections); !read) return std::unexpected(read.error());
+  return collections;
+}
+
 Result<void> WriteDefinition(const ReadKey& get, const WriteKey& put, const std::string& name,
                              const Definition& definition) {
   return WriteRecord(get, put, name, RecordOf(definition));

@@ -65,8 +65,7 @@ Result<void> Collections::CheckExists(const std::string& collection) {
               collection, chaincode_);
 }
 
-Result<Collections::Permission> Collections::PermissionOf(const std::string& collection,
-                                                          Signers signers) {
+Result<Collections::Permission> Collections::PermissionOf(const std::string& collection, Signers signers) {
   if (const auto known = permissions_.find(collection); known != permissions_.end()) return known->second;
   if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
   const auto defined = defined_.find(collection);

@@ -51,8 +51,7 @@ class Collections {
 
   base::Result<void> Load();
   base::Result<Permission> PermissionOf(const std::string& collection, Signers signers);
-  base::Result<void> Check(const std::string& collection, Signers signers, bool Permission::* what,
-                           const char* name);
+  base::Result<void> Check(const std::string& collection, Signers signers, bool Permission::* what, const char* name);
 
   Simulation& simulation_;
   const msp::ChannelConfig& config_;

@@ -8,7 +8,6 @@
 
 namespace grapevine::endorsement {
 
-using base::ErrorCode;
 using base::Result;
 using validation::kImplicitCollectionPrefix;
 
@@ -21,12 +20,11 @@ Result<std::vector<DistributedSet>> DescribeSets(const state::StateReader& state
       *package.add_config()->mutable_static_collection_config() =
           ImplicitCollection(set.collection.substr(kImplicitCollectionPrefix.size()), organization, implicit);
     } else {
-      const auto definition = chaincode::ReadDefinition(
+      const auto collections = chaincode::ReadCollections(
           [&](const std::string& key) { return ValueOf(state.Get(validation::kLifecycleNamespace, key)); },
           set.chaincode);
-      if (!definition) return std::unexpected(definition.error());
-      if (!*definition) return base::Fail(ErrorCode::kCorrupt, "chaincode {} is not defined", set.chaincode);
-      for (const protos::CollectionConfig& config : (*definition)->parameters.collections.config()) {
+      if (!collections) return std::unexpected(collections.error());
+      for (const protos::CollectionConfig& config : collections->config()) {
         if (config.static_collection_config().name() == set.collection) *package.add_config() = config;
       }
     }
