@@ -1,5 +1,6 @@
 #include "runtime/platform/rocksdb_index.h"
 
+#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
@@ -23,6 +24,7 @@
 #include "base/damage_mark.h"
 #include "base/handle.h"
 #include "runtime/platform/fail_stop_files.h"
+#include "runtime/platform/storage_memory.h"
 #include "runtime/platform/throwaway_data.h"
 
 // ThreadSanitizer defines these; they are null in other builds.
@@ -39,6 +41,8 @@ using base::Result;
 
 // The least free space with which opening for writing is tried: each attempt reads the whole write-ahead log.
 constexpr std::uintmax_t kRoomToOpen = 1UL << 20;
+// A larger write buffer only makes a start read a longer write-ahead log.
+constexpr std::size_t kMaxWriteBufferBytes = 16UL << 20;
 
 // The index that this thread is scanning, and whose lock it therefore holds.
 thread_local const RocksDbIndex* scanned_index = nullptr;
@@ -50,19 +54,33 @@ class NoInfoLog final : public rocksdb::Logger {
   void Logv(rocksdb::InfoLogLevel /*level*/, const char* /*format*/, va_list /*arguments*/) override {}
 };
 
+// Tables without filters, or with an index in one piece, are read as well.
+rocksdb::BlockBasedTableOptions MakeTableOptions() {
+  static const std::shared_ptr<rocksdb::Cache> kCache = rocksdb::NewLRUCache(StorageMemory::private_data_bytes() / 2);
+  rocksdb::BlockBasedTableOptions table;
+  table.block_cache = kCache;
+  // Most keys that are looked up do not exist, and a filter tells so without a search.
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  // Indexes and filters grow with the data, so they are read in small parts and kept only in the cache.
+  table.cache_index_and_filter_blocks = true;
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
+  return table;
+}
+
 rocksdb::Options MakeOptions(rocksdb::Env& environment) {
   rocksdb::Options options;
   options.env = &environment;
   options.create_if_missing = true;
   options.compression = rocksdb::kSnappyCompression;
-  // Small, because a node may be in many channels and have little to keep.
-  options.write_buffer_size = 8UL << 20;
+  // One write buffer fills while another one goes to the disk. The cache has the other half of the memory.
+  options.write_buffer_size = std::min(StorageMemory::private_data_bytes() / 4, kMaxWriteBufferBytes);
+  // Keys are hashes, so each compaction of level 0 rewrites all of level 1, which must not be much larger.
+  options.max_bytes_for_level_base = 4 * options.write_buffer_size;
+  options.target_file_size_base = options.write_buffer_size;
+  options.target_file_size_multiplier = 2;
   options.max_open_files = 256;
-  // Most keys that are looked up are not there: this tells so without a search. Tables without filters are read as
-  // well.
-  rocksdb::BlockBasedTableOptions table;
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeTableOptions()));
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.02;
   options.info_log = std::make_shared<NoInfoLog>();
