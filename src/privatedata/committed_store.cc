@@ -355,7 +355,10 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max) {
   const std::string prefix = Key(kExpiryKind, {});
   std::vector<std::pair<std::string, std::string>> entries;  // key, hashes of the set's keys
   bool more = false;
-  const auto scanned = index_->Scan(prefix, [&](ByteView key, ByteView value) {
+  // A search from the beginning would pass all entries that were removed and are not compacted yet.
+  std::string start = prefix;
+  state::AppendNumber(start, expired_to_);
+  const auto scanned = index_->ScanFrom(prefix, start, [&](ByteView key, ByteView value) {
     ByteView rest = key.substr(prefix.size());
     const auto last = state::TakeNumber(rest);
     if (!last || *last > block) return false;

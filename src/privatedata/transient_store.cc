@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <utility>
 
 #include "ledger/block_index.h"
@@ -215,6 +216,9 @@ Result<std::optional<PushedSet>> ReadPushedSet(const base::KeyValueIndex& index,
 void TransientStore::Count(const AgeRecord& record) {
   ++use_.sets;
   use_.bytes += record.bytes;
+  lowest_height_ = std::min(lowest_height_, record.height);
+  if (use_.sets > kMaxRecordsInMemory) records_.reset();
+  if (records_) records_->insert_or_assign(record.id, record);
   for (const wire::PkiId& name : {record.sender, record.organization, record.client}) {
     if (name != wire::PkiId()) accounts_[name].bytes += record.bytes;
   }
@@ -223,6 +227,7 @@ void TransientStore::Count(const AgeRecord& record) {
 void TransientStore::Discount(const AgeRecord& record) {
   --use_.sets;
   use_.bytes -= record.bytes;
+  if (records_) records_->erase(record.id);
   for (const wire::PkiId& name : {record.sender, record.organization, record.client}) {
     const auto own = accounts_.find(name);
     if (own == accounts_.end()) continue;
@@ -275,6 +280,8 @@ Result<void> TransientStore::Load() {
   if (loaded_) return {};
   use_ = {};
   accounts_.clear();
+  records_.emplace();
+  lowest_height_ = std::numeric_limits<std::uint64_t>::max();
   const std::string kind = prefix_ + kAgeKind;
   std::string malformed;
   auto scanned = index_.Scan(kind, [&](ByteView key, ByteView value) {
@@ -320,9 +327,12 @@ Result<void> TransientStore::Put(const PushedSet& set, base::IndexBatch& batch, 
   const std::string id = NamePart(set.name) + crypto::Sha256(set.rwset).ToString() + config->ToString();
   const std::string config_key = prefix_ + kConfigKind + id;
   if (added.contains(id)) return {};
-  const auto known = index_.Get(config_key);
-  if (!known) return std::unexpected(known.error());
-  if (*known) return {};
+  // Only the index can tell that a set is still stored: a repair may have left it out.
+  if (!records_ || records_->contains(id)) {
+    const auto known = index_.Get(config_key);
+    if (!known) return std::unexpected(known.error());
+    if (*known) return {};
+  }
   const AgeRecord record{.height = set.height,
                          .id = id,
                          .bytes = set.size() + kKeysOfSet * id.size(),
@@ -347,6 +357,7 @@ Result<void> TransientStore::Put(const PushedSet& set, base::IndexBatch& batch, 
 }
 
 std::vector<Result<void>> TransientStore::Add(std::span<const PushedSet> sets) {
+  if (!records_ && use_.sets <= kMaxRecordsInMemory / 2) Reload();
   if (auto loaded = Load(); !loaded) return std::vector<Result<void>>(sets.size(), loaded);
   base::IndexBatch batch;
   std::set<std::string> added;
@@ -362,14 +373,21 @@ std::vector<Result<void>> TransientStore::Add(std::span<const PushedSet> sets) {
 }
 
 Result<std::vector<TransientStore::AgeRecord>> TransientStore::RecordsOf(const SetName& name) const {
+  const std::string name_part = NamePart(name);
+  std::vector<AgeRecord> records;
+  if (records_) {
+    for (auto at = records_->lower_bound(name_part); at != records_->end() && at->first.starts_with(name_part); ++at) {
+      records.push_back(at->second);
+    }
+    return records;
+  }
   const std::string kind = prefix_ + kConfigKind;
   std::vector<std::string> age_keys;
-  auto scanned = index_.Scan(kind + NamePart(name), [&](ByteView key, ByteView value) {
+  auto scanned = index_.Scan(kind + name_part, [&](ByteView key, ByteView value) {
     age_keys.push_back(AgeKey(prefix_, HeightIn(value)) + std::string(key.substr(kind.size())));
     return true;
   });
   if (!scanned) return std::unexpected(scanned.error());
-  std::vector<AgeRecord> records;
   for (const std::string& key : age_keys) {
     const auto age = index_.Get(key);
     if (!age) return std::unexpected(age.error());
@@ -464,12 +482,13 @@ Result<void> TransientStore::Mend() {
 
 Result<bool> TransientStore::Purge(std::uint64_t height) {
   if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
-  if (height == 0) return false;
+  if (height <= lowest_height_) return false;
   const std::string kind = prefix_ + kAgeKind;
   base::IndexBatch batch;
   std::vector<AgeRecord> old;
   bool more = false;
-  auto scanned = index_.Scan(kind, [&](ByteView key, ByteView value) {
+  // A search from the beginning would pass all records that were removed and are not compacted yet.
+  auto scanned = index_.ScanFrom(kind, AgeKey(prefix_, lowest_height_), [&](ByteView key, ByteView value) {
     auto record = ParseAgeRecord(key.substr(kind.size()), value);
     if (!record || record->height >= height) return false;
     more = old.size() >= limits_.max_purged;
@@ -481,6 +500,7 @@ Result<bool> TransientStore::Purge(std::uint64_t height) {
   if (!scanned) return std::unexpected(scanned.error());
   if (auto written = Write(batch, false); !written) return std::unexpected(written.error());
   for (const AgeRecord& record : old) Discount(record);
+  if (!more) lowest_height_ = height;
   return more;
 }
 

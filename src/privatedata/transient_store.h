@@ -94,6 +94,8 @@ class TransientStore {
   static constexpr std::uint64_t kSenderParts = 2;
   static constexpr std::uint64_t kOrganizationParts = 4;
   static constexpr std::uint64_t kClientParts = 8;
+  // The records of up to this many sets are also kept in memory, at about 500 bytes each.
+  static constexpr std::size_t kMaxRecordsInMemory = 5'000;
 
   TransientStore(base::KeyValueIndex& index, const std::string& channel, PrivateDataLimits limits)
       : index_(index), prefix_(channel + '\0'), limits_(limits) {}
@@ -160,6 +162,9 @@ class TransientStore {
   bool loaded_ = false;  // else what follows means nothing
   StoreUse use_;
   std::map<wire::PkiId, Account> accounts_;  // none has 0 bytes
+  std::uint64_t lowest_height_ = 0;          // no set has a lower one
+  // The records of all sets by id, which saves a search of the index for each. Nothing while there are too many.
+  std::optional<std::map<std::string, AgeRecord>> records_;
   // Good configurations of each collection, and their digests: nearly every push brings the same one.
   std::map<std::string, std::pair<std::string, crypto::Digest>> configs_;
 };
