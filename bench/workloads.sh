@@ -1,0 +1,128 @@
+#!/usr/bin/env bash
+# Measures what the calls of applications cost the gateway's peer: first with two Fabric peers, then with two Grapevine
+# peers, and with Fabric's orderer both times. Prints a table for each size of the world state.
+#   bench/workloads.sh GRAPEVINE [KEYS...]        (100000 1000000; some 15 minutes on a quiet machine)
+# $PEER_KINDS is "fabric grapevine". A further word there is the path of another Grapevine program to compare.
+# Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
+# workload of bench/go, which use the same Go packages as labcc and labload.
+set -uo pipefail
+GRAPEVINE=$(realpath "$1") FABRIC=$(realpath "${FABRIC_BIN:?}")
+shift
+[ $# -gt 0 ] || set -- 100000 1000000
+ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
+WORK=$(mktemp -d)
+export FABRIC_BIN=$WORK/bin FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1
+export FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static LOGSPEC=warn
+mkdir "$FABRIC_BIN"
+ln -s "$FABRIC"/* "$FABRIC_BIN"
+ln -sf "$FABRIC/workcc" "$FABRIC_BIN/labcc"
+# shellcheck source=tests/interop/network/common.sh
+. "$ROOM/network/common.sh"
+# shellcheck source=tests/interop/checks.sh
+. "$ROOM/checks.sh"
+finish() {
+  local status=$?
+  "$ROOM/network/down.sh" > /dev/null
+  if [ $status = 0 ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
+}
+trap finish EXIT
+fail() { echo "$*" >&2; exit 1; }
+for program in labload workcc workload; do [ -x "$FABRIC/$program" ] || fail "$FABRIC has no $program"; done
+
+peer=peer0.org1
+calls() { "$FABRIC/workload" -peer "127.0.0.1:$(port_of $peer)" -ca "$ORG1_CA" -user "$(user_dir User1 org1)" "$@"; }
+commits() { calls -submit -n 1 2>&1 | grep -q 'VALID:1'; }
+answers() { calls -f read -n 1 2>&1 | grep -q 'answered:1'; }
+loop_time() { cut -d' ' -f1 "/proc/$1/task/$1/schedstat"; } # The event loop is the first thread; in nanoseconds.
+note() { printf '%s\t%s\t%s\t%s\t%s\n' "$keys" "$1" "$kind" "$2" "${3:-}" | tee -a "$WORK/figures" >&2; } # note ROW FIGURE [LOOP]
+
+row() { # row NAME FLAGS...: notes the peer's CPU for each call, and that of its event loop, in milliseconds
+  local pid all loop report count good
+  pid=$(pid_of $peer) all=$(cpu_of "$pid") loop=$(loop_time "$pid")
+  report=$(calls "${@:2}" 2>&1) || fail "$1: $report"
+  all=$(($(cpu_of "$pid") - all)) loop=$(($(loop_time "$pid") - loop)) count=${report%% *}
+  # Some updates of random keys conflict with each other.
+  good=$(grep -oP '(answered|\bVALID):\K[0-9]+' <<< "$report")
+  [ $((100 * ${good:-0})) -ge $((95 * count)) ] || fail "$1: too many calls have failed: $report"
+  read -r all loop < <(awk -v all="$all" -v loop="$loop" -v count="$count" -v hz="$(getconf CLK_TCK)" \
+    'BEGIN {printf "%.3f %.3f\n", all / hz * 1000 / count, loop / 1e6 / count}')
+  note "$1" "$all" "$loop"
+}
+
+use_peers() { # use_peers KIND: the network's `peer node start` runs that program
+  local program=$1
+  rm "$FABRIC_BIN/peer"
+  [ "$1" != fabric ] || { ln -s "$FABRIC/peer" "$FABRIC_BIN/peer"; return; }
+  [ "$1" != grapevine ] || program=$GRAPEVINE
+  # shellcheck disable=SC2016  # The written script expands these.
+  printf '#!/usr/bin/env bash\n[ "$1" != node ] || exec %q "$@"\nexec %q "$@"\n' "$(realpath "$program")" "$FABRIC/peer" > "$FABRIC_BIN/peer"
+  chmod +x "$FABRIC_BIN/peer"
+}
+
+measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all rows
+  local began
+  row "submit, 1,000 new keys" -submit -orgs Org1MSP -f create -first "$1" -each 1000 -n $(((keys - $1) / 1000)) -c 10 -limit 20m
+  row "evaluate, nothing" -f nop -n 10000
+  row "evaluate, one read" -f read -among "$keys" -n 10000
+  row "evaluate, 20 reads" -f read -each 20 -among $((keys - 20)) -n 2000
+  row "evaluate, a range of 1,000 keys" -f range -each 1000 -among "$keys" -n 300 -c 10
+  row "evaluate, a page of 20 keys" -f page -each 20 -among "$keys" -n 4000
+  row "evaluate, a key's history" -f history -among "$keys" -n 1000
+  row "submit, one new key" -submit -f create -first "$next" -n 8000 -c 400
+  row "submit, an update of two keys" -submit -f update -each 2 -among $((keys - 2)) -n 6000 -c 400
+  row "submit, 64 kB" -submit -f create -size 64000 -first $((next + 8000)) -n 500 -c 50
+  row "submit, private data" -submit -f private -first $((next + 8500)) -n 3000 -c 400
+  next=$((next + 11500))
+  for figure in "VmHWM:peak resident memory" "RssAnon:heap at the end" "RssFile:mapped files at the end"; do
+    note "${figure#*:}, MB" "$(awk -v name="${figure%%:*}:" '$1 == name {print int($2 / 1024)}' "/proc/$(pid_of $peer)/status")"
+  done
+  stop_one $peer
+  note "on disk, MB" "$(du -sm "$DATA/$peer" | cut -f1)"
+  began=${EPOCHREALTIME/[.,]/}
+  start_peer $peer
+  until answers; do
+    alive $peer || fail "the peer has ended"
+    pause 0.05
+  done
+  note "first answer after a start, ms" $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
+  until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
+}
+
+for kind in ${PEER_KINDS:-fabric grapevine}; do
+  use_peers "$kind"
+  fresh_network || exit 1
+  "$ROOM/network/config-update.sh" orderer \
+    '.channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = 100 | .BatchTimeout.value.timeout = "100ms")' > "$WORK/update.log" 2>&1 ||
+    fail "the configuration update has failed"
+  until_true 120 commits > /dev/null || fail "the network commits nothing"
+  filled=0 next=1000000000
+  for keys in "$@"; do
+    measure "$filled"
+    filled=$keys
+  done
+done
+
+echo "Fabric $("$FABRIC/peer" version | sed -n 's/^ *Version: //p'), $("$GRAPEVINE" version | head -1)"
+echo "Milliseconds of CPU for each call; in brackets the event loop's part, and how many times as much Fabric takes."
+awk -F '\t' '
+  !seen_size[$1]++ {sizes[++size_count] = $1}
+  !seen_row[$2]++ {rows[++row_count] = $2}
+  !seen_kind[$3]++ {kinds[++kind_count] = $3}
+  {figure[$1, $2, $3] = $4; loop[$1, $2, $3] = $5}
+  END {
+    for (s = 1; s <= size_count; ++s) {
+      printf "\n| %s keys |", sizes[s]
+      for (k = 1; k <= kind_count; ++k) printf " %s |", kinds[k]
+      printf "\n|---|"
+      for (k = 1; k <= kind_count; ++k) printf "---|"
+      for (r = 1; r <= row_count; ++r) {
+        printf "\n| %s |", rows[r]
+        for (k = 1; k <= kind_count; ++k) {
+          own = figure[sizes[s], rows[r], kinds[k]]; fabric = figure[sizes[s], rows[r], "fabric"]; part = loop[sizes[s], rows[r], kinds[k]]
+          if (kinds[k] == "fabric" || part == "") printf " %s |", own
+          else printf " %s (%s%s) |", own, part, fabric == "" ? "" : sprintf(", %.1f", fabric / own)
+        }
+      }
+      printf "\n"
+    }
+  }' "$WORK/figures"
