@@ -60,12 +60,13 @@ if(PROJECT_IS_TOP_LEVEL)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-  add_executable(grapevine app/main/main.cc app/main/heaps.cc)
+  add_executable(grapevine app/main/main.cc)
   target_link_libraries(grapevine PRIVATE grapevine_app)
   target_compile_definitions(grapevine PRIVATE GRAPEVINE_VERSION="${PROJECT_VERSION}"
     GRAPEVINE_COMMIT="${commit}")
-  if(GRAPEVINE_SANITIZE)
-    target_compile_definitions(grapevine PRIVATE GRAPEVINE_SANITIZED)
+  if(NOT GRAPEVINE_SANITIZE)  # Sanitizers bring their own allocator.
+    find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
+    target_link_libraries(grapevine PRIVATE ${JEMALLOC_LIBRARY})
   endif()
   target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
   if(GRAPEVINE_JOIN_ROOMS)

@@ -6,7 +6,7 @@ add_custom_command(OUTPUT icu_data.S
 add_custom_command(OUTPUT icu_data.o COMMAND ${CMAKE_CXX_COMPILER} -c icu_data.S DEPENDS icu_data.S VERBATIM)
 
 add_executable(grapevine_portable EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/app/main/main.cc
-  ${PROJECT_SOURCE_DIR}/src/app/main/heaps.cc fmt_library.cc glibc_2_34.cc p11_kit_modules.cc p11_kit_unused.cc icu_data.o)
+  fmt_library.cc glibc_2_34.cc p11_kit_modules.cc p11_kit_unused.cc icu_data.o)
 set_target_properties(grapevine_portable PROPERTIES UNITY_BUILD OFF CXX_VISIBILITY_PRESET hidden)
 target_compile_definitions(grapevine_portable PRIVATE $<TARGET_PROPERTY:grapevine,COMPILE_DEFINITIONS>)
 target_include_directories(grapevine_portable PRIVATE $<TARGET_PROPERTY:grapevine,INCLUDE_DIRECTORIES>)
@@ -27,6 +27,7 @@ file(STRINGS libraries.txt libraries REGEX "^[a-z]")
 list(TRANSFORM libraries REPLACE "^([^ ]+) .*" "${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/lib\\1.a")
 target_link_libraries(grapevine_portable PRIVATE -Wl,--start-group ${archives} ${libraries} -Wl,--end-group)
 
-# The program exports none of its libraries' symbols: a token's library may load another version of OpenSSL.
+# The program exports none of its libraries' symbols: a token's library may load another version of OpenSSL. The
+# allocator is the exception, because glibc must use the same one.
 target_link_options(grapevine_portable PRIVATE $<TARGET_PROPERTY:grapevine,LINK_OPTIONS> -static-libstdc++ -static-libgcc
-  -Wl,--exclude-libs,ALL,--gc-sections)
+  -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map,--gc-sections)

@@ -16,5 +16,7 @@ symbols=$(readelf --dyn-syms --wide "$program")
 [ -z "$versions" ] || fail "needs more than glibc 2.$oldest_glibc" "$(grep -oP "\S+@(${versions//$'\n'/|})\b" <<< "$symbols" || echo "$versions")"
 
 # A token's library would call an exported function instead of the one in its own OpenSSL or C++ library.
-exported=$(awk '$4 ~ /FUNC/ && $7 != "UND" {print $8}' <<< "$symbols")
-[ -z "$exported" ] || fail "exports functions" "$exported"
+# The allocator must be exported whole, or glibc would hand out memory that the program cannot free.
+exported=$(awk '$4 ~ /FUNC/ && $7 != "UND" {print $8}' <<< "$symbols" | sort)
+allocator=$(sed -n 's/^ *global://p' "$(dirname "$0")/exports.map" | grep -o '[a-z_]\+')
+[ "$exported" = "$allocator" ] || fail "does not export just the allocator's functions, but" "$exported"

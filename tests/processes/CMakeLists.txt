@@ -4,24 +4,14 @@ target_link_libraries(kill_test PRIVATE grapevine_app)
 add_test(NAME kill COMMAND kill_test $<TARGET_FILE:grapevine> 20)
 set_tests_properties(kill PROPERTIES LABELS loopback)
 
-add_executable(heaps_test heaps_test.cc ${PROJECT_SOURCE_DIR}/src/app/main/heaps.cc)
-target_include_directories(heaps_test PRIVATE ${PROJECT_SOURCE_DIR}/src)
-target_compile_options(heaps_test PRIVATE -O1)
-target_link_libraries(heaps_test PRIVATE GTest::gtest_main)
-if(GRAPEVINE_SANITIZE)
-  # The program's operator new takes the place of the sanitizer's. The other tests count the pages of glibc's malloc.
-  if(GRAPEVINE_SANITIZE STREQUAL "thread")  # Only the operator new of its shared library can be replaced.
-    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-resource-dir OUTPUT_VARIABLE resources OUTPUT_STRIP_TRAILING_WHITESPACE)
-    target_link_options(heaps_test PRIVATE -shared-libsan -Wl,-rpath,${resources}/lib/linux)
-  endif()
-  add_test(NAME heaps COMMAND heaps_test --gtest_brief=1 --gtest_filter=HeapsSharingTest.*)
-else()
-  add_test(NAME heaps COMMAND heaps_test --gtest_brief=1)
-endif()
-set_tests_properties(heaps PROPERTIES LABELS unit)
 if(GRAPEVINE_SANITIZE)
   return()
 endif()
+
+# jemalloc reports the settings that it has taken from the program.
+add_test(NAME allocator COMMAND grapevine version)
+set_tests_properties(allocator PROPERTIES LABELS unit ENVIRONMENT MALLOC_CONF=stats_print:true
+  PASS_REGULAR_EXPRESSION "opt.background_thread: true \\(background_thread: true\\)")
 
 add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
 add_test(NAME package COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})

@@ -10,13 +10,17 @@
 #include <vector>
 
 #include "app/command_line.h"
-#include "app/main/heaps.h"
 #include "runtime/platform/simulation_memory.h"
 
+// The settings of jemalloc, which the variable MALLOC_CONF can override. Free memory goes back to the system within two
+// seconds, also while the program is idle. Each further arena would keep free memory of its own.
+extern "C" {
+[[gnu::visibility("default"), gnu::used]] const char* malloc_conf =
+    "background_thread:true,max_background_threads:1,dirty_decay_ms:2000,narenas:2";
+}
+
 int main(int argc, char** argv) {
-  const bool is_simulation = argc > 1 && std::string_view(argv[1]) == "simulate";
-  if (is_simulation) grapevine::runtime::TuneForSimulation(argv);
-  grapevine::app::TuneHeaps(is_simulation);
+  if (argc > 1 && std::string_view(argv[1]) == "simulate") grapevine::runtime::TuneForSimulation(argv);
   // What hostile input makes the library say is not for people; the program's own errors are.
   google::protobuf::SetLogHandler(nullptr);
   std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);

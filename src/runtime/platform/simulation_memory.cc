@@ -19,7 +19,8 @@ void TuneForSimulation(char** argv) {
       "glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=1000:glibc.malloc.top_pad=67108864:"
       "glibc.malloc.mmap_threshold=33554432";
   if (error || setenv(kVariable, kTunables, 0) != 0) return;
-  execv(program.c_str(), argv);  // comes back only if it fails
+  setenv("MALLOC_CONF", "thp:always", 0);  // A program with jemalloc needs only the huge pages.
+  execv(program.c_str(), argv);            // comes back only if it fails
 }
 
 }  // namespace grapevine::runtime
