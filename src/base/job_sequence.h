@@ -1,10 +1,10 @@
 // Jobs that use the same thing and therefore run one after the other.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <utility>
 
+#include "base/ring_queue.h"
 #include "base/workers.h"
 
 namespace grapevine::base {
@@ -20,18 +20,19 @@ class JobSequence {
   template <typename Job, typename Done>
   Handle Run(Job job, Done done) {
     auto wanted = std::make_shared<bool>(true);
-    waiting_.push_back({.begin =
-                            [this, job = std::move(job), done = std::move(done), wanted]() mutable {
-                              running_ = workers_.Run(
-                                  kind_, std::move(job),
-                                  [this, done = std::move(done), wanted = std::move(wanted)](auto&& value) mutable {
-                                    is_busy_ = false;
-                                    BeginNext();
-                                    if (*wanted) done(std::forward<decltype(value)>(value));
-                                  });
-                            },
-                        .wanted = wanted});
-    if (!is_busy_) BeginNext();
+    auto begin = [this, job = std::move(job), done = std::move(done), wanted]() mutable {
+      running_ = workers_.Run(kind_, std::move(job),
+                              [this, done = std::move(done), wanted = std::move(wanted)](auto&& value) mutable {
+                                is_busy_ = false;
+                                BeginNext();
+                                if (*wanted) done(std::forward<decltype(value)>(value));
+                              });
+    };
+    if (std::exchange(is_busy_, true)) {
+      waiting_.push_back({.begin = std::move(begin), .wanted = wanted});
+    } else {
+      begin();
+    }
     return Handle([wanted = std::move(wanted)] { *wanted = false; });
   }
 
@@ -46,8 +47,7 @@ class JobSequence {
 
   void BeginNext() {
     while (!waiting_.empty()) {
-      Waiting next = std::move(waiting_.front());
-      waiting_.pop_front();
+      Waiting next = waiting_.take_front();
       if (!*next.wanted) continue;
       is_busy_ = true;
       return next.begin();
@@ -56,7 +56,7 @@ class JobSequence {
 
   Workers& workers_;
   const WorkKind kind_;
-  std::deque<Waiting> waiting_;
+  RingQueue<Waiting> waiting_;
   bool is_busy_ = false;
   Handle running_;
 };

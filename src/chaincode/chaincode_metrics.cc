@@ -36,23 +36,35 @@ void ChaincodeMetrics::ExecutionTimedOut(const std::string& package_id) {
       .Add();
 }
 
-void ChaincodeMetrics::Asked(const std::string& package_id, const std::string& channel, const std::string& type) {
-  metrics_
-      .GetCounter("chaincode_shim_requests_received", "The number of requests of chaincodes.",
-                  {{"type", type}, {"channel", channel}, {"chaincode", package_id}})
-      .Add();
+ChaincodeMetrics::Requests& ChaincodeMetrics::RequestsOf(const std::string& package_id, const std::string& channel) {
+  return requests_[package_id].try_emplace(channel, metrics_, package_id, channel).first->second;
 }
 
-void ChaincodeMetrics::Answered(const std::string& package_id, const std::string& channel, const std::string& type,
-                                base::Duration duration, bool success) {
-  const base::Labels labels = {
-      {"type", type}, {"channel", channel}, {"chaincode", package_id}, {"success", Label(success)}};
-  metrics_
-      .GetCounter("chaincode_shim_requests_completed", "The number of requests of chaincodes that were answered.",
-                  labels)
-      .Add();
-  metrics_.GetTimeHistogram("chaincode_shim_request_duration", "The time to answer requests of chaincodes.", labels)
-      .Observe(duration);
+base::Labels ChaincodeMetrics::Requests::LabelsOf(protos::ChaincodeMessage::Type type) const {
+  return {{"type", protos::ChaincodeMessage::Type_Name(type)}, {"channel", channel_}, {"chaincode", package_id_}};
+}
+
+void ChaincodeMetrics::Requests::Asked(protos::ChaincodeMessage::Type type) {
+  base::Counter*& received = series_[type].received;
+  if (received == nullptr) {
+    received = &metrics_.GetCounter("chaincode_shim_requests_received", "The number of requests of chaincodes.",
+                                    LabelsOf(type));
+  }
+  received->Add();
+}
+
+void ChaincodeMetrics::Requests::Answered(protos::ChaincodeMessage::Type type, base::Duration duration, bool success) {
+  Outcome& outcome = success ? series_[type].succeeded : series_[type].failed;
+  if (outcome.count == nullptr) {
+    base::Labels labels = LabelsOf(type);
+    labels.emplace_back("success", Label(success));
+    outcome.count = &metrics_.GetCounter("chaincode_shim_requests_completed",
+                                         "The number of requests of chaincodes that were answered.", labels);
+    outcome.durations = &metrics_.GetTimeHistogram("chaincode_shim_request_duration",
+                                                   "The time to answer requests of chaincodes.", labels);
+  }
+  outcome.count->Add();
+  outcome.durations->Observe(duration);
 }
 
 }  // namespace grapevine::chaincode

@@ -8,6 +8,7 @@
 #include "chaincode/chaincode_monitor.h"
 #include "peer/transaction.pb.h"
 #include "wire/decode.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::chaincode {
 
@@ -44,6 +45,20 @@ std::string NameOf(Message::Type type) {
   return Message::Type_IsValid(type) ? Message::Type_Name(type) : std::to_string(type);
 }
 
+// Returns a serialised protos.ChaincodeMessage about a transaction.
+std::string EncodeMessage(Message::Type type, base::ByteView payload, base::ByteView id, base::ByteView channel,
+                          base::ByteView proposal = {}) {
+  constexpr std::size_t kHeaderBytes = 48;
+  wire::FieldWriter message;
+  message.Reserve(kHeaderBytes + payload.size() + id.size() + proposal.size() + channel.size());
+  return message.Integer(1, static_cast<std::uint64_t>(type))
+      .Bytes(3, payload)
+      .Bytes(4, id)
+      .Bytes(5, proposal)
+      .Bytes(7, channel)
+      .Take();
+}
+
 }  // namespace
 
 ChaincodeStream::ChaincodeStream(const base::Environment& environment, std::unique_ptr<base::Stream> stream,
@@ -53,7 +68,7 @@ ChaincodeStream::ChaincodeStream(const base::Environment& environment, std::uniq
   ReadNext();
 }
 
-ChaincodeStream::~ChaincodeStream() = default;
+ChaincodeStream::~ChaincodeStream() { TakeRunning(); }
 
 // ---- The stream
 
@@ -101,11 +116,11 @@ void ChaincodeStream::Over(const std::string& reason) {
   stream_.reset();
   keepalive_.Reset();
   overdue_.clear();
-  const auto running = std::exchange(transactions_, {});
+  const auto running = TakeRunning();
   const auto over = std::move(observer_.over);
   over(reason);
-  for (const auto& [key, transaction] : running) {
-    if (auto ended = std::exchange(*transaction.ended, nullptr)) {
+  for (const std::shared_ptr<Ended>& slot : running) {
+    if (auto ended = std::exchange(*slot, nullptr)) {
       ended(Fail(ErrorCode::kUnavailable, "chaincode stream terminated"));
     }
   }
@@ -117,9 +132,10 @@ void ChaincodeStream::Handle(Message message) {
   if (message.type() == Message::KEEPALIVE) return;
   if (state_ == State::kCreated && message.type() == Message::REGISTER) return Register(message);
   if (state_ == State::kReady && (message.type() == Message::COMPLETED || message.type() == Message::ERROR)) {
-    const Key key(message.channel_id(), message.txid());
-    overdue_.erase(key);
-    return End(key, std::move(message));
+    if (!overdue_.empty()) overdue_.erase({message.channel_id(), message.txid()});
+    const auto transaction = Remove({message.channel_id(), message.txid()});
+    if (transaction != nullptr) transaction->End(std::move(message));
+    return;
   }
   if (state_ == State::kReady && IsRequest(message.type())) return Ask(std::move(message));
   Over(fmt::format("it sent {} {}", NameOf(message.type()),
@@ -148,76 +164,90 @@ void ChaincodeStream::Register(const Message& message) {
 }
 
 base::Handle ChaincodeStream::Invoke(Invocation invocation, base::Duration timeout, AnswerRequest answer, Ended ended) {
-  const Key key(invocation.channel, invocation.transaction_id);
-  Message message;
-  message.set_type(invocation.is_init ? Message::INIT : Message::TRANSACTION);
-  message.set_payload(std::move(invocation.input));
-  message.set_txid(invocation.transaction_id);
-  message.set_proposal(std::move(invocation.proposal));
-  message.set_channel_id(invocation.channel);
-  const std::size_t bytes = message.ByteSizeLong();
-  if (transactions_.contains(key) || bytes > config_.max_message_bytes) {
+  std::string message = EncodeMessage(invocation.is_init ? Message::INIT : Message::TRANSACTION, invocation.input,
+                                      invocation.transaction_id, invocation.channel, invocation.proposal);
+  const bool exists = transactions_.contains({invocation.channel, invocation.transaction_id});
+  if (exists || message.size() > config_.max_message_bytes) {
     base::Error error{.code = ErrorCode::kExhausted,
-                      .message = fmt::format("txid: {}({}) exists", key.second, key.first)};
-    if (!transactions_.contains(key)) {
-      error.message = fmt::format("the invocation has {} bytes, chaincodes take {}", bytes, config_.max_message_bytes);
-    }
+                      .message = exists
+                                     ? fmt::format("txid: {}({}) exists", invocation.transaction_id, invocation.channel)
+                                     : fmt::format("the invocation has {} bytes, chaincodes take {}", message.size(),
+                                                   config_.max_message_bytes)};
     return environment_.executor.After({}, [ended = std::move(ended), error = std::move(error)]() mutable {
       ended(std::unexpected(std::move(error)));
     });
   }
-  Transaction& transaction = transactions_[key];
-  transaction.number = next_number_++;
-  transaction.deadline = environment_.executor.Now() + timeout;
-  transaction.timeout = timeout;
-  transaction.answer = std::move(answer);
-  transaction.ended = std::make_shared<Ended>(std::move(ended));
-  transaction.timer = environment_.executor.After(timeout, [this, key] {
-    GiveUp(key, transactions_.at(key));
-    End(key, Fail(ErrorCode::kTimeout, "timeout expired while executing transaction"));
+  auto transaction = std::make_shared<Transaction>();
+  transaction->stream = this;
+  transaction->channel = std::move(invocation.channel);
+  transaction->id = std::move(invocation.transaction_id);
+  transaction->deadline = environment_.executor.Now() + timeout;
+  transaction->timeout = timeout;
+  transaction->answer = std::move(answer);
+  transaction->ended = std::move(ended);
+  transaction->timer = environment_.executor.After(timeout, [this, late = transaction.get()] {
+    GiveUp(*late);
+    Remove(late->key())->End(Fail(ErrorCode::kTimeout, "timeout expired while executing transaction"));
   });
-  Send(message);
-  return base::Handle([number = transaction.number, key, ended = transaction.ended,
-                       forget = lifetime_.Guard([this](const Key& of, std::uint64_t number) {
-                         const auto found = transactions_.find(of);
-                         if (found == transactions_.end() || found->second.number != number) return;
-                         GiveUp(of, found->second);
-                         transactions_.erase(found);
-                       })]() mutable {
-    *ended = nullptr;
-    forget(key, number);
+  transactions_.emplace(transaction->key(), transaction);
+  stream_->Send(base::Bytes(std::move(message)));
+  return base::Handle([transaction = std::move(transaction)] {
+    transaction->ended = nullptr;
+    ChaincodeStream* const stream = transaction->stream;
+    if (stream == nullptr) return;
+    stream->GiveUp(*transaction);
+    stream->Remove(transaction->key());
   });
 }
 
+std::shared_ptr<ChaincodeStream::Transaction> ChaincodeStream::Remove(const Key& key) {
+  const auto found = transactions_.find(key);
+  if (found == transactions_.end()) return nullptr;
+  auto transaction = std::move(found->second);
+  transactions_.erase(found);
+  transaction->stream = nullptr;
+  transaction->timer.Reset();
+  transaction->request.Reset();
+  transaction->answer = nullptr;
+  return transaction;
+}
+
+void ChaincodeStream::Transaction::End(Result<Message> outcome) {
+  if (auto tell = std::exchange(ended, nullptr)) tell(std::move(outcome));
+}
+
 std::vector<std::shared_ptr<Ended>> ChaincodeStream::TakeRunning() {
+  // Ending a request can end the invocation of a called chaincode, which must not be answered on this stream any more.
+  const auto taken = std::exchange(transactions_, {});
+  for (const auto& [key, transaction] : taken) transaction->stream = nullptr;
   std::vector<std::shared_ptr<Ended>> running;
-  for (const auto& [key, transaction] : std::exchange(transactions_, {})) running.push_back(transaction.ended);
+  for (const auto& [key, transaction] : taken) {
+    transaction->timer.Reset();
+    transaction->request.Reset();
+    transaction->answer = nullptr;
+    running.emplace_back(transaction, &transaction->ended);
+  }
   return running;
 }
 
 // Answers the open request of a transaction that the peer gives up: chaincodes wait for each answer, Java chaincodes
 // for ever.
-void ChaincodeStream::GiveUp(const Key& key, Transaction& transaction) {
+void ChaincodeStream::GiveUp(Transaction& transaction) {
   if (config_.monitor != nullptr && observer_.stuck) {
     // A chaincode that waits for the peer is not stuck so far, and its time begins again.
     const base::Duration left =
         transaction.asking ? transaction.timeout : transaction.deadline - environment_.executor.Now();
-    overdue_[key] = environment_.executor.After(std::max(left, base::Duration::zero()), [this, key] {
-      const auto over = overdue_.extract(key);
+    const std::pair name(transaction.channel, transaction.id);
+    overdue_[name] = environment_.executor.After(std::max(left, base::Duration::zero()), [this, name] {
+      const auto over = overdue_.extract(name);
       const auto stuck = observer_.stuck;  // may destroy this object
       stuck(over.key().second);
     });
   }
   transaction.request.Reset();
-  if (!transaction.asking) return;
-  Respond(*std::exchange(transaction.asking, std::nullopt), Fail(ErrorCode::kNotFound, "no ledger context"));
-}
-
-void ChaincodeStream::End(const Key& key, Result<Message> outcome) {
-  const auto found = transactions_.find(key);
-  if (found == transactions_.end()) return;  // too late
-  const auto transaction = transactions_.extract(found);
-  if (auto ended = std::exchange(*transaction.mapped().ended, nullptr)) ended(std::move(outcome));
+  if (const auto request = std::exchange(transaction.asking, std::nullopt)) {
+    Respond(transaction.key(), *request, Fail(ErrorCode::kNotFound, "no ledger context"));
+  }
 }
 
 void ChaincodeStream::Ask(Message request) {
@@ -226,40 +256,34 @@ void ChaincodeStream::Ask(Message request) {
   if (found == transactions_.end()) {
     if (config_.monitor != nullptr) config_.monitor->AskedLate(request);
     const bool is_call = request.type() == Message::INVOKE_CHAINCODE;
-    return Respond(request,
+    return Respond(key, request.type(),
                    Fail(ErrorCode::kNotFound, "{}", is_call ? "could not get valid transaction" : "no ledger context"));
   }
-  Transaction& transaction = found->second;
+  Transaction& transaction = *found->second;
   if (transaction.asking) {
     environment_.log.Warn("[{}] dropped {}: the chaincode has not waited for the answer to its last request",
-                          key.second, NameOf(request.type()));
+                          transaction.id, NameOf(request.type()));
     return;
   }
-  Message& address = transaction.asking.emplace();
-  address.set_type(request.type());
-  address.set_txid(request.txid());
-  address.set_channel_id(request.channel_id());
-  transaction.request = transaction.answer(
-      std::move(request), lifetime_.Guard([this, key, number = transaction.number](Result<std::string> payload) {
-        const auto asking = transactions_.find(key);
-        if (asking == transactions_.end() || asking->second.number != number || !asking->second.asking) return;
-        Respond(*std::exchange(asking->second.asking, std::nullopt), std::move(payload));
-      }));
+  transaction.asking = request.type();
+  transaction.request =
+      transaction.answer(std::move(request), [weak = std::weak_ptr(found->second)](Result<std::string> payload) {
+        const auto asker = weak.lock();
+        if (asker == nullptr || asker->stream == nullptr) return;
+        if (const auto type = std::exchange(asker->asking, std::nullopt))
+          asker->stream->Respond(asker->key(), *type, std::move(payload));
+      });
 }
 
-void ChaincodeStream::Respond(const Message& request, Result<std::string> payload) {
+void ChaincodeStream::Respond(const Key& key, Message::Type request, Result<std::string> payload) {
   if (payload && payload->size() > config_.max_message_bytes) {
     payload = Fail(ErrorCode::kExhausted, "the answer has {} bytes, chaincodes take {}", payload->size(),
                    config_.max_message_bytes);
   }
-  Message response;
-  response.set_type(payload ? Message::RESPONSE : Message::ERROR);
-  response.set_payload(payload ? std::move(*payload)
-                               : fmt::format("{} failed: transaction ID: {}: {}", NameOf(request.type()),
-                                             request.txid(), payload.error().message));
-  response.set_txid(request.txid());
-  response.set_channel_id(request.channel_id());
-  Send(response);
+  if (payload) return stream_->Send(base::Bytes(EncodeMessage(Message::RESPONSE, *payload, key.id, key.channel)));
+  const std::string text =
+      fmt::format("{} failed: transaction ID: {}: {}", NameOf(request), key.id, payload.error().message);
+  stream_->Send(base::Bytes(EncodeMessage(Message::ERROR, text, key.id, key.channel)));
 }
 
 }  // namespace grapevine::chaincode

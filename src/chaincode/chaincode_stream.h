@@ -87,16 +87,30 @@ class ChaincodeStream final : private base::StreamHandler {
 
  private:
   enum class State : std::uint8_t { kCreated, kReady, kOver };
-  using Key = std::pair<std::string, std::string>;  // channel, transaction id
+  // Names a transaction by strings that it borrows. The first word of the id decides most comparisons.
+  struct Key {
+    Key(base::ByteView of_channel, base::ByteView with_id)
+        : word(base::FirstWord(with_id)), id(with_id), channel(of_channel) {}
+    friend auto operator<=>(const Key&, const Key&) = default;
+
+    std::uint64_t word;
+    base::ByteView id;
+    base::ByteView channel;
+  };
   struct Transaction {
-    std::uint64_t number = 0;
+    Key key() const { return {channel, id}; }
+    void End(base::Result<Message> outcome);
+
+    ChaincodeStream* stream = nullptr;  // null once the stream has let it go
+    std::string channel;
+    std::string id;
     base::SteadyTime deadline;
     base::Duration timeout{};
     AnswerRequest answer;
-    std::shared_ptr<Ended> ended;
+    Ended ended;
     base::Handle timer;
-    base::Handle request;           // the request that is being answered
-    std::optional<Message> asking;  // what the answer to it begins with; nothing: the chaincode does not wait
+    base::Handle request;                 // the request that is being answered
+    std::optional<Message::Type> asking;  // its type; nothing: the chaincode does not wait
   };
 
   void OnMessage(base::Bytes message) override;
@@ -107,9 +121,10 @@ class ChaincodeStream final : private base::StreamHandler {
   void Register(const Message& message);
   void Handle(Message message);
   void Ask(Message request);
-  void Respond(const Message& request, base::Result<std::string> payload);
-  void GiveUp(const Key& key, Transaction& transaction);
-  void End(const Key& key, base::Result<Message> outcome);
+  void Respond(const Key& key, Message::Type request, base::Result<std::string> payload);
+  void GiveUp(Transaction& transaction);
+  // Takes a transaction out of the running ones. Returns null if there is none with this key.
+  std::shared_ptr<Transaction> Remove(const Key& key);
   void Over(const std::string& reason);
   void Send(const Message& message);
   void ReadNext();
@@ -120,10 +135,10 @@ class ChaincodeStream final : private base::StreamHandler {
   const StreamConfig config_;
   Observer observer_;
   State state_ = State::kCreated;
-  bool reading_ = false;  // credit is granted
-  std::map<Key, Transaction> transactions_;
-  std::map<Key, base::Handle> overdue_;  // timers of transactions that the peer has given up, but not the chaincode
-  std::uint64_t next_number_ = 0;
+  bool reading_ = false;                                      // credit is granted
+  std::map<Key, std::shared_ptr<Transaction>> transactions_;  // Each key borrows from its transaction.
+  // The timers of transactions that the peer has given up, but not the chaincode; by channel and id.
+  std::map<std::pair<std::string, std::string>, base::Handle> overdue_;
   base::Handle keepalive_;
   base::Lifetime lifetime_;
 };

@@ -214,15 +214,15 @@ void Chaincodes::Stuck(const std::string& id, const std::string& transaction_id)
 // ---- Running
 
 void Chaincodes::Start(const std::string& id, const std::shared_ptr<Call>& call) {
-  const std::string channel = call->invocation.channel;
+  ChaincodeMetrics::Requests* const requests = &metrics_.RequestsOf(id, call->invocation.channel);
   call->running = packages_[id].stream->Invoke(
       std::move(call->invocation), config_.execute_timeout,
-      [this, id, channel, answer = std::move(call->answer)](Message request, Responder respond) {
-        const std::string type = Message::Type_Name(request.type());
-        metrics_.Asked(id, channel, type);
-        return answer(std::move(request), [this, id, channel, type, since = environment_.executor.Now(),
+      [this, requests, answer = std::move(call->answer)](Message request, Responder respond) {
+        const Message::Type type = request.type();
+        requests->Asked(type);
+        return answer(std::move(request), [this, requests, type, since = environment_.executor.Now(),
                                            respond = std::move(respond)](Result<std::string> payload) mutable {
-          metrics_.Answered(id, channel, type, environment_.executor.Now() - since, payload.has_value());
+          requests->Answered(type, environment_.executor.Now() - since, payload.has_value());
           respond(std::move(payload));
         });
       },

@@ -42,4 +42,34 @@ FieldWriter& FieldWriter::Element(std::uint32_t number, base::ByteView content) 
   return *this;
 }
 
+FieldWriter& FieldWriter::Header(std::uint32_t number, std::size_t size) {
+  std::array<char, 2 * kMaxVarint> header{};
+  out_.append(header.data(), WriteVarint(WriteVarint(header.data(), FieldTag(number, WireType::kBytes)), size));
+  return *this;
+}
+
+FieldWriter& FieldWriter::Raw(base::ByteView encoded) {
+  out_ += encoded;
+  return *this;
+}
+
+std::size_t ElementSize(std::uint32_t number, std::size_t size) {
+  return VarintSize(FieldTag(number, WireType::kBytes)) + VarintSize(size) + size;
+}
+
+NestedWriter& NestedWriter::Within(std::uint32_t number, base::ByteView before, base::ByteView after) {
+  const std::size_t size = before_.size() + content_.size() + after_.size();
+  FieldWriter outer;
+  outer.Reserve(before.size() + 2 * kMaxVarint + before_.size());
+  before_ = outer.Raw(before).Header(number, size).Raw(before_).Take();
+  after_ += after;
+  return *this;
+}
+
+std::string NestedWriter::Take() const {
+  FieldWriter whole;
+  whole.Reserve(before_.size() + content_.size() + after_.size());
+  return whole.Raw(before_).Raw(content_).Raw(after_).Take();
+}
+
 }  // namespace grapevine::wire
