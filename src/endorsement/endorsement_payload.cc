@@ -8,13 +8,15 @@ namespace grapevine::endorsement {
 using wire::FieldWriter;
 
 std::string EndorsementPayload(const crypto::Digest& proposal_hash, const Outcome& outcome) {
-  const std::string action = FieldWriter()
-                                 .Bytes(1, outcome.results)
-                                 .Bytes(2, outcome.event)
-                                 .Element(3, outcome.response.SerializeAsString())
-                                 .Element(4, FieldWriter().Bytes(2, outcome.chaincode).Bytes(3, outcome.version).Take())
-                                 .Take();
-  return FieldWriter().Bytes(1, proposal_hash.view()).Bytes(2, action).Take();
+  const std::string rest = FieldWriter()
+                               .Bytes(2, outcome.event)
+                               .Element(3, outcome.response.SerializeAsString())
+                               .Element(4, FieldWriter().Bytes(2, outcome.chaincode).Bytes(3, outcome.version).Take())
+                               .Take();
+  const bool has_results = !outcome.results.empty();
+  wire::NestedWriter action(has_results ? outcome.results : rest);
+  if (has_results) action.Within(1, {}, rest);
+  return action.Within(2, FieldWriter().Bytes(1, proposal_hash.view()).Take()).Take();
 }
 
 base::Result<std::string> OwnEvent(base::ByteView event, const std::string& chaincode,

@@ -88,12 +88,17 @@ class Endorser {
   // `signed_proposal` is a serialised protos.SignedProposal. `done` gets what /protos.Endorser/ProcessProposal answers,
   // once and as an event of its own. Destroying the handle gives the proposal up.
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
+  // Like Process, for a caller that needs only the chaincode's response. The answer may lack the endorsement, and its
+  // payload is of no use.
+  base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
   // The result expires when the endorser is destroyed.
   std::weak_ptr<const bool> Watch() const { return lifetime_.Watch(); }
 
  private:
   void Leave(const std::string& channel);
+  base::Handle Start(base::Bytes signed_proposal, bool is_evaluation,
+                     std::move_only_function<void(base::UnaryResult)> done);
 
   std::unique_ptr<EndorserContext> context_;
   std::uint64_t next_id_ = 0;

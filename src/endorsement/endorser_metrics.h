@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "base/executor.h"
@@ -23,7 +25,7 @@ class EndorserMetrics {
                                     "Proposals that are malformed or not signed by a member")) {}
 
   // The chaincode exists. Clients can invent any number of other names, of which only the first few become labels.
-  void Found(const std::string& channel, const std::string& chaincode) const { labels_.emplace(channel, chaincode); }
+  void Found(const std::string& channel, const std::string& chaincode) const { labels_.insert({channel, chaincode}); }
 
   void Received() const { received_.Add(); }
   void Invalid() const { invalid_.Add(); }
@@ -59,11 +61,14 @@ class EndorserMetrics {
   // A valid one.
   void Answered(const std::string& channel, const std::string& chaincode, bool success, base::Duration duration) const {
     if (success) successful_.Add();
-    metrics_
-        .GetTimeHistogram(
-            "endorser_proposal_duration", "Seconds to answer a proposal",
-            {{"channel", channel}, {"chaincode", Label(channel, chaincode)}, {"success", success ? "true" : "false"}})
-        .Observe(duration);
+    const std::string label = Label(channel, chaincode);
+    base::Histogram*& durations = durations_[{channel, label, success}];
+    if (durations == nullptr) {
+      durations = &metrics_.GetTimeHistogram(
+          "endorser_proposal_duration", "Seconds to answer a proposal",
+          {{"channel", channel}, {"chaincode", label}, {"success", success ? "true" : "false"}});
+    }
+    durations->Observe(duration);
   }
 
  private:
@@ -83,8 +88,9 @@ class EndorserMetrics {
   base::Counter& received_;
   base::Counter& successful_;
   base::Counter& invalid_;
-  mutable std::set<std::pair<std::string, std::string>> labels_;  // channel and chaincode
-  mutable std::size_t unknown_names_ = 0;                         // among `labels_`
+  mutable std::set<std::pair<std::string, std::string>> labels_;                              // channel and chaincode
+  mutable std::map<std::tuple<std::string, std::string, bool>, base::Histogram*> durations_;  // by their labels
+  mutable std::size_t unknown_names_ = 0;                                                     // among `labels_`
 };
 
 }  // namespace grapevine::endorsement

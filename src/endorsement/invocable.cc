@@ -74,6 +74,7 @@ Result<InvocableChaincode> FindInvocable(Simulation& simulation, const msp::Chan
 }
 
 Result<void> RecordDefinition(Simulation& simulation, const std::string& name) {
+  if (!simulation.records_reads()) return {};
   const auto read = ReadSequenceIn(simulation, name);
   return read ? Result<void>() : std::unexpected(read.error());
 }

@@ -17,7 +17,11 @@ struct KnownCreator {
   std::string serialized;
   msp::IdentityPtr identity;  // deserialised by the configuration; null: not known
   bool asks_much = false;     // its key is worth being precomputed now
+  bool may_propose = false;   // it is known to satisfy the policy for proposals
 };
+
+// Returns the known identity, with a precomputed key if it asks much and there is room for one. Run it on a worker.
+msp::IdentityPtr IdentityOf(const KnownCreator& known);
 
 // One executor.
 class KnownCreators {
@@ -30,13 +34,17 @@ class KnownCreators {
     if (found == channel->second.creators.end()) return {};
     return {.serialized = found->first,
             .identity = found->second.identity,
-            .asks_much = ++found->second.proposals % kManyProposals == 0};
+            .asks_much = ++found->second.proposals % kManyProposals == 0,
+            .may_propose = found->second.may_propose};
   }
-  void Remember(const msp::ChannelConfigPtr& config, base::ByteView serialized, const msp::IdentityPtr& identity) {
+  void Remember(const msp::ChannelConfigPtr& config, base::ByteView serialized, const msp::IdentityPtr& identity,
+                bool may_propose = false) {
     if (serialized.size() > msp::kMaxIdentitySize) return;  // with text around the certificate it may be any
     Channel& channel = channels_[config->channel_id()];
     if (channel.config != config || channel.creators.size() >= kMaxKnown) channel = {.config = config, .creators = {}};
-    channel.creators[std::string(serialized)].identity = identity;
+    Creator& creator = channel.creators[std::string(serialized)];
+    creator.identity = identity;
+    creator.may_propose = may_propose;
   }
   void Forget(const std::string& channel) { channels_.erase(channel); }
 
@@ -49,6 +57,7 @@ class KnownCreators {
   struct Creator {
     msp::IdentityPtr identity;
     std::size_t proposals = 0;
+    bool may_propose = false;
   };
   struct Channel {
     msp::ChannelConfigPtr config;

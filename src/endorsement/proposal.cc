@@ -13,7 +13,6 @@
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
 #include "peer/endorser.pb.h"
-#include "validation/precomputed_keys.h"
 #include "validation/transaction.h"
 #include "wire/decode.h"
 #include "wire/field_reader.h"
@@ -149,14 +148,17 @@ Result<void> CheckHeaders(const Parts& parts) {
   return {};
 }
 
+Result<void> DecodeAndCheckForm(const base::Bytes& signed_proposal, Parts& parts) {
+  Problem decoded = DecodeHeaders(signed_proposal, nullptr, parts);
+  if (decoded) decoded = DecodeInvocation(parts);
+  if (!decoded) return base::Fail(base::ErrorCode::kInvalid, "{}", decoded.error().message);
+  return CheckHeaders(parts);
+}
+
 // The creator of a proposal for a channel must belong to one of its organisations; without a channel, to the peer's
 // own.
 Result<msp::IdentityPtr> FindCreator(const ProposalTerms& terms, ByteView identity) {
-  if (terms.known.identity != nullptr && terms.known.serialized == identity) {
-    const auto key =
-        terms.known.asks_much ? validation::Precompute(terms.known.identity->certificate()->public_key()) : nullptr;
-    return key == nullptr ? terms.known.identity : terms.known.identity->With(key);
-  }
+  if (terms.known.identity != nullptr && terms.known.serialized == identity) return IdentityOf(terms.known);
   return terms.config == nullptr ? FindMember(*terms.own, identity) : terms.config->msp_manager().Deserialize(identity);
 }
 
@@ -225,12 +227,19 @@ ProposalTarget TargetOf(ByteView signed_proposal) {
 
 Result<Proposal> ParseProposal(const base::Bytes& signed_proposal) {
   Parts parts;
-  Problem decoded = DecodeHeaders(signed_proposal, nullptr, parts);
-  if (decoded) decoded = DecodeInvocation(parts);
-  if (!decoded) return base::Fail(base::ErrorCode::kInvalid, "{}", decoded.error().message);
-  if (auto good = CheckHeaders(parts); !good) return std::unexpected(good.error());
+  if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
   return Assemble(signed_proposal, parts);
 }
+
+Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal) {
+  Parts parts;
+  if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
+  return ProposalTarget{.channel = std::move(*parts.channel.mutable_channel_id()),
+                        .chaincode = std::move(*parts.extension.mutable_chaincode_id()->mutable_name()),
+                        .creator = std::move(*parts.signature.mutable_creator())};
+}
+
+ByteView ChannelOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 1, 4}); }
 
 // SignedProposal, Proposal, Header, ChannelHeader.
 ByteView TransactionIdOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 1, 5}); }
@@ -249,7 +258,8 @@ std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposa
   auto creator = CheckCreator(terms, channel, proposal.request);
   if (!creator) return std::unexpected(std::move(creator.error()));
   proposal.creator = std::move(*creator);
-  if (terms.config != nullptr) {
+  const bool may_propose = terms.known.may_propose && terms.known.serialized == proposal.request.identity.view();
+  if (terms.config != nullptr && !may_propose) {
     proposal.access = CheckAccess(*terms.config, "peer/Propose", "Writers", std::span(&proposal.creator, 1));
   }
   return proposal;

@@ -59,12 +59,16 @@ struct ProposalTarget {
 
 // Finds the target of a serialised protos.SignedProposal, which may be malformed. Cheap.
 ProposalTarget TargetOf(base::ByteView signed_proposal);
+// Returns only the channel, as a part of the proposal.
+base::ByteView ChannelOf(base::ByteView signed_proposal);
 // Returns the transaction id that the proposal claims, as a part of it; empty if there is none.
 base::ByteView TransactionIdOf(base::ByteView signed_proposal);
 
 // Takes a proposal apart and checks its form, but neither its time nor its creator, which stays null. kInvalid with the
 // reason.
 base::Result<Proposal> ParseProposal(const base::Bytes& signed_proposal);
+// Makes the same checks, and returns only the target.
+base::Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal);
 
 // All that can be said about a proposal without the state of its channel.
 std::expected<Proposal, Refusal> CheckProposal(const base::Bytes& signed_proposal, const ProposalTerms& terms);

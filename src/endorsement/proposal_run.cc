@@ -50,13 +50,14 @@ ProposalRun::~ProposalRun() {
 
 // ---- Checks
 
-void ProposalRun::Start() {
+void ProposalRun::Start(bool is_evaluation) {
   const ProposalTarget target = TargetOf(signed_proposal_);
   channel_ = target.channel;
   if (context_.config.observer != nullptr && !IsSystemChaincode(target.chaincode)) {
     record_ = std::make_shared<Execution>();
     report_ = context_.config.observer->Begin(signed_proposal_);
   }
+  is_evaluation_ = is_evaluation && record_ == nullptr;
   judged_ = context_.FindFor(target.chaincode, channel_);
   if (judged_ != nullptr) {
     config_ = judged_->config();
@@ -103,7 +104,7 @@ bool ProposalRun::Accept(CheckedProposal proposal) {
   proposal_ = std::move(*proposal);
   outcome_.chaincode = proposal_->chaincode;
   if (config_ != nullptr && proposal_->creator != known_) {
-    context_.creators.Remember(config_, proposal_->request.identity, proposal_->creator);
+    context_.creators.Remember(config_, proposal_->request.identity, proposal_->creator, proposal_->access.has_value());
   }
   return true;
 }
@@ -124,7 +125,8 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
   const auto found = std::make_shared<LookUp>(LookUp{.config = config_,
                                                      .organization = context_.parts.msp->id(),
                                                      .packages = context_.installed(),
-                                                     .known = context_.chaincodes.Find(channel_, chaincode)});
+                                                     .known = context_.chaincodes.Find(channel_, chaincode),
+                                                     .is_evaluation = is_evaluation_});
   if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace && judged_->has_state()) {
     return LookUpId(found, std::move(check));
   }
@@ -161,6 +163,7 @@ bool ProposalRun::IsNew(const follower::JudgedState& state, LookUp& found) {
 void ProposalRun::LookUpIn(std::shared_ptr<const StateSnapshot> state, LookUp& found) {
   const Proposal& proposal = **found.proposal;
   found.simulation = std::make_shared<Simulation>(std::move(state), proposal.transaction_id);
+  if (found.is_evaluation) found.simulation->IgnoreReads();
   if (IsNew(found.simulation->state(), found) && proposal.access && !IsSystemChaincode(proposal.chaincode)) {
     found.invocable = FindChaincode(proposal.chaincode, found);
   }
@@ -288,6 +291,12 @@ void ProposalRun::Ended(Result<Message> message) {
 // ---- The answer
 
 void ProposalRun::Respond(protos::Response response) {
+  // Writes still need their checks, and private ones are distributed as on Fabric's peers.
+  const bool only_reads = scope_ == nullptr || (scope_->jobs.is_idle() && !scope_->simulation->has_writes());
+  if (is_evaluation_ && only_reads && config_ != nullptr && response.status() < kFirstFailure) {
+    *response_.mutable_response() = std::move(response);
+    return Endorse(base::Bytes());
+  }
   outcome_.response = std::move(response);
   *response_.mutable_response() = outcome_.response;
   const int status = outcome_.response.status();
@@ -308,8 +317,9 @@ void ProposalRun::Finish() {
   auto job = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, proposal = proposal_, outcome = outcome_,
               organization = context_.parts.msp->id(), implicit = context_.config.implicit_collections,
               identity = context_.parts.identity,
-              sign = context_.parts.signing_workers == nullptr ? context_.parts.sign
-                                                               : msp::Signer()]() mutable -> Result<Endorsement> {
+              sign = context_.parts.signing_workers == nullptr && !is_evaluation_
+                         ? context_.parts.sign
+                         : msp::Signer()]() mutable -> Result<Endorsement> {
     SimulationResults results;
     if (simulation != nullptr) {
       auto finished = simulation->Finish();
@@ -344,6 +354,7 @@ void ProposalRun::Finished(Endorsement endorsement) {
   response_.set_payload(std::move(endorsement.payload));
   if (scope_ != nullptr) *response_.mutable_interest() = std::move(endorsement.interest);
   if (outcome_.response.status() >= kFirstInternalFailure) return Answer();
+  if (is_evaluation_) return Distribute(std::move(endorsement));
   if (!context_.executes()) {
     pending_ = context_.parts.crypto->Sign(base::Bytes(response_.payload() + context_.parts.identity.ToString()),
                                            [this](const Result<base::Bytes>& signature) { Endorse(signature); });
@@ -386,6 +397,8 @@ void ProposalRun::Endorse(const Result<base::Bytes>& signature) {
         plugin));
   }
   if (!signature) return Fail("endorsing with plugin failed: " + signature.error().message);
+  is_successful_ = true;
+  if (is_evaluation_) return Answer();
   response_.set_version(1);
   response_.mutable_endorsement()->set_endorser(context_.parts.identity.ToString());
   response_.mutable_endorsement()->set_signature(signature->ToString());
@@ -440,8 +453,7 @@ void ProposalRun::Abort(StatusCode code, std::string message) {
 
 void ProposalRun::End(base::UnaryResult result) {
   if (proposal_ != nullptr) {
-    const bool is_successful =
-        response_.has_endorsement() || (channel_.empty() && response_.response().status() < kFirstFailure);
+    const bool is_successful = is_successful_ || (channel_.empty() && response_.response().status() < kFirstFailure);
     context_.metrics.Answered(channel_, proposal_->chaincode, is_successful,
                               context_.environment.executor.Now() - since_);
   }

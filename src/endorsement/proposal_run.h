@@ -29,8 +29,8 @@ class ProposalRun {
         answer_(std::move(answer)) {}
   ~ProposalRun();
 
-  // Call it once.
-  void Start();
+  // Call it once. An evaluation records no reads and signs nothing, unless the endorser has an observer.
+  void Start(bool is_evaluation);
   // Whether it needs the channel.
   bool Concerns(const std::string& channel) const { return channel_ == channel; }
   // Whatever it is doing, the client gets this status.
@@ -54,6 +54,7 @@ class ProposalRun {
     std::string organization;  // the own one
     std::shared_ptr<const chaincode::PackageList> packages;
     KnownChaincodePtr known;  // by chance the chaincode that is invoked
+    bool is_evaluation = false;
 
     CheckedProposal proposal{};
     std::shared_ptr<Simulation> simulation{};  // null if the state is not readable
@@ -97,6 +98,8 @@ class ProposalRun {
   const base::SteadyTime since_;
   base::Bytes signed_proposal_;
   std::move_only_function<void(base::UnaryResult)> answer_;
+  bool is_evaluation_ = false;
+  bool is_successful_ = false;
   std::string channel_;           // the channel that it names
   Channel* judged_ = nullptr;     // that channel; null if it is not served
   msp::ChannelConfigPtr config_;  // that channel's configuration

@@ -22,9 +22,28 @@ std::string VersionField(FieldWriter read, const std::optional<state::Version>& 
 
 std::string MetadataEntry(ByteView name, ByteView value) { return FieldWriter().Bytes(1, name).Bytes(2, value).Take(); }
 
-template <typename Entries>
-void AddAll(std::uint32_t number, const Entries& entries, FieldWriter& writer) {
-  for (const auto& [key, entry] : entries) writer.Element(number, entry);
+void AddAll(std::uint32_t number, const KeyLog& entries, FieldWriter& writer) {
+  for (const auto& [key, entry] : entries.Sorted()) writer.Element(number, entry);
+}
+
+// Returns the size of a kvrwset.KVWrite.
+std::size_t SizeOfWrite(const KeyLog::Entry& write) {
+  constexpr std::size_t kDeletionBytes = 2;
+  return (write.key.empty() ? 0 : wire::ElementSize(1, write.key.size())) +
+         (write.content.empty() ? kDeletionBytes : wire::ElementSize(3, write.content.size()));
+}
+
+void AddWrites(const KeyLog& values, FieldWriter& rwset) {
+  constexpr std::size_t kSpareBytes = 32;  // FieldWriter asks for a little more than it writes.
+  const std::vector<KeyLog::Entry> writes = values.Sorted();
+  if (writes.empty()) return;
+  std::size_t bytes = kSpareBytes;
+  for (const KeyLog::Entry& write : writes) bytes += wire::ElementSize(3, SizeOfWrite(write));
+  rwset.Reserve(bytes);
+  for (const KeyLog::Entry& write : writes) {
+    rwset.Header(3, SizeOfWrite(write));
+    rwset.Bytes(1, write.key).Integer(2, write.content.empty() ? 1 : 0).Bytes(3, write.content);
+  }
 }
 
 }  // namespace
@@ -79,17 +98,15 @@ ReadWriteSetBuilder::Collection& ReadWriteSetBuilder::At(ByteView name_space, By
 }
 
 void ReadWriteSetBuilder::Read(ByteView name_space, ByteView key, const std::optional<state::Version>& version) {
-  At(name_space).reads[std::string(key)] = VersionField(std::move(FieldWriter().Bytes(1, key)), version);
+  At(name_space).reads.Set(key, VersionField(std::move(FieldWriter().Bytes(1, key)), version));
 }
 
 void ReadWriteSetBuilder::Write(ByteView name_space, ByteView key, ByteView value) {
-  At(name_space).writes[std::string(key)] =
-      FieldWriter().Bytes(1, key).Integer(2, value.empty() ? 1 : 0).Bytes(3, value).Take();
+  At(name_space).values.Set(key, value);
 }
 
 void ReadWriteSetBuilder::WriteMetadata(ByteView name_space, ByteView key, ByteView name, ByteView value) {
-  At(name_space).metadata_writes[std::string(key)] =
-      FieldWriter().Bytes(1, key).Element(2, MetadataEntry(name, value)).Take();
+  At(name_space).metadata_writes.Set(key, FieldWriter().Bytes(1, key).Element(2, MetadataEntry(name, value)).Take());
 }
 
 RangeRecord& ReadWriteSetBuilder::OpenRange(ByteView name_space, ByteView start) {
@@ -99,29 +116,27 @@ RangeRecord& ReadWriteSetBuilder::OpenRange(ByteView name_space, ByteView start)
 
 void ReadWriteSetBuilder::ReadHashed(ByteView name_space, ByteView collection, ByteView key,
                                      const std::optional<state::Version>& version) {
-  At(name_space, collection).reads[std::string(key)] =
-      VersionField(std::move(FieldWriter().Bytes(1, HashOf(key))), version);
+  At(name_space, collection).reads.Set(key, VersionField(std::move(FieldWriter().Bytes(1, HashOf(key))), version));
 }
 
 void ReadWriteSetBuilder::WritePrivate(ByteView name_space, ByteView collection, ByteView key, ByteView value,
                                        bool is_purge) {
   Collection& at = At(name_space, collection);
   const std::uint64_t is_delete = value.empty() ? 1 : 0;
-  at.private_writes[std::string(key)] = FieldWriter().Bytes(1, key).Integer(2, is_delete).Bytes(3, value).Take();
-  at.writes[std::string(key)] = FieldWriter()
-                                    .Bytes(1, HashOf(key))
-                                    .Integer(2, is_delete)
-                                    .Bytes(3, value.empty() ? std::string() : HashOf(value))
-                                    .Integer(4, is_purge ? 1 : 0)
-                                    .Take();
+  at.private_writes.Set(key, FieldWriter().Bytes(1, key).Integer(2, is_delete).Bytes(3, value).Take());
+  at.writes.Set(key, FieldWriter()
+                         .Bytes(1, HashOf(key))
+                         .Integer(2, is_delete)
+                         .Bytes(3, value.empty() ? std::string() : HashOf(value))
+                         .Integer(4, is_purge ? 1 : 0)
+                         .Take());
 }
 
 void ReadWriteSetBuilder::WritePrivateMetadata(ByteView name_space, ByteView collection, ByteView key, ByteView name,
                                                ByteView value) {
   Collection& at = At(name_space, collection);
-  at.private_metadata_writes[std::string(key)] = FieldWriter().Bytes(1, key).Take();
-  at.metadata_writes[std::string(key)] =
-      FieldWriter().Bytes(1, HashOf(key)).Element(2, MetadataEntry(name, value)).Take();
+  at.private_metadata_writes.Set(key, FieldWriter().Bytes(1, key).Take());
+  at.metadata_writes.Set(key, FieldWriter().Bytes(1, HashOf(key)).Element(2, MetadataEntry(name, value)).Take());
 }
 
 // ---- Building
@@ -136,10 +151,9 @@ ReadWriteSetBuilder::Sets ReadWriteSetBuilder::Build() const {
     for (const RangeRecord& range : ranges_) {
       if (range.name_space() == name && bounds.insert(range.Bounds()).second) rwset.Element(2, range.Serialize());
     }
-    AddAll(3, entries.writes, rwset);
+    AddWrites(entries.values, rwset);
     AddAll(4, entries.metadata_writes, rwset);
-    FieldWriter name_space;
-    name_space.Bytes(1, name).Bytes(2, rwset.Take());
+    FieldWriter collections;
     for (const auto& [collection, of] : entries.collections) {
       FieldWriter private_set;
       AddAll(3, of.private_writes, private_set);
@@ -149,14 +163,22 @@ ReadWriteSetBuilder::Sets ReadWriteSetBuilder::Build() const {
       AddAll(1, of.reads, hashed);
       AddAll(2, of.writes, hashed);
       AddAll(3, of.metadata_writes, hashed);
-      name_space.Element(3, FieldWriter()
-                                .Bytes(1, collection)
-                                .Bytes(2, hashed.Take())
-                                .Bytes(3, content.empty() ? std::string() : HashOf(content))
-                                .Take());
+      collections.Element(3, FieldWriter()
+                                 .Bytes(1, collection)
+                                 .Bytes(2, hashed.Take())
+                                 .Bytes(3, content.empty() ? std::string() : HashOf(content))
+                                 .Take());
       if (!content.empty()) sets.private_sets.push_back({name, collection, std::move(content)});
     }
-    results.Element(2, name_space.Take());
+    const std::string public_set = rwset.Take();
+    FieldWriter head;
+    head.Bytes(1, name);
+    if (!public_set.empty()) head.Header(2, public_set.size());
+    const std::string before = head.Take();
+    const std::string after = collections.Take();
+    const std::size_t size = before.size() + public_set.size() + after.size();
+    results.Reserve(wire::ElementSize(2, size));
+    results.Header(2, size).Raw(before).Raw(public_set).Raw(after);
     sets.namespaces.push_back(name);
   }
   sets.results = results.Take();

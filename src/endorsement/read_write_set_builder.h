@@ -5,13 +5,14 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/bytes.h"
+#include "endorsement/key_log.h"
 #include "state/merkle_tree.h"
 #include "state/state_reader.h"
 
@@ -79,7 +80,7 @@ class ReadWriteSetBuilder {
   Sets Build() const;
 
  private:
-  using Entries = std::map<std::string, std::string, std::less<>>;  // by plain key, serialised
+  using Entries = KeyLog;  // by plain key, serialised
 
   struct Collection {
     Entries reads;
@@ -90,7 +91,7 @@ class ReadWriteSetBuilder {
   };
   struct Namespace {
     Entries reads;
-    Entries writes;
+    KeyLog values;  // the writes, not yet serialised
     Entries metadata_writes;
     std::map<std::string, Collection, std::less<>> collections;
   };
@@ -99,7 +100,7 @@ class ReadWriteSetBuilder {
   Collection& At(base::ByteView name_space, base::ByteView collection);
 
   std::map<std::string, Namespace, std::less<>> namespaces_;
-  std::deque<RangeRecord> ranges_;
+  std::list<RangeRecord> ranges_;
 };
 
 }  // namespace grapevine::endorsement

@@ -35,7 +35,7 @@ std::optional<state::Version> VersionOf(const std::optional<StoredValue>& value)
 
 Result<std::optional<StoredValue>> Simulation::Get(ByteView name_space, ByteView key) {
   auto value = state_->Get(name_space, key);
-  if (value) sets_.Read(name_space, key, VersionOf(*value));
+  if (value && records_reads_) sets_.Read(name_space, key, VersionOf(*value));
   return value;
 }
 
@@ -112,7 +112,9 @@ Result<void> Simulation::BeginWrite(ByteView name_space, ByteView collection, By
     return Unsupported("Transaction has already performed queries on pvt data. Writes are not allowed");
   }
   if (has_page_) return Unsupported("Transaction has already performed a paginated query. Writes are not allowed");
-  written_.emplace(name_space, collection, key);
+  auto keys = written_.find(std::tuple(name_space, collection));
+  if (keys == written_.end()) keys = written_.emplace(std::tuple(name_space, collection), KeyLog()).first;
+  keys->second.Set(key);
   return {};
 }
 
@@ -148,13 +150,22 @@ Result<SimulationResults> Simulation::Finish() const {
 
 Result<protos::ChaincodeInterest> Simulation::Interest(const std::vector<std::string>& namespaces) const {
   InterestBuilder interest(namespaces);
-  for (const auto& [name_space, collection, key] : written_) {
-    const auto committed =
-        collection.empty() ? state_->Get(name_space, key)
-                           : state_->Get(state::HashedNamespace(name_space, collection), crypto::Sha256(key).view());
-    if (!committed) return std::unexpected(committed.error());
-    const auto policy = *committed ? FindPolicy((*committed)->metadata) : std::nullopt;
-    if (auto added = interest.AddWrite(name_space, collection, policy); !added) return std::unexpected(added.error());
+  for (const auto& [place, keys] : written_) {
+    const auto& [name_space, collection] = place;
+    const std::string stored_in = collection.empty() ? name_space : state::HashedNamespace(name_space, collection);
+    const auto may_have_policies = state_->MayHaveMetadata(stored_in);
+    if (!may_have_policies) return std::unexpected(may_have_policies.error());
+    if (!*may_have_policies) {
+      if (auto added = interest.AddWrite(name_space, collection, {}); !added) return std::unexpected(added.error());
+      continue;
+    }
+    for (const KeyLog::Entry& write : keys.Sorted()) {
+      const auto committed = collection.empty() ? state_->Get(stored_in, write.key)
+                                                : state_->Get(stored_in, crypto::Sha256(write.key).view());
+      if (!committed) return std::unexpected(committed.error());
+      const auto policy = *committed ? FindPolicy((*committed)->metadata) : std::nullopt;
+      if (auto added = interest.AddWrite(name_space, collection, policy); !added) return std::unexpected(added.error());
+    }
   }
   for (const auto& [name_space, collection] : read_collections_) interest.AddRead(name_space, collection);
   return interest.Build();

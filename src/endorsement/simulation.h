@@ -35,6 +35,11 @@ class Simulation {
   Simulation(std::shared_ptr<const StateSnapshot> state, std::string transaction_id)
       : state_(std::move(state)), transaction_id_(std::move(transaction_id)) {}
 
+  // Stops recording reads, for a transaction that is only evaluated. What Finish returns must not be signed then.
+  void IgnoreReads() { records_reads_ = false; }
+  bool records_reads() const { return records_reads_; }
+  bool has_writes() const { return !written_.empty(); }
+
   // Gives access to the state without recording the reads.
   const StateSnapshot& state() const { return *state_; }
 
@@ -63,7 +68,7 @@ class Simulation {
   base::Result<void> BeginPrivateQuery();
   // A row of a query whose rows are recorded as if they had been read one by one.
   void AddRead(base::ByteView name_space, base::ByteView key, const state::Version& version) {
-    sets_.Read(name_space, key, version);
+    if (records_reads_) sets_.Read(name_space, key, version);
   }
   // Opens the record of a range query, which the reader of its rows fills.
   RangeRecord& OpenRange(base::ByteView name_space, base::ByteView start) { return sets_.OpenRange(name_space, start); }
@@ -82,9 +87,10 @@ class Simulation {
   std::shared_ptr<const StateSnapshot> state_;
   const std::string transaction_id_;
   ReadWriteSetBuilder sets_;
-  std::set<Key> written_;
-  std::map<Key, std::string> new_policies_;                         // by key
-  std::set<std::pair<std::string, std::string>> read_collections_;  // by value
+  std::map<std::tuple<std::string, std::string>, KeyLog, std::less<>> written_;  // by namespace and collection
+  std::map<Key, std::string> new_policies_;                                      // by key
+  std::set<std::pair<std::string, std::string>> read_collections_;               // by value
+  bool records_reads_ = true;
   bool has_page_ = false;
   bool has_private_query_ = false;
 };

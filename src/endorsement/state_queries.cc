@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/ring_queue.h"
 #include "query/value.h"
 #include "wire/field_writer.h"
 
@@ -26,22 +27,30 @@ constexpr std::size_t kRowsReadAtOnce = 101;
 // more.
 constexpr std::size_t kBytesReadAtOnce = std::size_t{4} << 20;
 constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{64} << 20;
+// The most that an open query sets aside for its next answer.
+constexpr std::size_t kMaxReservedBytes = std::size_t{64} << 10;
 
 std::string Row(ByteView name_space, ByteView key, ByteView value) {
-  return FieldWriter().Bytes(1, name_space).Bytes(2, key).Bytes(3, value).Take();
+  constexpr std::size_t kHeaderBytes = 40;
+  FieldWriter row;
+  row.Reserve(kHeaderBytes + name_space.size() + key.size() + value.size());
+  return row.Bytes(1, name_space).Bytes(2, key).Bytes(3, value).Take();
 }
 
-// A value as a query of Fabric's peers gives it: CouchDB keeps what JSON says, not its bytes.
-std::string AsRead(StateDatabase database, ByteView value) {
-  return database == StateDatabase::kCouchDb ? query::Rewrite(value) : std::string(value);
+// Returns a row as a query of Fabric's peers gives it: CouchDB keeps what JSON says, not its bytes.
+std::string RowAsRead(StateDatabase database, ByteView name_space, ByteView key, ByteView value) {
+  return database == StateDatabase::kCouchDb ? Row(name_space, key, query::Rewrite(value))
+                                             : Row(name_space, key, value);
 }
 
 class PublicRange final : public RowSource {
  public:
-  PublicRange(Simulation& simulation, StateDatabase database, std::string chaincode, std::string start, std::string end)
+  PublicRange(Simulation& simulation, StateDatabase database, std::string chaincode, std::string start, std::string end,
+              std::size_t rows_at_once)
       : state_(simulation.state()),
         database_(database),
-        record_(simulation.OpenRange(chaincode, start)),
+        rows_at_once_(rows_at_once),
+        record_(simulation.records_reads() ? &simulation.OpenRange(chaincode, start) : nullptr),
         chaincode_(std::move(chaincode)),
         next_(std::move(start)),
         end_(std::move(end)) {}
@@ -49,13 +58,12 @@ class PublicRange final : public RowSource {
   Result<std::optional<std::string>> Next() override {
     if (auto read = Read(); !read) return std::unexpected(read.error());
     if (rows_.empty()) {
-      record_.Exhaust(end_);
+      if (record_ != nullptr) record_->Exhaust(end_);
       return std::nullopt;
     }
-    const StoredRow row = std::move(rows_.front());
-    rows_.pop_front();
-    record_.Add(row.key, row.value.version);
-    return Row(chaincode_, row.key, AsRead(database_, row.value.value));
+    StoredRow row = rows_.take_front();
+    if (record_ != nullptr) record_->Add(row.key, row.version);
+    return std::move(row.content);
   }
 
   Result<std::string> Bookmark() override {
@@ -70,15 +78,16 @@ class PublicRange final : public RowSource {
  private:
   struct StoredRow {
     std::string key;
-    state::StoredValue value;
+    state::Version version;
+    std::string content;
   };
 
   Result<void> Read() {
     if (!rows_.empty() || is_over_) return {};
     std::size_t bytes = 0;
-    const auto has_room = [&] { return rows_.size() < kRowsReadAtOnce && bytes < kBytesReadAtOnce; };
+    const auto has_room = [&] { return rows_.size() < rows_at_once_ && bytes < kBytesReadAtOnce; };
     const auto scanned = state_.Scan(chaincode_, next_, end_, [&](ByteView key, const state::StoredValue& value) {
-      rows_.push_back({std::string(key), value});
+      rows_.push_back({std::string(key), value.version, RowAsRead(database_, chaincode_, key, value.value)});
       bytes += key.size() + value.value.size();
       return has_room();
     });
@@ -90,12 +99,13 @@ class PublicRange final : public RowSource {
 
   const StateSnapshot& state_;
   const StateDatabase database_;
-  RangeRecord& record_;
+  const std::size_t rows_at_once_;
+  RangeRecord* const record_;  // null if reads are not recorded
   const std::string chaincode_;
   std::string next_;
   const std::string end_;
-  std::deque<StoredRow> rows_;  // read, and not given out yet
-  bool is_over_ = false;        // there are no others
+  base::RingQueue<StoredRow, 2 * kRowsReadAtOnce> rows_;  // read, and not given out yet
+  bool is_over_ = false;                                  // there are no others
 };
 
 class PrivateRange final : public RowSource {
@@ -115,7 +125,7 @@ class PrivateRange final : public RowSource {
       std::size_t bytes = 0;
       std::string last;
       const auto scanned = state_.ScanPrivate(chaincode_, collection_, next_, end_, [&](ByteView key, ByteView value) {
-        bytes += rows_.emplace_back(Row(chaincode_, key, AsRead(database_, value))).size();
+        bytes += rows_.emplace_back(RowAsRead(database_, chaincode_, key, value)).size();
         last = key;
         return rows_.size() < max_ && bytes < kPrivateBytesReadAtOnce;
       });
@@ -192,8 +202,10 @@ class History final : public RowSource {
 }  // namespace
 
 std::unique_ptr<RowSource> RangeOf(Simulation& simulation, StateDatabase database, const std::string& chaincode,
-                                   const std::string& start, const std::string& end) {
-  return std::make_unique<PublicRange>(simulation, database, chaincode, start, end);
+                                   const std::string& start, const std::string& end, std::int32_t page_size) {
+  // The row behind a page is its bookmark.
+  const std::size_t rows = page_size > 0 ? static_cast<std::size_t>(page_size) + 1 : kRowsReadAtOnce;
+  return std::make_unique<PublicRange>(simulation, database, chaincode, start, end, std::min(rows, kRowsReadAtOnce));
 }
 
 std::unique_ptr<RowSource> PrivateRangeOf(const StateSnapshot& state, StateDatabase database,
@@ -251,46 +263,51 @@ Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
     return std::unexpected(filled.error());
   }
   if (!*filled) return std::nullopt;
-  if (query.is_page || query.next.results_size() <= kRowsOfAnswer) {
-    return LastAnswer(id, std::move(queries_.extract(id).mapped()));
-  }
-  protos::QueryResponse rest;
-  rest.mutable_results()->Add(std::move(*query.next.mutable_results()->rbegin()));
-  query.next.mutable_results()->RemoveLast();
-  protos::QueryResponse response = std::exchange(query.next, std::move(rest));
-  query.bytes = query.next.results(0).content().size();
-  response.set_id(id);
-  response.set_has_more(true);
-  return response.SerializeAsString();
+  if (!query.ahead) return LastAnswer(id, std::move(queries_.extract(id).mapped()));
+  std::string answer = std::exchange(query.answer, {}).Integer(2, 1).Bytes(3, id).Take();
+  query.count = 0;
+  query.bytes = 0;
+  query.answer.Reserve(std::min(answer.size() + answer.size() / 8, kMaxReservedBytes));
+  query.Add(*std::exchange(query.ahead, std::nullopt));
+  return answer;
+}
+
+void StateQueries::Query::Add(const std::string& row) {
+  ++count;
+  bytes += row.size();
+  answer.Header(1, row.empty() ? 0 : wire::ElementSize(1, row.size())).Bytes(1, row);
 }
 
 Result<bool> StateQueries::Fill(Query& query) const {
-  while (query.taken < query.limit && (query.is_page || query.next.results_size() <= kRowsOfAnswer)) {
+  while (query.taken < query.limit && !query.ahead) {
     const auto is_prepared = query.rows->Prepare();
     if (!is_prepared || !*is_prepared) return is_prepared;
     auto row = query.rows->Next();
     if (!row) return std::unexpected(row.error());
     if (!*row) break;
     ++query.taken;
-    query.bytes += (*row)->size();
-    const bool is_ahead = !query.is_page && query.next.results_size() == kRowsOfAnswer;
-    if (query.bytes > max_answer_bytes_ && !is_ahead) return AnswerTooLarge(max_answer_bytes_);
-    query.next.add_results()->set_content(std::move(**row));
+    if (!query.is_page && query.count == kRowsOfAnswer) {
+      query.ahead = std::move(*row);
+    } else if (query.bytes + (*row)->size() > max_answer_bytes_) {
+      return AnswerTooLarge(max_answer_bytes_);
+    } else {
+      query.Add(**row);
+    }
   }
   return true;
 }
 
 Result<QueryAnswer> StateQueries::LastAnswer(const std::string& id, Query query) {
-  query.next.set_id(id);
+  query.answer.Bytes(3, id);
   if (query.is_page) {
     auto bookmark = query.rows->Bookmark();
     if (!bookmark) return std::unexpected(bookmark.error());
     protos::QueryResponseMetadata metadata;
     metadata.set_fetched_records_count(static_cast<std::int32_t>(query.taken));
     metadata.set_bookmark(std::move(*bookmark));
-    query.next.set_metadata(metadata.SerializeAsString());
+    query.answer.Bytes(4, metadata.SerializeAsString());
   }
-  return query.next.SerializeAsString();
+  return query.answer.Take();
 }
 
 }  // namespace grapevine::endorsement

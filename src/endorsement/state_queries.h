@@ -15,6 +15,7 @@
 #include "endorsement/simulation.h"
 #include "peer/chaincode_shim.pb.h"
 #include "state/block_step.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::endorsement {
 
@@ -31,9 +32,9 @@ class RowSource {
   virtual base::Result<std::string> Bookmark() { return std::string(); }
 };
 
-// Rows of the public state that the simulation records.
+// Rows of the public state that the simulation records. With `page_size` no more rows are read than the page needs.
 std::unique_ptr<RowSource> RangeOf(Simulation& simulation, state::StateDatabase database, const std::string& chaincode,
-                                   const std::string& start, const std::string& end);
+                                   const std::string& start, const std::string& end, std::int32_t page_size = 0);
 // What is here of a collection.
 std::unique_ptr<RowSource> PrivateRangeOf(const StateSnapshot& state, state::StateDatabase database,
                                           const std::string& chaincode, const std::string& collection,
@@ -69,15 +70,19 @@ class StateQueries {
   std::size_t total_limit() const { return total_limit_; }
 
  private:
-  static constexpr int kRowsOfAnswer = 100;
+  static constexpr std::size_t kRowsOfAnswer = 100;
 
   struct Query {
     std::unique_ptr<RowSource> rows;
     std::size_t limit = 0;
     bool is_page = false;
     std::size_t taken = 0;
-    protos::QueryResponse next = {};  // rows that are taken and not yet given
-    std::size_t bytes = 0;            // their size
+    wire::FieldWriter answer{};          // the next protos.QueryResponse, so far with its rows only
+    std::size_t count = 0;               // their number
+    std::size_t bytes = 0;               // their size
+    std::optional<std::string> ahead{};  // the first row of the answer after it
+
+    void Add(const std::string& row);
   };
   base::Result<QueryAnswer> Add(Query query);
   base::Result<QueryAnswer> Answer(const std::string& id);

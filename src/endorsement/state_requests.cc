@@ -205,8 +205,9 @@ Result<QueryAnswer> StateRequests::GetRange(const protos::GetStateByRange& reque
   }
   if (auto begun = simulation_->BeginPage(); !begun) return std::unexpected(begun.error());
   const std::string& start = page->bookmark().empty() ? request.start_key() : page->bookmark();
-  return queries_.OpenPage(RangeOf(*simulation_, config_.database, caller_.chaincode, start, request.end_key()),
-                           page->page_size());
+  return queries_.OpenPage(
+      RangeOf(*simulation_, config_.database, caller_.chaincode, start, request.end_key(), page->page_size()),
+      page->page_size());
 }
 
 std::span<const query::Index> StateRequests::IndexesOf(const std::string& collection) const {

@@ -123,6 +123,10 @@ Result<std::optional<state::StoredValue>> JudgedBlocks::Get(base::ByteView name_
   return state_ == nullptr ? NotOpen() : state_->store.Get(name_space, key);
 }
 
+Result<bool> JudgedBlocks::MayHaveMetadata(base::ByteView name_space) const {
+  return state_ == nullptr ? NotOpen() : state_->store.MayHaveMetadata(name_space);
+}
+
 Result<void> JudgedBlocks::Scan(base::ByteView name_space, base::ByteView start, base::ByteView end,
                                 const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const {
   return state_ == nullptr ? NotOpen() : state_->store.Scan(name_space, start, end, visit);

@@ -68,6 +68,7 @@ class JudgedBlocks : public JudgedState {
   base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const override;
   base::Result<bool> HasTransaction(base::ByteView id) const override;
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
+  base::Result<bool> MayHaveMetadata(base::ByteView name_space) const override;
   base::Result<void> Scan(
       base::ByteView name_space, base::ByteView start, base::ByteView end,
       const std::function<bool(base::ByteView key, const state::StoredValue&)>& visit) const override;

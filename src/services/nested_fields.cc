@@ -1,25 +1,30 @@
 #include "services/nested_fields.h"
 
-#include <utility>
+#include <list>
 
 #include "wire/field_reader.h"
 
 namespace grapevine::services {
 
 std::optional<std::string> Follow(base::ByteView message, std::initializer_list<Step> path) {
-  std::string current(message);
+  std::list<std::string> merged;  // Only messages that come in several parts are copied.
   for (const Step& step : path) {
-    std::string next;
-    wire::FieldReader reader(current);
+    base::ByteView next;
+    std::string* parts = nullptr;
+    wire::FieldReader reader(message);
     while (reader.Next()) {
       if (!reader.field().IsBytes(step.field)) continue;
-      if (!step.is_message) next.clear();
-      next += reader.field().bytes;
+      if (!step.is_message || next.empty()) {
+        next = reader.field().bytes;
+        continue;
+      }
+      if (parts == nullptr) parts = &merged.emplace_back(next);
+      next = parts->append(reader.field().bytes);
     }
     if (reader.malformed()) return std::nullopt;
-    current = std::move(next);
+    message = next;
   }
-  return current;
+  return std::string(message);
 }
 
 std::optional<std::string> EventOfAction(base::ByteView action) {

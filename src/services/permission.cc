@@ -12,16 +12,17 @@ void Permission::Ask(std::function<void(base::Result<void>)> done) {
 void Permission::Check(std::function<void(base::Result<void>)> done) {
   const msp::ChannelConfigPtr config = channel_.config();
   sequence_ = config->sequence();
-  const msp::IdentityPtr known = clients_.Find(config, request_.identity).identity;
+  endorsement::KnownCreator found = clients_.Find(config, request_.identity);
+  const msp::IdentityPtr known = found.identity;
   verdict_ = environment_.workers.Run(
       base::WorkKind::kVerify,
-      [config, resource = resource_, request = request_, known] {
-        return endorsement::FindPermitted(*config, resource, request, known);
+      [config, resource = resource_, request = request_, found = std::move(found)] {
+        return endorsement::FindPermitted(*config, resource, request, endorsement::IdentityOf(found));
       },
       [this, config, known, done = std::move(done)](const base::Result<msp::IdentityPtr>& client) {
         turn_.Reset();
         if (!client) return done(std::unexpected(client.error()));
-        if (known == nullptr) clients_.Remember(config, request_.identity, *client);
+        if (*client != known) clients_.Remember(config, request_.identity, *client);
         expires_ = (*client)->not_after();
         if (expires_ < environment_.executor.WallNow()) {
           return done(base::Fail(base::ErrorCode::kDenied, "the client's identity has expired"));

@@ -23,20 +23,22 @@ class SharedLimit {
   // with others, less. `organization` is PeerInfo::root_authority: an organisation can issue any number of
   // certificates.
   std::optional<base::Handle> Take(const std::string& client, const std::string& organization = {}) {
-    if (max_ > 0) {
-      const std::size_t free = max_ - taken_;
-      if (Count(clients_, client) >= kClientShare * free) return std::nullopt;
-      if (!organization.empty() && Count(organizations_, organization) >= kOrganizationShare * free)
-        return std::nullopt;
-    }
+    Places::value_type& of_client = *clients_.try_emplace(client).first;
+    Places::value_type& of_organization = *organizations_.try_emplace(organization).first;
+    const std::size_t free = max_ - taken_;
+    const bool is_refused =
+        max_ > 0 && (of_client.second >= kClientShare * free ||
+                     (!organization.empty() && of_organization.second >= kOrganizationShare * free));
     ++taken_;
-    ++clients_[client];
-    ++organizations_[organization];
-    return base::Handle([this, client, organization] {
+    ++of_client.second;
+    ++of_organization.second;
+    base::Handle place([this, &of_client, &of_organization] {
       --taken_;
-      GiveBack(clients_, client);
-      GiveBack(organizations_, organization);
+      GiveBack(clients_, of_client);
+      GiveBack(organizations_, of_organization);
     });
+    if (is_refused) return std::nullopt;
+    return place;
   }
   std::size_t taken() const { return taken_; }
 
@@ -45,12 +47,8 @@ class SharedLimit {
   static constexpr std::size_t kClientShare = 9;
   static constexpr std::size_t kOrganizationShare = 19;
 
-  static std::size_t Count(const Places& places, const std::string& name) {
-    const auto found = places.find(name);
-    return found == places.end() ? 0 : found->second;
-  }
-  static void GiveBack(Places& places, const std::string& name) {
-    if (const auto own = places.find(name); --own->second == 0) places.erase(own);
+  static void GiveBack(Places& places, Places::value_type& own) {
+    if (--own.second == 0) places.erase(places.find(own.first));
   }
 
   std::size_t max_;

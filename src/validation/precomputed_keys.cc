@@ -12,9 +12,7 @@ struct Held {
   std::map<crypto::Digest, std::weak_ptr<const crypto::PublicKey>> keys;  // by the digest of their DER
 };
 
-}  // namespace
-
-std::shared_ptr<const crypto::PublicKey> Precompute(const crypto::PublicKey& key) {
+std::shared_ptr<const crypto::PublicKey> PrecomputeUpTo(std::size_t max_keys, const crypto::PublicKey& key) {
   if (key.algorithm() != crypto::KeyAlgorithm::kEcdsaP256) return nullptr;
   static Held held;
   const std::scoped_lock lock(held.mutex);  // also while a key is made: a second one who asks mostly wants the same
@@ -22,10 +20,20 @@ std::shared_ptr<const crypto::PublicKey> Precompute(const crypto::PublicKey& key
     if (auto shared = known->second.lock()) return shared;
   }
   std::erase_if(held.keys, [](const auto& entry) { return entry.second.expired(); });
-  if (held.keys.size() >= kMaxPrecomputedKeys) return nullptr;
+  if (held.keys.size() >= max_keys) return nullptr;
   auto made = std::make_shared<const crypto::PublicKey>(key.Precomputed());
   held.keys[key.spki_digest()] = made;
   return made;
+}
+
+}  // namespace
+
+std::shared_ptr<const crypto::PublicKey> Precompute(const crypto::PublicKey& key) {
+  return PrecomputeUpTo(kMaxPrecomputedKeys, key);
+}
+
+std::shared_ptr<const crypto::PublicKey> PrecomputeForClient(const crypto::PublicKey& key) {
+  return PrecomputeUpTo(kMaxPrecomputedKeys - kMaxPrecomputedKeys / 4, key);
 }
 
 }  // namespace grapevine::validation

@@ -15,5 +15,7 @@ inline constexpr std::size_t kMaxPrecomputedKeys = 32;
 // precompute, and while kMaxPrecomputedKeys others are held. Any thread; the first caller needs up to 20 ms, and holds
 // up others that ask meanwhile.
 std::shared_ptr<const crypto::PublicKey> Precompute(const crypto::PublicKey& key);
+// Does the same for a client of the peer's services. Clients leave a quarter of the keys to the validation of blocks.
+std::shared_ptr<const crypto::PublicKey> PrecomputeForClient(const crypto::PublicKey& key);
 
 }  // namespace grapevine::validation

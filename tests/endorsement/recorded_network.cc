@@ -107,9 +107,9 @@ std::unique_ptr<RecordedNetwork::Attempt> RecordedNetwork::Begin(const RecordedC
   } else {
     peer.players.Add(attempt->transaction_id, attempt->conversation);
   }
-  attempt->running.push_back(
-      service.Answer(base::Bytes(recorded.proposal),
-                     [&result = attempt->result](base::UnaryResult answer) { result = std::move(answer); }));
+  const auto keep = [&result = attempt->result](base::UnaryResult answer) { result = std::move(answer); };
+  attempt->running.push_back(only_evaluates_ ? service.Evaluate(base::Bytes(recorded.proposal), keep)
+                                             : service.Answer(base::Bytes(recorded.proposal), keep));
   return attempt;
 }
 
@@ -172,6 +172,14 @@ std::string RecordedNetwork::Compare(const Attempt& attempt) {
   const bool has_maps = HasMaps(attempt.recorded);
   std::string difference =
       FindDifference("response", wanted.response().SerializeAsString(), got.response().SerializeAsString(), has_maps);
+  if (difference.empty() && only_evaluates_) {
+    if (got.has_endorsement()) return "it is endorsed";
+    // The gateway tells a chaincode's error from a peer's by the payload.
+    if (wanted.response().status() >= kFirstFailure && wanted.payload().empty() != got.payload().empty()) {
+      return "the payload is not there or missing as recorded";
+    }
+    return ComparePrivateSets(attempt);
+  }
   if (difference.empty()) difference = FindDifference("payload", wanted.payload(), got.payload(), has_maps);
   if (difference.empty()) {
     difference =

@@ -26,6 +26,9 @@ class RecordedNetwork {
   // The same proposal, whose chaincode never says anything. `done` as of Endorser::Process.
   base::Handle Sleep(const RecordedCase& recorded, std::move_only_function<void(base::UnaryResult)> done);
 
+  // From now on proposals are only evaluated: the response must be the recorded one, and nothing may be signed.
+  void OnlyEvaluate() { only_evaluates_ = true; }
+
   SimulatedWorld& world() { return world_; }
 
  private:
@@ -39,6 +42,7 @@ class RecordedNetwork {
   void CommitTo(std::uint64_t block);
 
   const RecordedFamily& family_;
+  bool only_evaluates_ = false;
   SimulatedWorld world_;
   std::map<std::string, std::unique_ptr<RecordedChannel>> channels_;
   std::map<std::string, std::unique_ptr<RecordedPeer>> peers_;  // by organisation

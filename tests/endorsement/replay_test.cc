@@ -31,6 +31,21 @@ TEST_P(ReplayTest, AnswersAsRecorded) {
   }
 }
 
+TEST_P(ReplayTest, AnEvaluationGetsTheRecordedResponseWithoutAnEndorsement) {
+  const RecordedFamily& family = Family(GetParam());
+  RecordedNetwork network(family);
+  network.OnlyEvaluate();
+  std::uint64_t successes = 0;
+  for (const RecordedCase& recorded : family.cases) {
+    const std::uint64_t before = network.world().metrics.CounterValue("endorser_successful_proposals");
+    EXPECT_EQ(network.Replay(recorded), "") << "in the case " << recorded.name;
+    if (recorded.older || recorded.newer.answer.value("status", 0) != 200) continue;
+    ++successes;
+    EXPECT_EQ(network.world().metrics.CounterValue("endorser_successful_proposals"), before + 1) << recorded.name;
+  }
+  EXPECT_GT(successes, 0U);
+}
+
 INSTANTIATE_TEST_SUITE_P(Families, ReplayTest,
                          ::testing::Values("public", "ranges", "limit", "private", "calls", "batches", "checks",
                                            "lifecycle", "random"),

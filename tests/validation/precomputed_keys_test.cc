@@ -36,5 +36,12 @@ TEST(PrecomputedKeys, ThereIsALimit) {
   EXPECT_NE(Precompute(Key(kMaxPrecomputedKeys)), nullptr);
 }
 
+TEST(PrecomputedKeys, ClientsLeaveSomeToValidation) {
+  std::vector<std::shared_ptr<const crypto::PublicKey>> held;
+  while (auto key = PrecomputeForClient(Key(held.size()))) held.push_back(std::move(key));
+  EXPECT_FALSE(held.empty());
+  EXPECT_NE(Precompute(Key(held.size())), nullptr);
+}
+
 }  // namespace
 }  // namespace grapevine::validation

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "endorsement/proposal_log.h"
-#include "gateway/gateway.pb.h"
 #include "services/gateway/endorsement_needs.h"
 #include "services/gateway/payload_difference.h"
 #include "services/gateway/peer_choice.h"
@@ -23,36 +22,35 @@ using endorsement::LoggedProposal;
 
 void EndorseCall::Start() {
   const std::string& own = context_.identity.msp->id();
-  ChannelPeers peers = ListPeers(context_, channel_, request_.chaincode);
-  can_pass_on_ = std::ranges::any_of(peers.others,
-                                     [&](const Member& peer) { return peer.organization == own && TakesCalls(peer); });
-  if (can_pass_on_ && !HasChaincode(peers.self, request_.chaincode)) return PassOn();
-  std::vector<Member> endorsers = InOrder(context_, channel_, std::move(peers));
-  request_.organizations.empty() ? AskFirst(std::move(endorsers)) : AskNamed(std::move(endorsers));
+  const ChannelPeers peers = ListPeers(context_, channel_, request_.chaincode);
+  can_pass_on_ = std::ranges::any_of(
+      peers.others, [&](const Member* peer) { return peer->organization == own && TakesCalls(*peer); });
+  if (can_pass_on_ && !HasChaincode(peers.list->self, request_.chaincode)) return PassOn();
+  members_ = peers.list;
+  endorsers_ = InOrder(context_, channel_, peers);
+  request_.organizations.empty() ? AskFirst() : AskNamed();
 }
 
 // Passes the call on. RelayedCall parses the request again.
 void EndorseCall::PassOn() { call_.Run(std::make_unique<RelayedCall>(context_, call_, kRelayedEndorse)); }
 
-void EndorseCall::AskFirst(std::vector<Member> endorsers) {
+void EndorseCall::AskFirst() {
   const std::string& own = context_.identity.msp->id();
-  Member self = *std::ranges::find_if(endorsers, &Member::is_self);
-  std::erase_if(endorsers, [&](const Member& peer) { return !HasChaincode(peer, request_.chaincode); });
-  const auto is_elsewhere = [&](const Member& peer) { return peer.organization != own; };
-  if (!std::ranges::all_of(endorsers, is_elsewhere)) {
-    std::erase_if(endorsers, is_elsewhere);
+  std::erase_if(endorsers_, [&](const Member* peer) { return !HasChaincode(*peer, request_.chaincode); });
+  const auto is_elsewhere = [&](const Member* peer) { return peer->organization != own; };
+  if (!std::ranges::all_of(endorsers_, is_elsewhere)) {
+    std::erase_if(endorsers_, is_elsewhere);
   } else if (request_.has_transient_data) {
     Guess(StatusCode::kFailedPrecondition,
           "no endorsers found in the gateway's organization; retry specifying endorsing organization(s) to "
           "protect transient data");
-  } else if (endorsers.empty()) {
+  } else if (endorsers_.empty()) {
     Guess(StatusCode::kFailedPrecondition,
           fmt::format("no combination of peers can be derived which satisfy the endorsement policy: no peer in "
                       "channel {} has chaincode {}",
                       request_.channel, request_.chaincode));
   }
-  if (refusal_) endorsers = {std::move(self)};
-  endorsers_ = std::move(endorsers);
+  if (refusal_) endorsers_ = {&members_->self};
   EndorsementPlan::Endorsers anyone(endorsers_.size());
   std::iota(anyone.begin(), anyone.end(), std::size_t{0});
   plan_ = EndorsementPlan(Standings(), {std::move(anyone)}, {Layout{0}});
@@ -60,8 +58,7 @@ void EndorseCall::AskFirst(std::vector<Member> endorsers) {
 }
 
 // One of each organisation: whether that is enough is the client's affair.
-void EndorseCall::AskNamed(std::vector<Member> endorsers) {
-  endorsers_ = std::move(endorsers);
+void EndorseCall::AskNamed() {
   std::vector<EndorsementPlan::Endorsers> groups;
   Layout layout;
   std::vector<std::string> missing;
@@ -70,9 +67,9 @@ void EndorseCall::AskNamed(std::vector<Member> endorsers) {
     layout.push_back(static_cast<EndorserGroups::Group>(groups.size()));
     EndorsementPlan::Endorsers& group = groups.emplace_back();
     for (std::size_t i = 0; i < endorsers_.size(); ++i) {
-      if (endorsers_[i].organization == organization) group.push_back(i);
+      if (endorsers_[i]->organization == organization) group.push_back(i);
     }
-    const auto is_silent = [&](std::size_t i) { return !HasChaincode(endorsers_[i], request_.chaincode); };
+    const auto is_silent = [&](std::size_t i) { return !HasChaincode(*endorsers_[i], request_.chaincode); };
     if (std::ranges::all_of(group, is_silent)) {
       missing.push_back(organization);
     } else {
@@ -101,15 +98,21 @@ void EndorseCall::FindOthers(bool is_guess) {
   asked_.clear();
   if (!is_guess) refusal_.reset();
   config_ = channel_.judged.config();
-  endorsers_ = InOrder(context_, channel_, ListPeers(context_, channel_, request_.chaincode));
-  const auto search = std::make_shared<Search>(Search{.transaction = {.chaincode = request_.chaincode,
-                                                                      .interest = interest_,
-                                                                      .payload = payload_,
-                                                                      .has_transient_data = request_.has_transient_data,
-                                                                      .presumes_chaincodes = is_guess},
-                                                      .candidates = channel_.identities.Recognize(endorsers_, config_),
-                                                      .standings = Standings(),
-                                                      .plan = {}});
+  const ChannelPeers peers = ListPeers(context_, channel_, request_.chaincode);
+  members_ = peers.list;
+  endorsers_ = InOrder(context_, channel_, peers);
+  std::vector<Member> members;
+  members.reserve(endorsers_.size());
+  for (const Member* member : endorsers_) members.push_back(*member);
+  const auto search =
+      std::make_shared<Search>(Search{.transaction = {.chaincode = request_.chaincode,
+                                                      .interest = interest_,
+                                                      .payload = payload_,
+                                                      .has_transient_data = request_.has_transient_data,
+                                                      .presumes_chaincodes = is_guess},
+                                      .candidates = channel_.identities.Recognize(std::move(members), config_),
+                                      .standings = Standings(),
+                                      .plan = {}});
   search_ = channel_.state->ReadState(
       [search, config = config_, random = context_.environment.random.Split()](const follower::JudgedState& state) {
         search->plan =
@@ -135,7 +138,7 @@ void EndorseCall::FindOthers(bool is_guess) {
 void EndorseCall::GuessWithoutPlan(const std::string& reason) {
   const std::string& own = context_.identity.msp->id();
   const bool is_alone = config_->application_organizations().size() > 1 &&
-                        std::ranges::all_of(endorsers_, [&](const Member& peer) { return peer.organization == own; });
+                        std::ranges::all_of(endorsers_, [&](const Member* peer) { return peer->organization == own; });
   if (!is_alone) return Guess(StatusCode::kFailedPrecondition, reason);
   if (context_.environment.executor.Now() - context_.started < context_.config.warm_up) {
     return Guess(StatusCode::kUnavailable,
@@ -162,13 +165,13 @@ void EndorseCall::Continue() {
 
 void EndorseCall::Ask(std::size_t endorser) {
   asked_[endorser] = std::make_unique<EndorserQuestion>(
-      context_, channel_, endorsers_[endorser], request_.signed_proposal,
+      context_, channel_, *endorsers_[endorser], request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
       [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); });
 }
 
 void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
   const auto over = asked_.extract(endorser);
-  const Member& peer = endorsers_[endorser];
+  const Member& peer = *endorsers_[endorser];
   if (answer.status.code == StatusCode::kUnimplemented && can_pass_on_ && endorsements_.empty()) return PassOn();
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
   if (base::Status failure = Check(peer, answer); failure.ok()) {
@@ -209,11 +212,10 @@ base::Status EndorseCall::Check(const Member& peer, EndorserAnswer& answer) {
 void EndorseCall::Finish() {
   std::vector<protos::Endorsement> endorsements;
   for (const std::size_t endorser : plan_->team()) {
-    endorsements.push_back(endorsements_.at(AddressOf(endorsers_[endorser])));
+    endorsements.push_back(endorsements_.at(AddressOf(*endorsers_[endorser])));
   }
-  ::gateway::EndorseResponse response;
-  *response.mutable_prepared_transaction() = PrepareTransaction(request_.signed_proposal, payload_, endorsements);
-  call_.Finish({.status = {}, .response = base::Bytes(response.SerializeAsString())});
+  call_.Finish(
+      {.status = {}, .response = base::Bytes(PrepareResponse(request_.signed_proposal, payload_, endorsements))});
 }
 
 void EndorseCall::Fail(StatusCode code, std::string message) {
@@ -226,8 +228,8 @@ void EndorseCall::Fail(StatusCode code, std::string message) {
 
 std::vector<Standing> EndorseCall::Standings() const {
   std::vector<Standing> standings;
-  for (const Member& peer : endorsers_) {
-    const PeerAddress address = AddressOf(peer);
+  for (const Member* peer : endorsers_) {
+    const PeerAddress address = AddressOf(*peer);
     const Standing possible = context_.peers.IsAvoided(address) ? Standing::kDoubtful : Standing::kNew;
     standings.push_back(endorsements_.contains(address) ? Standing::kEndorsed
                         : failed_.contains(address)     ? Standing::kFailed

@@ -32,8 +32,8 @@ class EndorseCall final : public GatewayTask {
 
  private:
   void PassOn();
-  void AskFirst(std::vector<Member> endorsers);
-  void AskNamed(std::vector<Member> endorsers);
+  void AskFirst();
+  void AskNamed();
   // No peer that is needed has advertised the chaincode. That takes a while after its definition is committed, so
   // others are asked all the same. The client gets this status if that fails.
   void Guess(base::StatusCode code, std::string message);
@@ -57,9 +57,10 @@ class EndorseCall final : public GatewayTask {
   GatewayChannel& channel_;
   ProposalRequest request_;
   bool can_pass_on_ = false;
-  std::vector<Member> endorsers_;        // by index, as the plan has them
-  std::optional<EndorsementPlan> plan_;  // first for one endorser, then for all
-  msp::ChannelConfigPtr config_;         // by whose policies they are chosen; null: by none yet
+  std::shared_ptr<const MemberList> members_;
+  std::vector<const Member*> endorsers_;  // by index, as the plan has them
+  std::optional<EndorsementPlan> plan_;   // first for one endorser, then for all
+  msp::ChannelConfigPtr config_;          // by whose policies they are chosen; null: by none yet
   std::map<std::size_t, std::unique_ptr<EndorserQuestion>> asked_;
   protos::ChaincodeInterest interest_;  // the first answer's interest
   std::string payload_;                 // the first answer's payload: all must endorse the same

@@ -5,10 +5,12 @@
 namespace grapevine::services {
 
 EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
-                                   const base::Bytes& signed_proposal, Done done)
+                                   const base::Bytes& signed_proposal, Need need, Done done)
     : is_own_(endorser.is_self), done_(std::move(done)) {
   if (is_own_) {  // its chaincodes have only their own limits, as in Fabric's gateways
-    own_ = context.queries->Answer(signed_proposal, [this](base::UnaryResult answer) { End(std::move(answer)); });
+    const auto end = [this](base::UnaryResult answer) { End(std::move(answer)); };
+    own_ = need == Need::kResponse ? context.queries->Evaluate(signed_proposal, end)
+                                   : context.queries->Answer(signed_proposal, end);
     return;
   }
   base::Executor& executor = context.environment.executor;

@@ -1,6 +1,7 @@
 // One endorser and its answer to a proposal. Internal to the room.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 
@@ -16,11 +17,12 @@ namespace grapevine::services {
 class EndorserQuestion {
  public:
   using Done = std::move_only_function<void(EndorserAnswer)>;
+  enum class Need : std::uint8_t { kEndorsement, kResponse };
 
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise. Another peer
   // that has not answered in GatewayConfig::endorsement_timeout has failed.
   EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
-                   const base::Bytes& signed_proposal, Done done);
+                   const base::Bytes& signed_proposal, Need need, Done done);
   EndorserQuestion(const EndorserQuestion&) = delete;
   EndorserQuestion& operator=(const EndorserQuestion&) = delete;
 

@@ -10,6 +10,7 @@
 #include "base/environment.h"
 #include "endorsement/known_creators.h"
 #include "services/discovery/member_identities.h"
+#include "services/gateway/channel_members.h"
 #include "services/gateway/commit_watch.h"
 #include "services/gateway/gateway.h"
 #include "services/gateway/gateway_call.h"
@@ -44,6 +45,7 @@ struct GatewayChannel {
   CommitWatch commits;
   PeerProgress progress{};
   SettledHeight settled;
+  RecentMembers recent_members{};
   MemberIdentities identities{};
   endorsement::KnownCreators clients{};       // clients that were allowed to wait or listen
   base::SteadyTime orderers_avoided_until{};  // others come first, since they did not answer

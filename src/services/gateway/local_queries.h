@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/handle.h"
@@ -16,6 +17,10 @@ class LocalQueries {
   // `signed_proposal` is a serialised protos.SignedProposal. `done` gets what /protos.Endorser/ProcessProposal answers,
   // as an event of its own: UNIMPLEMENTED if another peer must be asked. Destroying the handle suppresses it.
   virtual base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) = 0;
+  // Like Answer, for a caller that needs only the chaincode's response, and no endorsement.
+  virtual base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
+    return Answer(std::move(signed_proposal), std::move(done));
+  }
 };
 
 }  // namespace grapevine::services

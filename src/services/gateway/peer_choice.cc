@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -14,7 +15,7 @@ namespace {
 // peers that have the blocks of a while ago share the work.
 std::uint64_t SufficientHeight(const std::vector<Member>& members, GatewayChannel& channel) {
   std::uint64_t highest = 0;
-  for (const Member& member : members) highest = std::max(highest, member.is_self ? 0 : member.height);
+  for (const Member& member : members) highest = std::max(highest, member.height);
   return highest > channel.judged.height() ? highest : channel.settled.Get();
 }
 
@@ -31,6 +32,18 @@ Member TakeSelf(const Members& known, std::vector<Member>& members) {
   return self == everybody.end() ? Member() : std::move(*self);
 }
 
+MemberList ListMembers(const GatewayContext& context, const GatewayChannel& channel) {
+  MemberList list;
+  if (channel.members != nullptr) {
+    list.others = channel.members->OfChannel(channel.judged.config()->channel_id());
+    list.self = TakeSelf(*channel.members, list.others);
+  }
+  list.self.organization = context.identity.msp->id();
+  list.self.identity = context.identity.identity;
+  list.self.is_self = true;
+  return list;
+}
+
 }  // namespace
 
 bool HasChaincode(const Member& member, const std::string& chaincode) {
@@ -45,28 +58,23 @@ bool TakesCalls(const Member& member) {
 }
 
 ChannelPeers ListPeers(GatewayContext& context, GatewayChannel& channel, const std::string& chaincode) {
-  ChannelPeers peers;
-  if (channel.members != nullptr) {
-    std::vector<Member> members = channel.members->OfChannel(channel.judged.config()->channel_id());
-    context.environment.random.Shuffle(members);
-    const std::uint64_t enough = SufficientHeight(members, channel);
-    peers.self = TakeSelf(*channel.members, members);
-    std::erase_if(members, [](const Member& member) { return member.endpoint.empty(); });
-    const auto worth = [&](const Member& member) {
-      return std::tuple(!context.peers.IsAvoided(AddressOf(member)), HasChaincode(member, chaincode),
-                        std::min(member.height, enough));
-    };
-    // Equal ones keep their order.
-    std::multimap<std::tuple<bool, bool, std::uint64_t>, Member, std::greater<>> sorted;
-    for (Member& member : members) {
-      const auto value = worth(member);
-      sorted.emplace(value, std::move(member));
-    }
-    for (auto& [unused, member] : sorted) peers.others.push_back(std::move(member));
+  ChannelPeers peers{
+      .list = channel.recent_members.Get(context.environment.executor, [&] { return ListMembers(context, channel); }),
+      .others = {}};
+  const std::uint64_t enough = SufficientHeight(peers.list->others, channel);
+  for (const Member& member : peers.list->others) {
+    if (!member.endpoint.empty()) peers.others.push_back(&member);
   }
-  peers.self.organization = context.identity.msp->id();
-  peers.self.identity = context.identity.identity;
-  peers.self.is_self = true;
+  if (peers.others.size() < 2) return peers;
+  context.environment.random.Shuffle(peers.others);
+  // Equal ones keep their order.
+  std::multimap<std::tuple<bool, bool, std::uint64_t>, const Member*, std::greater<>> sorted;
+  for (const Member* member : peers.others) {
+    sorted.emplace(std::tuple(!context.peers.IsAvoided(AddressOf(*member)), HasChaincode(*member, chaincode),
+                              std::min(member->height, enough)),
+                   member);
+  }
+  std::ranges::copy(sorted | std::views::values, peers.others.begin());
   return peers;
 }
 
@@ -74,11 +82,13 @@ bool KnowsMore(const GatewayContext& context, const GatewayChannel& channel, con
   return peer.height > channel.judged.height() && !context.peers.IsAvoided(AddressOf(peer));
 }
 
-std::vector<Member> InOrder(const GatewayContext& context, const GatewayChannel& channel, ChannelPeers peers) {
+std::vector<const Member*> InOrder(const GatewayContext& context, const GatewayChannel& channel,
+                                   const ChannelPeers& peers) {
+  std::vector<const Member*> all = peers.others;
   const auto place =
-      std::ranges::find_if_not(peers.others, [&](const Member& peer) { return KnowsMore(context, channel, peer); });
-  peers.others.insert(place, std::move(peers.self));
-  return std::move(peers.others);
+      std::ranges::find_if_not(all, [&](const Member* peer) { return KnowsMore(context, channel, *peer); });
+  all.insert(place, &peers.list->self);
+  return all;
 }
 
 }  // namespace grapevine::services

@@ -1,6 +1,7 @@
 // Lists the peers that a gateway can ask. Internal to the room.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,8 +18,8 @@ bool TakesCalls(const Member& member);
 
 // The members of a channel.
 struct ChannelPeers {
-  Member self;                 // without chaincodes while the others have not been told of it
-  std::vector<Member> others;  // the best first, equal ones in random order
+  std::shared_ptr<const MemberList> list;  // owns the members
+  std::vector<const Member*> others;       // the best first, equal ones in random order
 };
 // Lists a channel's peers: reachable ones first, then those with the chaincode, then those with the highest ledgers.
 ChannelPeers ListPeers(GatewayContext& context, GatewayChannel& channel, const std::string& chaincode);
@@ -26,6 +27,7 @@ ChannelPeers ListPeers(GatewayContext& context, GatewayChannel& channel, const s
 // It can be reached, and has blocks that are not judged here yet.
 bool KnowsMore(const GatewayContext& context, const GatewayChannel& channel, const Member& peer);
 // All of them: this peer first, unless others know more.
-std::vector<Member> InOrder(const GatewayContext& context, const GatewayChannel& channel, ChannelPeers peers);
+std::vector<const Member*> InOrder(const GatewayContext& context, const GatewayChannel& channel,
+                                   const ChannelPeers& peers);
 
 }  // namespace grapevine::services

@@ -1,14 +1,16 @@
 #include "services/gateway/prepared_transaction.h"
 
+#include <utility>
+
+#include "gateway/gateway.pb.h"
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
-#include "wire/endorsed_transaction.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::services {
 
-common::Envelope PrepareTransaction(base::ByteView signed_proposal, const std::string& payload,
-                                    const std::vector<protos::Endorsement>& endorsements) {
+std::string PrepareResponse(base::ByteView signed_proposal, const std::string& payload,
+                            const std::vector<protos::Endorsement>& endorsements) {
   protos::SignedProposal request;
   protos::Proposal proposal;
   protos::ChaincodeProposalPayload asked;
@@ -18,12 +20,26 @@ common::Envelope PrepareTransaction(base::ByteView signed_proposal, const std::s
   asked.ParseFromString(proposal.payload());
   content.mutable_header()->ParseFromString(proposal.header());
 
+  wire::FieldWriter signatures;
+  for (const protos::Endorsement& endorsement : endorsements) signatures.Element(2, endorsement.SerializeAsString());
   // The proposal's payload is reduced to the bytes whose hash the endorsers have signed.
-  content.set_data(wire::AssembleTransaction(
-      content.header().signature_header(), wire::FieldWriter().Bytes(1, asked.input()).Take(), payload, endorsements));
-  common::Envelope envelope;
-  envelope.set_payload(content.SerializeAsString());
-  return envelope;
+  const std::string input = wire::FieldWriter().Bytes(1, asked.input()).Take();
+  return wire::NestedWriter(payload)
+      .Within(1, {}, signatures.Take())                                                     // ChaincodeEndorsedAction
+      .Within(2, wire::FieldWriter().Bytes(1, input).Take())                                // ChaincodeActionPayload
+      .Within(2, wire::FieldWriter().Bytes(1, content.header().signature_header()).Take())  // TransactionAction
+      .Within(1)                                                                            // Transaction
+      .Within(2, content.SerializeAsString())                                               // Payload
+      .Within(1)                                                                            // Envelope
+      .Within(1)                                                                            // EndorseResponse
+      .Take();
+}
+
+common::Envelope PrepareTransaction(base::ByteView signed_proposal, const std::string& payload,
+                                    const std::vector<protos::Endorsement>& endorsements) {
+  ::gateway::EndorseResponse response;
+  response.ParseFromString(PrepareResponse(signed_proposal, payload, endorsements));
+  return std::move(*response.mutable_prepared_transaction());
 }
 
 }  // namespace grapevine::services

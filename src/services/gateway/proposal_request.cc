@@ -18,7 +18,7 @@ base::Result<ProposalRequest> ReadProposalRequest(base::ByteView request) {
   }
   if (!parsed.has_proposed_transaction()) return Fail(ErrorCode::kInvalid, "a proposed transaction is required");
   base::Bytes signed_proposal(parsed.proposed_transaction().SerializeAsString());
-  auto proposal = endorsement::ParseProposal(signed_proposal);
+  auto proposal = endorsement::CheckForm(signed_proposal);
   if (!proposal) return std::unexpected(proposal.error());
   // The payload, and the map in it: all its entries.
   const auto transient_data = Follow(parsed.proposed_transaction().proposal_bytes(), {{2}, {2, true}});

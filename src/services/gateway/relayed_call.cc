@@ -91,20 +91,20 @@ void RelayedCall::ChoosePeers() {
   const bool is_shared =
       validation::FindSystemName(request_.chaincode).answered_by == validation::AnsweredBy::kEveryPeer;
   const std::string chaincode = is_shared ? "" : request_.chaincode;
-  ChannelPeers peers = ListPeers(context_, *channel_, chaincode);
-  self_ = std::move(peers.self);
+  const ChannelPeers peers = ListPeers(context_, *channel_, chaincode);
+  members_ = peers.list;
   const auto executes = [&](const Member& peer) {
     return method_.is_query && MayAsk(peer.organization) && HasChaincode(peer, chaincode);
   };
   const auto choose = [&](const auto& is_good) {
-    std::ranges::copy_if(peers.others, std::back_inserter(peers_), is_good);
+    std::ranges::copy_if(peers.others, std::back_inserter(peers_), [&](const Member* peer) { return is_good(*peer); });
   };
   choose([&](const Member& peer) { return peer.organization == own && (TakesCalls(peer) || executes(peer)); });
   // Gateways of the own organisation would have asked them.
   if (peers_.empty()) choose(executes);
   std::ranges::reverse(peers_);
   if (method_.is_query) {
-    const bool has_it = is_shared || IsAnsweredHereOnly(request_.chaincode) || executes(self_);
+    const bool has_it = is_shared || IsAnsweredHereOnly(request_.chaincode) || executes(members_->self);
     is_guess_ = !has_it && peers_.empty() && MayAsk(own);
     may_answer_ = context_.queries != nullptr && (has_it || is_guess_);
   } else {
@@ -115,12 +115,12 @@ void RelayedCall::ChoosePeers() {
 bool RelayedCall::IsBestHere() const {
   if (peers_.empty()) return true;
   if (!method_.has_proposal) return context_.environment.executor.Now() >= channel_->orderers_avoided_until;
-  return IsAnsweredHereOnly(request_.chaincode) || !KnowsMore(context_, *channel_, peers_.back());
+  return IsAnsweredHereOnly(request_.chaincode) || !KnowsMore(context_, *channel_, *peers_.back());
 }
 
 void RelayedCall::AskHere() {
   may_answer_ = false;
-  method_.has_proposal ? AskEndorser(self_) : AskOrderers();
+  method_.has_proposal ? AskEndorser(members_->self) : AskOrderers();
 }
 
 // Others may reach an ordering service that this peer does not: then they are not kept waiting for it.
@@ -156,8 +156,8 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
 
 void RelayedCall::AskEndorser(const Member& endorser) {
   endorser_ = std::make_unique<EndorserQuestion>(
-      context_, *channel_, endorser, request_.signed_proposal,
-      [this, endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); });
+      context_, *channel_, endorser, request_.signed_proposal, EndorserQuestion::Need::kResponse,
+      [this, &endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); });
 }
 
 void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {
@@ -170,9 +170,9 @@ void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) 
 
 void RelayedCall::AskNext() {
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
-  const bool is_gateway = TakesCalls(peers_.back()) && peers_.back().organization == context_.identity.msp->id();
+  const bool is_gateway = TakesCalls(*peers_.back()) && peers_.back()->organization == context_.identity.msp->id();
   if (is_gateway) return AskGateway();
-  const Member endorser = std::move(peers_.back());
+  const Member& endorser = *peers_.back();
   peers_.pop_back();
   AskEndorser(endorser);
 }
@@ -181,9 +181,9 @@ void RelayedCall::AskGateway() {
   PeerConnections::Request request{.method = method_.path, .message = call_.request(), .deadline = call_.deadline()};
   const auto answered = [this](PeerConnections::Answer answer) { TakeGatewaysAnswer(std::move(answer)); };
   if (method_.has_proposal) {
-    gateway_ = std::make_unique<PeerQuestion>(context_, *channel_, peers_.back(), std::move(request), answered);
+    gateway_ = std::make_unique<PeerQuestion>(context_, *channel_, *peers_.back(), std::move(request), answered);
   } else {
-    pending_ = context_.peers.Call(AddressOf(peers_.back()), std::move(request), answered);
+    pending_ = context_.peers.Call(AddressOf(*peers_.back()), std::move(request), answered);
   }
 }
 
@@ -195,7 +195,7 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
   }
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
   if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
-  const Member peer = std::move(peers_.back());
+  const Member& peer = *peers_.back();
   peers_.pop_back();
   TryNext(peer, answer ? std::move(answer->status) : Unreachable(answer.error()));
 }

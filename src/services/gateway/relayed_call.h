@@ -93,11 +93,11 @@ class RelayedCall final : public GatewayTask {
   ProposalRequest request_;  // Submit sets only the channel
   base::Bytes envelope_;     // Submit's envelope
   GatewayChannel* channel_ = nullptr;
-  Member self_;
+  std::shared_ptr<const MemberList> members_;
   bool may_answer_ = false;  // this peer itself, which has not been asked yet
   // No peer has advertised the chaincode. This one is asked all the same: its definition may just have been committed.
   bool is_guess_ = false;
-  std::vector<Member> peers_;            // to be asked, the best last
+  std::vector<const Member*> peers_;     // to be asked, the best last
   std::optional<base::Status> refusal_;  // the first gateway's that has answered
   std::vector<PeerFailure> failures_;
   std::unique_ptr<EndorserQuestion> endorser_;

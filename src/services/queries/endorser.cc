@@ -73,12 +73,24 @@ void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
 
 base::Handle ProposalService::Answer(base::Bytes signed_proposal,
                                      std::move_only_function<void(base::UnaryResult)> done) {
+  return Ask(std::move(signed_proposal), /*is_evaluation=*/false, std::move(done));
+}
+
+base::Handle ProposalService::Evaluate(base::Bytes signed_proposal,
+                                       std::move_only_function<void(base::UnaryResult)> done) {
+  return Ask(std::move(signed_proposal), /*is_evaluation=*/true, std::move(done));
+}
+
+base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluation,
+                                  std::move_only_function<void(base::UnaryResult)> done) {
   metrics_.Received();
   base::UnaryResult refusal;
   if (control_ != nullptr && control_->is_incomplete()) {
     refusal = RefusalWith(base::StatusCode::kUnknown, "endorse requests are blocked while ledgers are being rebuilt");
-  } else if (auto why = system_.DescribeUnready(endorsement::TargetOf(signed_proposal).channel)) {
+  } else if (auto why = system_.DescribeUnready(std::string(endorsement::ChannelOf(signed_proposal)))) {
     refusal = RefusalWith(base::StatusCode::kUnavailable, std::move(*why));
+  } else if (is_evaluation) {
+    return endorser_.Evaluate(std::move(signed_proposal), std::move(done));
   } else {
     return endorser_.Process(std::move(signed_proposal), std::move(done));
   }

@@ -62,6 +62,7 @@ class ProposalService final : public LocalQueries {
 
   // The caller has its own limit for its clients.
   base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override;
+  base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override;
 
  private:
   struct Running {
@@ -70,6 +71,8 @@ class ProposalService final : public LocalQueries {
   };
 
   void Serve(std::unique_ptr<base::UnaryCall> call);
+  base::Handle Ask(base::Bytes signed_proposal, bool is_evaluation,
+                   std::move_only_function<void(base::UnaryResult)> done);
 
   base::Executor& executor_;
   const base::Logger log_;
