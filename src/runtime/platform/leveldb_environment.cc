@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/platform/throwaway_data.h"
+
 namespace grapevine::runtime {
 namespace {
 
@@ -86,6 +88,38 @@ class TableFile final : public leveldb::WritableFile {
   std::unique_ptr<leveldb::WritableFile> file_;
 };
 
+// LevelDB closes the log of a full write buffer without a sync. A crash could then lose a batch and keep a later one.
+class LogFile final : public leveldb::WritableFile {
+ public:
+  explicit LogFile(leveldb::WritableFile* file) : file_(file) {}
+  ~LogFile() override { SyncRest(); }
+  LogFile(const LogFile&) = delete;
+  LogFile& operator=(const LogFile&) = delete;
+
+  leveldb::Status Append(const leveldb::Slice& data) override {
+    needs_sync_ = true;
+    return file_->Append(data);
+  }
+  leveldb::Status Flush() override { return file_->Flush(); }
+  leveldb::Status Sync() override {
+    needs_sync_ = false;
+    return file_->Sync();
+  }
+  leveldb::Status Close() override {
+    const leveldb::Status synced = SyncRest();
+    return synced.ok() ? file_->Close() : synced;
+  }
+
+ private:
+  leveldb::Status SyncRest() {
+    const bool is_needed = std::exchange(needs_sync_, false) && !ThrowawayData::is_declared();
+    return is_needed ? file_->Sync() : leveldb::Status::OK();
+  }
+
+  std::unique_ptr<leveldb::WritableFile> file_;
+  bool needs_sync_ = false;
+};
+
 }  // namespace
 
 LevelDbEnvironment::Reading::Reading(LevelDbEnvironment& environment)
@@ -131,6 +165,7 @@ leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, lev
   if (!status.ok()) return status;
   if (name.ends_with(".ldb")) *file = new TableFile(*file);
   if (name.ends_with(".log")) {
+    *file = new LogFile(*file);
     // Each write buffer has a log. The job will find the full buffer, and write it instead of the postponed compaction.
     on_new_buffer_();
     if (environment_being_read == this) environment_being_read = nullptr;
