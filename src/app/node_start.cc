@@ -35,6 +35,7 @@
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/signal_watch.h"
+#include "runtime/platform/storage_memory.h"
 #include "runtime/platform/worker_pool.h"
 #include "runtime/storage/linked_blocks.h"
 #include "runtime/storage/restored_blocks.h"
@@ -103,6 +104,7 @@ class NodeProcess {
     auto loaded = runtime::LoadConfiguration(options_.config, environment);
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
+    runtime::StorageMemory::SetMegabytes(configuration_.storage_megabytes);
     if (auto changed = LeaveRoot(); !changed) return changed;
     AnswerProbes(/*may_use_token=*/false);
     if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);

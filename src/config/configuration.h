@@ -118,6 +118,7 @@ struct Configuration {
   bool shares_data_folder = false;  // grapevine.sharedDataFolder
   std::string shared_folder{};      // peer.fileSystemPath, if data_folder has become a subfolder of it
   DockerConfig docker = {};
+  std::uint64_t storage_megabytes = 64;  // grapevine.storage.memoryMegabytes
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -99,6 +99,8 @@ constexpr ConfigKey kKeys[] = {
     {"grapevine.sharedDataFolder", kRaw, "node", &At<&C::shares_data_folder>,
      "peer.fileSystemPath is shared with a Fabric peer: Grapevine takes over its data at start, and keeps the folder "
      "ready for that peer"},
+    {"grapevine.storage.memoryMegabytes", kUnlessPositive, "node", &At<&C::storage_megabytes>,
+     "memory for the caches and write buffers of all databases together"},
     WithDefault(Path({"grapevine.admin.socket", kRaw, "node", &At<&C::admin_socket>,
                       "Unix socket on which the command line talks to the running peer"}),
                 "peer.fileSystemPath/grapevine/admin.sock",

@@ -25,7 +25,7 @@ class LevelDbMemory : public ::testing::Test {
   static constexpr std::size_t kValueBytes = 1000;
   static constexpr int kKeysInABatch = 20;
 
-  LevelDbMemory() { StorageMemory::Set(std::size_t{1} << 20); }
+  LevelDbMemory() { StorageMemory::SetMegabytes(1); }
   ~LevelDbMemory() override { StorageMemory::Set(StorageMemory::kDefaultBytes); }
 
   std::filesystem::path Folder(int number = 0) const { return scratch_.path() / fmt::format("database{}", number); }

@@ -1,8 +1,10 @@
 // The memory that all databases of the process share, and how it is divided (docs/operations.md#memory).
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 
 namespace grapevine::runtime {
 
@@ -12,6 +14,8 @@ class StorageMemory {
   static constexpr std::size_t kDefaultBytes = std::size_t{64} << 20;
 
   static void Set(std::size_t bytes) { total = bytes; }
+  // Larger values than any machine has are cut, so that they do not overflow.
+  static void SetMegabytes(std::uint64_t megabytes) { Set(std::min<std::uint64_t>(megabytes, SIZE_MAX >> 22) << 20); }
   static std::size_t total_bytes() { return total; }
 
   // Returns the size of the one cache of table blocks for all LevelDB databases.
