@@ -112,6 +112,18 @@ class KeyValueIndex {
     static_cast<void>(end);
     return {};
   }
+  // Scans like Scan, but the keys with first <= key < end, and in descending order. An index that can step backward
+  // overrides this, which holds the whole range in memory.
+  virtual Result<void> ScanBackward(ByteView first, ByteView end,
+                                    const std::function<bool(ByteView key, ByteView value)>& visit) const {
+    std::vector<std::pair<std::string, std::string>> entries;
+    auto scanned = ScanFrom({}, first, [&](ByteView key, ByteView value) {
+      if (key < end) entries.emplace_back(key, value);
+      return key < end;
+    });
+    while (scanned && !entries.empty() && visit(entries.back().first, entries.back().second)) entries.pop_back();
+    return scanned;
+  }
 };
 
 }  // namespace grapevine::base

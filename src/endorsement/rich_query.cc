@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "follower/index_cursor.h"
 #include "query/find.h"
 #include "wire/field_writer.h"
 
@@ -26,6 +27,8 @@ namespace {
 constexpr std::uint64_t kStepsOfPart = 500'000;
 // Finding a key takes about as long as so many steps.
 constexpr std::uint64_t kStepsOfKey = 100;
+// Looking up a key that an index names takes about so many more.
+constexpr std::uint64_t kStepsOfLookUp = 300;
 // Rows that are read ahead.
 constexpr std::size_t kRowsAhead = 100;
 
@@ -37,16 +40,19 @@ std::size_t MemoryOfPlace(const Place& place) {
 
 class RichRows final : public RowSource {
  public:
-  RichRows(Simulation& simulation, RichQuery query, query::Find find, std::size_t max)
+  RichRows(Simulation& simulation, RichQuery query, query::Find find, std::optional<follower::IndexCursor> index,
+           std::size_t max)
       : simulation_(simulation),
         query_(std::move(query)),
         find_(std::move(find)),
-        is_ranked_(!find_.is_by_key()),
+        index_(std::move(index)),
+        rows_ahead_(index_ ? std::clamp<std::size_t>(max, 1, kRowsAhead) : kRowsAhead),
+        is_ranked_(!find_.is_by_key() && !index_),
         max_ranked_(max + find_.skip() * (max / query_.rows_at_a_time + 1)),
         next_(find_.keys().first),
         to_skip_(find_.skip()) {
     if (find_.keys().last) end_ = *find_.keys().last + '\0';
-    if (!is_ranked_ && find_.after()) next_ = std::max(next_, find_.after()->id + '\0');
+    if (find_.is_by_key() && find_.after()) next_ = std::max(next_, find_.after()->id + '\0');
     is_scanned_ = find_.keys().is_empty || (!end_.empty() && end_ <= next_);
   }
 
@@ -55,7 +61,7 @@ class RichRows final : public RowSource {
     while (rows_.empty() && !is_over() && !part_.is_exhausted()) {
       Result<void> done;
       if (!is_scanned_) {
-        done = ScanPart();
+        done = index_ ? ReadIndexPart() : ScanPart();
       } else if (in_heap_ > 0) {
         SortPart();
       } else {
@@ -94,7 +100,7 @@ class RichRows final : public RowSource {
   using Visit = std::function<bool(ByteView key, ByteView value, const state::Version& version, ByteView metadata)>;
 
   bool is_over() const { return is_scanned_ && ranked_taken_ == ranked_.size(); }
-  bool has_room() const { return !part_.is_exhausted() && rows_.size() < kRowsAhead; }
+  bool has_room() const { return !part_.is_exhausted() && rows_.size() < rows_ahead_; }
 
   std::function<bool(const Place&, const Place&)> IsBefore() {
     return [this](const Place& a, const Place& b) { return find_.IsBefore(a, b, &part_); };
@@ -126,6 +132,30 @@ class RichRows final : public RowSource {
     is_scanned_ = next.empty();
     next_ = std::move(next);
     return taken;
+  }
+
+  // The index has the order of the rows up to its first entry that is cut. All rows from there on are ranked.
+  Result<void> ReadIndexPart() {
+    while (has_room()) {
+      const auto entry = index_->Next();
+      if (!entry) return std::unexpected(entry.error());
+      // An entry that is not cut comes after all that are ranked, and so do the entries behind it.
+      is_scanned_ = !*entry || (ranked_.size() == max_ranked_ && !(*entry)->is_cut);
+      if (is_scanned_) break;
+      const std::string& key = (*entry)->key;
+      if ((*entry)->is_cut && !find_.is_by_key()) is_ranked_ = true;
+      const auto stored = simulation_.state().Get(query_.chaincode, key);
+      if (!stored) return std::unexpected(stored.error());
+      if (!*stored) {
+        return Fail(ErrorCode::kCorrupt, "an index has the key '{}', and the state does not: run `node rebuild-dbs`",
+                    key);
+      }
+      part_.Spend(kStepsOfLookUp);
+      Document document(key, (*stored)->value);
+      if (find_.needs_version()) document.AddVersion((*stored)->version, (*stored)->metadata);
+      if (auto taken = Take(key, (*stored)->value, (*stored)->version, document); !taken) return taken;
+    }
+    return {};
   }
 
   Result<void> Take(ByteView key, ByteView value, const state::Version& version, const Document& document) {
@@ -220,7 +250,9 @@ class RichRows final : public RowSource {
   Simulation& simulation_;
   const RichQuery query_;
   const query::Find find_;
-  const bool is_ranked_;          // rows come in another order than they are read
+  std::optional<follower::IndexCursor> index_;  // nothing: the keys are scanned
+  const std::size_t rows_ahead_;
+  bool is_ranked_;                // rows come in another order than they are read
   const std::size_t max_ranked_;  // places that are remembered
   std::string next_;              // to be looked at
   std::string end_;
@@ -245,7 +277,12 @@ Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const Ric
   if (!find->is_by_key() && find->skip() > kMaxSkippedRows / (max / query.rows_at_a_time + 1)) {
     return Fail(ErrorCode::kInvalid, "a query with \"sort\" cannot skip {} rows: use bookmarks", find->skip());
   }
-  return std::make_unique<RichRows>(simulation, query, std::move(*find), max);
+  Result<std::optional<follower::IndexCursor>> index;
+  if (query.collection.empty() && find->index_range()) {
+    index = follower::IndexCursor::Open(simulation.state(), query.chaincode, *find->index_range());
+    if (!index) return std::unexpected(index.error());
+  }
+  return std::make_unique<RichRows>(simulation, query, std::move(*find), std::move(*index), max);
 }
 
 }  // namespace grapevine::endorsement

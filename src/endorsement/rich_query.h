@@ -29,7 +29,7 @@ struct RichQuery {
   std::string collection;  // empty: the public state, where rows are recorded as keys that were read
   std::string text;        // what the chaincode asks
   std::string bookmark;    // where the page begins, unless it is empty
-  // The indexes of the chaincode's package, which decide the order of the rows. Used within the call only.
+  // The indexes of the chaincode's package. They decide the order of the rows. Used within the call only.
   std::span<const query::Index> indexes = {};
   // Fabric's peers ask CouchDB for so many rows at a time, and each time the query's "skip" counts anew.
   std::size_t rows_at_a_time = 1000;
@@ -38,7 +38,8 @@ struct RichQuery {
   std::vector<std::string>* missing_index = nullptr;
 };
 
-// `max` rows at most. The state is read in parts, from one end to the other unless the query names a range of keys.
+// `max` rows at most. The state is read in parts: a range of the index that the query uses, if the state has that
+// index, and otherwise all keys, unless the query names a range of them. The rows are the same either way.
 base::Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const RichQuery& query, std::size_t max);
 
 }  // namespace grapevine::endorsement

@@ -5,11 +5,20 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/executor.h"
 #include "state/block_step.h"
 
 namespace grapevine::follower {
+
+// An index of rich queries over the public state of a chaincode.
+struct IndexedFields {
+  std::string chaincode;
+  std::vector<std::string> columns;  // names of fields
+
+  friend bool operator==(const IndexedFields&, const IndexedFields&) = default;
+};
 
 struct FollowerConfig {
   // What all peers of the channel have.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "follower/index_writer.h"
 
 namespace grapevine::follower {
 
@@ -63,6 +64,8 @@ void Follower::Opened(Result<std::shared_ptr<StateBuilder>> builder) {
                                   ReadAhead::Observers{.ready = [this] { JudgeNext(); },
                                                        .failed = [this](const base::Error& error) { Retry(error); }});
   read_ahead_->SetEnd(ledger_.height());
+  has_index_work_ = wanted_indexes_ != nullptr;
+  IndexNext();
   if (grown) observers_.Tell();
 }
 
@@ -112,9 +115,45 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     metrics_.SetTrouble(false);
     Measure();
     read_ahead_->SetConfiguration(chain_.config);
+    IndexNext();
     JudgeNext();
   }
   if (judged > 0) observers_.Tell();
+}
+
+void Follower::KeepIndexes(std::vector<IndexedFields> indexes) {
+  wanted_indexes_ = std::make_shared<const std::vector<IndexedFields>>(std::move(indexes));
+  has_index_work_ = true;
+  IndexNext();
+}
+
+void Follower::IndexNext() {
+  if (!has_index_work_ || judging_ || read_ahead_ == nullptr) return;
+  has_index_work_ = false;
+  judging_ = true;
+  // The threads of kJudge give way to others, and so they would to the queries that scan until the index is complete.
+  job_ = environment_.workers.Run(
+      base::WorkKind::kCatchUp, [state = state_, wanted = wanted_indexes_] { return UpdateIndexes(*state, *wanted); },
+      [this](const Result<IndexProgress>& progress) { Indexed(progress); });
+}
+
+// A disk that refuses a part of an index does not close the state, so queries are still answered.
+void Follower::Indexed(const Result<IndexProgress>& progress) {
+  judging_ = false;
+  if (progress) {
+    for (const std::string& line : progress->news) environment_.log.Info("channel {}: {}", channel_, line);
+    has_index_work_ = has_index_work_ || progress->has_more;
+  } else if (progress.error().code == ErrorCode::kCorrupt) {
+    return BuildAnew(progress.error().message);
+  } else {
+    environment_.log.Warn("channel {}: indexes are not built or removed: {}", channel_, progress.error().message);
+    index_retry_ = environment_.executor.After(config_.last_retry, [this] {
+      has_index_work_ = true;
+      IndexNext();
+    });
+  }
+  JudgeNext();
+  IndexNext();
 }
 
 // Scripts and dashboards look for these words of Fabric's peers. Each block gets its share of the group's time.

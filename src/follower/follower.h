@@ -27,6 +27,8 @@
 
 namespace grapevine::follower {
 
+struct IndexProgress;
+
 enum class FollowerState : std::uint8_t {
   kBuilding,   // far behind the ledger, and catching up
   kCurrent,    // up to date
@@ -118,11 +120,18 @@ class Follower {
   // Forgets the world state and judges all blocks again.
   void Rebuild(const std::string& reason);
 
+  state::StateDatabase database() const { return config_.database; }
+  // Builds these indexes of rich queries and removes all others, in parts that take turns with the blocks. Until the
+  // first call, the state keeps those that it has. Precondition: database() is CouchDB.
+  void KeepIndexes(std::vector<IndexedFields> indexes);
+
  private:
   void Open();
   void Opened(base::Result<std::shared_ptr<StateBuilder>> builder);
   void JudgeNext();
   void Judged(StateBuilder::Outcome outcome, base::SteadyTime since);
+  void IndexNext();
+  void Indexed(const base::Result<IndexProgress>& progress);
   void LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration judging,
                     base::Duration writing) const;
   void Close();
@@ -148,9 +157,9 @@ class Follower {
   std::shared_ptr<const OpenState> state_;  // null unless open
   std::shared_ptr<StateBuilder> builder_;   // used by job_ only; null unless open
   std::unique_ptr<ReadAhead> read_ahead_;
-  base::Handle job_;       // opening, judging or removing
-  std::stop_source stop_;  // cancels opening
-  bool judging_ = false;
+  base::Handle job_;         // opening, judging, indexing or removing
+  std::stop_source stop_;    // cancels opening
+  bool judging_ = false;     // or indexing: job_ writes to the state
   std::uint64_t reach_ = 0;  // where what is being judged ends
   std::uint64_t hold_ = std::numeric_limits<std::uint64_t>::max();
   base::SteadyTime writes_since_;  // the outcome of what was judged last
@@ -163,6 +172,9 @@ class Follower {
 
   base::Observers<> observers_;
   const msp::ChannelConfigPtr relative_;
+  std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null: they are not known
+  bool has_index_work_ = false;
+  base::Handle index_retry_;
   base::Lifetime lifetime_;
 };
 

@@ -81,6 +81,9 @@ class JudgedBlocks : public JudgedState {
   base::Result<std::vector<std::string>> Chaincodes() const override;
   base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const override;
   bool IsPublic(std::uint64_t number) const override { return state_ != nullptr && number >= state_->public_from; }
+  const OpenState* frozen_state() const override {
+    return state_ != nullptr && state_->origin != nullptr ? state_.get() : nullptr;
+  }
 
   // Visits each id that a transaction in these blocks has, valid or not, once; ascending by length, then bytewise,
   // until `visit` returns false, which must not use the ledger. The ids that came with a snapshot are in the state.

@@ -19,6 +19,8 @@
 
 namespace grapevine::follower {
 
+struct OpenState;
+
 // A value of a collection that this peer holds.
 struct PrivateValue {
   std::string value;
@@ -120,6 +122,10 @@ class JudgedState : public state::StateReader {
                                                        base::ByteView key_hash);
   virtual base::Result<std::vector<HashedKey>> KeysOf(base::ByteView chaincode, base::ByteView collection,
                                                       const std::string& after, std::size_t max);
+
+  // Returns the database of a state that Freeze has made, in which rich queries find their indexes; null if there is
+  // none. It lives as long as this object.
+  virtual const OpenState* frozen_state() const { return nullptr; }
 };
 
 #pragma GCC diagnostic pop

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/common.pb.h"
+#include "follower/index_writer.h"
 #include "follower/snapshot_import.h"
 #include "follower/snapshot_reader.h"
 #include "ledger/block.h"
@@ -171,7 +172,8 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
       pending_(written_),
       judge_(pending_, database, [this](base::ByteView id, std::uint64_t height) { return HasTransaction(id, height); },
              {.height = chain.height, .commit_hash = std::move(commit_hash), .config = chain.config}),
-      chain_(std::move(chain)) {
+      chain_(std::move(chain)),
+      has_indexes_(database == state::StateDatabase::kCouchDb) {
   state_->public_from = chain_.height;
 }
 
@@ -203,7 +205,9 @@ StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, 
     changes.push_back(std::move(*judged));
   }
   judged_all();
-  if (auto written = state_->store.Write(changes, true); !written) {
+  auto of_indexes = has_indexes_ ? IndexChangesOf(*state_, changes) : base::IndexBatch();
+  if (!of_indexes) return {.chain = chain_, .transactions = {}, .error = of_indexes.error()};
+  if (auto written = state_->store.Write(changes, true, std::move(*of_indexes)); !written) {
     return {.chain = chain_, .transactions = {}, .error = written.error()};
   }
   written_.Forget();

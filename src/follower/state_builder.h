@@ -82,6 +82,7 @@ class StateBuilder {
   JudgedChain chain_;
   bool has_snapshot_ids_ = false;                // most states have none, and need not be asked for each transaction
   TransactionIdFilter ids_{chain_.height == 0};  // only a builder that begins with block 0 sees all ids
+  bool has_indexes_ = false;                     // only a peer that answers rich queries updates their indexes
 };
 
 }  // namespace grapevine::follower

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "node/channel_indexes.h"
 #include "services/members.h"
 
 namespace grapevine::node {
@@ -69,6 +70,9 @@ void ChaincodeSupport::AddChannel(const std::string& name, follower::Follower& f
                                     .channel = std::make_unique<FollowedChannel>(follower, std::move(private_data)),
                                     .advertise = std::move(parts.advertise)})
           .first->second;
+  if (follower.database() == state::StateDatabase::kCouchDb) {
+    served.indexes = std::make_shared<ChannelIndexes>(environment_, packages_, follower);
+  }
   endorser_.AddChannel(name, *served.channel);
   served.growth = follower.OnGrowth([this, name] { Look(name); });
   Look(name);
@@ -121,6 +125,11 @@ void ChaincodeSupport::Found(const std::string& channel, Result<Invocable> invoc
   if (served.invocable == *invocable) return;
   LogChanges(environment_.log, channel, served.invocable.value_or(Invocable()), *invocable);
   served.invocable = std::move(*invocable);
+  if (served.indexes != nullptr) {
+    std::map<std::string, std::string> package_ids;
+    for (const auto& [name, chaincode] : *served.invocable) package_ids[name] = chaincode.package_id;
+    served.indexes->SetPackages(std::move(package_ids));
+  }
   KeepPackages();
   Advertise(channel);
 }

@@ -25,6 +25,8 @@
 
 namespace grapevine::node {
 
+class ChannelIndexes;
+
 // The parts that come from outside the node. They are borrowed, and must outlive it.
 struct ChaincodeParts {
   chaincode::Launcher& launcher;
@@ -83,6 +85,7 @@ class ChaincodeSupport {
     bool changed = false;   // since it began to look
     base::Handle growth{};
     base::Handle pending{};
+    std::shared_ptr<ChannelIndexes> indexes{};  // null: there are no rich queries
   };
 
   void Look(const std::string& channel);

@@ -1,12 +1,19 @@
 #include "query/collator.h"
 
+#include <fmt/ranges.h>
 #include <unicode/ucol.h>
+#include <unicode/uiter.h>
+#include <unicode/uversion.h>
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
+
+#include "state/state_keys.h"
 
 namespace grapevine::query {
 
@@ -20,6 +27,12 @@ constexpr int kIdRanks[] = {2, 1, 0, 6, 5, 4};  // in the order of Value; `true`
 constexpr std::size_t kComparedInStep = 16;
 
 int SignOf(std::partial_ordering order) { return order < 0 ? -1 : order > 0 ? 1 : 0; }
+
+void AppendSortKeyOfDouble(double value, std::string& key) {
+  constexpr std::uint64_t kSign = std::uint64_t{1} << 63;
+  const auto bits = std::bit_cast<std::uint64_t>(value == 0 ? 0.0 : value);  // -0 equals 0
+  state::AppendNumber(key, (bits & kSign) != 0 ? ~bits : bits | kSign);
+}
 
 }  // namespace
 
@@ -73,6 +86,55 @@ int Collator::CompareObjects(const Value::Object& a, const Value::Object& b, Eff
     if (const int order = Compare(a[i].value, b[i].value, effort); order != 0) return order;
   }
   return SignOf(a.size() <=> b.size());
+}
+
+// A value begins with a byte above 0 for its type, so the 0 that ends a list sorts before any further element.
+void Collator::AppendSortKey(const Value& value, std::size_t max_bytes, std::string& key) const {
+  if (key.size() >= max_bytes) return;
+  key += static_cast<char>(1 + RankOf(value));
+  if (const auto* number = value.As<Number>()) {
+    AppendSortKeyOfDouble(number->value, key);
+    key += static_cast<char>(1 + SignOf(number->excess <=> 0.0));
+    if (number->excess != 0) AppendSortKeyOfDouble(number->excess, key);
+  } else if (const auto* text = value.As<std::string>()) {
+    AppendSortKeyOfText(*text, max_bytes, key);
+  } else if (const auto* elements = value.As<Value::Array>()) {
+    for (const Value& element : *elements) AppendSortKey(element, max_bytes, key);
+    key += '\0';
+  } else if (const auto* members = value.As<Value::Object>()) {
+    for (const Member& member : *members) {
+      if (key.size() >= max_bytes) return;
+      key += '\1';
+      AppendSortKeyOfText(member.name, max_bytes, key);
+      AppendSortKey(member.value, max_bytes, key);
+    }
+    key += '\0';
+  }
+}
+
+// ICU's sort keys have no byte 0. Without ICU's data all texts get the same key, which is as long as it may be.
+void Collator::AppendSortKeyOfText(ByteView text, std::size_t max_bytes, std::string& key) const {
+  const std::size_t begin = key.size();
+  if (begin >= max_bytes) return;
+  key.resize(max_bytes);
+  if (texts_ == nullptr) return;
+  UCharIterator characters;
+  uiter_setUTF8(&characters, text.data(), static_cast<std::int32_t>(text.size()));
+  std::array<std::uint32_t, 2> position{};
+  UErrorCode status = U_ZERO_ERROR;
+  const std::int32_t size =
+      ucol_nextSortKeyPart(texts_.get(), &characters, position.data(), reinterpret_cast<std::uint8_t*>(&key[begin]),
+                           static_cast<std::int32_t>(max_bytes - begin), &status);
+  key.resize(begin + static_cast<std::size_t>(size));
+  key += '\0';
+}
+
+std::string Collator::Version() const {
+  std::array<std::uint8_t, U_MAX_VERSION_LENGTH> library{};
+  std::array<std::uint8_t, U_MAX_VERSION_LENGTH> data{};
+  u_getVersion(library.data());
+  if (texts_ != nullptr) ucol_getVersion(texts_.get(), data.data());
+  return fmt::format("ICU {} {}", fmt::join(library, "."), fmt::join(data, "."));
 }
 
 }  // namespace grapevine::query

@@ -3,8 +3,10 @@
 // equal.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <span>
+#include <string>
 
 #include "base/bytes.h"
 #include "query/effort.h"
@@ -27,6 +29,11 @@ class Collator {
   int CompareArrays(std::span<const Value> a, std::span<const Value> b, Effort* effort = nullptr) const;
   int CompareTexts(base::ByteView a, base::ByteView b, Effort* effort = nullptr) const;
 
+  // Appends bytes that compare as the values do. Only the first `max_bytes` of `key` mean anything afterwards.
+  void AppendSortKey(const Value& value, std::size_t max_bytes, std::string& key) const;
+  // Names the release of ICU and of its data, on which the sort keys of texts depend.
+  std::string Version() const;
+
  private:
   struct Close {
     void operator()(UCollator* collator) const;
@@ -35,6 +42,7 @@ class Collator {
   explicit Collator(UCollator* texts) : texts_(texts) {}
 
   int RankOf(const Value& value) const;
+  void AppendSortKeyOfText(base::ByteView text, std::size_t max_bytes, std::string& key) const;
   int CompareObjects(const Value::Object& a, const Value::Object& b, Effort* effort) const;
 
   std::unique_ptr<UCollator, Close> texts_;  // null: by bytes

@@ -7,6 +7,7 @@
 
 #include "query/options.h"
 #include "query/refusal.h"
+#include "query/sort_key.h"
 
 namespace grapevine::query {
 
@@ -45,6 +46,11 @@ bool TestsVersion(const Condition& condition) {
   return IsVersionField(condition.field) || std::ranges::any_of(condition.children, TestsVersion);
 }
 
+bool DividesByZero(const Condition& condition) {
+  if (condition.op == Operator::kModulo) return condition.argument.As<Value::Array>()->front().As<Number>()->value == 0;
+  return std::ranges::any_of(condition.children, DividesByZero);
+}
+
 // Checks a query that says "allow_fallback": false. CouchDB then wants the index that the query names, or without a
 // name a choice of two, of which the order of keys may be one.
 Result<void> CheckNoFallback(const IndexWish& wish, const Index* chosen, std::size_t choices) {
@@ -79,6 +85,7 @@ Result<Find> Find::Parse(ByteView query, ByteView bookmark, std::span<const Inde
   if (!find.bookmark_.empty() && !find.keys_.is_empty) {
     auto place = ReadBookmark(find.bookmark_);
     if (!place) return std::unexpected(place.error());
+    if (find.index_range_) find.BeginIndexRangeAfter(*place);
     find.after_ = std::move(*place);
   }
   return find;
@@ -180,6 +187,7 @@ Result<void> Find::Plan(const IndexWish& wish, std::span<const Index> indexes, b
   });
   needs_version_ = TestsVersion(selector_.root()) || (filter_ && TestsVersion(filter_->root())) ||
                    std::ranges::any_of(order_, IsVersionField);
+  if (index != nullptr) PlanIndexRange(*index, ranges, !wish.sort.empty());
   return {};
 }
 
@@ -201,6 +209,49 @@ Result<void> Find::UseIndex(const Index& index, const FieldRanges& ranges) {
     if (range.last && last_values_.size() == i) last_values_.push_back(range.last->value);
   }
   return {};
+}
+
+// The range leaves out only documents that PlaceOf or the selector would reject.
+void Find::PlanIndexRange(const Index& index, const FieldRanges& ranges, bool sorts) {
+  if (keys_.is_empty || keys_.last || !FieldsOfStoredIndex(index.columns)) return;
+  // A scan is quicker than looking up all keys, unless a sorted page lets the query end early.
+  if (first_values_.empty() && last_values_.empty() && !sorts) return;
+  // Such a query fails at any document, also at one outside of the range.
+  if (DividesByZero(selector_.root())) return;
+  const auto edge = [&](std::span<const Value> values, std::optional<FieldRange::Bound> FieldRange::* bound) {
+    const bool is_first = bound == &FieldRange::first;
+    // A selector compares _id by bytes, so it may accept a key that equals an excluded bound in the index's order.
+    const auto excludes = [&](const FieldPath& field) {
+      return field[0] != kIdField && !(ranges.at(field).*bound)->is_included;
+    };
+    const auto fields = std::span(order_).first(values.size());
+    const auto included = static_cast<std::size_t>(std::ranges::find_if(fields, excludes) - fields.begin());
+    std::string key = SortKeyOf(values.first(std::min(included + 1, values.size())), collator_);
+    const bool is_excluded = included < values.size() && !IsCut(key);
+    return is_first == is_excluded ? AfterSortKey(std::move(key)) : key;
+  };
+  index_range_ = {.columns = index.columns,
+                  .first = edge(first_values_, &FieldRange::first),
+                  .end = edge(last_values_, &FieldRange::last),
+                  .is_descending = is_descending_};
+}
+
+void Find::BeginIndexRangeAfter(const Place& place) {
+  IndexRange& range = *index_range_;
+  if (is_by_key_) {  // All rows have the same sort key, with which the range begins.
+    range.first += place.id + '\0';
+    return;
+  }
+  // A bookmark of another query, or one with a NaN, which is not the same as itself, has no place in the index.
+  const bool has_place = place.values.size() == order_.size() &&
+                         std::ranges::all_of(place.values, [](const Value& value) { return IsSame(value, value); });
+  if (!has_place) return index_range_.reset();
+  const std::string key = SortKeyOf(place.values, collator_);
+  if (is_descending_) {
+    range.end = std::min(range.end, IsCut(key) ? AfterSortKey(key) : key + place.id);
+  } else {
+    range.first = std::max(range.first, IsCut(key) ? key : key + place.id + '\0');
+  }
 }
 
 // ---- Documents

@@ -26,6 +26,14 @@ namespace grapevine::query {
 // The longest text of a query: some 30,000 hashes in a list.
 inline constexpr std::size_t kMaxQueryBytes = std::size_t{2} << 20;
 
+// A part of a stored index. An entry of the index is the sort key of a document, followed by the document's key.
+struct IndexRange {
+  std::vector<std::string> columns;
+  std::string first;
+  std::string end;  // excluded
+  bool is_descending = false;
+};
+
 // One thread at a time.
 class Find {
  public:
@@ -43,6 +51,8 @@ class Find {
   const std::optional<Place>& after() const { return after_; }
   // Keys beyond it cannot match, or CouchDB does not look there.
   const KeyRange& keys() const { return keys_; }
+  // Returns the entries among which all rows behind the bookmark are; nothing if the query must scan the keys.
+  const std::optional<IndexRange>& index_range() const { return index_range_; }
   // The fields by which the query sorts, if none of the indexes can. CouchDB refuses it then, unless it has further
   // indexes.
   const std::vector<std::string>& missing_index() const { return missing_index_; }
@@ -72,6 +82,8 @@ class Find {
   base::Result<void> ReadBookmarkOf(const Value& query);
   base::Result<void> Plan(const IndexWish& wish, std::span<const Index> indexes, bool allows_fallback);
   base::Result<void> UseIndex(const Index& index, const FieldRanges& ranges);
+  void PlanIndexRange(const Index& index, const FieldRanges& ranges, bool sorts);
+  void BeginIndexRangeAfter(const Place& place);
 
   Selector selector_;
   std::optional<Selector> filter_;  // the partial index's
@@ -89,6 +101,7 @@ class Find {
   std::string bookmark_;
   std::optional<Place> after_;
   KeyRange keys_;
+  std::optional<IndexRange> index_range_;
 };
 
 }  // namespace grapevine::query

@@ -1,5 +1,5 @@
-// The indexes of chaincode packages. Nothing is looked up in them; but CouchDB gives rows in the order of the index
-// that it chooses, and what endorsers sign can depend on it.
+// The indexes of chaincode packages, and which of them CouchDB chooses for a query. It gives rows in the order of that
+// index, and what endorsers sign can depend on it.
 //
 // Pure functions, any thread.
 #pragma once

@@ -47,6 +47,9 @@ std::string SnapshotIdKey(base::ByteView transaction_id);
 // "c" chaincode block -> package; newest first
 std::string CollectionsPrefix(base::ByteView chaincode);
 
+// The keys that begin with "y" hold the indexes of rich queries: see follower/index_catalog.h.
+inline constexpr base::ByteView kQueryIndexKind = "y";
+
 // Eight bytes, big-endian.
 void AppendNumber(std::string& out, std::uint64_t number);
 std::optional<std::uint64_t> TakeNumber(base::ByteView& in);

@@ -135,14 +135,13 @@ Result<std::optional<Savepoint>> StateStore::ReadSavepoint() const {
   return savepoint;
 }
 
-Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync) {
+Result<void> StateStore::Write(std::span<const BlockChanges> blocks, bool sync, base::IndexBatch batch) {
   if (blocks.empty()) return {};
   const auto savepoint = ReadSavepoint();
   if (!savepoint) return std::unexpected(savepoint.error());
   std::uint64_t next = *savepoint ? (*savepoint)->block + 1 : 0;
   auto with_metadata = ReadNamespacesWithMetadata(index_, next);
   if (!with_metadata) return std::unexpected(with_metadata.error());
-  base::IndexBatch batch;
   for (const BlockChanges& block : blocks) {
     if (block.number != next) {
       return Fail(ErrorCode::kInternal, "block {} comes where the world state needs block {}", block.number, next);

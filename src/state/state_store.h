@@ -50,8 +50,9 @@ class StateStore final : public StateReader {
   // Nothing before the first block.
   base::Result<std::optional<Savepoint>> ReadSavepoint() const;
   // All or none; `blocks` follow the savepoint without gaps. `sync`: they survive a crash once this has succeeded.
-  // After an error it is unknown whether they were written: Open, and go on behind the savepoint.
-  base::Result<void> Write(std::span<const BlockChanges> blocks, bool sync);
+  // After an error it is unknown whether they were written: Open, and go on behind the savepoint. `batch` has further
+  // changes that are written with them, to keys that the store itself does not use.
+  base::Result<void> Write(std::span<const BlockChanges> blocks, bool sync, base::IndexBatch batch = {});
   // Adds a part of a snapshot, in any order, to a new store whose state begins with that snapshot instead of block 0.
   // Before FinishSnapshot they are no state, and the store does not open again.
   base::Result<void> AddSnapshot(const SnapshotPart& part);

@@ -47,6 +47,15 @@ TEST(CouchDbQueries, TheLogSaysOnceThatAnIndexIsMissing) {
   EXPECT_THAT(peer.log(), ElementsAre(HasSubstr("chaincode cc sorts by c, and no index")));
 }
 
+TEST(CouchDbQueries, ThePublicIndexesOfThePackageAreStored) {
+  Peer peer({.name = "cc",
+             .files = {{"META-INF/statedb/couchdb/indexes/a.json", R"({"index":{"fields":["a"]}})"},
+                       {"META-INF/statedb/couchdb/collections/c/indexes/b.json", R"({"index":{"fields":["b"]}})"}}});
+  peer.Commit({peer.Endorse(RunPassThrough, {"put", "x", R"({"a":2})", "y", R"({"a":1})", "z", R"({"b":1})"})});
+  EXPECT_THAT(peer.KeysOfIndex({"a"}), ElementsAre("y", "x"));
+  EXPECT_ANY_THROW(peer.KeysOfIndex({"b"}));
+}
+
 TEST(CouchDbQueries, AnswersEndWhenTheyPassWhatChaincodesTake) {
   Peer peer({.name = "cc"}, {.implicit_collections = {}, .max_answer_bytes = 2500});
   const std::string value(1000, 'x');

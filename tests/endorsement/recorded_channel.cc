@@ -29,13 +29,13 @@ void Hold(privatedata::CommittedStore& store, std::uint64_t block, std::uint64_t
 
 }  // namespace
 
-RecordedChannel::RecordedChannel(SimulatedWorld& world, const std::string& name, const RecordedChain& chain)
+RecordedChannel::RecordedChannel(SimulatedWorld& world, const std::string& name, const RecordedChain& chain,
+                                 const follower::FollowerConfig& config)
     : world_(world),
       chain_(chain),
       index_(disk_.OpenIndex("index").value()),
       ledger_(ledger::Ledger::Open(world.environment(), disk_, *index_, {"chains/" + name, name, {}, {}}).value()),
-      follower_(std::make_unique<follower::Follower>(world.environment(), *ledger_, folder_, name,
-                                                     follower::FollowerConfig())) {
+      follower_(std::make_unique<follower::Follower>(world.environment(), *ledger_, folder_, name, config)) {
   for (const auto& [organization, unused] : chain.private_data) {
     auto& index = private_data_[organization] = disk_.OpenIndex(organization).value();
     views_[organization] =

@@ -40,7 +40,8 @@ struct SimulatedWorld {
 class RecordedChannel {
  public:
   // Both must outlive it.
-  RecordedChannel(SimulatedWorld& world, const std::string& name, const RecordedChain& chain);
+  RecordedChannel(SimulatedWorld& world, const std::string& name, const RecordedChain& chain,
+                  const follower::FollowerConfig& config = {});
 
   // Up to this block, which is there, with its private data. Throws if it cannot be.
   void CommitTo(std::uint64_t block);

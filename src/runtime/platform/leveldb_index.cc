@@ -257,6 +257,24 @@ class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
     if (!IsCurrent()) return Lost();
     return index_.ScanFrom(prefix, start, visit, snapshot_);
   }
+  Result<void> ScanBackward(base::ByteView first, base::ByteView end,
+                            const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return Lost();
+    leveldb::ReadOptions options;
+    options.verify_checksums = true;
+    options.snapshot = snapshot_;
+    const LevelDbEnvironment::Reading reading(*index_.environment_);
+    const std::unique_ptr<leveldb::Iterator> iterator(index_.database_->NewIterator(options));
+    iterator->Seek(ToSlice(end));
+    iterator->Valid() ? iterator->Prev() : iterator->SeekToLast();
+    for (; iterator->Valid() && iterator->status().ok(); iterator->Prev()) {
+      const base::ByteView key = ToView(iterator->key());
+      if (key < first || !visit(key, ToView(iterator->value()))) break;
+    }
+    if (!iterator->status().ok()) return index_.Refused("scan", iterator->status());
+    return {};
+  }
   Result<void> Write(const base::IndexBatch& /*batch*/, bool /*sync*/) override {
     return Fail(ErrorCode::kInternal, "a snapshot of the index '{}' cannot be written to", index_.folder_);
   }

@@ -8,9 +8,11 @@
 #include "chaincode/archives.h"
 #include "common/common.pb.h"
 #include "endorsement/recorded_channel.h"
+#include "follower/index_cursor.h"
 #include "follower/snapshot_writer.h"
 #include "ledger/rwset/rwset.pb.h"
 #include "msp/msp_folder.h"
+#include "node/channel_indexes.h"
 #include "peer/collection.pb.h"
 #include "peer/endorser.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"
@@ -197,6 +199,14 @@ class Peer::Impl {
     return std::string(file->ReadAt(0, file->Size().value()).value());
   }
 
+  std::vector<std::string> KeysOfIndex(const std::vector<std::string>& columns) {
+    const auto state = channel_.follower().blocks().Freeze().value();
+    auto cursor = follower::IndexCursor::Open(*state, name_, {.columns = columns, .first = "", .end = "\xff"}).value();
+    std::vector<std::string> keys;
+    while (const auto entry = cursor.value().Next().value()) keys.push_back(entry->key);
+    return keys;
+  }
+
   const std::string& name() const { return name_; }
   const std::vector<std::string>& log() const { return log_.lines; }
 
@@ -233,6 +243,8 @@ class Peer::Impl {
         Endorse("_lifecycle", {}, {"ApproveChaincodeDefinitionForMyOrg", approval.SerializeAsString()});
     if (approved.status != kOk) throw std::runtime_error("the approval fails: " + approved.message);
     Commit("_lifecycle", {approved}, 0);
+    indexes_.SetPackages({{name_, **id}});
+    world_.scheduler.RunFor(std::chrono::seconds(1));  // The indexes of a chaincode without keys are complete at once.
   }
 
   // Returns a serialised protos.SignedProposal of the administrator.
@@ -303,12 +315,14 @@ class Peer::Impl {
   endorsement::testing::SimulatedWorld world_;
   const base::Environment environment_ = Begin();
   endorsement::testing::RecordedChain chain_{.blocks = {}, .private_data = {{kOrganization, {}}}};
-  endorsement::testing::RecordedChannel channel_{world_, kChannel, chain_};
+  endorsement::testing::RecordedChannel channel_{
+      world_, kChannel, chain_, {.database = state::StateDatabase::kCouchDb}};
   const msp::LocalMsp local_ = msp::LoadLocalMsp(testnet::LocalMspFolder(organization(), organization().nodes.front()),
                                                  kOrganization, msp::MspVersion::kV1_4_3, world_.executor.WallNow())
                                    .value();
   simulation::SimulatedDisk disk_;
   chaincode::InstalledPackages packages_{environment_, disk_, "packages", {}, {}};
+  node::ChannelIndexes indexes_{environment_, packages_, channel_.follower()};
   ChaincodeLink link_{world_.executor};
   chaincode::Chaincodes chaincodes_{environment_, link_};
   KeptSets sets_{world_.executor};
@@ -327,6 +341,9 @@ void Peer::Commit(const std::vector<Endorsed>& transactions, std::uint64_t block
   impl_->Commit(impl_->name(), transactions, block);
 }
 std::string Peer::SnapshotOfPublicState() { return impl_->SnapshotOfPublicState(); }
+std::vector<std::string> Peer::KeysOfIndex(const std::vector<std::string>& columns) {
+  return impl_->KeysOfIndex(columns);
+}
 void Peer::Restart() { impl_->Restart(); }
 const std::vector<std::string>& Peer::log() const { return impl_->log(); }
 

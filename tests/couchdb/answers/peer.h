@@ -49,6 +49,8 @@ class Peer {
   void Restart();
   // Writes a snapshot, and returns its file public_state.data.
   std::string SnapshotOfPublicState();
+  // Returns the keys in the stored index on these columns, in its order. Throws if there is no such index.
+  std::vector<std::string> KeysOfIndex(const std::vector<std::string>& columns);
   // The warnings and errors of the log.
   const std::vector<std::string>& log() const;
 

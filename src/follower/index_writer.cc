@@ -1,0 +1,183 @@
+#include "follower/index_writer.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "follower/index_catalog.h"
+#include "ledger/varint.h"
+#include "query/effort.h"
+#include "query/sort_key.h"
+
+namespace grapevine::follower {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+using IndexPhase = StoredIndex::Phase;
+
+// Handling a key takes about as long as handling so many bytes.
+constexpr std::size_t kBytesOfIndexedKey = 200;
+
+// Makes the entries of one index.
+class IndexEntries {
+ public:
+  IndexEntries(const StoredIndex& index, const query::Collator& collator)
+      : prefix_(EntryPrefix(index)),
+        fields_(query::FieldsOfStoredIndex(index.fields.columns).value_or(std::vector<query::FieldPath>())),
+        collator_(collator) {}
+
+  // Replaces the entry of a key. A missing document means that the key does not exist.
+  void Replace(ByteView key, const std::optional<query::Document>& before, const std::optional<query::Document>& after,
+               base::IndexBatch& batch) const {
+    const auto removed = before ? query::SortKeyOf(*before, fields_, collator_) : std::nullopt;
+    const auto added = after ? query::SortKeyOf(*after, fields_, collator_) : std::nullopt;
+    if (removed == added) return;
+    if (removed) batch.Delete((prefix_ + *removed).append(key));
+    if (!added) return;
+    std::string length;
+    ledger::AppendVarint(length, added->size());
+    batch.Put((prefix_ + *added).append(key), std::move(length));
+  }
+
+ private:
+  std::string prefix_;
+  std::vector<query::FieldPath> fields_;
+  const query::Collator& collator_;
+};
+
+std::optional<query::Document> DocumentOfValue(ByteView key, ByteView value) {
+  if (value.empty()) return std::nullopt;
+  return query::Document(key, value);
+}
+
+// Returns the last value that the blocks give to each public key of a chaincode; an empty one deletes the key.
+std::map<ByteView, ByteView> LastValuesOf(std::span<const state::BlockChanges> blocks, const std::string& chaincode) {
+  std::map<ByteView, ByteView> values;
+  for (const state::BlockChanges& block : blocks) {
+    const auto changes = block.updates.find(chaincode);
+    if (changes == block.updates.end()) continue;
+    for (const auto& [key, change] : changes->second.keys) values.insert_or_assign(values.end(), key, change.value);
+  }
+  return values;
+}
+
+std::string DescribeIndex(const StoredIndex& index, ByteView what) {
+  return fmt::format("the index of chaincode '{}' on {:.200?} {}", index.fields.chaincode,
+                     fmt::to_string(fmt::join(index.fields.columns, ", ")), what);
+}
+
+// Marks the indexes that are of no use for removal, and adds the missing ones.
+void PlanIndexes(IndexCatalog& catalog, std::span<const IndexedFields> wanted, std::vector<std::string>& news) {
+  std::uint64_t free_number = 0;
+  for (StoredIndex& index : catalog.indexes) {
+    free_number = std::max(free_number, index.number + 1);
+    const bool is_wanted = std::ranges::find(wanted, index.fields) != wanted.end();
+    if (index.phase == IndexPhase::kRemoving || (is_wanted && !catalog.is_outdated)) continue;
+    index.phase = IndexPhase::kRemoving;
+    index.next.clear();
+    news.push_back(DescribeIndex(index, is_wanted ? "is outdated" : "is removed"));
+  }
+  for (const IndexedFields& fields : wanted) {
+    const auto serves = [&](const StoredIndex& index) {
+      return index.fields == fields && index.phase != IndexPhase::kRemoving;
+    };
+    if (std::ranges::any_of(catalog.indexes, serves) || !query::FieldsOfStoredIndex(fields.columns)) continue;
+    catalog.indexes.push_back({.number = free_number++, .fields = fields});
+    news.push_back(DescribeIndex(catalog.indexes.back(), "is being built"));
+  }
+}
+
+// Adds the entries of the next keys. `index.next` is empty afterwards if they were the last ones.
+Result<void> BuildIndexPart(const OpenState& state, StoredIndex& index, const query::Collator& collator,
+                            query::Effort part, base::IndexBatch& batch) {
+  const IndexEntries entries(index, collator);
+  const std::string first = std::exchange(index.next, {});
+  return state.store.Scan(index.fields.chaincode, first, {}, [&](ByteView key, const state::StoredValue& stored) {
+    entries.Replace(key, std::nullopt, DocumentOfValue(key, stored.value), batch);
+    if (part.Spend(kBytesOfIndexedKey + key.size() + stored.value.size())) return true;
+    index.next = std::string(key) + '\0';
+    return false;
+  });
+}
+
+// Deletes the next entries. `index.next` is empty afterwards if they were the last ones.
+Result<void> RemoveIndexPart(const OpenState& state, StoredIndex& index, query::Effort part, base::IndexBatch& batch) {
+  const std::string first = std::exchange(index.next, {});
+  return state.index->ScanFrom(EntryPrefix(index), first, [&](ByteView entry, ByteView) {
+    batch.Delete(std::string(entry));
+    if (part.Spend(kBytesOfIndexedKey + entry.size())) return true;
+    index.next = entry;
+    return false;
+  });
+}
+
+}  // namespace
+
+Result<base::IndexBatch> IndexChangesOf(const OpenState& state, std::span<const state::BlockChanges> blocks) {
+  const query::Collator collator;
+  auto catalog = ReadIndexCatalog(state, collator);
+  if (!catalog) return std::unexpected(catalog.error());
+  base::IndexBatch batch;
+  if (blocks.empty() || catalog->indexes.empty() || catalog->is_outdated) return batch;
+  std::map<std::string, std::vector<IndexEntries>> by_chaincode;
+  for (const StoredIndex& index : catalog->indexes) {
+    if (index.phase != IndexPhase::kRemoving) by_chaincode[index.fields.chaincode].emplace_back(index, collator);
+  }
+  for (const auto& [chaincode, indexes] : by_chaincode) {
+    for (const auto& [key, value] : LastValuesOf(blocks, chaincode)) {
+      const auto stored = state.store.Get(chaincode, key);
+      if (!stored) return std::unexpected(stored.error());
+      const auto before = DocumentOfValue(key, *stored ? ByteView((*stored)->value) : ByteView());
+      const auto after = DocumentOfValue(key, value);
+      for (const IndexEntries& entries : indexes) entries.Replace(key, before, after, batch);
+    }
+  }
+  catalog->height = blocks.back().number + 1;
+  PutIndexCatalog(*catalog, collator, batch);
+  return batch;
+}
+
+Result<IndexProgress> UpdateIndexes(const OpenState& state, std::span<const IndexedFields> wanted,
+                                    std::size_t part_bytes) {
+  const query::Collator collator;
+  auto catalog = ReadIndexCatalog(state, collator);
+  if (!catalog) return std::unexpected(catalog.error());
+  const auto height = ReadStateHeight(state);
+  if (!height) return std::unexpected(height.error());
+  catalog->height = *height;
+  IndexProgress progress;
+  PlanIndexes(*catalog, wanted, progress.news);
+  std::vector<StoredIndex>& indexes = catalog->indexes;
+  base::IndexBatch batch;
+  if (const auto built = std::ranges::find(indexes, IndexPhase::kBuilding, &StoredIndex::phase);
+      built != indexes.end()) {
+    const auto done = BuildIndexPart(state, *built, collator, query::Effort(part_bytes), batch);
+    if (!done) return std::unexpected(done.error());
+    if (built->next.empty()) {
+      built->phase = IndexPhase::kComplete;
+      progress.news.push_back(DescribeIndex(*built, "is complete"));
+    }
+  } else if (const auto removed = std::ranges::find(indexes, IndexPhase::kRemoving, &StoredIndex::phase);
+             removed != indexes.end()) {
+    const auto done = RemoveIndexPart(state, *removed, query::Effort(part_bytes), batch);
+    if (!done) return std::unexpected(done.error());
+    if (removed->next.empty()) indexes.erase(removed);
+  } else {
+    return progress;
+  }
+  PutIndexCatalog(*catalog, collator, batch);
+  // A part that a crash loses is done again, so it needs no sync.
+  if (auto written = state.index->Write(batch, false); !written) return std::unexpected(written.error());
+  progress.has_more =
+      std::ranges::any_of(indexes, [](const StoredIndex& index) { return index.phase != IndexPhase::kComplete; });
+  return progress;
+}
+
+}  // namespace grapevine::follower

@@ -1,0 +1,62 @@
+#include "node/channel_indexes.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "endorsement/package_indexes.h"
+
+namespace grapevine::node {
+
+namespace {
+
+constexpr base::Duration kPauseAfterUnreadPackage = std::chrono::minutes(1);
+
+}  // namespace
+
+void ChannelIndexes::SetPackages(std::map<std::string, std::string> package_ids) {
+  package_ids_ = std::move(package_ids);
+  std::erase_if(columns_, [&](const auto& known) {
+    return std::ranges::none_of(package_ids_, [&](const auto& used) { return used.second == known.first; });
+  });
+  pending_.Reset();
+  Continue();
+}
+
+void ChannelIndexes::Continue() {
+  std::vector<follower::IndexedFields> wanted;
+  for (const auto& [chaincode, package_id] : package_ids_) {
+    const auto known = columns_.find(package_id);
+    if (known == columns_.end()) {
+      pending_ = packages_.Read(
+          package_id, [this, id = package_id](base::Result<std::string> package) { Parse(id, std::move(package)); });
+      return;
+    }
+    for (const auto& columns : known->second) wanted.push_back({.chaincode = chaincode, .columns = columns});
+  }
+  follower_.KeepIndexes(std::move(wanted));
+}
+
+void ChannelIndexes::Parse(const std::string& package_id, base::Result<std::string> package) {
+  // A chaincode in development mode has no package, and one with a damaged package answers no query.
+  if (!package && package.error().code != base::ErrorCode::kNotFound &&
+      package.error().code != base::ErrorCode::kCorrupt) {
+    environment_.log.Warn("the indexes of package {} are not known: {}", package_id, package.error().message);
+    pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] { Continue(); });
+    return;
+  }
+  pending_ = environment_.workers.Run(
+      base::WorkKind::kDisk,
+      [package = std::move(package)] {
+        endorsement::PackageIndexes indexes;
+        if (package) indexes = endorsement::ReadPackageIndexes(*package);
+        Columns columns;
+        for (query::Index& index : indexes[""]) columns.push_back(std::move(index.columns));
+        return columns;
+      },
+      [this, package_id](Columns columns) {
+        columns_[package_id] = std::move(columns);
+        Continue();
+      });
+}
+
+}  // namespace grapevine::node
