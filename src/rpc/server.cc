@@ -29,6 +29,8 @@ namespace {
 constexpr int kAcceptsPerEvent = 16;
 constexpr Duration kAcceptPause = 100ms;  // when the process has no descriptors left
 constexpr Duration kRoomPause = 10ms;     // when all places for handshakes are taken, or workers are behind
+// While workers are behind, the timeout of a handshake begins again until the connection is this old.
+constexpr Duration kMaxBacklogWait = 30s;
 
 // What clients on the same machine can dial when every interface is listened on.
 std::string DialableHost(const std::string& host) {
@@ -243,7 +245,13 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     found->second.open = Handle([metrics = metrics_] { metrics->ConnectionClosed(); });
     unauthenticated_.erase(id);
   }
+  // A crowd may be accepted before its first messages arrive. Its wait for workers is not the fault of its clients.
   void TimedOut(std::uint64_t id) {
+    Entry& entry = connections_.at(id);
+    if (buffers_->gate.has_backlog() && loop_.Now() - entry.accepted_at < kMaxBacklogWait) {
+      entry.timeout = loop_.After(options_.handshake_timeout, [this, id] { TimedOut(id); });
+      return;
+    }
     const auto keep = shared_from_this();
     metrics_->HandshakeFailed("timeout");
     Forget(id);

@@ -164,9 +164,11 @@ TEST_F(HandshakeOnWorkers, ClientsWaitInTheSystemsQueueWhileWorkersAreBehind) {
     }
     ASSERT_TRUE(Wait([&] { return steps_.submitted() == round * kBacklog; }, "the steps"));
     const auto late = RawPeer::Connect(loop_, PortOf(server_->address()));
-    manual_time_.Advance(100ms);
+    const std::uint64_t failed = ServerCount("rpc_failed_handshakes");
+    manual_time_.Advance(29s);
     EXPECT_EQ(server_->unauthenticated(), kBacklog);
-    manual_time_.Advance(ServerOptions().handshake_timeout);
+    EXPECT_EQ(ServerCount("rpc_failed_handshakes"), failed) << "waiting for workers extends the timeout";
+    manual_time_.Advance(2s);
     ASSERT_TRUE(Wait([&] { return server_->unauthenticated() == 1; }, "the late client to be accepted"));
     late->Close();
     ASSERT_TRUE(Wait([&] { return server_->unauthenticated() == 0; }, "the late client to leave"));
