@@ -2,7 +2,8 @@
 # Measures what the calls of applications cost the gateway's peer: first with two Fabric peers, then with two Grapevine
 # peers, and with Fabric's orderer both times. Prints a table for each size of the world state.
 #   bench/workloads.sh GRAPEVINE [KEYS...]        (100000 1000000; some 15 minutes on a quiet machine)
-# $PEER_KINDS is "fabric grapevine". A further word there is the path of another Grapevine program to compare.
+# $PEER_KINDS is "fabric grapevine indexed". The last are Grapevine peers that answer as with CouchDB, and measure only
+# writes and a rich query with an index. A further word there is the path of another Grapevine program to compare.
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
 # workload of bench/go, which use the same Go packages as labcc and labload.
 set -uo pipefail
@@ -53,7 +54,7 @@ use_peers() { # use_peers KIND: the network's `peer node start` runs that progra
   local program=$1
   rm "$FABRIC_BIN/peer"
   [ "$1" != fabric ] || { ln -s "$FABRIC/peer" "$FABRIC_BIN/peer"; return; }
-  [ "$1" != grapevine ] || program=$GRAPEVINE
+  [[ $1 != @(grapevine|indexed) ]] || program=$GRAPEVINE
   # shellcheck disable=SC2016  # The written script expands these.
   printf '#!/usr/bin/env bash\n[ "$1" != node ] || exec %q "$@"\nexec %q "$@"\n' "$(realpath "$program")" "$FABRIC/peer" > "$FABRIC_BIN/peer"
   chmod +x "$FABRIC_BIN/peer"
@@ -62,6 +63,10 @@ use_peers() { # use_peers KIND: the network's `peer node start` runs that progra
 measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all rows
   local began
   row "submit, 1,000 new keys" -submit -orgs Org1MSP -f create -first "$1" -each 1000 -n $(((keys - $1) / 1000)) -c 10 -limit 20m
+  if [ "$kind" = indexed ]; then
+    row "evaluate, a rich query for 20 keys" -f owner -among "$keys" -n 4000
+    return
+  fi
   row "evaluate, nothing" -f nop -n 10000
   row "evaluate, one read" -f read -among "$keys" -n 10000
   row "evaluate, 20 reads" -f read -each 20 -among $((keys - 20)) -n 2000
@@ -88,8 +93,12 @@ measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all ro
   until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
 }
 
-for kind in ${PEER_KINDS:-fabric grapevine}; do
+mkdir -p "$WORK/META-INF/statedb/couchdb/indexes"
+echo '{"index":{"fields":["owner"]},"ddoc":"owner","name":"owner","type":"json"}' > "$WORK/META-INF/statedb/couchdb/indexes/owner.json"
+for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
   use_peers "$kind"
+  unset CORE_LEDGER_STATE_STATEDATABASE CC_META_INF
+  [ "$kind" != indexed ] || export CORE_LEDGER_STATE_STATEDATABASE=CouchDB CC_META_INF=$WORK/META-INF
   fresh_network || exit 1
   "$ROOM/network/config-update.sh" orderer \
     '.channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = 100 | .BatchTimeout.value.timeout = "100ms")' > "$WORK/update.log" 2>&1 ||
