@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/platform/leveldb_write_buffer.h"
 #include "runtime/platform/throwaway_data.h"
 
 namespace grapevine::runtime {
@@ -91,18 +92,28 @@ class TableFile final : public leveldb::WritableFile {
 // LevelDB closes the log of a full write buffer without a sync. A crash could then lose a batch and keep a later one.
 class LogFile final : public leveldb::WritableFile {
  public:
-  explicit LogFile(leveldb::WritableFile* file) : file_(file) {}
-  ~LogFile() override { SyncRest(); }
+  // LevelDB only destroys a log, so a sync that fails then is noted in `is_unsynced`, and fails the later writes.
+  LogFile(leveldb::WritableFile* file, std::atomic<bool>& is_unsynced)
+      : file_(file), earlier_is_unsynced_(is_unsynced) {}
+  ~LogFile() override {
+    if (!SyncRest().ok()) earlier_is_unsynced_ = true;
+  }
   LogFile(const LogFile&) = delete;
   LogFile& operator=(const LogFile&) = delete;
 
   leveldb::Status Append(const leveldb::Slice& data) override {
-    needs_sync_ = true;
+    if (earlier_is_unsynced_) return leveldb::Status::IOError("the previous log could not be synced");
+    unsynced_bytes_ += data.size();
     return file_->Append(data);
   }
-  leveldb::Status Flush() override { return file_->Flush(); }
+  // Readers wait while a log is destroyed, but not during a flush. So little is left to sync at the end.
+  leveldb::Status Flush() override {
+    constexpr std::size_t kMaxUnsyncedBytes = std::size_t{4} << 20;
+    const leveldb::Status flushed = file_->Flush();
+    return flushed.ok() && unsynced_bytes_ > kMaxUnsyncedBytes ? SyncRest() : flushed;
+  }
   leveldb::Status Sync() override {
-    needs_sync_ = false;
+    unsynced_bytes_ = 0;
     return file_->Sync();
   }
   leveldb::Status Close() override {
@@ -112,12 +123,13 @@ class LogFile final : public leveldb::WritableFile {
 
  private:
   leveldb::Status SyncRest() {
-    const bool is_needed = std::exchange(needs_sync_, false) && !ThrowawayData::is_declared();
+    const bool is_needed = std::exchange(unsynced_bytes_, 0) > 0 && !ThrowawayData::is_declared();
     return is_needed ? file_->Sync() : leveldb::Status::OK();
   }
 
   std::unique_ptr<leveldb::WritableFile> file_;
-  bool needs_sync_ = false;
+  std::atomic<bool>& earlier_is_unsynced_;
+  std::size_t unsynced_bytes_ = 0;
 };
 
 }  // namespace
@@ -165,7 +177,7 @@ leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, lev
   if (!status.ok()) return status;
   if (name.ends_with(".ldb")) *file = new TableFile(*file);
   if (name.ends_with(".log")) {
-    *file = new LogFile(*file);
+    *file = new LogFile(*file, log_is_unsynced_);
     // Each write buffer has a log. The job will find the full buffer, and write it instead of the postponed compaction.
     on_new_buffer_();
     if (environment_being_read == this) environment_being_read = nullptr;
@@ -178,6 +190,7 @@ leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, lev
 // LevelDB lets reads in while a job removes files. One of them would ask for a compaction, and the job would schedule
 // it as its own successor, which cannot be told from a necessary one. So the files are removed after the job.
 leveldb::Status LevelDbEnvironment::RemoveFile(const std::string& name) {
+  if (name.ends_with(".log")) LevelDbWriteBuffer::NoteFlushed();
   if (files_to_remove != nullptr) {
     const std::scoped_lock lock(mutex_);
     if (unhindered_ == 0) {
@@ -186,6 +199,18 @@ leveldb::Status LevelDbEnvironment::RemoveFile(const std::string& name) {
     }
   }
   return target()->RemoveFile(name);
+}
+
+// Another database may be made in the folder once it is unlocked, so no removal may be left over.
+leveldb::Status LevelDbEnvironment::UnlockFile(leveldb::FileLock* lock) {
+  WaitUntilIdle();
+  return target()->UnlockFile(lock);
+}
+
+// Opening a database writes what its logs hold into a table, and syncs that.
+leveldb::Status LevelDbEnvironment::LockFile(const std::string& name, leveldb::FileLock** lock) {
+  log_is_unsynced_ = false;
+  return target()->LockFile(name, lock);
 }
 
 // Necessary work is scheduled by a write or by the previous job, never by a read.

@@ -3,6 +3,7 @@
 
 #include <leveldb/env.h>
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -55,6 +56,8 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
   leveldb::Status NewRandomAccessFile(const std::string& name, leveldb::RandomAccessFile** file) override;
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** file) override;
   leveldb::Status RemoveFile(const std::string& name) override;
+  leveldb::Status LockFile(const std::string& name, leveldb::FileLock** lock) override;
+  leveldb::Status UnlockFile(leveldb::FileLock* lock) override;
   void Schedule(void (*function)(void*), void* argument) override;
 
  private:
@@ -69,6 +72,7 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
   void RunJob();
 
   const std::function<void()> on_new_buffer_;
+  std::atomic<bool> log_is_unsynced_ = false;
   std::mutex mutex_;  // guards all below; it is locked after LevelDB's own
   std::condition_variable idle_;
   Job job_;

@@ -29,14 +29,14 @@ struct AllWriteBuffers {
   bool is_flushing = false;
 };
 
-void EndFlush(void* /*unused*/) {
+}  // namespace
+
+void LevelDbWriteBuffer::NoteFlushed() {
   AllWriteBuffers& all = AllWriteBuffers::Instance();
   const std::scoped_lock lock(all.mutex);
   all.is_flushing = false;
   all.changed.notify_all();
 }
-
-}  // namespace
 
 LevelDbWriteBuffer::LevelDbWriteBuffer(std::function<bool()> flush) : flush_(std::move(flush)) {
   AllWriteBuffers& all = AllWriteBuffers::Instance();
@@ -63,7 +63,7 @@ void LevelDbWriteBuffer::EnforceBound() {
   AllWriteBuffers& all = AllWriteBuffers::Instance();
   if (!all.exceed_bound()) return;
   std::unique_lock lock(all.mutex);
-  all.changed.wait(lock, [&] { return !all.is_flushing; });
+  all.changed.wait(lock, [&] { return !all.is_flushing && all.called == nullptr; });
   LevelDbWriteBuffer* largest = nullptr;
   for (LevelDbWriteBuffer* buffer : all.buffers) {
     if (largest == nullptr || buffer->bytes_ > largest->bytes_) largest = buffer;
@@ -76,8 +76,8 @@ void LevelDbWriteBuffer::EnforceBound() {
   lock.lock();
   all.called = nullptr;
   all.changed.notify_all();
-  // All databases share one background thread, which takes its jobs in order.
-  leveldb::Env::Default()->Schedule(EndFlush, nullptr);
+  // A flush that fails removes no log. All databases share one background thread, which takes its jobs in order.
+  leveldb::Env::Default()->Schedule([](void* /*unused*/) { NoteFlushed(); }, nullptr);
 }
 
 }  // namespace grapevine::runtime

@@ -25,6 +25,8 @@ class LevelDbWriteBuffer {
   // Flushes the largest buffer if all together exceed the bound. It first waits for the previous flush, which slows
   // down writers that are faster than the disk. The caller must hold no lock of a database.
   static void EnforceBound();
+  // Notes that a buffer has reached the disk, which may happen in the middle of a long compaction.
+  static void NoteFlushed();
 
  private:
   const std::function<bool()> flush_;
