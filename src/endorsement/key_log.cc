@@ -34,7 +34,7 @@ std::vector<KeyLog::Entry> KeyLog::Sorted() const {
   std::vector<const Entry*> order;
   order.reserve(entries_.size());
   for (const Entry& entry : entries_) order.push_back(&entry);
-  // Of the entries with one key the newest comes first.
+  // The newest of the entries with one key comes first.
   std::ranges::sort(order, [](const Entry* a, const Entry* b) {
     const int comparison = a->key.compare(b->key);
     return comparison != 0 ? comparison < 0 : a > b;

@@ -65,7 +65,8 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
                              : follower::LooksUndefined(*follower_, config_.follower.database, chaincode, collection,
                                                         height, std::move(done));
                 },
-            .chain = follower_ ? ChainOf(*follower_, setup_.ledger) : setup_.judged},
+            .chain = follower_ ? ChainOf(*follower_, setup_.ledger) : setup_.judged,
+            .previous_store = setup_.previous_private_store},
         setup_.name, config_.private_data, config_.private_data_limits);
   }
   if (follower_ && parts_.services != nullptr) OfferToApplications();

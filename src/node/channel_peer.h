@@ -61,6 +61,9 @@ struct ChannelSetup {
   OnStopped stopped = {};
   // Gives private data a chain that was judged elsewhere, if there is no `state`. Valid as long as the channel.
   privatedata::GetCommittedChain judged = {};
+  // Lets private data wait for the last job of the channel's previous peer. Pass the same one each time that the
+  // channel is joined in this process; borrowed like the ledger. Null: no such job is running.
+  std::weak_ptr<const void>* previous_private_store = nullptr;
 };
 
 // Settings of a channel's parts; one value for all channels of a node.

@@ -37,6 +37,7 @@ struct PrivateDataParts {
   FindUndefinedCollection is_undefined = {};
   // What is judged. Empty: pushed sets are kept for the retention, and nothing else is known of private data.
   GetCommittedChain chain = {};
+  std::weak_ptr<const void>* previous_store = nullptr;  // see SetWriterParts
 };
 
 // One executor; destroying it leaves what is kept as it is, and a later one goes on with it.
@@ -60,7 +61,8 @@ class PrivateData {
                  .blocks = parts.ledger.reader(),
                  .height = parts.ledger.height(),
                  .organization = parts.gossip.organization(),
-                 .chain = parts.chain},
+                 .chain = parts.chain,
+                 .previous_store = parts.previous_store},
                 channel, config, limits, [this](std::vector<MissingSet> sets) { collector_->Ask(std::move(sets)); }),
         receiver_(environment_, parts.gossip, parts.crypto, parts.ledger, writer_, std::move(parts.is_undefined),
                   channel, config, limits),

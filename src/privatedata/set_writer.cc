@@ -43,6 +43,18 @@ SetWriter::SetWriter(base::Environment environment, SetWriterParts parts, const 
       compaction_(environment_, parts_.index, channel),
       height_(parts_.height),
       checked_to_(parts_.height) {
+  Begin();
+}
+
+// A store keeps some of its records in memory, so no other job may write once it has read them.
+void SetWriter::Begin() {
+  constexpr base::Duration kPauseForPreviousJob = std::chrono::milliseconds(10);
+  pauses_ = parts_.previous_store != nullptr && !parts_.previous_store->expired();
+  if (pauses_) {
+    retry_ = environment_.executor.After(kPauseForPreviousJob, [this] { Begin(); });
+    return;
+  }
+  if (parts_.previous_store != nullptr) *parts_.previous_store = store_;
   Work();  // reads what is there
 }
 

@@ -30,6 +30,8 @@ struct SetWriterParts {
   std::uint64_t height = 0;
   std::string organization;  // own MSP id
   GetCommittedChain chain;   // empty: nothing is judged here, and sets are kept as they were pushed
+  // The store of the channel's previous writer, whose last job the new one waits for. Null: there was none.
+  std::weak_ptr<const void>* previous_store = nullptr;
 };
 
 // What arrives while a job runs is done together by the next one. One executor. Destroying it suppresses what is
@@ -92,6 +94,7 @@ class SetWriter {
     base::Handle handle{};
   };
 
+  void Begin();
   void WorkIfNeeded();
   void Work();
   void Worked(StoreOutcome outcome);
@@ -133,7 +136,7 @@ class SetWriter {
   CollectionUses uses_;
   std::uint64_t gathered_to_ = 0;
   base::Handle retry_;
-  bool pauses_ = false;  // after an error
+  bool pauses_ = false;  // before the first job, and after an error
   base::Lifetime lifetime_;
 };
 

@@ -69,6 +69,17 @@ Result<void> PrivateStore::CheckChain(StoreOutcome& outcome) {
   return blocks_.WriteNote(kNote, "0\n");
 }
 
+// A repair of the index can bring back removed sets. With a chain the gatherer notices that.
+Result<void> PrivateStore::NoticeDamage() {
+  auto mark = gatherer_.store().DamageMark();
+  if (!mark) return std::unexpected(mark.error());
+  if (damage_mark_ && *damage_mark_ != *mark) {
+    if (auto mended = pushed_.Mend(); !mended) return mended;
+  }
+  damage_mark_ = std::move(*mark);
+  return {};
+}
+
 Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outcome) {
   CommittedStore& store = gatherer_.store();
   if (!noted_) ReadNote();
@@ -116,6 +127,7 @@ std::uint64_t PrivateStore::PurgeBelow(const StoreWork& work) {
 StoreOutcome PrivateStore::Do(const StoreWork& work) {
   StoreOutcome outcome;
   outcome.health = CheckChain(outcome);
+  if (outcome.health && work.chain == nullptr) outcome.health = NoticeDamage();
   if (!outcome.health) {
     gatherer_.Reload();
     outcome.pushed.assign(work.pushed.size(), outcome.health);

@@ -73,6 +73,7 @@ class PrivateStore {
 
  private:
   base::Result<void> CheckChain(StoreOutcome& outcome);
+  base::Result<void> NoticeDamage();
   base::Result<void> DoWithChain(const StoreWork& work, StoreOutcome& outcome);
   std::uint64_t PurgeBelow(const StoreWork& work);
   void ReadNote();
@@ -87,6 +88,7 @@ class PrivateStore {
   // below it was looked at. Never more than what is durable here.
   std::optional<std::uint64_t> noted_;
   base::WallTime noted_at_{};
+  std::optional<std::string> damage_mark_;  // as the last job without a chain has seen it
 };
 
 }  // namespace grapevine::privatedata

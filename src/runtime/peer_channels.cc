@@ -427,7 +427,8 @@ void PeerChannels::TakePart(const std::string& name) {
        .private_data =
            parts_.hooks.private_data ? parts_.hooks.private_data(StorageOf(name)) : &parts_.data.private_data(),
        .state = parts_.configuration.validation.enabled ? &parts_.data.state(name) : nullptr,
-       .stopped = [this, name](const base::Error& reason) { Stop(name, reason); }});
+       .stopped = [this, name](const base::Error& reason) { Stop(name, reason); },
+       .previous_private_store = &private_stores_[name]});
   if (!joined) return log_.Error("channel {}: {}", name, joined.error().message);
   parts_.taking_part(name);
 }

@@ -143,7 +143,8 @@ class PeerChannels {
   PeerChannelsParts parts_;
   base::Logger& log_ = parts_.environment.log;
   std::map<std::string, Channel> channels_;
-  std::map<std::string, base::Error> stopped_;  // why; also while they are joined again
+  std::map<std::string, base::Error> stopped_;                       // why; also while they are joined again
+  std::map<std::string, std::weak_ptr<const void>> private_stores_;  // by channel, also after it was left
   std::vector<std::string> paused_;
   std::vector<base::Task> when_open_;
   msp::MspMessageCrypto* crypto_ = nullptr;

@@ -10,8 +10,11 @@
 
 #include "base/damage_mark.h"
 #include "privatedata/played_chain.h"
+#include "privatedata/set_writer.h"
 #include "privatedata/store_job.h"
 #include "simulation/simulated_disk.h"
+#include "simulation/workers.h"
+#include "support/kept_log.h"
 #include "support/private_sets.h"
 #include "support/seeds.h"
 
@@ -175,6 +178,44 @@ class LossTest : public ::testing::Test {
   std::unique_ptr<base::KeyValueIndex> index_;
   std::optional<PrivateStore> store_;
 };
+
+TEST_F(LossTest, WithoutAChainASetThatARepairBringsBackIsPurgedAgain) {
+  Push("old", kCollection, {{.key = "a", .value = "secret"}});
+  const Records before = Dump();
+  StoreWork purge;
+  purge.purge_below = 1000;
+  ASSERT_TRUE(store_->Do(purge).health);
+  ASSERT_FALSE(IsAnywhere("secret"));
+  base::IndexBatch repair;
+  for (const auto& [key, value] : Damaged(before)) repair.Put(key, value);
+  ASSERT_TRUE(index_->Write(repair, true));
+  ASSERT_TRUE(store_->Do(purge).health);
+  EXPECT_FALSE(IsAnywhere("secret"));
+}
+
+TEST_F(LossTest, AWriterWaitsForTheLastJobOfThePreviousOne) {
+  simulation::Scheduler scheduler;
+  simulation::SimulatedExecutor executor(scheduler, 1);
+  simulation::SimulatedWorkers workers(executor, 2, {});
+  base::Random random(1);
+  base::Metrics metrics;
+  grapevine::testing::KeptLog log;
+  auto previous_job = std::make_shared<int>();
+  std::weak_ptr<const void> previous_store = previous_job;
+  SetWriter writer({executor, workers, random, metrics, log.logger()},
+                   {.index = *index_,
+                    .blocks = ledger_->reader(),
+                    .organization = kOrg1,
+                    .chain = {},
+                    .previous_store = &previous_store},
+                   "mychannel", {}, {}, {});
+  scheduler.RunFor(std::chrono::seconds(1));
+  EXPECT_EQ(workers.submitted(), 0U);
+  previous_job.reset();
+  scheduler.RunFor(std::chrono::seconds(1));
+  EXPECT_GT(workers.submitted(), 0U);
+  EXPECT_FALSE(previous_store.expired()) << "the next writer waits for this one";
+}
 
 TEST_F(LossTest, ALostStoreIsNoticedEachTimeAndFilledAgain) {
   FillWithEverything();
