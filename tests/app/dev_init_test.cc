@@ -259,6 +259,40 @@ TEST(DevInit, OtherNetworksAreNamedAndLaterOrganisationsAreInNoChannel) {
   EXPECT_THAT(WrittenFor(texts, "old/v1/configtx.yaml"), HasSubstr("msp_id: DockMSP"));
 }
 
+TEST(DevInit, ALaterOrganisationIsAMemberOfTheChannelToWhichAScriptAddsIt) {
+  Texts texts = FilesOfExample("bakery");
+  texts["network/addCafe/configtx.yaml"] =
+      "Organizations: [{Name: Cafe, ID: CafeMSP, MSPDir: ../crypto-config/peerOrganizations/cafe.test/msp,\n"
+      "                 AnchorPeers: [{Host: peer0.cafe.test, Port: 17051}]}]";
+  texts["network/addCafe/addCafe.sh"] = "println addCafe.sh up\n";
+  for (const char* call : {"./addCafe.sh down", "./addCafe.sh up -c cake", "./addBar.sh up", "up"}) {
+    texts["start.sh"] = call;
+    EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: CafeMSP is in no channel")) << call;
+  }
+  for (const char* call : {"./addCafe.sh up -c bread -ca", "addCafe/addCafe.sh up; addCafe.sh up"}) {
+    texts["start.sh"] = call;
+    EXPECT_THAT(PlanFor(texts).channels.at(0).members, Contains("CafeMSP").Times(1)) << call;
+    EXPECT_THAT(WrittenFor(texts), HasSubstr("GUESS: start.sh:1 adds it to the channel bread.")) << call;
+    EXPECT_THAT(WrittenFor(texts), Not(HasSubstr("is in no channel"))) << call;
+  }
+}
+
+TEST(DevInit, CopiesAreProposedWhereAnApplicationHasAProfileOrItsTemplate) {
+  const auto network = FindNetwork(InMemory({{"api/ccp-template.json", ""},
+                                             {"api/connection-org2.json", ""},
+                                             {"cli/connection-org1.yaml", ""},
+                                             {"cli/connection-notes", ""},
+                                             {"old/organizations/ccp-template.json", ""},
+                                             {"test-network/addOrg3/ccp-template.json", ""},
+                                             {"test-network/addOrg3/configtx.yaml", "Organizations: []"},
+                                             {"test-network/ccp-template.yaml", ""}}));
+  std::vector<std::string> copies;
+  for (const ProposedCopy& copy : network.value().copies) copies.push_back(LastPartOf(copy.from) + " " + copy.to);
+  EXPECT_THAT(copies, ElementsAre("connection-org1.json api/connection-org1.json",
+                                  "connection-org2.json api/connection-org2.json",
+                                  "connection-org1.yaml cli/connection-org1.yaml"));
+}
+
 TEST(DevInit, NoFolderLiesOutsideTheProjectAndTextsStayTexts) {
   Texts texts = Replaced(FilesOfExample("bakery"), "network/configtx.yaml",
                          "MSPDir: crypto-config/peerOrganizations/mill", "MSPDir: ../../keys/mill");

@@ -99,10 +99,7 @@ class NetworkFinder {
         continue;
       }
       Add(definition, other.file).endorses = true;
-      network_.organizations.back().notes.push_back(
-          fmt::format("GAP: {} is in no channel; {} defines it for adding later. Add it to a channel's members, or "
-                      "remove it.",
-                      definition.id, other.file));
+      network_.organizations.back().later_file = other.file;
     }
   }
 

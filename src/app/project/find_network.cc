@@ -179,7 +179,7 @@ FoundNetwork TestNetwork(const ScriptHints& hints) {
   using Ports = std::tuple<int, std::uint16_t, std::uint16_t>;
   for (const auto& [number, peer_port, ca_port] :
        {Ports(1, 7051, 7054), Ports(2, 9051, 8054), Ports(3, 11051, 11054)}) {
-    if (number == 3 && !hints.adds_org3) break;
+    if (number == 3 && std::ranges::count(hints.additions, "addOrg3", &AdditionHint::script) == 0) break;
     const std::string label = fmt::format("org{}", number);
     FoundOrganization& organization =
         *add(fmt::format("Org{}MSP", number), "peerOrganizations/" + label + ".example.com", label, ca_port);
@@ -190,6 +190,25 @@ FoundNetwork TestNetwork(const ScriptHints& hints) {
   }
   NameChannels(hints, {}, network.channels);
   return network;
+}
+
+// Makes an organisation that no profile has a member where a script adds it. That script is named after the folder of
+// the organisation's configtx.yaml.
+void AddToChannels(const ScriptHints& hints, FoundOrganization& organization, std::vector<FoundChannel>& channels) {
+  const std::size_t notes = organization.notes.size();
+  for (const AdditionHint& hint : hints.additions) {
+    if (hint.place.is_distant() || hint.script != LastPartOf(ParentOf(organization.later_file))) continue;
+    const auto channel =
+        hint.channel.empty() ? channels.begin() : std::ranges::find(channels, hint.channel, &FoundChannel::name);
+    if (channel == channels.end() || std::ranges::count(channel->members, organization.msp_id) > 0) continue;
+    channel->members.push_back(organization.msp_id);
+    organization.notes.push_back(fmt::format("GUESS: {} adds it to the channel {}.", hint.place.Text(), channel->name));
+  }
+  if (organization.notes.size() > notes) return;
+  organization.notes.push_back(
+      fmt::format("GAP: {} is in no channel; {} defines it for adding later. Add it to a channel's members, or "
+                  "remove it.",
+                  organization.msp_id, organization.later_file));
 }
 
 Result<FoundNetwork> NetworkOfChoice(const ProjectFiles& files, const ConfigtxChoice& choice, ScriptHints& hints) {
@@ -219,6 +238,9 @@ Result<FoundNetwork> NetworkOfChoice(const ProjectFiles& files, const ConfigtxCh
   }
   SortBy(network.channels, [&](const FoundChannel& one) { return !hints.profiles.contains(one.profile); });
   NameChannels(hints, configtx.profiles, network.channels);
+  for (FoundOrganization& organization : network.organizations) {
+    if (!organization.later_file.empty()) AddToChannels(hints, organization, network.channels);
+  }
   network.notes.insert(network.notes.end(), warnings.begin(), warnings.end());
   std::vector<std::string> others;
   for (const Configtx& other : choice.networks) {
@@ -269,17 +291,29 @@ void AvoidForeignKeys(const ProjectFiles& files, FoundNetwork& network) {
   }
 }
 
-// Applications often have their own copy of a connection profile.
+// Says whether a script makes connection profiles from this template for an application. The templates of the network's
+// own scripts lie in `organizations`, above its keys, or beside a configtx.yaml.
+bool IsTemplateOfApplication(const ProjectFiles& files, const FoundNetwork& network, const std::string& path) {
+  const std::string folder = ParentOf(path);
+  const auto is_below = [&](const FoundOrganization& one) { return IsWithin(one.folder, folder); };
+  return (LastPartOf(path) == "ccp-template.json" || LastPartOf(path) == "ccp-template.yaml") &&
+         LastPartOf(folder) != "organizations" && !files.paths.contains(JoinPath(folder, "configtx.yaml")) &&
+         std::ranges::none_of(network.organizations, is_below);
+}
+
+// Applications often have their own copy of a connection profile, or only the template from which a script makes it.
 void ProposeCopies(const ProjectFiles& files, FoundNetwork& network) {
   for (const std::string& path : files.paths) {
-    const std::string name = LastPartOf(path);
-    if (!name.starts_with("connection-")) continue;
+    const bool is_template = IsTemplateOfApplication(files, network, path);
+    if (!is_template && !LastPartOf(path).starts_with("connection-")) continue;
+    if (!path.ends_with(".json") && !path.ends_with(".yaml")) continue;
     for (const FoundOrganization& organization : network.organizations) {
       const std::string domain = LastPartOf(organization.folder);
-      const std::string stem = "connection-" + domain.substr(0, domain.find('.'));
-      if ((name == stem + ".json" || name == stem + ".yaml") && !organization.peers.empty() &&
+      const std::string name = "connection-" + domain.substr(0, domain.find('.')) + path.substr(path.rfind('.'));
+      const std::string copy = JoinPath(ParentOf(path), name);
+      if ((is_template ? !files.paths.contains(copy) : path == copy) && !organization.peers.empty() &&
           !ParentOf(path).ends_with(domain) && network.copies.size() < kMaxProposedCopies) {
-        network.copies.push_back({organization.folder + "/" + name, path});
+        network.copies.push_back({organization.folder + "/" + name, copy});
       }
     }
   }

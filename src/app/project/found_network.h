@@ -44,6 +44,7 @@ struct FoundOrganization {
   std::optional<FoundCa> ca{};
   std::string connection_profile{};
   Notes notes{};
+  std::string later_file{};  // the configtx.yaml that defines it for adding to a channel, if it is in no profile
 };
 
 struct FoundChannel {

@@ -154,8 +154,16 @@ class ScriptReader {
       AddChannel(WordAfter(words, {"-c"}), "", 0);
     }
     hints_.has_couchdb |= WordAfter(words, {"-s"}) == "couchdb";
-    const auto script = std::ranges::find(words, "addOrg3.sh", LastPartOf);
-    hints_.adds_org3 |= script != words.end() && script + 1 != words.end() && script[1] == "up";
+    ReadAddition(words);
+  }
+
+  void ReadAddition(const Words& words) {
+    const auto up = std::ranges::find(words, "up");
+    // The script's own help text has such calls, too.
+    if (up == words.begin() || up == words.end() || LastPartOf(up[-1]) == LastPartOf(place_.file)) return;
+    const std::string script = LastPartOf(up[-1]);
+    if (!script.starts_with("add") || !script.ends_with(".sh") || hints_.additions.size() == kMaxHints) return;
+    hints_.additions.push_back({place_, script.substr(0, script.rfind('.')), Literal(WordAfter(words, {"-c"}))});
   }
 
   ScriptHints& hints_;

@@ -39,12 +39,19 @@ struct ChaincodeHint {
   std::vector<std::string> init_call{};
 };
 
+// A call such as `./addOrg3.sh up -c NAME`, with which the test network and its copies add an organisation.
+struct AdditionHint {
+  HintPlace place;
+  std::string script;   // without its folder and ".sh"
+  std::string channel;  // empty if the call names none
+};
+
 struct ScriptHints {
-  // Both lists begin with the most likely hint.
+  // The lists of channels and chaincodes begin with the most likely hint.
   std::vector<ChannelHint> channels;
   std::vector<ChaincodeHint> chaincodes;
+  std::vector<AdditionHint> additions;
   std::set<std::string> profiles;  // those that configtxgen is called with
-  bool adds_org3 = false;          // addOrg3.sh of the test network is called
   bool has_couchdb = false;        // the test network is started with -s couchdb
 };
 
