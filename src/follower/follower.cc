@@ -133,11 +133,17 @@ void Follower::IndexNext() {
   judging_ = true;
   // The threads of kJudge give way to others, and so they would to the queries that scan until the index is complete.
   job_ = environment_.workers.Run(
-      base::WorkKind::kCatchUp, [state = state_, wanted = wanted_indexes_] { return UpdateIndexes(*state, *wanted); },
+      base::WorkKind::kCatchUp,
+      [state = state_, wanted = wanted_indexes_] {
+        auto progress = UpdateIndexes(*state, *wanted);
+        const bool may_be_closed = !progress && progress.error().code != ErrorCode::kCorrupt;
+        if (may_be_closed && !state->store.ReadSavepoint()) progress.error().code = ErrorCode::kUnavailable;
+        return progress;
+      },
       [this](const Result<IndexProgress>& progress) { Indexed(progress); });
 }
 
-// A disk that refuses a part of an index does not close the state, so queries are still answered.
+// If the disk refuses a part of an index, the state stays open for as long as it can still be read.
 void Follower::Indexed(const Result<IndexProgress>& progress) {
   judging_ = false;
   if (progress) {
@@ -145,6 +151,8 @@ void Follower::Indexed(const Result<IndexProgress>& progress) {
     has_index_work_ = has_index_work_ || progress->has_more;
   } else if (progress.error().code == ErrorCode::kCorrupt) {
     return BuildAnew(progress.error().message);
+  } else if (progress.error().code == ErrorCode::kUnavailable) {
+    return Retry(progress.error());
   } else {
     environment_.log.Warn("channel {}: indexes are not built or removed: {}", channel_, progress.error().message);
     index_retry_ = environment_.executor.After(config_.last_retry, [this] {

@@ -70,8 +70,8 @@ base::Result<IndexCatalog> ReadIndexCatalog(const OpenState& state, const query:
   return catalog;
 }
 
+// An empty catalog is stored, too. Searches for the keys before it stop there, instead of passing all removed entries.
 void PutIndexCatalog(const IndexCatalog& catalog, const query::Collator& collator, base::IndexBatch& batch) {
-  if (catalog.indexes.empty()) return batch.Delete(std::string(state::kQueryIndexKind));
   std::string encoded;
   ledger::AppendVarint(encoded, catalog.height);
   AppendCatalogText(encoded, query::SortKeyVersion(collator));

@@ -33,11 +33,13 @@ class IndexEntries {
         fields_(query::FieldsOfStoredIndex(index.fields.columns).value_or(std::vector<query::FieldPath>())),
         collator_(collator) {}
 
-  // Replaces the entry of a key. A missing document means that the key does not exist.
-  void Replace(ByteView key, const std::optional<query::Document>& before, const std::optional<query::Document>& after,
+  std::optional<std::string> SortKeyOf(const query::Document& document) const {
+    return query::SortKeyOf(document, fields_, collator_);
+  }
+
+  // Replaces the entry of a key. A missing sort key means that there is no entry.
+  void Replace(ByteView key, const std::optional<std::string>& removed, const std::optional<std::string>& added,
                base::IndexBatch& batch) const {
-    const auto removed = before ? query::SortKeyOf(*before, fields_, collator_) : std::nullopt;
-    const auto added = after ? query::SortKeyOf(*after, fields_, collator_) : std::nullopt;
     if (removed == added) return;
     if (removed) batch.Delete((prefix_ + *removed).append(key));
     if (!added) return;
@@ -52,9 +54,15 @@ class IndexEntries {
   const query::Collator& collator_;
 };
 
-std::optional<query::Document> DocumentOfValue(ByteView key, ByteView value) {
-  if (value.empty()) return std::nullopt;
-  return query::Document(key, value);
+// Returns a value's sort key in each index. A parsed value can be many times as large, so only one exists at a time.
+std::vector<std::optional<std::string>> SortKeysOfValue(ByteView key, ByteView value,
+                                                        std::span<const IndexEntries> indexes) {
+  std::vector<std::optional<std::string>> sort_keys(indexes.size());
+  if (value.empty()) return sort_keys;
+  const query::Document document(key, value);
+  std::ranges::transform(indexes, sort_keys.begin(),
+                         [&](const IndexEntries& index) { return index.SortKeyOf(document); });
+  return sort_keys;
 }
 
 // Returns the last value that the blocks give to each public key of a chaincode; an empty one deletes the key.
@@ -100,7 +108,7 @@ Result<void> BuildIndexPart(const OpenState& state, StoredIndex& index, const qu
   const IndexEntries entries(index, collator);
   const std::string first = std::exchange(index.next, {});
   return state.store.Scan(index.fields.chaincode, first, {}, [&](ByteView key, const state::StoredValue& stored) {
-    entries.Replace(key, std::nullopt, DocumentOfValue(key, stored.value), batch);
+    entries.Replace(key, std::nullopt, SortKeysOfValue(key, stored.value, {&entries, 1}).front(), batch);
     if (part.Spend(kBytesOfIndexedKey + key.size() + stored.value.size())) return true;
     index.next = std::string(key) + '\0';
     return false;
@@ -134,9 +142,9 @@ Result<base::IndexBatch> IndexChangesOf(const OpenState& state, std::span<const 
     for (const auto& [key, value] : LastValuesOf(blocks, chaincode)) {
       const auto stored = state.store.Get(chaincode, key);
       if (!stored) return std::unexpected(stored.error());
-      const auto before = DocumentOfValue(key, *stored ? ByteView((*stored)->value) : ByteView());
-      const auto after = DocumentOfValue(key, value);
-      for (const IndexEntries& entries : indexes) entries.Replace(key, before, after, batch);
+      const auto before = SortKeysOfValue(key, *stored ? ByteView((*stored)->value) : ByteView(), indexes);
+      const auto after = SortKeysOfValue(key, value, indexes);
+      for (std::size_t i = 0; i < indexes.size(); ++i) indexes[i].Replace(key, before[i], after[i], batch);
     }
   }
   catalog->height = blocks.back().number + 1;

@@ -34,6 +34,11 @@ void ChannelIndexes::Continue() {
     for (const auto& columns : known->second) wanted.push_back({.chaincode = chaincode, .columns = columns});
   }
   follower_.KeepIndexes(std::move(wanted));
+  if (damaged_.empty()) return;
+  pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] {
+    for (const std::string& package_id : std::exchange(damaged_, {})) columns_.erase(package_id);
+    Continue();
+  });
 }
 
 void ChannelIndexes::Parse(const std::string& package_id, base::Result<std::string> package) {
@@ -44,6 +49,7 @@ void ChannelIndexes::Parse(const std::string& package_id, base::Result<std::stri
     pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] { Continue(); });
     return;
   }
+  if (!package && package.error().code == base::ErrorCode::kCorrupt) damaged_.push_back(package_id);
   pending_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [package = std::move(package)] {

@@ -34,6 +34,7 @@ class ChannelIndexes {
   follower::Follower& follower_;
   std::map<std::string, std::string> package_ids_;  // by chaincode
   std::map<std::string, Columns> columns_;          // by package id
+  std::vector<std::string> damaged_;  // These packages are read again, because they may be installed again.
   base::Handle pending_;
 };
 
