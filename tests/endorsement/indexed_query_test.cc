@@ -144,7 +144,9 @@ class IndexedQueryTest : public ::testing::Test {
 
   std::size_t StoredKeysOfIndexes() const {
     std::size_t count = 0;
-    state_->index->Scan(state::kQueryIndexKind, [&](base::ByteView, base::ByteView) { return ++count > 0; }).value();
+    const std::string after_catalog = std::string(state::kQueryIndexKind) + '\0';
+    const auto add = [&](base::ByteView, base::ByteView) { return ++count > 0; };
+    state_->index->ScanFrom(state::kQueryIndexKind, after_catalog, add).value();
     return count;
   }
 
@@ -247,7 +249,7 @@ TEST_F(IndexedQueryTest, AnUpgradeKeepsTheIndexesOnTheSameFieldsAndRemovesTheOth
               ::testing::ElementsAre(R"(the index of chaincode 'cc' on "size" is removed)"));
   EXPECT_FALSE(AskBothWays(Freeze(), kQueryOfOwner, 100).has_scanned);
   Build();
-  EXPECT_EQ(StoredKeysOfIndexes(), 1U + 400);
+  EXPECT_EQ(StoredKeysOfIndexes(), 400U);
   Define({});
   Build();
   EXPECT_EQ(StoredKeysOfIndexes(), 0U);
