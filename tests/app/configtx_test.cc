@@ -74,6 +74,15 @@ TEST(Configtx, ProfilesOfTheExamplesGiveTheChannelsOfConfigtxgen) {
     EXPECT_EQ(nlohmann::json::diff(RecordedChannel(project, profile), ChannelElements(channel->group)).dump(), "[]")
         << profile;
     EXPECT_EQ(channel->warnings.empty(), !is_of_fabric_1) << profile;
+    // The global addresses are the network's own, but they exist where configtxgen writes them.
+    const auto recorded =
+        nlohmann::json::parse(ExampleFile(fmt::format("{}/expected/channel-{}.json", project, profile)));
+    const auto addresses = channel->group.values().find("OrdererAddresses");
+    ASSERT_EQ(addresses != channel->group.values().end(), recorded.contains("value /Channel/OrdererAddresses"))
+        << profile;
+    if (addresses == channel->group.values().end()) continue;
+    EXPECT_EQ(addresses->second.mod_policy(), recorded["value /Channel/OrdererAddresses"][0].get<std::string>());
+    EXPECT_EQ(Parsed<common::OrdererAddresses>(addresses->second.value()).addresses(0), "localhost:7050");
   }
 }
 

@@ -203,7 +203,10 @@ class ConfigtxReader {
     } else if (!type.empty() && type != "solo" && type != "kafka") {
       Warn(type_node, fmt::format("configtxgen refuses the OrdererType '{}'; write etcdraft, BFT or solo", type));
     }
-    for (NodeAddress& address : Addresses(Field(node, "Addresses"))) orderer.nodes.push_back(std::move(address));
+    for (NodeAddress& address : Addresses(Field(node, "Addresses"))) {
+      orderer.nodes.push_back(std::move(address));
+      orderer.has_addresses = true;
+    }
     // An orderer may be named twice: as a consenter, and in Addresses.
     if (orderer.nodes.size() > 2 * kMaxFoundCount) {
       node.Fail(fmt::format("names more than {} orderers; remove some", kMaxFoundCount));

@@ -64,6 +64,7 @@ struct OrdererSection : ProfileGroup {
   std::uint32_t absolute_max_bytes = 10 << 20;
   std::uint32_t preferred_max_bytes = 2 << 20;
   std::uint64_t max_channels = 0;
+  bool has_addresses = false;
 };
 
 struct Profile : ProfileGroup {

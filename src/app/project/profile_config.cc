@@ -129,6 +129,7 @@ class ConfigurationMaker {
       consortium.set_name(profile_.consortium);
       PutValue(group, "Consortium", testnet::Encode(consortium));
     }
+    if (profile_.orderer.has_addresses && !profile_.capabilities.contains("V3_0")) PutOrdererAddresses(group);
     (*group.mutable_groups())["Orderer"] = Orderer();
     (*group.mutable_groups())["Application"] = Application();
     return {std::move(group), std::move(warnings_)};
@@ -186,6 +187,18 @@ class ConfigurationMaker {
     group = WithPolicies(written.policies, defaults, name, written.line);
     PutValue(group, "MSP", member.msp_value);
     return group;
+  }
+
+  // The client library fabric-sdk-go 1.0 finds the ordering service only here, not in an organisation's Endpoints.
+  void PutOrdererAddresses(common::ConfigGroup& channel) const {
+    common::OrdererAddresses addresses;
+    for (const ChannelMember& member : setup_.orderers) {
+      for (const testnet::Endpoint& at : member.endpoints) {
+        addresses.add_addresses(fmt::format("{}:{}", at.host, at.port));
+      }
+    }
+    PutValue(channel, "OrdererAddresses", testnet::Encode(addresses));
+    (*channel.mutable_values())["OrdererAddresses"].set_mod_policy("/Channel/Orderer/Admins");
   }
 
   common::ConfigGroup Orderer() {
