@@ -56,9 +56,9 @@ class NoInfoLog final : public rocksdb::Logger {
 
 // Tables without filters, or with an index in one piece, are read as well.
 rocksdb::BlockBasedTableOptions MakeTableOptions() {
-  static const std::shared_ptr<rocksdb::Cache> kCache = rocksdb::NewLRUCache(StorageMemory::private_data_bytes() / 2);
   rocksdb::BlockBasedTableOptions table;
-  table.block_cache = kCache;
+  // Each opening has its own cache. A shared one would answer for a damaged copy of a table that it has read before.
+  table.block_cache = rocksdb::NewLRUCache(StorageMemory::private_data_bytes() / 2);
   // Most keys that are looked up do not exist, and a filter tells so without a search.
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   // Indexes and filters grow with the data, so they are read in small parts and kept only in the cache.
