@@ -30,4 +30,4 @@ target_link_libraries(grapevine_portable PRIVATE -Wl,--start-group ${archives} $
 # The program exports none of its libraries' symbols: a token's library may load another version of OpenSSL. The
 # allocator is the exception, because glibc must use the same one.
 target_link_options(grapevine_portable PRIVATE $<TARGET_PROPERTY:grapevine,LINK_OPTIONS> -static-libstdc++ -static-libgcc
-  -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map,--gc-sections)
+  -Wl,--export-dynamic,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map,--gc-sections)
