@@ -93,6 +93,18 @@ TEST_F(FollowerIndexesTest, ARefusedWriteIsTriedAgainWhileTheStateStaysOpen) {
   EXPECT_EQ(world_.folder.openings, 1);
 }
 
+TEST_F(FollowerIndexesTest, AStateThatARefusedWriteHasClosedIsOpenedAgain) {
+  world_.folder.closes_at_next_write = true;
+  AskForIndex();
+  world_.scheduler.RunFor(2 * world_.config.first_retry);
+  EXPECT_EQ(world_.folder.openings, 2);
+  EXPECT_EQ(world_.folder.removals, 0);
+  world_.CommitAll();
+  world_.Run();
+  EXPECT_TRUE(HasIndex());
+  EXPECT_EQ(world_.Compare(), "");
+}
+
 TEST_F(FollowerIndexesTest, ADamagedCatalogRebuildsTheStateWithItsIndexes) {
   base::IndexBatch batch;
   batch.Put(std::string(state::kQueryIndexKind), "\xff");

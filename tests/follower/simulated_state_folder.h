@@ -3,7 +3,9 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
+#include "follower/closing_index.h"
 #include "follower/state_folder.h"
 #include "simulation/simulated_disk.h"
 
@@ -16,7 +18,9 @@ class SimulatedStateFolder final : public StateFolder {
   base::Result<std::unique_ptr<base::KeyValueIndex>> Open() override {
     ++openings;
     if (refuses) return base::Fail(base::ErrorCode::kIo, "no state today");
-    return disk_.OpenIndex("state");
+    auto index = disk_.OpenIndex("state");
+    if (!index) return index;
+    return std::make_unique<ClosingIndex>(std::move(*index), closes_at_next_write);
   }
   base::Result<void> Remove() override {
     disk_.RemoveIndex("state");
@@ -29,6 +33,7 @@ class SimulatedStateFolder final : public StateFolder {
   int openings = 0;
   int removals = 0;
   bool refuses = false;
+  bool closes_at_next_write = false;  // This happens once.
   std::optional<SnapshotSource> beginning;
 
  private:

@@ -137,6 +137,25 @@ TEST_F(LevelDbMemory, DatabasesFlushEachOtherWhileTheyAreReadAndClosed) {
   }
 }
 
+// The system refuses to sync /dev/null.
+TEST(LevelDbLog, AfterALogThatCouldNotBeSyncedNothingIsWrittenUntilTheDatabaseIsOpenedAgain) {
+  const test::ScratchFolder scratch;
+  LevelDbEnvironment environment([] {});
+  const auto appends_to = [&](const char* name) {
+    leveldb::WritableFile* file = nullptr;
+    EXPECT_TRUE(environment.NewWritableFile(scratch.path() / name, &file).ok());
+    return std::unique_ptr<leveldb::WritableFile>(file)->Append("batch").ok();
+  };
+  std::filesystem::create_symlink("/dev/null", scratch.path() / "2.log");
+  EXPECT_TRUE(appends_to("1.log"));
+  EXPECT_TRUE(appends_to("2.log"));
+  EXPECT_FALSE(appends_to("3.log"));
+  leveldb::FileLock* lock = nullptr;
+  ASSERT_TRUE(environment.LockFile(scratch.path() / "LOCK", &lock).ok());
+  EXPECT_TRUE(appends_to("4.log"));
+  EXPECT_TRUE(environment.UnlockFile(lock).ok());
+}
+
 TEST_F(LevelDbMemory, MoreTablesThanDescriptorsCanBeRead) {
   constexpr rlim_t kDescriptors = 200;
   const std::string name = scratch_.path() / "table.ldb";
