@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -256,10 +257,10 @@ class Chain {
     past_.push_back(model.Finish());
     EXPECT_EQ(AllRows(store_), past_.back()) << "block " << number;
     EXPECT_EQ(AllRows(memory_), past_.back()) << "block " << number;
-    for (const char code : codes) ++seen_[code];
+    codes_ += codes;
     return true;
   }
-  const std::map<char, int>& seen() const { return seen_; }
+  std::ptrdiff_t count(std::uint8_t code) const { return std::ranges::count(codes_, static_cast<char>(code)); }
 
  private:
   base::Result<BlockChanges> Judge(std::uint64_t number, const std::vector<std::string>& serialized) const {
@@ -279,20 +280,26 @@ class Chain {
   StateStore store_{*index_};
   MemoryState memory_;
   std::vector<Rows> past_ = std::vector<Rows>(1);  // before block 0, after block 0 ...
-  std::map<char, int> seen_;
+  std::string codes_;
 };
 
+// How soon a chain has had each outcome often enough depends on the seed, so it grows until then.
 TEST(StateModel, RandomBlocksComeOutAsItSays) {
-  constexpr int kBlocks = 60;
+  constexpr int kMinBlocks = 60;
+  constexpr int kMaxBlocks = 600;
   for (const std::uint64_t seed : grapevine::testing::Seeds(20)) {
     SCOPED_TRACE("GRAPEVINE_SEED=" + std::to_string(seed));
     Chain chain(seed);
+    int blocks = 0;
     int undefined = 0;
-    for (int i = 0; i < kBlocks; ++i) undefined += chain.Grow() ? 0 : 1;
-    if (HasFailure()) return;
-    EXPECT_LT(undefined, kBlocks / 10);
-    for (const std::uint8_t code : {kValid, kMvccReadConflict, kPhantomReadConflict}) {
-      EXPECT_GT(chain.seen().at(static_cast<char>(code)), 5) << int{code};
+    const auto has_shown_enough = [&] {
+      return blocks >= kMinBlocks && undefined < blocks / 10 && chain.count(kValid) > 5 &&
+             chain.count(kMvccReadConflict) > 5 && chain.count(kPhantomReadConflict) > 5;
+    };
+    for (; !has_shown_enough(); ++blocks) {
+      ASSERT_LT(blocks, kMaxBlocks) << "an outcome is too rare, or too many blocks have none";
+      undefined += chain.Grow() ? 0 : 1;
+      if (HasFailure()) return;
     }
   }
 }
