@@ -2,7 +2,7 @@
 # clang-format and clang-tidy for C++, ShellCheck, ESLint and tsc. `scripts/api.sh --self-test` lints the Python.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
-#   scripts/lint.sh --changed    what differs from the commit in $BASE, or else from the newest release
+#   scripts/lint.sh --changed    what differs from the commit in $BASE, or else from $last_linted below
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
 # finds nothing. Headers are compiled by themselves, too, as for a program that includes them first; with --changed only the installed ones.
@@ -13,6 +13,7 @@ shopt -s extglob
 # shellcheck disable=SC2119
 install_packages
 first_linted=873c6478  # Scripts that this commit has are older than their linters, and are checked only if they are named.
+last_linted=a8ec05dd   # All code of this commit has passed. Move it only to a commit that has passed .ci/run.
 files=("$@")
 scripts=("$@")
 analyser=""
@@ -29,8 +30,7 @@ has_new_code() { # has_new_code FILE: whether more than its place, comments and 
 if [ "${1:-}" = --changed ]; then
   analyser=$without_analyser$without_slow
   for_tests+=$without_slow
-  releases=(tests/api/releases/[0-9]*)
-  base=${BASE:-${releases[-1]##*-}}
+  base=${BASE:-$last_linted}
   changed=$(git diff --name-only --diff-filter=d "$base")
   mapfile -t files <<<"$changed"
   while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M -l0 --diff-filter=R "$base")
