@@ -61,7 +61,7 @@ if(PROJECT_IS_TOP_LEVEL)
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   add_executable(grapevine app/main/main.cc)
-  target_link_libraries(grapevine PRIVATE grapevine_app)
+  target_link_libraries(grapevine PRIVATE grapevine_app OpenSSL::Crypto)
   target_compile_definitions(grapevine PRIVATE GRAPEVINE_VERSION="${PROJECT_VERSION}"
     GRAPEVINE_COMMIT="${commit}")
   if(NOT GRAPEVINE_SANITIZE)  # Sanitizers bring their own allocator.

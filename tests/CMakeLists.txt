@@ -7,7 +7,8 @@ add_compile_options(-O0)
 file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
 list(REMOVE_ITEM support_sources ${CMAKE_CURRENT_SOURCE_DIR}/support/paths.cc)
 add_library(grapevine_test_support STATIC ${support_sources})
-target_link_libraries(grapevine_test_support PUBLIC grapevine_paths grapevine_base GTest::gtest GTest::gmock nlohmann_json::nlohmann_json)
+target_link_libraries(grapevine_test_support PUBLIC grapevine_paths grapevine_base GTest::gtest GTest::gmock nlohmann_json::nlohmann_json
+  PRIVATE OpenSSL::Crypto)
 
 include(GrapevineTest)
 

@@ -53,7 +53,8 @@ base::Result<std::string> TakePositiveInteger(base::ByteView& input, char name) 
 
 // Orders of the curves, big-endian (FIPS 186-4, D.1.2).
 base::ByteView Order(KeyAlgorithm algorithm) {
-  static const std::string kOrders[] = {
+  // They are never destroyed, because a thread that has waited for a token may read them while the process exits.
+  static const auto* const kOrders = new std::string[]{
       *base::FromHex("ffffffffffffffffffffffffffff16a2e0b8f03e13dd29455c5c2a3d"),
       *base::FromHex("ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551"),
       *base::FromHex(

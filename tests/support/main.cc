@@ -1,5 +1,6 @@
 // main() of every test program. `--folder=NAME` runs only the tests of tests/NAME.
 #include <gtest/gtest.h>
+#include <openssl/crypto.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -77,6 +78,8 @@ std::vector<std::uint64_t> Seeds(std::size_t count) {
 }  // namespace grapevine::testing
 
 int main(int argc, char** argv) {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
+                      nullptr);  // The program does the same, for threads that wait for a token.
   ::testing::InitGoogleTest(&argc, argv);
   constexpr std::string_view kFolderOption = "--folder=";
   if (argc > 1 && std::string_view(argv[1]).starts_with(kFolderOption)) {

@@ -15,7 +15,12 @@ using namespace std::chrono_literals;
 
 class TokenCallsTest : public ::testing::Test {
  protected:
-  ~TokenCallsTest() override { device_->SetHanging(false); }
+  // Threads that a token has left behind close the device once it answers.
+  ~TokenCallsTest() override {
+    device_->SetHanging(false);
+    token_.reset();
+    device_->AwaitUnplugged();
+  }
 
   crypto::PrivateKey Open(std::size_t sessions, base::Duration pause) {
     token_ = std::make_shared<Token>(device_->Plug(), "played", TokenLimits{sessions, kLongTimeout, pause});

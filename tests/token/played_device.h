@@ -47,13 +47,19 @@ class PlayedDevice : public std::enable_shared_from_this<PlayedDevice> {
     error_.reset();
     changed_.wait(lock, [this, before = signatures_] { return signatures_ > before; });
   }
+  // Waits until every result of Plug has been destroyed.
+  void AwaitUnplugged() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return plugs_ == 0; });
+  }
 
   // Connect calls this function, if there is one, on the token's thread.
   std::function<void()> on_connect;
 
  private:
   struct Plugged final : runtime::TokenDevice {
-    explicit Plugged(std::shared_ptr<PlayedDevice> played) : device(std::move(played)) {}
+    explicit Plugged(std::shared_ptr<PlayedDevice> played) : device(std::move(played)) { device->CountPlugs(1); }
+    ~Plugged() override { device->CountPlugs(-1); }
     base::Result<void> Connect() override {
       if (device->on_connect) device->on_connect();
       return {};
@@ -63,6 +69,12 @@ class PlayedDevice : public std::enable_shared_from_this<PlayedDevice> {
     }
     std::shared_ptr<PlayedDevice> device;
   };
+
+  void CountPlugs(int change) {
+    const std::scoped_lock lock(mutex_);
+    plugs_ += change;
+    changed_.notify_all();
+  }
 
   base::Result<std::string> Sign(base::ByteView digest) {
     std::unique_lock lock(mutex_);
@@ -81,6 +93,7 @@ class PlayedDevice : public std::enable_shared_from_this<PlayedDevice> {
   std::mutex mutex_;
   std::condition_variable changed_;
   bool hangs_ = false;
+  int plugs_ = 0;
   std::optional<base::Error> error_;
   std::size_t calls_ = 0;
   std::size_t signatures_ = 0;

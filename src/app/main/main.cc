@@ -1,5 +1,6 @@
 // The command `grapevine`. Called by the name `peer`, it is `grapevine peer`.
 #include <google/protobuf/stubs/logging.h>
+#include <openssl/crypto.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -20,6 +21,8 @@ extern "C" {
 }
 
 int main(int argc, char** argv) {
+  // A thread that waits for a token is left behind at the end, and may still use OpenSSL while the process exits.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   if (argc > 1 && std::string_view(argv[1]) == "simulate") grapevine::runtime::TuneForSimulation(argv);
   // What hostile input makes the library say is not for people; the program's own errors are.
   google::protobuf::SetLogHandler(nullptr);
