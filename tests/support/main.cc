@@ -78,8 +78,8 @@ std::vector<std::uint64_t> Seeds(std::size_t count) {
 }  // namespace grapevine::testing
 
 int main(int argc, char** argv) {
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
-                      nullptr);  // The program does the same, for threads that wait for a token.
+  // The program does this too, for threads that wait for a token.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   ::testing::InitGoogleTest(&argc, argv);
   constexpr std::string_view kFolderOption = "--folder=";
   if (argc > 1 && std::string_view(argv[1]).starts_with(kFolderOption)) {
