@@ -74,15 +74,15 @@ class RichRows final : public RowSource {
     return false;
   }
 
-  Result<std::optional<std::string>> Next() override {
+  Result<std::optional<ByteView>> Next() override {
     if (rows_.empty()) return std::nullopt;
     Row row = std::move(rows_.front());
     rows_.pop_front();
     if (query_.collection.empty()) simulation_.AddRead(query_.chaincode, row.place.id, row.version);
-    std::string content =
-        wire::FieldWriter().Bytes(1, query_.chaincode).Bytes(2, row.place.id).Bytes(3, row.value).Take();
+    given_.Clear();
+    given_.Bytes(1, query_.chaincode).Bytes(2, row.place.id).Bytes(3, row.value);
     last_ = std::move(row.place);
-    return content;
+    return given_.written();
   }
 
   Result<std::string> Bookmark() override {
@@ -266,6 +266,7 @@ class RichRows final : public RowSource {
   std::uint64_t to_skip_;
   std::uint64_t found_ = 0;
   std::optional<Place> last_;  // the last row given out
+  wire::FieldWriter given_;    // its encoding
 };
 
 }  // namespace

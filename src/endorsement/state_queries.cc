@@ -30,17 +30,14 @@ constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{64} << 20;
 // The most that an open query sets aside for its next answer.
 constexpr std::size_t kMaxReservedBytes = std::size_t{64} << 10;
 
-std::string Row(ByteView name_space, ByteView key, ByteView value) {
-  constexpr std::size_t kHeaderBytes = 40;
-  FieldWriter row;
-  row.Reserve(kHeaderBytes + name_space.size() + key.size() + value.size());
-  return row.Bytes(1, name_space).Bytes(2, key).Bytes(3, value).Take();
-}
-
-// Returns a row as a query of Fabric's peers gives it: CouchDB keeps what JSON says, not its bytes.
-std::string RowAsRead(StateDatabase database, ByteView name_space, ByteView key, ByteView value) {
-  return database == StateDatabase::kCouchDb ? Row(name_space, key, query::Rewrite(value))
-                                             : Row(name_space, key, value);
+// Appends a row as a query of Fabric's peers gives it: CouchDB keeps what JSON says, not its bytes.
+void AppendRow(FieldWriter& out, StateDatabase database, ByteView name_space, ByteView key, ByteView value) {
+  out.Bytes(1, name_space).Bytes(2, key);
+  if (database == StateDatabase::kCouchDb) {
+    out.Bytes(3, query::Rewrite(value));
+  } else {
+    out.Bytes(3, value);
+  }
 }
 
 class PublicRange final : public RowSource {
@@ -55,15 +52,15 @@ class PublicRange final : public RowSource {
         next_(std::move(start)),
         end_(std::move(end)) {}
 
-  Result<std::optional<std::string>> Next() override {
+  Result<std::optional<ByteView>> Next() override {
     if (auto read = Read(); !read) return std::unexpected(read.error());
     if (rows_.empty()) {
       if (record_ != nullptr) record_->Exhaust(end_);
       return std::nullopt;
     }
-    StoredRow row = rows_.take_front();
+    const StoredRow row = rows_.take_front();
     if (record_ != nullptr) record_->Add(row.key, row.version);
-    return std::move(row.content);
+    return encoded_.written().substr(row.begin, row.end - row.begin);
   }
 
   Result<std::string> Bookmark() override {
@@ -79,16 +76,18 @@ class PublicRange final : public RowSource {
   struct StoredRow {
     std::string key;
     state::Version version;
-    std::string content;
+    std::size_t begin = 0;  // in `encoded_`
+    std::size_t end = 0;
   };
 
   Result<void> Read() {
     if (!rows_.empty() || is_over_) return {};
-    std::size_t bytes = 0;
-    const auto has_room = [&] { return rows_.size() < rows_at_once_ && bytes < kBytesReadAtOnce; };
+    encoded_.Clear();
+    const auto has_room = [&] { return rows_.size() < rows_at_once_ && encoded_.written().size() < kBytesReadAtOnce; };
     const auto scanned = state_.Scan(chaincode_, next_, end_, [&](ByteView key, const state::StoredValue& value) {
-      rows_.push_back({std::string(key), value.version, RowAsRead(database_, chaincode_, key, value.value)});
-      bytes += key.size() + value.value.size();
+      const std::size_t begin = encoded_.written().size();
+      AppendRow(encoded_, database_, chaincode_, key, value.value);
+      rows_.push_back({std::string(key), value.version, begin, encoded_.written().size()});
       return has_room();
     });
     if (!scanned) return scanned;
@@ -105,6 +104,7 @@ class PublicRange final : public RowSource {
   std::string next_;
   const std::string end_;
   base::RingQueue<StoredRow, 2 * kRowsReadAtOnce> rows_;  // read, and not given out yet
+  FieldWriter encoded_;                                   // the rows of the last reading, one after the other
   bool is_over_ = false;                                  // there are no others
 };
 
@@ -120,12 +120,14 @@ class PrivateRange final : public RowSource {
         end_(std::move(end)),
         max_(max) {}
 
-  Result<std::optional<std::string>> Next() override {
+  Result<std::optional<ByteView>> Next() override {
     if (rows_.empty() && !is_over_) {
       std::size_t bytes = 0;
       std::string last;
       const auto scanned = state_.ScanPrivate(chaincode_, collection_, next_, end_, [&](ByteView key, ByteView value) {
-        bytes += rows_.emplace_back(RowAsRead(database_, chaincode_, key, value)).size();
+        FieldWriter row;
+        AppendRow(row, database_, chaincode_, key, value);
+        bytes += rows_.emplace_back(row.Take()).size();
         last = key;
         return rows_.size() < max_ && bytes < kPrivateBytesReadAtOnce;
       });
@@ -134,9 +136,9 @@ class PrivateRange final : public RowSource {
       next_ = last + '\0';
     }
     if (rows_.empty()) return std::nullopt;
-    std::string row = std::move(rows_.front());
+    given_ = std::move(rows_.front());
     rows_.pop_front();
-    return row;
+    return given_;
   }
 
  private:
@@ -149,6 +151,7 @@ class PrivateRange final : public RowSource {
   const std::size_t max_;
   bool is_over_ = false;
   std::deque<std::string> rows_;
+  std::string given_;  // the row that Next has returned
 };
 
 class History final : public RowSource {
@@ -156,7 +159,7 @@ class History final : public RowSource {
   History(const StateSnapshot& state, std::string chaincode, std::string key, std::size_t max)
       : state_(state), chaincode_(std::move(chaincode)), key_(std::move(key)), max_(max) {}
 
-  Result<std::optional<std::string>> Next() override {
+  Result<std::optional<ByteView>> Next() override {
     if (!versions_) {
       auto versions = state_.VersionsOf(chaincode_, key_, max_);
       if (!versions) return std::unexpected(versions.error());
@@ -171,9 +174,9 @@ class History final : public RowSource {
       read_ += changes->size();
     }
     if (rows_.empty()) return std::nullopt;
-    std::string row = std::move(rows_.front());
+    given_ = std::move(rows_.front());
     rows_.pop_front();
-    return row;
+    return given_;
   }
 
  private:
@@ -197,6 +200,7 @@ class History final : public RowSource {
   std::optional<std::vector<state::Version>> versions_;
   std::size_t read_ = 0;  // how many of them were read
   std::deque<std::string> rows_;
+  std::string given_;  // the row that Next has returned
 };
 
 }  // namespace
@@ -272,7 +276,7 @@ Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
   return answer;
 }
 
-void StateQueries::Query::Add(const std::string& row) {
+void StateQueries::Query::Add(ByteView row) {
   ++count;
   bytes += row.size();
   answer.Header(1, row.empty() ? 0 : wire::ElementSize(1, row.size())).Bytes(1, row);
@@ -282,12 +286,12 @@ Result<bool> StateQueries::Fill(Query& query) const {
   while (query.taken < query.limit && !query.ahead) {
     const auto is_prepared = query.rows->Prepare();
     if (!is_prepared || !*is_prepared) return is_prepared;
-    auto row = query.rows->Next();
+    const auto row = query.rows->Next();
     if (!row) return std::unexpected(row.error());
     if (!*row) break;
     ++query.taken;
     if (!query.is_page && query.count == kRowsOfAnswer) {
-      query.ahead = std::move(*row);
+      query.ahead.emplace(**row);
     } else if (query.bytes + (*row)->size() > max_answer_bytes_) {
       return AnswerTooLarge(max_answer_bytes_);
     } else {

@@ -26,8 +26,9 @@ class RowSource {
   // Does a part of the work that the next row needs. False: there is more of it, for a job of its own, so that those of
   // others begin in between.
   virtual base::Result<bool> Prepare() { return true; }
-  // The next row as the chaincode gets it; nothing behind the last one. After Prepare.
-  virtual base::Result<std::optional<std::string>> Next() = 0;
+  // Returns the next row as the chaincode gets it, or nothing after the last one. Prepare must be called first. The row
+  // is valid until the next call of any function here.
+  virtual base::Result<std::optional<base::ByteView>> Next() = 0;
   // Where the next page begins; empty if there is no further row.
   virtual base::Result<std::string> Bookmark() { return std::string(); }
 };
@@ -82,7 +83,7 @@ class StateQueries {
     std::size_t bytes = 0;               // their size
     std::optional<std::string> ahead{};  // the first row of the answer after it
 
-    void Add(const std::string& row);
+    void Add(base::ByteView row);
   };
   base::Result<QueryAnswer> Add(Query query);
   base::Result<QueryAnswer> Answer(const std::string& id);

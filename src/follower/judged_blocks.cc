@@ -116,7 +116,8 @@ Result<bool> JudgedBlocks::HasTransaction(base::ByteView id) const {
   const auto found = FindTransaction(id);
   if (found) return true;
   if (found.error().code != ErrorCode::kNotFound) return std::unexpected(found.error());
-  return state_ == nullptr ? NotOpen() : state_->store.HasSnapshotId(id);
+  if (state_ == nullptr) return NotOpen();
+  return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
 }
 
 Result<std::optional<state::StoredValue>> JudgedBlocks::Get(base::ByteView name_space, base::ByteView key) const {

@@ -28,13 +28,17 @@ struct OpenState {
   explicit OpenState(std::unique_ptr<base::KeyValueIndex> opened) : index(std::move(opened)), store(*index) {}
   // A snapshot of another one.
   OpenState(std::shared_ptr<const OpenState> whole, std::unique_ptr<base::KeyValueIndex> snapshot)
-      : origin(std::move(whole)), index(std::move(snapshot)), store(*index) {}
+      : origin(std::move(whole)),
+        index(std::move(snapshot)),
+        store(*index),
+        may_have_snapshot_ids(origin == nullptr || origin->may_have_snapshot_ids) {}
   OpenState(OpenState&& other) noexcept
       : origin(std::move(other.origin)),
         index(std::move(other.index)),
         store(*index),
         beginning(std::move(other.beginning)),
-        public_from(other.public_from.load()) {}
+        public_from(other.public_from.load()),
+        may_have_snapshot_ids(other.may_have_snapshot_ids) {}
 
   std::shared_ptr<const OpenState> origin;  // outlives its snapshots
   std::unique_ptr<base::KeyValueIndex> index;
@@ -42,6 +46,9 @@ struct OpenState {
   std::optional<SnapshotInfo> beginning{};  // the snapshot before the first block; nothing: there is none
   // No judged block from this one on touches or defines a collection. The state's builder raises it before it writes.
   std::atomic<std::uint64_t> public_from = UINT64_MAX;
+  // Most states have no transaction ids from a snapshot, and are not searched for them. The state's builder sets this
+  // before it shares the state.
+  bool may_have_snapshot_ids = true;
 };
 
 // The serialised common.Block with other content in slots 2 and 4.

@@ -154,14 +154,14 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
     if (!found) return std::unexpected(found.error());
     chain = std::move(*found);
   }
-  std::unique_ptr<StateBuilder> builder(new StateBuilder(state, blocks, database, std::move(chain),
-                                                         *savepoint ? (*savepoint)->commit_hash : std::string()));
+  state->may_have_snapshot_ids = false;
   const auto scanned = state->store.ScanSnapshotIds({}, [&](base::ByteView) {
-    builder->has_snapshot_ids_ = true;
+    state->may_have_snapshot_ids = true;
     return false;
   });
   if (!scanned) return std::unexpected(scanned.error());
-  return builder;
+  return std::unique_ptr<StateBuilder>(new StateBuilder(state, blocks, database, std::move(chain),
+                                                        *savepoint ? (*savepoint)->commit_hash : std::string()));
 }
 
 StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::BlockReader& blocks,
@@ -181,8 +181,8 @@ Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t heigh
   if (!ids_.MayContain(id)) return false;
   const auto found = blocks_.FindTransaction(id, height);
   if (found) return true;
-  if (found.error().code == ErrorCode::kNotFound) return has_snapshot_ids_ ? state_->store.HasSnapshotId(id) : false;
-  return std::unexpected(OfLedger(found.error()));
+  if (found.error().code != ErrorCode::kNotFound) return std::unexpected(OfLedger(found.error()));
+  return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
 }
 
 StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, base::Task judged_all) {

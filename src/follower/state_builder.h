@@ -80,7 +80,6 @@ class StateBuilder {
   state::MemoryState pending_;  // what is not written yet, over what is
   validation::ChainJudge judge_;
   JudgedChain chain_;
-  bool has_snapshot_ids_ = false;                // most states have none, and need not be asked for each transaction
   TransactionIdFilter ids_{chain_.height == 0};  // only a builder that begins with block 0 sees all ids
   bool has_indexes_ = false;                     // only a peer that answers rich queries updates their indexes
 };

@@ -72,12 +72,21 @@ std::string EncodeValue(const StoredValue& value) {
 }
 
 std::optional<StoredValue> DecodeValue(ByteView encoded) {
+  StoredValue value;
+  if (!DecodeValueInto(encoded, value)) return std::nullopt;
+  return value;
+}
+
+bool DecodeValueInto(ByteView encoded, StoredValue& value) {
   ledger::ByteReader reader(encoded);
   const auto block = reader.Varint();
   const auto transaction = reader.Varint();
   const auto metadata = reader.LengthPrefixed();
-  if (!block || !transaction || !metadata || reader.empty()) return std::nullopt;
-  return StoredValue{{*block, *transaction}, std::string(reader.rest()), std::string(*metadata)};
+  if (!block || !transaction || !metadata || reader.empty()) return false;
+  value.version = {*block, *transaction};
+  value.value = reader.rest();
+  value.metadata = *metadata;
+  return true;
 }
 
 std::string BlockKey(std::uint64_t block) {

@@ -26,6 +26,8 @@ std::string DataPrefix(base::ByteView name_space);
 std::optional<std::string> TakeNamespace(base::ByteView& full_key);
 std::string EncodeValue(const StoredValue& value);
 std::optional<StoredValue> DecodeValue(base::ByteView encoded);
+// Decodes into `value`, whose memory is used again. Returns false if `encoded` is damaged.
+bool DecodeValueInto(base::ByteView encoded, StoredValue& value);
 
 // "b" block -> commit hash and codes
 std::string BlockKey(std::uint64_t block);

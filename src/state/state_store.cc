@@ -216,12 +216,13 @@ Result<void> StateStore::Scan(ByteView name_space, ByteView start, ByteView end,
                               const std::function<bool(ByteView, const StoredValue&)>& visit) const {
   const std::string prefix = DataPrefix(name_space);
   std::string damaged;
+  StoredValue decoded;
   const auto scanned = index_.ScanFrom(prefix, prefix + std::string(start), [&](ByteView full_key, ByteView value) {
     const ByteView key = full_key.substr(prefix.size());
     if (!end.empty() && key >= end) return false;
-    const auto decoded = DecodeValue(value);
-    if (!decoded) damaged = full_key;
-    return decoded && visit(key, *decoded);
+    if (DecodeValueInto(value, decoded)) return visit(key, decoded);
+    damaged = full_key;
+    return false;
   });
   if (scanned && !damaged.empty()) return Damaged(damaged);
   return scanned;

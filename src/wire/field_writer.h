@@ -25,6 +25,10 @@ class FieldWriter {
 
   // Makes room for so many more bytes: saves copying where much is to come.
   void Reserve(std::size_t bytes) { out_.reserve(out_.size() + bytes); }
+  // Returns what has been written, which stays valid until the next change.
+  base::ByteView written() const { return out_; }
+  // Forgets what has been written, and keeps its memory for what follows.
+  void Clear() { out_.clear(); }
   std::string Take() { return std::move(out_); }
 
  private:
