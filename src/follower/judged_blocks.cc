@@ -48,13 +48,18 @@ Result<Bytes> WithVerdict(const Bytes& block, const state::BlockVerdict& verdict
 Result<Bytes> JudgedBlocks::Fill(const Bytes& block) const {
   auto view = ledger::ParseBlock(block);
   if (!view) return std::unexpected(view.error());
-  const std::uint64_t number = view->header.number;
+  const auto verdict = ReadVerdict(view->header.number);
+  if (!verdict) return std::unexpected(verdict.error());
+  return Serialize(*view, *verdict);
+}
+
+Result<state::BlockVerdict> JudgedBlocks::ReadVerdict(std::uint64_t number) const {
   if (number >= height_) return Fail(ErrorCode::kNotFound, "block {} is not validated yet", number);
   if (state_ == nullptr) return NotOpen();
-  const auto verdict = state_->store.VerdictOf(number);
+  auto verdict = state_->store.VerdictOf(number);
   if (!verdict) return std::unexpected(verdict.error());
   if (!*verdict) return Fail(ErrorCode::kCorrupt, "the world state does not know what became of block {}", number);
-  return Serialize(*view, **verdict);
+  return std::move(**verdict);
 }
 
 Result<ledger::TransactionLocation> JudgedBlocks::FindTransaction(base::ByteView id) const {
@@ -77,16 +82,33 @@ Result<Bytes> JudgedBlocks::ReadByHash(base::ByteView header_hash) const {
 }
 
 Result<Bytes> JudgedBlocks::ReadByTransactionId(base::ByteView id) const {
-  auto block = blocks_.ReadByTransactionId(id, height_);
-  if (block) return Fill(*block);
-  if (block.error().code != ErrorCode::kNotFound || beginning() == nullptr) return block;
+  const auto block = blocks_.ReadByTransactionId(id, height_);
+  if (!block) return std::unexpected(ExplainMissing(id, block.error()));
+  return Fill(*block);
+}
+
+Result<ledger::TransactionLocation> JudgedBlocks::FindValidated(base::ByteView id) const {
+  auto found = FindTransaction(id);
+  if (!found) return std::unexpected(ExplainMissing(id, std::move(found.error())));
+  const auto verdict = ReadVerdict(found->block);
+  if (!verdict) return std::unexpected(verdict.error());
+  if (found->index >= verdict->codes.size()) {
+    return Fail(ErrorCode::kCorrupt, "block {} does not have transaction [{}]", found->block, id);
+  }
+  found->validation_code = static_cast<std::uint8_t>(verdict->codes[found->index]);
+  return found;
+}
+
+base::Error JudgedBlocks::ExplainMissing(base::ByteView id, base::Error error) const {
+  if (error.code != ErrorCode::kNotFound || beginning() == nullptr) return error;
   const auto is_earlier = state_->store.HasSnapshotId(id);
-  if (!is_earlier) return std::unexpected(is_earlier.error());
-  if (!*is_earlier) return block;
-  return Fail(
-      ErrorCode::kInvalid,
-      "details for the TXID [{}] not available. Ledger bootstrapped from a snapshot. First available block = [{}]", id,
-      beginning()->last_block + 1);
+  if (!is_earlier) return is_earlier.error();
+  if (!*is_earlier) return error;
+  return Fail(ErrorCode::kInvalid,
+              "details for the TXID [{}] not available. Ledger bootstrapped from a snapshot. First available block = "
+              "[{}]",
+              id, beginning()->last_block + 1)
+      .error();
 }
 
 Result<JudgedBlocks> JudgedBlocks::AtOneMoment() const {

@@ -73,6 +73,7 @@ class JudgedBlocks : public JudgedState {
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const override;
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const override;
   base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const override;
+  base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const override;
   base::Result<bool> HasTransaction(base::ByteView id) const override;
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
   base::Result<bool> MayHaveMetadata(base::ByteView name_space) const override;
@@ -113,7 +114,10 @@ class JudgedBlocks : public JudgedState {
   base::Result<std::vector<base::Bytes>> ReadAny(std::uint64_t first, std::uint64_t last, std::size_t max_bytes) const;
 
  private:
+  base::Result<state::BlockVerdict> ReadVerdict(std::uint64_t number) const;
   base::Result<base::Bytes> Fill(const base::Bytes& block) const;
+  // Returns the error to report for a transaction that the ledger has failed to find with `error`.
+  base::Error ExplainMissing(base::ByteView id, base::Error error) const;
 
   ledger::BlockReader blocks_;
   std::shared_ptr<const OpenState> state_;

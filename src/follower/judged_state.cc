@@ -1,5 +1,8 @@
 #include "follower/judged_state.h"
 
+#include "ledger/transaction_codes.h"
+#include "ledger/transaction_id.h"
+
 namespace grapevine::follower {
 
 namespace {
@@ -12,6 +15,20 @@ HashedKey ToHashedKey(base::ByteView key_hash, const state::StoredValue& value) 
 }
 
 }  // namespace
+
+base::Result<ledger::TransactionLocation> JudgedState::FindValidated(base::ByteView id) const {
+  const auto block = ReadByTransactionId(id);
+  if (!block) return std::unexpected(block.error());
+  const auto view = ledger::ParseBlock(*block);
+  if (!view) return std::unexpected(view.error());
+  const auto codes = ledger::TransactionCodes(*view);
+  if (!codes) return std::unexpected(codes.error());
+  for (std::size_t i = 0; i < codes->size(); ++i) {
+    if (ledger::TransactionId(view->transactions[i]) != id) continue;
+    return ledger::TransactionLocation{view->header.number, i, static_cast<std::uint8_t>((*codes)[i])};
+  }
+  return base::Fail(base::ErrorCode::kCorrupt, "block {} does not have transaction [{}]", view->header.number, id);
+}
 
 base::Result<std::optional<HashedKey>> JudgedState::KeyOf(base::ByteView chaincode, base::ByteView collection,
                                                           base::ByteView key_hash) const {

@@ -67,6 +67,9 @@ class JudgedState : public state::StateReader {
   virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const;
   // Finds the first transaction with this id; kNotFound if no judged block has it.
   virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const;
+  // Finds the same transaction with its true validation code. The errors are those of ReadByTransactionId, which is
+  // called unless a derived class can do without the block.
+  virtual base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const;
   // Returns whether a transaction has the id, valid or not, in a block or in the snapshot.
   virtual base::Result<bool> HasTransaction(base::ByteView id) const;
 

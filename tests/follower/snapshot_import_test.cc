@@ -97,6 +97,24 @@ TEST(SnapshotBeginningTest, AnIdThatOnlyTheSnapshotHasIsStillTaken) {
   EXPECT_EQ(world.Compare(), "");
 }
 
+TEST(SnapshotBeginningTest, ItsIdsAreKnownToFrozenStatesAndAfterARestart) {
+  const auto maker = MakeSnapshotAt("state", 20);
+  FollowerWorld world("state");
+  BeginWith(*maker, world);
+  const std::string id = ledger::TransactionId(ledger::ParseBlock(world.golden->blocks()[5]).value().transactions[0]);
+  for (const char* start : {"first start", "second start"}) {
+    SCOPED_TRACE(start);
+    world.Start();
+    world.CommitAll();
+    ASSERT_TRUE(world.Reaches(world.golden->blocks().size())) << world.follower->status().reason;
+    const auto frozen = world.follower->blocks().Freeze().value();
+    EXPECT_TRUE(frozen->HasTransaction(id).value());
+    EXPECT_FALSE(frozen->HasTransaction("unknown").value());
+    EXPECT_THAT(frozen->FindValidated(id).error().message, ::testing::HasSubstr("First available block = [20]"));
+    EXPECT_EQ(frozen->FindValidated("unknown").error().code, base::ErrorCode::kNotFound);
+  }
+}
+
 TEST(SnapshotBeginningTest, SurvivesCrashesAndDamage) {
   const auto maker = MakeSnapshotAt("state", 20);
   for (std::uint64_t operation = 1; operation < 40; operation += 3) {

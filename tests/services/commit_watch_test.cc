@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <optional>
 
 #include "services/gateway_world.h"
@@ -28,6 +29,28 @@ TEST(CommitWatchTest, WhoGoesWhileABlockIsReadHoldsUpNobody) {
   EXPECT_EQ(committed->block, world.chain.height() - 1);
   EXPECT_EQ(committed->code, 11);
   EXPECT_EQ(world.chain.subscribers(), 0U);
+}
+
+TEST(CommitWatchTest, AnEarlierCommitIsFoundWithoutItsBlock) {
+  struct StateWithoutBlocks final : follower::JudgedState {
+    std::uint64_t height() const override { return 20; }
+    base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const override {
+      EXPECT_EQ(id, "t");
+      return ledger::TransactionLocation{.block = 7, .index = 3, .validation_code = 11};
+    }
+  };
+  GatewayWorld world;
+  JudgedChannel channel(
+      world.peer.environment(), [] { return std::make_unique<StateWithoutBlocks>(); }, [] { return 20; });
+  channel.Advance({.height = 20, .config = nullptr});
+  OutcomeReader outcomes(world.peer.environment(), channel);
+  CommitWatch watch(channel, outcomes);
+  std::optional<Commit> committed;
+  const base::Handle waiting = watch.Wait("t", [&](const base::Result<Commit>& commit) { committed = *commit; });
+  world.Settle();
+  ASSERT_TRUE(committed);
+  EXPECT_EQ(committed->block, 7U);
+  EXPECT_EQ(committed->code, 11);
 }
 
 }  // namespace

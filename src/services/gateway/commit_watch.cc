@@ -19,14 +19,8 @@ base::Handle CommitWatch::Wait(const std::string& transaction, Done<Commit> done
 
 void CommitWatch::Search(const std::string& transaction, std::uint64_t id) {
   waiting_.at(transaction).at(id).search =
-      outcomes_.Find(transaction, [this, transaction, id](const base::Result<BlockOutcomePtr>& outcome) {
-        if (outcome) {
-          return Tell(transaction, id,
-                      Commit{.block = (*outcome)->number, .code = (*outcome)->transactions.at(transaction).code});
-        }
-        if (outcome.error().code != base::ErrorCode::kNotFound) {
-          return Tell(transaction, id, std::unexpected(outcome.error()));
-        }
+      outcomes_.FindCommit(transaction, [this, transaction, id](const base::Result<Commit>& commit) {
+        if (commit || commit.error().code != base::ErrorCode::kNotFound) return Tell(transaction, id, commit);
         waiting_.at(transaction).at(id).has_searched = true;
       });
 }

@@ -13,12 +13,6 @@
 
 namespace grapevine::services {
 
-// What became of a transaction.
-struct Commit {
-  std::uint64_t block = 0;
-  std::uint8_t code = 0;  // protos.TxValidationCode
-};
-
 // A transaction that is in no block yet is searched for only once. Then each new block is looked through once for all
 // waiting clients, and not at all if there are none. One executor.
 class CommitWatch {

@@ -49,12 +49,34 @@ void OutcomeReader::Complete(std::uint64_t number, const base::Result<BlockOutco
 
 // Clients ask for a transaction soon after its block, or again: mostly it is in one that is kept. If it is valid there,
 // no earlier block has its id.
-base::Handle OutcomeReader::Find(const std::string& transaction, Done<BlockOutcomePtr> done) {
+BlockOutcomePtr OutcomeReader::FindKept(const std::string& transaction) const {
   const auto kept = std::ranges::find_if(kept_, [&](const BlockOutcomePtr& outcome) {
     const auto found = outcome->transactions.find(transaction);
     return found != outcome->transactions.end() && found->second.code == 0;
   });
-  if (kept != kept_.end()) return Answer(*kept, std::move(done));
+  return kept == kept_.end() ? nullptr : *kept;
+}
+
+base::Handle OutcomeReader::FindCommit(const std::string& transaction, Done<Commit> done) {
+  // A channel without a state can only give whole blocks.
+  if (!channel_.has_state() || FindKept(transaction) != nullptr) {
+    return Find(transaction,
+                [transaction, done = std::move(done)](const base::Result<BlockOutcomePtr>& outcome) mutable {
+                  if (!outcome) return done(std::unexpected(outcome.error()));
+                  done(Commit{.block = (*outcome)->number, .code = (*outcome)->transactions.at(transaction).code});
+                });
+  }
+  return channel_.ReadState(
+      [transaction](const follower::JudgedState& state) -> base::Result<Commit> {
+        const auto found = state.FindValidated(transaction);
+        if (!found) return std::unexpected(found.error());
+        return Commit{.block = found->block, .code = static_cast<std::uint8_t>(found->validation_code)};
+      },
+      std::move(done));
+}
+
+base::Handle OutcomeReader::Find(const std::string& transaction, Done<BlockOutcomePtr> done) {
+  if (BlockOutcomePtr kept = FindKept(transaction)) return Answer(std::move(kept), std::move(done));
   struct Search {
     base::Handle work;
     Done<BlockOutcomePtr> done;

@@ -14,6 +14,12 @@
 
 namespace grapevine::services {
 
+// What became of a transaction.
+struct Commit {
+  std::uint64_t block = 0;
+  std::uint8_t code = 0;  // protos.TxValidationCode
+};
+
 // One executor; blocks are parsed on the workers. The last few outcomes are kept for callers that come a little later.
 class OutcomeReader {
  public:
@@ -26,6 +32,8 @@ class OutcomeReader {
   base::Handle Read(std::uint64_t number, Done<BlockOutcomePtr> done);
   // Finds the outcome of the first judged block that has the transaction; kNotFound if none does.
   base::Handle Find(const std::string& transaction, Done<BlockOutcomePtr> done);
+  // Finds only what became of that transaction, which takes no reading of its block.
+  base::Handle FindCommit(const std::string& transaction, Done<Commit> done);
 
  private:
   static constexpr std::size_t kKept = 8;
@@ -36,6 +44,7 @@ class OutcomeReader {
     std::map<std::uint64_t, Done<BlockOutcomePtr>> waiting;
   };
 
+  BlockOutcomePtr FindKept(const std::string& transaction) const;
   base::Handle Answer(BlockOutcomePtr outcome, Done<BlockOutcomePtr> done);
   void Parse(std::uint64_t number, const base::Bytes& block);
   void Complete(std::uint64_t number, const base::Result<BlockOutcomePtr>& outcome);
