@@ -37,10 +37,23 @@ answers() { calls -f read -n 1 2>&1 | grep -q 'answered:1'; }
 loop_time() { cut -d' ' -f1 "/proc/$1/task/$1/schedstat"; } # The event loop is the first thread; in nanoseconds.
 note() { printf '%s\t%s\t%s\t%s\t%s\n' "$keys" "$1" "$kind" "$2" "${3:-}" | tee -a "$WORK/figures" >&2; } # note ROW FIGURE [LOOP]
 
+# Waits until the process takes less than 5 % of a core. Compactions then count for the calls that have caused them.
+await_quiet() { # await_quiet PID
+  local before after end=$((SECONDS + 300))
+  after=$(cpu_of "$1")
+  while [ $SECONDS -lt $end ]; do
+    pause 0.5
+    before=$after after=$(cpu_of "$1")
+    [ $((40 * (after - before))) -ge "$(getconf CLK_TCK)" ] || return 0
+  done
+  fail "the peer stays busy without calls"
+}
+
 row() { # row NAME FLAGS...: notes the peer's CPU for each call, and that of its event loop, in milliseconds
   local pid all loop report count good
   pid=$(pid_of $peer) all=$(cpu_of "$pid") loop=$(loop_time "$pid")
   report=$(calls "${@:2}" 2>&1) || fail "$1: $report"
+  await_quiet "$pid"
   all=$(($(cpu_of "$pid") - all)) loop=$(($(loop_time "$pid") - loop)) count=${report%% *}
   # Some updates of random keys conflict with each other.
   good=$(grep -oP '(answered|\bVALID):\K[0-9]+' <<< "$report")
@@ -73,7 +86,8 @@ measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all ro
   row "evaluate, a range of 1,000 keys" -f range -each 1000 -among "$keys" -n 300 -c 10
   row "evaluate, a page of 20 keys" -f page -each 20 -among "$keys" -n 4000
   row "evaluate, a key's history" -f history -among "$keys" -n 1000
-  row "submit, one new key" -submit -f create -first "$next" -n 8000 -c 400
+  row "submit, one new key" -submit -f create -first "$next" -n 8000 -c 400 -ids "$WORK/ids"
+  row "commit status of an earlier transaction" -ids "$WORK/ids" -n 4000
   row "submit, an update of two keys" -submit -f update -each 2 -among $((keys - 2)) -n 6000 -c 400
   row "submit, 64 kB" -submit -f create -size 64000 -first $((next + 8000)) -n 500 -c 50
   row "submit, private data" -submit -f private -first $((next + 8500)) -n 3000 -c 400
