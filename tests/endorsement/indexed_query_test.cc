@@ -120,7 +120,7 @@ class IndexedQueryTest : public ::testing::Test {
       const auto is_prepared = (*rows)->Prepare();
       if (is_prepared && !*is_prepared) continue;
       const auto row = is_prepared ? (*rows)->Next().value() : is_prepared.error().message;
-      if (row) answer.rows.push_back(*row);
+      if (row) answer.rows.emplace_back(*row);
       if (!row || !is_prepared) break;
     }
     if (rows) answer.bookmark = (*rows)->Bookmark().value();
