@@ -77,8 +77,8 @@ class EventLoop::State {
     bool wake = false;
     {
       std::lock_guard lock(mutex_);
-      // The loop looks at the queue before it waits: only the first task since then, from another thread, must wake it.
-      wake = posted_.empty() && std::this_thread::get_id() != thread_.load(std::memory_order_relaxed);
+      // The loop looks at the queue before it waits, so only the first task during a wait must wake it.
+      wake = is_waiting_.exchange(false, std::memory_order_relaxed);
       posted_.push_back(std::move(task));
     }
     if (wake) Wake();
@@ -158,6 +158,7 @@ class EventLoop::State {
     {
       std::lock_guard lock(mutex_);
       if (!posted_.empty() || stopped_) return 0;
+      is_waiting_.store(true, std::memory_order_relaxed);
     }
     SteadyTime until = limit;
     if (!timers_.empty()) until = std::min(until, timers_.begin()->first.first);
@@ -199,6 +200,7 @@ class EventLoop::State {
   void WaitForDescriptors(SteadyTime limit) {
     std::array<epoll_event, kEventsPerWait> events;
     const int count = Wait(events, WaitMilliseconds(limit));
+    is_waiting_.store(false, std::memory_order_relaxed);
     if (turns_ != nullptr) turn_began_ = ReadSteadyClock();
     if (count < 0 && errno != EINTR) Die("epoll_wait");
     for (int i = 0; i < count; ++i) {
@@ -249,6 +251,7 @@ class EventLoop::State {
   int wake_;
   std::mutex mutex_;
   std::vector<Task> posted_;
+  std::atomic<bool> is_waiting_ = false;  // becomes true only while mutex_ is held and nothing is posted
 };
 
 class EventLoop::DescriptorWatch final : public base::IoWatch {
