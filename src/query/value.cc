@@ -94,8 +94,16 @@ std::optional<Value> Parse(ByteView text, bool is_stored) {
 void WriteString(ByteView text, std::string& out) {
   constexpr ByteView kMeanings = "\"\\\b\f\n\r\t";
   constexpr ByteView kEscapes = "\"\\bfnrt";
+  const auto may_need_escape = [](char c) {
+    return static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' ||
+           c == '\xe2';  // U+2028 and U+2029 begin with this byte.
+  };
   out += '"';
   for (std::size_t i = 0; i < text.size(); ++i) {
+    const std::size_t plain = i;
+    while (i < text.size() && !may_need_escape(text[i])) ++i;
+    out += text.substr(plain, i - plain);
+    if (i == text.size()) break;
     const char c = text[i];
     if (const std::size_t at = kMeanings.find(c); at != ByteView::npos) {
       out += '\\';

@@ -27,6 +27,11 @@ TEST(Value, IsUtf8WhateverWasWritten) {
   EXPECT_EQ(Rewrite("{\"\xed\xa0\x80\":1}"), "{\"\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd\":1}");
 }
 
+TEST(Value, IsEscapedBetweenPlainText) {
+  EXPECT_EQ(Write(Value{std::string("a\"b\\\n<c>&\x01 \u2028\u20ac\u2029 end")}),
+            "\"a\\\"b\\\\\\n\\u003cc\\u003e\\u0026\\u0001 \\u2028\u20ac\\u2029 end\"");
+}
+
 TEST(Value, LosesTheSmallestNumbersAsInCouchDb) {
   EXPECT_EQ(Rewrite(R"({"a":[4.9e-324,1e-310,2.2e-308,-0.0]})"), R"({"a":[0.0,1e-310,2.2e-308,0]})");
 }
