@@ -6,7 +6,9 @@
 #include "endorsement/proposal.h"
 #include "peer/chaincode_shim.pb.h"
 #include "peer/endorser.pb.h"
+#include "services/gateway/proposal_request.h"
 #include "wire/decode.h"
+#include "wire/flat_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace grapevine;
@@ -17,5 +19,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!proposal && proposal.error().message.empty()) std::abort();
   const auto message = wire::Decode<protos::ChaincodeMessage>(bytes);
   if (!message && message.error().message.empty()) std::abort();
+  const auto flat = wire::ReadFlat(bytes, {4, 7});
+  if (flat && message && (flat->bytes[3] != message->payload() || flat->bytes[4] != message->txid())) std::abort();
+  (void)services::ReadProposalRequest(base::Bytes::Copy(bytes));
+  (void)services::ReadSubmitRequest(base::Bytes::Copy(bytes));
   return 0;
 }

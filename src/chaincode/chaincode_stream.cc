@@ -9,6 +9,7 @@
 #include "peer/transaction.pb.h"
 #include "wire/decode.h"
 #include "wire/field_writer.h"
+#include "wire/flat_message.h"
 
 namespace grapevine::chaincode {
 
@@ -61,6 +62,8 @@ std::string EncodeMessage(Message::Type type, base::ByteView payload, base::Byte
 
 }  // namespace
 
+Message Request::Decode() const { return wire::Decode<Message>(message).value_or(Message()); }
+
 ChaincodeStream::ChaincodeStream(const base::Environment& environment, std::unique_ptr<base::Stream> stream,
                                  StreamConfig config, Observer observer)
     : environment_(environment), stream_(std::move(stream)), config_(config), observer_(std::move(observer)) {
@@ -80,11 +83,8 @@ void ChaincodeStream::ReadNext() {
 
 void ChaincodeStream::OnMessage(base::Bytes bytes) {
   reading_ = false;
-  auto message = wire::Decode<Message>(bytes);
-  bytes = {};
-  if (!message) return Over("it sent something that is no message: " + message.error().message);
   const auto alive = lifetime_.Watch();
-  Handle(std::move(*message));
+  Handle(std::move(bytes));
   if (!alive.expired()) ReadNext();
 }
 
@@ -128,22 +128,30 @@ void ChaincodeStream::Over(const std::string& reason) {
 
 // ---- The protocol
 
-void ChaincodeStream::Handle(Message message) {
-  if (message.type() == Message::KEEPALIVE) return;
-  if (state_ == State::kCreated && message.type() == Message::REGISTER) return Register(message);
-  if (state_ == State::kReady && (message.type() == Message::COMPLETED || message.type() == Message::ERROR)) {
-    if (!overdue_.empty()) overdue_.erase({message.channel_id(), message.txid()});
-    const auto transaction = Remove({message.channel_id(), message.txid()});
+void ChaincodeStream::Handle(base::Bytes bytes) {
+  constexpr char kNoMessage[] = "it sent something that is no message: ";
+  const auto fields = wire::ReadFlat(bytes, {Message::kTxidFieldNumber, Message::kChannelIdFieldNumber});
+  if (!fields) return Over(kNoMessage + fields.error().message);
+  const auto type = static_cast<Message::Type>(static_cast<std::int32_t>(fields->integers[Message::kTypeFieldNumber]));
+  const base::ByteView payload = fields->bytes[Message::kPayloadFieldNumber];
+  const Key key(fields->bytes[Message::kChannelIdFieldNumber], fields->bytes[Message::kTxidFieldNumber]);
+  if (state_ == State::kReady && IsRequest(type)) return Ask(key, {type, std::move(bytes), payload});
+  if (type == Message::KEEPALIVE) return;
+  if (state_ == State::kCreated && type == Message::REGISTER) return Register(payload);
+  if (state_ == State::kReady && (type == Message::COMPLETED || type == Message::ERROR)) {
+    auto message = wire::Decode<Message>(std::exchange(bytes, {}));
+    if (!message) return Over(kNoMessage + message.error().message);
+    if (!overdue_.empty()) overdue_.erase({message->channel_id(), message->txid()});
+    const auto transaction = Remove({message->channel_id(), message->txid()});
     if (transaction != nullptr) transaction->End(std::move(message));
     return;
   }
-  if (state_ == State::kReady && IsRequest(message.type())) return Ask(std::move(message));
-  Over(fmt::format("it sent {} {}", NameOf(message.type()),
+  Over(fmt::format("it sent {} {}", NameOf(type),
                    state_ == State::kReady ? "to a peer that takes requests and results" : "before it was registered"));
 }
 
-void ChaincodeStream::Register(const Message& message) {
-  const auto id = wire::Decode<protos::ChaincodeID>(message.payload());
+void ChaincodeStream::Register(base::ByteView payload) {
+  const auto id = wire::Decode<protos::ChaincodeID>(payload);
   if (!id || id->name().empty()) return Over("it did not say which package it is");
   if (const auto accepted = observer_.registers(id->name()); !accepted) return Over(accepted.error().message);
   Message registered;
@@ -163,7 +171,7 @@ void ChaincodeStream::Register(const Message& message) {
   observer_.ready();
 }
 
-base::Handle ChaincodeStream::Invoke(Invocation invocation, base::Duration timeout, AnswerRequest answer, Ended ended) {
+base::Handle ChaincodeStream::Execute(Invocation invocation, base::Duration timeout, ServeRequest answer, Ended ended) {
   std::string message = EncodeMessage(invocation.is_init ? Message::INIT : Message::TRANSACTION, invocation.input,
                                       invocation.transaction_id, invocation.channel, invocation.proposal);
   const bool exists = transactions_.contains({invocation.channel, invocation.transaction_id});
@@ -250,29 +258,27 @@ void ChaincodeStream::GiveUp(Transaction& transaction) {
   }
 }
 
-void ChaincodeStream::Ask(Message request) {
-  const Key key(request.channel_id(), request.txid());
+void ChaincodeStream::Ask(const Key& key, const Request& request) {
   const auto found = transactions_.find(key);
   if (found == transactions_.end()) {
-    if (config_.monitor != nullptr) config_.monitor->AskedLate(request);
-    const bool is_call = request.type() == Message::INVOKE_CHAINCODE;
-    return Respond(key, request.type(),
+    if (config_.monitor != nullptr) config_.monitor->AskedLate(request.Decode());
+    const bool is_call = request.type == Message::INVOKE_CHAINCODE;
+    return Respond(key, request.type,
                    Fail(ErrorCode::kNotFound, "{}", is_call ? "could not get valid transaction" : "no ledger context"));
   }
   Transaction& transaction = *found->second;
   if (transaction.asking) {
     environment_.log.Warn("[{}] dropped {}: the chaincode has not waited for the answer to its last request",
-                          transaction.id, NameOf(request.type()));
+                          transaction.id, NameOf(request.type));
     return;
   }
-  transaction.asking = request.type();
-  transaction.request =
-      transaction.answer(std::move(request), [weak = std::weak_ptr(found->second)](Result<std::string> payload) {
-        const auto asker = weak.lock();
-        if (asker == nullptr || asker->stream == nullptr) return;
-        if (const auto type = std::exchange(asker->asking, std::nullopt))
-          asker->stream->Respond(asker->key(), *type, std::move(payload));
-      });
+  transaction.asking = request.type;
+  transaction.request = transaction.answer(request, [weak = std::weak_ptr(found->second)](Result<std::string> payload) {
+    const auto asker = weak.lock();
+    if (asker == nullptr || asker->stream == nullptr) return;
+    if (const auto type = std::exchange(asker->asking, std::nullopt))
+      asker->stream->Respond(asker->key(), *type, std::move(payload));
+  });
 }
 
 void ChaincodeStream::Respond(const Key& key, Message::Type request, Result<std::string> payload) {

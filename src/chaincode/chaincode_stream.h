@@ -45,9 +45,20 @@ struct Invocation {
   std::string proposal;  // serialised protos.SignedProposal
 };
 
+// What a chaincode asks of the peer during a transaction. Copies share the buffer; any thread.
+struct Request {
+  Message Decode() const;
+
+  Message::Type type = Message::UNDEFINED;
+  base::Bytes message;     // serialised protos.ChaincodeMessage
+  base::ByteView payload;  // a part of `message`
+};
+
 // Call it once, at any time. An error's text reaches the chaincode.
 using Responder = std::move_only_function<void(base::Result<std::string> payload)>;
 // Answers a request, at once or later; what is destroyed with the handle does not respond any more.
+using ServeRequest = std::function<base::Handle(const Request& request, Responder respond)>;
+// Does the same with a decoded request, which costs more.
 using AnswerRequest = std::function<base::Handle(Message request, Responder respond)>;
 // Gets the message with which the chaincode ended: COMPLETED, or ERROR with a text.
 using Ended = std::move_only_function<void(base::Result<Message>)>;
@@ -79,6 +90,8 @@ class ChaincodeStream final : private base::StreamHandler {
   // Runs the chaincode; is_ready() must hold. `ended` runs once: kExhausted if the same transaction runs here already,
   // kTimeout, kUnavailable if the stream ends; their texts are those that gateways look for. Destroying the handle
   // forgets the transaction; the chaincode is told when it waits for an answer, or asks again.
+  base::Handle Execute(Invocation invocation, base::Duration timeout, ServeRequest answer, Ended ended);
+  // Does the same, and decodes each request.
   base::Handle Invoke(Invocation invocation, base::Duration timeout, AnswerRequest answer, Ended ended);
   std::size_t running() const { return transactions_.size(); }
   // Forgets all running transactions, and returns their `ended` for the caller to run. Each becomes null when the
@@ -106,7 +119,7 @@ class ChaincodeStream final : private base::StreamHandler {
     std::string id;
     base::SteadyTime deadline;
     base::Duration timeout{};
-    AnswerRequest answer;
+    ServeRequest answer;
     Ended ended;
     base::Handle timer;
     base::Handle request;                 // the request that is being answered
@@ -118,9 +131,9 @@ class ChaincodeStream final : private base::StreamHandler {
   void OnHalfClose() override;
   void OnEnd(const base::Status& status) override;
 
-  void Register(const Message& message);
-  void Handle(Message message);
-  void Ask(Message request);
+  void Register(base::ByteView payload);
+  void Handle(base::Bytes bytes);
+  void Ask(const Key& key, const Request& request);
   void Respond(const Key& key, Message::Type request, base::Result<std::string> payload);
   void GiveUp(Transaction& transaction);
   // Takes a transaction out of the running ones. Returns null if there is none with this key.

@@ -23,8 +23,8 @@ Chaincodes::Chaincodes(const base::Environment& environment, Launcher& launcher,
 
 Chaincodes::~Chaincodes() { launcher_.OnArrival(nullptr); }
 
-base::Handle Chaincodes::Invoke(const std::string& package_id, Invocation invocation, AnswerRequest answer,
-                                Ended ended) {
+base::Handle Chaincodes::Execute(const std::string& package_id, Invocation invocation, ServeRequest answer,
+                                 Ended ended) {
   auto call = std::make_shared<Call>(std::move(invocation), std::move(answer), std::move(ended), base::Handle());
   if (IsRunning(package_id)) {
     Start(package_id, call);
@@ -215,13 +215,13 @@ void Chaincodes::Stuck(const std::string& id, const std::string& transaction_id)
 
 void Chaincodes::Start(const std::string& id, const std::shared_ptr<Call>& call) {
   ChaincodeMetrics::Requests* const requests = &metrics_.RequestsOf(id, call->invocation.channel);
-  call->running = packages_[id].stream->Invoke(
+  call->running = packages_[id].stream->Execute(
       std::move(call->invocation), config_.execute_timeout,
-      [this, requests, answer = std::move(call->answer)](Message request, Responder respond) {
-        const Message::Type type = request.type();
+      [this, requests, answer = std::move(call->answer)](const Request& request, Responder respond) {
+        const Message::Type type = request.type;
         requests->Asked(type);
-        return answer(std::move(request), [this, requests, type, since = environment_.executor.Now(),
-                                           respond = std::move(respond)](Result<std::string> payload) mutable {
+        return answer(request, [this, requests, type, since = environment_.executor.Now(),
+                                respond = std::move(respond)](Result<std::string> payload) mutable {
           requests->Answered(type, environment_.executor.Now() - since, payload.has_value());
           respond(std::move(payload));
         });

@@ -39,6 +39,8 @@ class Chaincodes {
   // Invokes an installed package, and launches it before if it does not run. `ended` runs once, as an event of its own;
   // an error names the package, or says what became of its stream. kCancelled: the monitor has had the process
   // replaced, because it was stuck in another transaction. Destroying the handle forgets the invocation.
+  base::Handle Execute(const std::string& package_id, Invocation invocation, ServeRequest answer, Ended ended);
+  // Does the same, and decodes each request.
   base::Handle Invoke(const std::string& package_id, Invocation invocation, AnswerRequest answer, Ended ended);
 
   // Only these packages are invoked from now on. The ones that do not run are launched one after another, and at once
@@ -60,7 +62,7 @@ class Chaincodes {
   // Waits for its chaincode, then runs.
   struct Call {
     Invocation invocation;
-    AnswerRequest answer;
+    ServeRequest answer;
     Ended ended;
     base::Handle running;
   };

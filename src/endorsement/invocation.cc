@@ -3,50 +3,28 @@
 #include <fmt/ranges.h>
 
 #include <cstddef>
-#include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "endorsement/chaincode_call.h"
 #include "endorsement/execution.h"
-#include "wire/field_reader.h"
 
 namespace grapevine::endorsement {
 
 using base::ErrorCode;
 using base::Result;
 using chaincode::Message;
+using chaincode::Request;
 
 namespace {
 
-bool NamesCollection(const Message& request, std::uint32_t field) {
-  for (wire::FieldReader reader(request.payload()); reader.Next();) {
-    if (reader.field().IsBytes(field) && !reader.field().bytes.empty()) return true;
-  }
-  return false;
-}
-
-bool ReadsPrivateData(const Message& request) {
-  const Message::Type type = request.type();
-  if (type == Message::GET_STATE_BY_RANGE) return NamesCollection(request, 3);
-  return (type == Message::GET_STATE || type == Message::GET_STATE_MULTIPLE || type == Message::GET_QUERY_RESULT) &&
-         NamesCollection(request, 2);
-}
-
-// A write of public state that is answered at once: it needs no disk, and is done sooner than a worker has begun.
-bool IsQuick(const Message& request) {
-  constexpr std::size_t kMaxBytes = std::size_t{64} << 10;
-  const bool is_put = request.type() == Message::PUT_STATE;
-  if ((!is_put && request.type() != Message::DEL_STATE) || request.payload().size() > kMaxBytes) return false;
-  return !NamesCollection(request, is_put ? 3 : 2);
-}
-
 // Adds a request to the record, and returns a responder that adds the answer, too.
 chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, const std::string& chaincode,
-                                    const Message& request, chaincode::Responder respond) {
+                                    const Request& request, chaincode::Responder respond) {
   record->is_cut = record->bytes >= kMaxRecordedBytes;
   if (record->is_cut) return respond;
-  record->bytes += sizeof(Exchange) + request.ByteSizeLong();
-  record->exchanges.push_back({.chaincode = chaincode, .request = request});
+  record->bytes += sizeof(Exchange) + request.message.size();
+  record->exchanges.push_back({.chaincode = chaincode, .request = request.Decode()});
   return [record, position = record->exchanges.size() - 1,
           respond = std::move(respond)](Result<std::string> answer) mutable {
     record->bytes += answer ? answer->size() : answer.error().message.size();
@@ -63,8 +41,8 @@ class RequestAnswer {
       : context_(context), scope_(std::move(scope)), requests_(std::move(requests)), respond_(std::move(respond)) {}
 
   // Call it once. Destroying this object gives it up.
-  void Start(Message request) {
-    request_ = std::move(request);
+  void Start(const Request& request) {
+    request_ = request;
     auto waiting = ReadsPrivateData(request_) ? AwaitPrivateData(context_, *scope_, [this] { Begin(); }) : std::nullopt;
     if (!waiting) return Begin();
     pending_ = std::move(*waiting);
@@ -74,20 +52,25 @@ class RequestAnswer {
   void Begin() {
     is_search_ = requests_->IsSearch(request_);
     requests_->forms() = context_.values.Find(scope_->config->channel_id(), requests_->chaincode(), request_);
-    Run([requests = requests_, request = std::move(request_)] { return requests->Answer(request); });
+    Run(std::move(request_));
   }
 
-  // No template: a job that names itself in its own type never ends to compile.
-  void Run(Searches::Job job) {
-    Searches::Done done = [this](Result<QueryAnswer> answer) {
-      if (answer && !*answer) return Run([requests = requests_] { return requests->Continue(); });
-      context_.values.Update(std::exchange(requests_->forms(), {}));
-      TellOfMissingIndex();
-      auto respond = std::move(respond_);  // may destroy this object
-      respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
+  // Runs the job that begins to answer `request`, or without a request the next job.
+  void Run(std::optional<Request> request) {
+    auto job = [requests = requests_, request = std::move(request)] {
+      return request ? requests->Answer(*request) : requests->Continue();
     };
-    pending_ = is_search_ ? context_.searches.Run({scope_, &scope_->jobs}, std::move(job), std::move(done))
-                          : scope_->jobs.Run(std::move(job), std::move(done));
+    const auto done = [this](Result<QueryAnswer> answer) { Done(std::move(answer)); };
+    pending_ = is_search_ ? context_.searches.Run({scope_, &scope_->jobs}, std::move(job), done)
+                          : scope_->jobs.Run(std::move(job), done);
+  }
+
+  void Done(Result<QueryAnswer> answer) {
+    if (answer && !*answer) return Run(std::nullopt);
+    context_.values.Update(std::exchange(requests_->forms(), {}));
+    TellOfMissingIndex();
+    auto respond = std::move(respond_);  // may destroy this object
+    respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
   }
 
   void TellOfMissingIndex() const {
@@ -103,7 +86,7 @@ class RequestAnswer {
   const std::shared_ptr<Scope> scope_;
   const std::shared_ptr<StateRequests> requests_;
   chaincode::Responder respond_;
-  Message request_;  // until the first job has it
+  Request request_;  // until the first job has it
   bool is_search_ = false;
   base::Handle pending_;
 };
@@ -159,14 +142,14 @@ void Invocation::Run(const std::string& package_id) {
                                                      .config = scope_->config,
                                                      .signers = scope_->signers},
                                               context_.config);
-  pending_ = context_.parts.chaincodes->Invoke(
+  pending_ = context_.parts.chaincodes->Execute(
       package_id,
       {.is_init = input_.is_init(),
        .channel = scope_->config->channel_id(),
        .transaction_id = proposal_->transaction_id,
        .input = input_.SerializeAsString(),
        .proposal = proposal_->bytes.ToString()},
-      [this](Message request, chaincode::Responder respond) { return Answer(std::move(request), std::move(respond)); },
+      [this](const Request& request, chaincode::Responder respond) { return Answer(request, std::move(respond)); },
       [this, package_id](Result<Message> message) {
         // An invocation that only waited for a stuck process has had no effect, so the new process gets it.
         if (!message && message.error().code == ErrorCode::kCancelled && !has_asked_) return Run(package_id);
@@ -179,21 +162,21 @@ void Invocation::End(Result<Message> message) {
   ended(std::move(message));
 }
 
-base::Handle Invocation::Answer(Message request, chaincode::Responder respond) {
+base::Handle Invocation::Answer(const Request& request, chaincode::Responder respond) {
   has_asked_ = true;
   if (scope_->record != nullptr) respond = RecordExchange(scope_->record, chaincode_, request, std::move(respond));
-  if (request.type() == Message::INVOKE_CHAINCODE) {
+  if (request.type == Message::INVOKE_CHAINCODE) {
     auto call = std::make_unique<ChaincodeCall>(context_, proposal_, scope_, std::move(respond));
-    call->Start(request.payload());
+    call->Start(std::string(request.payload));
     return base::Handle([call = std::move(call)]() mutable { call.reset(); });
   }
-  if (IsQuick(request) && scope_->jobs.is_idle()) {
+  if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
     auto answer = requests_->Answer(request);  // never in parts
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};
   }
   auto answer = std::make_unique<RequestAnswer>(context_, scope_, requests_, std::move(respond));
-  answer->Start(std::move(request));
+  answer->Start(request);
   return base::Handle([answer = std::move(answer)]() mutable { answer.reset(); });
 }
 

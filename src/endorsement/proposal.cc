@@ -12,11 +12,11 @@
 #include "endorsement/access.h"
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
-#include "peer/endorser.pb.h"
 #include "validation/transaction.h"
 #include "wire/decode.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
+#include "wire/flat_message.h"
 
 namespace grapevine::endorsement {
 
@@ -27,11 +27,16 @@ namespace {
 
 // What a proposal consists of.
 struct Parts {
-  protos::SignedProposal signed_proposal;
-  protos::Proposal proposal;
-  ::common::Header header;
+  // These lie within the signed proposal. Its outer messages only have two byte fields each, and are read in place.
+  ByteView proposal;
+  ByteView signature;
+  ByteView header;
+  ByteView payload_bytes;
+  ByteView channel_header;
+  ByteView signature_header;
+  ByteView creator;
+  ByteView nonce;
   ::common::ChannelHeader channel;
-  ::common::SignatureHeader signature;
   protos::ChaincodeHeaderExtension extension;
   protos::ChaincodeProposalPayload payload;
   protos::ChaincodeInvocationSpec invocation;
@@ -51,6 +56,15 @@ Problem Decode(ByteView bytes, google::protobuf::Message& message, const char* w
   return {};
 }
 
+// Does the same for a message that consists of the byte fields 1 and 2.
+Problem Split(ByteView bytes, ByteView& first, ByteView& second, const char* what, const char* before = "") {
+  const auto fields = wire::ReadFlat(bytes);
+  if (!fields) return Refuse(fmt::format("{}error unmarshalling {}: {}", before, what, fields.error().message));
+  first = fields->bytes[1];
+  second = fields->bytes[2];
+  return {};
+}
+
 // Formats a duration of a second or more as Go does.
 std::string Period(base::Duration period) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(period).count();
@@ -62,7 +76,7 @@ std::string Period(base::Duration period) {
 }
 
 // Whether the certificate has expired; of one that cannot be read it is said later what is wrong.
-Problem CheckExpiry(const std::string& creator, const KnownCreator& known, base::WallTime now) {
+Problem CheckExpiry(ByteView creator, const KnownCreator& known, base::WallTime now) {
   constexpr char kExpired[] = "proposal client identity expired";
   if (known.identity != nullptr && known.serialized == creator) {
     return known.identity->not_after() < now ? Refuse(kExpired) : Problem();
@@ -92,21 +106,18 @@ Problem CheckTime(const ::common::ChannelHeader& header, const ProposalTerms& te
 
 // Decodes the headers. The timestamp is checked only if there are `terms`.
 Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms* terms, Parts& parts) {
-  if (auto good = Decode(bytes, parts.signed_proposal, "SignedProposal"); !good) return good;
-  const std::string& proposal = parts.signed_proposal.proposal_bytes();
-  if (auto good = Decode(proposal, parts.proposal, "Proposal", "failed parsing proposal: "); !good) return good;
-  if (auto good = Decode(parts.proposal.header(), parts.header, "Header", "failed parsing header: "); !good)
-    return good;
-  if (auto good = Decode(parts.header.signature_header(), parts.signature, "SignatureHeader",
-                         "failed parsing signature header: ");
-      !good) {
-    return good;
+  Problem read = Split(bytes, parts.proposal, parts.signature, "SignedProposal");
+  if (read) read = Split(parts.proposal, parts.header, parts.payload_bytes, "Proposal", "failed parsing proposal: ");
+  if (read)
+    read = Split(parts.header, parts.channel_header, parts.signature_header, "Header", "failed parsing header: ");
+  if (read) {
+    read = Split(parts.signature_header, parts.creator, parts.nonce, "SignatureHeader",
+                 "failed parsing signature header: ");
   }
-  if (terms != nullptr && terms->refuses_expired) {
-    if (auto good = CheckExpiry(parts.signature.creator(), terms->known, terms->now); !good) return good;
-  }
+  if (read && terms != nullptr && terms->refuses_expired) read = CheckExpiry(parts.creator, terms->known, terms->now);
+  if (!read) return read;
   const bool has_window = terms != nullptr && terms->time_window > base::Duration::zero();
-  if (auto good = Decode(parts.header.channel_header(), parts.channel, "ChannelHeader",
+  if (auto good = Decode(parts.channel_header, parts.channel, "ChannelHeader",
                          has_window ? "failed parsing channel header: " : "");
       !good) {
     return good;
@@ -119,7 +130,7 @@ Problem DecodeInvocation(Parts& parts) {
   if (!parts.extension.has_chaincode_id()) return Refuse("ChaincodeHeaderExtension.ChaincodeId is nil");
   if (parts.extension.chaincode_id().name().empty())
     return Refuse("ChaincodeHeaderExtension.ChaincodeId.Name is empty");
-  if (auto good = Decode(parts.proposal.payload(), parts.payload, "ChaincodeProposalPayload"); !good) return good;
+  if (auto good = Decode(parts.payload_bytes, parts.payload, "ChaincodeProposalPayload"); !good) return good;
   if (auto good = Decode(parts.payload.input(), parts.invocation, "ChaincodeInvocationSpec"); !good) return good;
   if (!parts.invocation.has_chaincode_spec()) {
     return Refuse("chaincode invocation spec did not contain chaincode spec");
@@ -138,13 +149,13 @@ Result<void> CheckHeaders(const Parts& parts) {
                           : std::to_string(type));
   }
   if (parts.channel.epoch() != 0) return base::Fail(kInvalid, "epoch is non-zero");
-  if (parts.signature.nonce().empty()) return base::Fail(kInvalid, "nonce is empty");
-  if (parts.signature.creator().empty()) return base::Fail(kInvalid, "creator is empty");
-  const std::string expected = validation::ComputeTransactionId(parts.signature.nonce(), parts.signature.creator());
+  if (parts.nonce.empty()) return base::Fail(kInvalid, "nonce is empty");
+  if (parts.creator.empty()) return base::Fail(kInvalid, "creator is empty");
+  const std::string expected = validation::ComputeTransactionId(parts.nonce, parts.creator);
   if (parts.channel.tx_id() != expected) {
     return base::Fail(kInvalid, "incorrectly computed txid '{}' -- expected '{}'", parts.channel.tx_id(), expected);
   }
-  if (parts.signed_proposal.signature().empty()) return base::Fail(kInvalid, "empty signature bytes");
+  if (parts.signature.empty()) return base::Fail(kInvalid, "empty signature bytes");
   return {};
 }
 
@@ -187,13 +198,13 @@ Proposal Assemble(const base::Bytes& signed_proposal, Parts& parts) {
       .chaincode = parts.extension.chaincode_id().name(),
       .invoked_chaincode = parts.invocation.chaincode_spec().chaincode_id().name(),
       .input = std::move(*parts.invocation.mutable_chaincode_spec()->mutable_input()),
-      .request = {.data = base::Bytes(std::move(*parts.signed_proposal.mutable_proposal_bytes())),
-                  .identity = base::Bytes::Copy(parts.signature.creator()),
-                  .signature = base::Bytes::Copy(parts.signed_proposal.signature())},
+      .request = {.data = signed_proposal.Slice(parts.proposal),
+                  .identity = base::Bytes::Copy(parts.creator),
+                  .signature = signed_proposal.Slice(parts.signature)},
       .creator = nullptr,
       .access = {},
-      .hash = crypto::Sha256({parts.header.channel_header(), parts.header.signature_header(),
-                              wire::FieldWriter().Bytes(1, parts.payload.input()).Take()}),
+      .hash = crypto::Sha256(
+          {parts.channel_header, parts.signature_header, wire::FieldWriter().Bytes(1, parts.payload.input()).Take()}),
       .seconds = parts.channel.timestamp().seconds(),
   };
   proposal.input.clear_decorations();
@@ -236,7 +247,7 @@ Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal) {
   if (auto good = DecodeAndCheckForm(signed_proposal, parts); !good) return std::unexpected(good.error());
   return ProposalTarget{.channel = std::move(*parts.channel.mutable_channel_id()),
                         .chaincode = std::move(*parts.extension.mutable_chaincode_id()->mutable_name()),
-                        .creator = std::move(*parts.signature.mutable_creator())};
+                        .creator = std::string(parts.creator)};
 }
 
 ByteView ChannelOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 1, 4}); }

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/ring_queue.h"
+#include "ledger/varint.h"
 #include "query/value.h"
 #include "wire/field_writer.h"
 
@@ -23,6 +23,10 @@ namespace {
 
 // Rows that are read from the disk at a time: those of an answer, and the one ahead.
 constexpr std::size_t kRowsReadAtOnce = 101;
+// A range that the chaincode keeps reading is read further ahead, up to these bounds. Each reading costs a worker's job
+// and a seek in every level of the database.
+constexpr std::size_t kMaxRowsReadAhead = 400;
+constexpr std::size_t kMaxBytesReadAhead = std::size_t{256} << 10;
 // Fewer rows are read once they have so many bytes. Each reading of a collection looks at all of its keys, so it takes
 // more.
 constexpr std::size_t kBytesReadAtOnce = std::size_t{4} << 20;
@@ -43,29 +47,34 @@ void AppendRow(FieldWriter& out, StateDatabase database, ByteView name_space, By
 class PublicRange final : public RowSource {
  public:
   PublicRange(Simulation& simulation, StateDatabase database, std::string chaincode, std::string start, std::string end,
-              std::size_t rows_at_once)
+              std::size_t max_rows_at_once)
       : state_(simulation.state()),
         database_(database),
-        rows_at_once_(rows_at_once),
+        max_rows_at_once_(max_rows_at_once),
         record_(simulation.records_reads() ? &simulation.OpenRange(chaincode, start) : nullptr),
         chaincode_(std::move(chaincode)),
         next_(std::move(start)),
         end_(std::move(end)) {}
 
   Result<std::optional<ByteView>> Next() override {
-    if (auto read = Read(); !read) return std::unexpected(read.error());
-    if (rows_.empty()) {
+    if (rows_left() == 0) {
+      if (auto read = Read(); !read) return std::unexpected(read.error());
+    }
+    if (rows_left() == 0) {
       if (record_ != nullptr) record_->Exhaust(end_);
       return std::nullopt;
     }
-    const StoredRow row = rows_.take_front();
-    if (record_ != nullptr) record_->Add(row.key, row.version);
-    return encoded_.written().substr(row.begin, row.end - row.begin);
+    const StoredRow& row = rows_[given_++];
+    if (record_ != nullptr) record_->Add(KeyOf(row), row.version);
+    return BytesOf(row);
   }
+
+  // Rows that are recorded have to be hashed.
+  bool HasInMemory(std::size_t rows) const override { return record_ == nullptr && (is_over_ || rows_left() >= rows); }
 
   Result<std::string> Bookmark() override {
     if (auto read = Read(); !read) return std::unexpected(read.error());
-    if (!rows_.empty()) return rows_.front().key;
+    if (rows_left() > 0) return std::string(KeyOf(rows_[given_]));
     if (database_ != StateDatabase::kCouchDb) return std::string();
     // A Fabric peer says that there is no further row by the end of the range, escaped as it has sent it to CouchDB.
     const std::string quoted = query::Write(query::Value{end_});
@@ -74,38 +83,54 @@ class PublicRange final : public RowSource {
 
  private:
   struct StoredRow {
-    std::string key;
     state::Version version;
     std::size_t begin = 0;  // in `encoded_`
     std::size_t end = 0;
   };
 
+  std::size_t rows_left() const { return rows_.size() - given_; }
+  ByteView BytesOf(const StoredRow& row) const { return encoded_.written().substr(row.begin, row.end - row.begin); }
+  ByteView KeyOf(const StoredRow& row) const { return ledger::BytesField(BytesOf(row), 2); }
+
+  // The second reading is for two answers, and each later one for four.
+  std::size_t NextWanted() const { return wanted_ == kRowsReadAtOnce ? kMaxRowsReadAhead / 2 : kMaxRowsReadAhead; }
+
   Result<void> Read() {
-    if (!rows_.empty() || is_over_) return {};
+    if (rows_left() > 0 || is_over_) return {};
+    const std::size_t wanted = std::min(max_rows_at_once_, std::exchange(wanted_, NextWanted()));
+    const std::size_t expected_bytes = rows_.empty() ? 0 : (encoded_.written().size() / rows_.size() + 1) * wanted;
     encoded_.Clear();
-    const auto has_room = [&] { return rows_.size() < rows_at_once_ && encoded_.written().size() < kBytesReadAtOnce; };
+    encoded_.Reserve(std::min(expected_bytes, kMaxBytesReadAhead));
+    rows_.clear();
+    given_ = 0;
+    const auto has_room = [&] {
+      const std::size_t max_bytes = rows_.size() < kRowsReadAtOnce ? kBytesReadAtOnce : kMaxBytesReadAhead;
+      return rows_.size() < wanted && encoded_.written().size() < max_bytes;
+    };
     const auto scanned = state_.Scan(chaincode_, next_, end_, [&](ByteView key, const state::StoredValue& value) {
       const std::size_t begin = encoded_.written().size();
       AppendRow(encoded_, database_, chaincode_, key, value.value);
-      rows_.push_back({std::string(key), value.version, begin, encoded_.written().size()});
+      rows_.push_back({value.version, begin, encoded_.written().size()});
       return has_room();
     });
     if (!scanned) return scanned;
     is_over_ = has_room();
-    if (!rows_.empty()) next_ = rows_.back().key + '\0';
+    if (!rows_.empty()) next_ = std::string(KeyOf(rows_.back())) + '\0';
     return {};
   }
 
   const StateSnapshot& state_;
   const StateDatabase database_;
-  const std::size_t rows_at_once_;
+  const std::size_t max_rows_at_once_;
   RangeRecord* const record_;  // null if reads are not recorded
   const std::string chaincode_;
   std::string next_;
   const std::string end_;
-  base::RingQueue<StoredRow, 2 * kRowsReadAtOnce> rows_;  // read, and not given out yet
-  FieldWriter encoded_;                                   // the rows of the last reading, one after the other
-  bool is_over_ = false;                                  // there are no others
+  std::vector<StoredRow> rows_;           // of the last reading
+  std::size_t given_ = 0;                 // how many of them were given out
+  FieldWriter encoded_;                   // their bytes, one after the other
+  std::size_t wanted_ = kRowsReadAtOnce;  // the rows for the next reading
+  bool is_over_ = false;                  // there are no others
 };
 
 class PrivateRange final : public RowSource {
@@ -208,8 +233,9 @@ class History final : public RowSource {
 std::unique_ptr<RowSource> RangeOf(Simulation& simulation, StateDatabase database, const std::string& chaincode,
                                    const std::string& start, const std::string& end, std::int32_t page_size) {
   // The row behind a page is its bookmark.
-  const std::size_t rows = page_size > 0 ? static_cast<std::size_t>(page_size) + 1 : kRowsReadAtOnce;
-  return std::make_unique<PublicRange>(simulation, database, chaincode, start, end, std::min(rows, kRowsReadAtOnce));
+  const std::size_t rows =
+      page_size > 0 ? std::min(static_cast<std::size_t>(page_size) + 1, kRowsReadAtOnce) : kMaxRowsReadAhead;
+  return std::make_unique<PublicRange>(simulation, database, chaincode, start, end, rows);
 }
 
 std::unique_ptr<RowSource> PrivateRangeOf(const StateSnapshot& state, StateDatabase database,
@@ -249,6 +275,11 @@ Result<QueryAnswer> StateQueries::Add(Query query) {
 Result<QueryAnswer> StateQueries::Next(const std::string& id) {
   if (queries_.contains(id)) return Answer(id);
   return Fail(ErrorCode::kNotFound, "query iterator not found");
+}
+
+bool StateQueries::HasNextInMemory(const std::string& id) const {
+  const auto found = queries_.find(id);
+  return found != queries_.end() && found->second.rows->HasInMemory(kRowsOfAnswer);
 }
 
 std::string StateQueries::Close(const std::string& id) {

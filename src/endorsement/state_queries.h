@@ -29,6 +29,8 @@ class RowSource {
   // Returns the next row as the chaincode gets it, or nothing after the last one. Prepare must be called first. The row
   // is valid until the next call of any function here.
   virtual base::Result<std::optional<base::ByteView>> Next() = 0;
+  // Returns whether Next can be called so often without the disk, and at no cost beyond copying the rows.
+  virtual bool HasInMemory(std::size_t /*rows*/) const { return false; }
   // Where the next page begins; empty if there is no further row.
   virtual base::Result<std::string> Bookmark() { return std::string(); }
 };
@@ -63,6 +65,8 @@ class StateQueries {
   // `size` rows at most, if it is above 0; with a bookmark for the next page.
   base::Result<QueryAnswer> OpenPage(std::unique_ptr<RowSource> rows, std::int32_t size);
   base::Result<QueryAnswer> Next(const std::string& id);
+  // Returns whether Next would only copy rows that were read ahead.
+  bool HasNextInMemory(const std::string& id) const;
   // Goes on with the last call, which had no answer yet.
   base::Result<QueryAnswer> Continue() { return Answer(current_); }
   // No error if there is no such query.

@@ -2,30 +2,44 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <type_traits>
 #include <utility>
 
 #include "endorsement/key_metadata.h"
 #include "endorsement/rich_query.h"
+#include "ledger/varint.h"
 #include "state/couch_rules.h"
 #include "validation/prepared_block.h"
 #include "wire/decode.h"
+#include "wire/flat_message.h"
 
 namespace grapevine::endorsement {
 
+using base::ByteView;
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
+using chaincode::Request;
 using Message = protos::ChaincodeMessage;
 
 namespace {
 
 template <typename T>
-Result<T> Parse(const std::string& payload) {
+Result<T> Parse(ByteView payload) {
   auto request = wire::Decode<T>(payload);
   if (!request) return base::Wrap(request.error(), "unmarshal failed");
   return request;
+}
+
+// Returns the number of the field in which a request about keys names its collection.
+std::uint32_t CollectionField(Message::Type type) {
+  return type == Message::PUT_STATE || type == Message::GET_STATE_BY_RANGE ? 3 : 2;
+}
+
+bool NamesCollection(const Request& request) {
+  return !ledger::BytesField(request.payload, CollectionField(request.type)).empty();
 }
 
 Result<std::string> Done(const Result<void>& result) {
@@ -43,10 +57,17 @@ Result<void> RefuseInInit(bool is_init) {
 
 }  // namespace
 
-Result<QueryAnswer> StateRequests::Answer(const Message& request) {
+bool ReadsPrivateData(const Request& request) {
+  const Message::Type type = request.type;
+  return (type == Message::GET_STATE || type == Message::GET_STATE_MULTIPLE || type == Message::GET_STATE_BY_RANGE ||
+          type == Message::GET_QUERY_RESULT) &&
+         NamesCollection(request);
+}
+
+Result<QueryAnswer> StateRequests::Answer(const Request& request) {
   // Decodes the payload as what the method takes.
   const auto call = [&]<typename R, typename T>(Result<R> (StateRequests::*method)(const T&)) -> Result<QueryAnswer> {
-    const auto parsed = Parse<T>(request.payload());
+    const auto parsed = Parse<T>(request.payload);
     if (!parsed) return std::unexpected(parsed.error());
     if constexpr (std::is_void_v<R>) {
       return Done((this->*method)(*parsed));
@@ -54,19 +75,24 @@ Result<QueryAnswer> StateRequests::Answer(const Message& request) {
       return (this->*method)(*parsed);
     }
   };
-  switch (request.type()) {
+  switch (request.type) {
     case Message::GET_STATE:
-      return call(&StateRequests::Get);
+    case Message::PUT_STATE:
+    case Message::DEL_STATE: {  // These are by far the most frequent requests, and are read in place.
+      const std::uint32_t collection_field = CollectionField(request.type);
+      const auto fields = wire::ReadFlat(request.payload, {1, collection_field});
+      if (!fields) return base::Wrap(fields.error(), "unmarshal failed");
+      const ByteView key = fields->bytes[1];
+      const ByteView collection = fields->bytes[collection_field];
+      if (request.type == Message::GET_STATE) return Get(collection, key);
+      return Done(Put(collection, key, request.type == Message::PUT_STATE ? fields->bytes[2] : ByteView()));
+    }
     case Message::GET_STATE_MULTIPLE:
       return call(&StateRequests::GetMultiple);
     case Message::GET_PRIVATE_DATA_HASH:
       return call(&StateRequests::GetHash);
     case Message::GET_STATE_METADATA:
       return call(&StateRequests::GetMetadata);
-    case Message::PUT_STATE:
-      return call(&StateRequests::Put);
-    case Message::DEL_STATE:
-      return call(&StateRequests::Delete);
     case Message::PURGE_PRIVATE_DATA:
       return call(&StateRequests::Purge);
     case Message::PUT_STATE_METADATA:
@@ -81,9 +107,9 @@ Result<QueryAnswer> StateRequests::Answer(const Message& request) {
       return call(&StateRequests::GetHistory);
     case Message::QUERY_STATE_NEXT:
     case Message::QUERY_STATE_CLOSE: {
-      const auto query = Parse<protos::QueryState>(request.payload());
+      const auto query = Parse<protos::QueryState>(request.payload);
       if (!query) return std::unexpected(query.error());
-      if (request.type() == Message::QUERY_STATE_CLOSE) return queries_.Close(query->id());
+      if (request.type == Message::QUERY_STATE_CLOSE) return queries_.Close(query->id());
       return queries_.Next(query->id());
     }
     default:
@@ -91,9 +117,23 @@ Result<QueryAnswer> StateRequests::Answer(const Message& request) {
   }
 }
 
-bool StateRequests::IsSearch(const Message& request) const {
-  return has_couchdb() && (request.type() == Message::GET_QUERY_RESULT ||
-                           (request.type() == Message::QUERY_STATE_NEXT && has_searched_));
+bool StateRequests::IsSearch(const Request& request) const {
+  return has_couchdb() &&
+         (request.type == Message::GET_QUERY_RESULT || (request.type == Message::QUERY_STATE_NEXT && has_searched_));
+}
+
+bool StateRequests::IsQuick(const Request& request) const {
+  constexpr std::size_t kMaxBytes = std::size_t{64} << 10;
+  if (request.payload.size() > kMaxBytes) return false;
+  switch (request.type) {
+    case Message::PUT_STATE:
+    case Message::DEL_STATE:
+      return !NamesCollection(request);
+    case Message::QUERY_STATE_NEXT:
+      return queries_.HasNextInMemory(std::string(ledger::BytesField(request.payload, 1)));
+    default:
+      return request.type == Message::QUERY_STATE_CLOSE;
+  }
 }
 
 // ---- Who may
@@ -117,36 +157,33 @@ Result<void> StateRequests::CheckMetadata() const {
 
 // ---- Reading
 
-Result<std::string> StateRequests::Get(const protos::GetState& request) {
-  if (!request.collection().empty()) return GetPrivate(request);
-  if (auto fits = CheckFits(request.key()); !fits) return std::unexpected(fits.error());
-  auto value = simulation_->Get(caller_.chaincode, request.key());
+Result<std::string> StateRequests::Get(ByteView collection, ByteView key) {
+  if (!collection.empty()) return GetPrivate(std::string(collection), key);
+  if (auto fits = CheckFits(key); !fits) return std::unexpected(fits.error());
+  auto value = simulation_->Get(caller_.chaincode, key);
   if (!value) return std::unexpected(value.error());
   if (!has_couchdb()) return ContentOf(std::move(*value));
-  return forms_.Read(simulation_->state(), {}, request.key(), std::move(*value));
+  return forms_.Read(simulation_->state(), {}, key, std::move(*value));
 }
 
-Result<std::string> StateRequests::GetPrivate(const protos::GetState& request) {
-  if (auto begun = BeginRead(request.collection()); !begun) return std::unexpected(begun.error());
-  if (auto exists = collections_.CheckExists(request.collection()); !exists) return std::unexpected(exists.error());
-  if (auto fits = CheckFits(request.key()); !fits) return std::unexpected(fits.error());
-  auto value = simulation_->GetPrivate(caller_.chaincode, request.collection(), request.key());
+Result<std::string> StateRequests::GetPrivate(const std::string& collection, ByteView key) {
+  if (auto begun = BeginRead(collection); !begun) return std::unexpected(begun.error());
+  if (auto exists = collections_.CheckExists(collection); !exists) return std::unexpected(exists.error());
+  if (auto fits = CheckFits(key); !fits) return std::unexpected(fits.error());
+  auto value = simulation_->GetPrivate(caller_.chaincode, collection, key);
   if (!value) return std::unexpected(value.error());
   if (!has_couchdb()) return std::move(*value).value_or("");
-  auto stored = simulation_->GetPrivateHash(caller_.chaincode, request.collection(), request.key());  // its version
+  auto stored = simulation_->GetPrivateHash(caller_.chaincode, collection, key);  // its version
   if (!stored) return std::unexpected(stored.error());
   if (*stored) (*stored)->value = std::move(*value).value_or("");
-  return forms_.Read(simulation_->state(), request.collection(), request.key(), std::move(*stored));
+  return forms_.Read(simulation_->state(), collection, key, std::move(*stored));
 }
 
 Result<std::string> StateRequests::GetMultiple(const protos::GetStateMultiple& request) {
   protos::GetStateMultipleResult result;
-  protos::GetState one;
-  one.set_collection(request.collection());
   std::size_t bytes = 0;
   for (const std::string& key : request.keys()) {
-    one.set_key(key);
-    auto value = Get(one);
+    auto value = Get(request.collection(), key);
     if (!value) return value;
     bytes += value->size();
     if (bytes > config_.max_answer_bytes) return AnswerTooLarge(config_.max_answer_bytes);
@@ -254,24 +291,17 @@ Result<QueryAnswer> StateRequests::GetHistory(const protos::GetHistoryForKey& re
 
 // ---- Writing
 
-Result<void> StateRequests::CheckFits(const std::string& key, const std::string& value) const {
+Result<void> StateRequests::CheckFits(ByteView key, ByteView value) const {
   if (!has_couchdb()) return {};
   return state::CheckCouchDb(key, value);
 }
 
-Result<void> StateRequests::Put(const protos::PutState& request) {
-  if (auto fits = CheckFits(request.key(), request.value()); !fits) return fits;
-  if (request.collection().empty()) return simulation_->Put(caller_.chaincode, request.key(), request.value());
-  if (auto begun = BeginWrite(request.collection()); !begun) return begun;
-  if (request.value().empty()) forms_.NoteDeletion(request.collection(), request.key());
-  return simulation_->PutPrivate(caller_.chaincode, request.collection(), request.key(), request.value());
-}
-
-Result<void> StateRequests::Delete(const protos::DelState& request) {
-  protos::PutState nothing;
-  nothing.set_key(request.key());
-  nothing.set_collection(request.collection());
-  return Put(nothing);
+Result<void> StateRequests::Put(ByteView collection, ByteView key, ByteView value) {
+  if (auto fits = CheckFits(key, value); !fits) return fits;
+  if (collection.empty()) return simulation_->Put(caller_.chaincode, key, value);
+  if (auto begun = BeginWrite(std::string(collection)); !begun) return begun;
+  if (value.empty()) forms_.NoteDeletion(collection, key);
+  return simulation_->PutPrivate(caller_.chaincode, collection, key, value);
 }
 
 Result<void> StateRequests::Purge(const protos::DelState& request) {
@@ -314,13 +344,10 @@ Result<void> StateRequests::WriteOne(const protos::WriteBatchState::Record& reco
     return request;
   };
   switch (record.type()) {
-    case Message::PUT_STATE: {
-      protos::PutState put = about(protos::PutState());
-      put.set_value(record.value());
-      return Put(put);
-    }
+    case Message::PUT_STATE:
+      return Put(record.collection(), record.key(), record.value());
     case Message::DEL_STATE:
-      return Delete(about(protos::DelState()));
+      return Put(record.collection(), record.key(), {});
     case Message::PURGE_PRIVATE_DATA:
       return Purge(about(protos::DelState()));
     case Message::PUT_STATE_METADATA: {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "chaincode/chaincode_stream.h"
 #include "endorsement/collections.h"
 #include "endorsement/endorser.h"
 #include "endorsement/package_indexes.h"
@@ -28,6 +29,9 @@ struct Caller {
   std::vector<msp::IdentityPtr> signers;          // the proposal's signers under that configuration
 };
 
+// Returns whether the request reads values of a collection.
+bool ReadsPrivateData(const chaincode::Request& request);
+
 // Answers the requests of one invocation. One thread at a time; calls may block on the disk.
 class StateRequests {
  public:
@@ -40,13 +44,15 @@ class StateRequests {
 
   // The payload of the response, or what the chaincode gets as an error. Nothing: queries may take several jobs, and
   // Continue does the next one.
-  base::Result<QueryAnswer> Answer(const protos::ChaincodeMessage& request);
+  base::Result<QueryAnswer> Answer(const chaincode::Request& request);
   base::Result<QueryAnswer> Continue() { return queries_.Continue(); }
 
   // The executor uses these between the jobs.
   const std::string& chaincode() const { return caller_.chaincode; }
   // Whether answering may mean work on a rich query.
-  bool IsSearch(const protos::ChaincodeMessage& request) const;
+  bool IsSearch(const chaincode::Request& request) const;
+  // Returns whether the executor may answer: that needs no disk, and is done sooner than a worker has begun.
+  bool IsQuick(const chaincode::Request& request) const;
   // What the peer's cache says about the keys of the next request, and afterwards what has changed.
   CachedForms& forms() { return forms_; }
   // The fields by which the last rich query sorts, if the package has no index for that.
@@ -55,16 +61,16 @@ class StateRequests {
  private:
   using Response = base::Result<std::string>;
 
-  Response Get(const protos::GetState& request);
-  Response GetPrivate(const protos::GetState& request);
-  base::Result<void> Put(const protos::PutState& request);
+  // An empty `collection` means the public state.
+  Response Get(base::ByteView collection, base::ByteView key);
+  Response GetPrivate(const std::string& collection, base::ByteView key);
+  base::Result<void> Put(base::ByteView collection, base::ByteView key, base::ByteView value);
   Response GetMultiple(const protos::GetStateMultiple& request);
   Response GetHash(const protos::GetState& request);
   Response GetMetadata(const protos::GetStateMetadata& request);
   base::Result<QueryAnswer> GetRange(const protos::GetStateByRange& request);
   base::Result<QueryAnswer> GetQueryResult(const protos::GetQueryResult& request);
   base::Result<QueryAnswer> GetHistory(const protos::GetHistoryForKey& request);
-  base::Result<void> Delete(const protos::DelState& request);
   base::Result<void> Purge(const protos::DelState& request);
   base::Result<void> PutMetadata(const protos::PutStateMetadata& request);
   Response WriteBatch(const protos::WriteBatchState& batch);
@@ -77,7 +83,7 @@ class StateRequests {
   std::span<const query::Index> IndexesOf(const std::string& collection) const;
   bool has_couchdb() const { return config_.database == state::StateDatabase::kCouchDb; }
   // Checks whether the peers' database could have the key and the value.
-  base::Result<void> CheckFits(const std::string& key, const std::string& value = {}) const;
+  base::Result<void> CheckFits(base::ByteView key, base::ByteView value = {}) const;
 
   std::shared_ptr<Simulation> simulation_;
   const Caller caller_;

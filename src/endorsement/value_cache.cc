@@ -105,7 +105,7 @@ void CachedForms::NotePolicy(const StateSnapshot& state, ByteView collection, By
 // ---- The whole
 
 CachedForms ValueCache::Find(const std::string& channel, const std::string& chaincode,
-                             const protos::ChaincodeMessage& request) const {
+                             const chaincode::Request& request) const {
   CachedForms forms;
   if (capacity_ == 0) return forms;
   forms.is_enabled_ = true;
@@ -113,10 +113,10 @@ CachedForms ValueCache::Find(const std::string& channel, const std::string& chai
   forms.prefix_ = channel + '\0' + chaincode + '\0';
   if (const auto found = policies_.find(forms.prefix_); found != policies_.end()) forms.policies_ = found->second;
   using Kind = protos::ChaincodeMessage;
-  const auto type = request.type();
+  const auto type = request.type;
   if (type != Kind::GET_STATE && type != Kind::GET_STATE_MULTIPLE && type != Kind::GET_STATE_METADATA) return forms;
   // The requests for one key are the same on the wire as a list of one.
-  const auto asked = wire::Decode<protos::GetStateMultiple>(request.payload());
+  const auto asked = wire::Decode<protos::GetStateMultiple>(request.payload);
   if (!asked) return forms;
   for (const std::string& key : asked->keys()) {
     std::string name = forms.NameOf(asked->collection(), key);

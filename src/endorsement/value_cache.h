@@ -13,8 +13,8 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "chaincode/chaincode_stream.h"
 #include "endorsement/state_snapshot.h"
-#include "peer/chaincode_shim.pb.h"
 
 namespace grapevine::endorsement {
 
@@ -70,8 +70,7 @@ class ValueCache {
   // rebuilt.
   explicit ValueCache(std::size_t capacity) : capacity_(capacity) {}
 
-  CachedForms Find(const std::string& channel, const std::string& chaincode,
-                   const protos::ChaincodeMessage& request) const;
+  CachedForms Find(const std::string& channel, const std::string& chaincode, const chaincode::Request& request) const;
   // Takes in what the answer to the request has changed.
   void Update(CachedForms forms);
   void Forget(const std::string& channel);

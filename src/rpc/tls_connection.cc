@@ -296,7 +296,7 @@ Result<bool> TlsConnection::Handshake(std::string& out) {
 
 Result<std::size_t> TlsConnection::Read(char* buffer, std::size_t size, std::string& out) {
   SSL* const ssl = native_->ssl.get();
-  ERR_clear_error();
+  if (ERR_peek_error() != 0) ERR_clear_error();  // Clearing an empty queue costs as much as a small record.
   native_->output = &out;
   std::size_t count = 0;
   const int result = SSL_read_ex(ssl, buffer, size, &count);
@@ -308,7 +308,7 @@ Result<std::size_t> TlsConnection::Read(char* buffer, std::size_t size, std::str
 
 Result<void> TlsConnection::Write(ByteView plaintext, std::string& out) {
   if (plaintext.empty()) return {};
-  ERR_clear_error();
+  if (ERR_peek_error() != 0) ERR_clear_error();
   native_->output = &out;
   std::size_t count = 0;
   const int result = SSL_write_ex(native_->ssl.get(), plaintext.data(), plaintext.size(), &count);

@@ -3,9 +3,11 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include <algorithm>
 #include <limits>
 
 #include "wire/field_reader.h"
+#include "wire/flat_message.h"
 
 namespace grapevine::wire {
 
@@ -40,6 +42,23 @@ base::Result<void> DecodeInto(base::ByteView bytes, google::protobuf::Message& m
   if (fits && message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return {};
   const char* const fault = FindFault(*message.GetDescriptor(), bytes, 0);
   return base::Fail(base::ErrorCode::kInvalid, "{}", fault == nullptr ? kMalformed : fault);
+}
+
+base::Result<FlatMessage> ReadFlat(base::ByteView message, std::initializer_list<std::uint32_t> strings) {
+  FlatMessage flat;
+  FieldReader reader(message);
+  while (reader.Next()) {
+    const Field& field = reader.field();
+    if (field.number >= FlatMessage::kNumbers) continue;
+    if (field.type == WireType::kVarint) flat.integers[field.number] = field.integer;
+    if (field.type != WireType::kBytes) continue;
+    if (std::ranges::find(strings, field.number) != strings.end() && !IsUtf8(field.bytes)) {
+      return base::Fail(base::ErrorCode::kInvalid, kNotUtf8);
+    }
+    flat.bytes[field.number] = field.bytes;
+  }
+  if (reader.malformed()) return base::Fail(base::ErrorCode::kInvalid, kMalformed);
+  return flat;
 }
 
 }  // namespace grapevine::wire

@@ -114,6 +114,10 @@ std::size_t VarintSize(std::uint64_t value) {
 }
 
 bool IsUtf8(base::ByteView text) {
+  constexpr std::uint64_t kNotAscii = 0x8080'8080'8080'8080;
+  while (text.size() >= sizeof kNotAscii && (base::FirstWord(text) & kNotAscii) == 0) {
+    text.remove_prefix(sizeof kNotAscii);
+  }
   while (!text.empty()) {
     if (!base::TakeCharacter(text)) return false;
   }

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "endorsement/state_snapshot.h"
 #include "follower/empty_state.h"
@@ -15,6 +16,7 @@ class GivenState final : public follower::testing::EmptyState {
  public:
   std::map<std::string, state::StoredValue, std::less<>> values;
   std::map<std::string, std::string, std::less<>> private_values;
+  mutable std::vector<std::size_t> scans;  // how many rows each call of Scan has visited
 
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView, base::ByteView key) const override {
     const auto found = values.find(key);
@@ -22,7 +24,11 @@ class GivenState final : public follower::testing::EmptyState {
   }
   base::Result<void> Scan(base::ByteView, base::ByteView start, base::ByteView end,
                           const std::function<bool(base::ByteView, const state::StoredValue&)>& visit) const override {
-    return Visit(values, start, end, visit);
+    scans.push_back(0);
+    return Visit(values, start, end, [&](base::ByteView key, const state::StoredValue& value) {
+      ++scans.back();
+      return visit(key, value);
+    });
   }
   base::Result<std::optional<HeldValue>> ReadPrivate(base::ByteView, base::ByteView,
                                                      base::ByteView key) const override {

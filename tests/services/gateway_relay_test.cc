@@ -17,7 +17,7 @@ using ::testing::Not;
 
 const base::Status kUnreachable{.code = StatusCode::kUnavailable, .message = "no orderers", .details = {}};
 
-std::string SubmitRequest() {
+std::string SignedSubmit() {
   ::gateway::SubmitRequest request;
   request.set_channel_id("mychannel");
   request.mutable_prepared_transaction()->set_payload("payload");
@@ -101,9 +101,9 @@ TEST(GatewayRelay, NobodyLeftToAsk) {
             "no peers available to evaluate chaincode basic in channel mychannel");
   EXPECT_EQ(world.Ask("Endorse", world.ProposalRequest())->end()->message,
             "failed to find any endorsing peers for org(s): Org1MSP");
-  EXPECT_EQ(world.Ask("Submit", SubmitRequest())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", SignedSubmit())->code(), StatusCode::kUnavailable);
   world.AddFabricPeer("fabric", 9).host.Crash(simulation::CrashKind::kMachine);
-  const base::Status failure = *world.Ask("Submit", SubmitRequest())->end();
+  const base::Status failure = *world.Ask("Submit", SignedSubmit())->end();
   EXPECT_EQ(failure.code, StatusCode::kUnavailable);
   EXPECT_EQ(failure.message, "no orderers could successfully process transaction");
   EXPECT_THAT(failure.details, HasSubstr("type.googleapis.com/gateway.ErrorDetail"));
@@ -142,7 +142,7 @@ TEST(GatewayRelay, AnUnknownChannel) {
   EXPECT_EQ(world.Ask("CommitStatus", world.StatusRequest("t", world.user, "other"))->code(), StatusCode::kUnavailable);
   world.gateway->RemoveChannel("mychannel");
   EXPECT_EQ(world.Ask("ChaincodeEvents", world.EventsRequest())->code(), StatusCode::kUnavailable);
-  EXPECT_EQ(world.Ask("Submit", SubmitRequest())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", SignedSubmit())->code(), StatusCode::kUnavailable);
 }
 
 // Peers say how far they are each few seconds only: whoever is behind by so much shares the work all the same.
@@ -185,7 +185,7 @@ TEST(GatewayRelay, ASubmitThatMayHaveArrivedIsNotReportedAsRefused) {
   world.AddFabricPeer("first", 9).answer = Failing(kUnreachable);
   world.AddFabricPeer("second", 1).answer =
       Failing({.code = StatusCode::kFailedPrecondition, .message = "no such channel", .details = {}});
-  EXPECT_EQ(world.Ask("Submit", SubmitRequest())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(world.Ask("Submit", SignedSubmit())->code(), StatusCode::kUnavailable);
   EXPECT_THAT(world.fabric.back()->asked, ::testing::SizeIs(1));
 }
 

@@ -1,33 +1,73 @@
 #include "services/gateway/proposal_request.h"
 
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "endorsement/proposal.h"
-#include "gateway/gateway.pb.h"
 #include "services/nested_fields.h"
+#include "wire/field_reader.h"
+#include "wire/flat_message.h"
 
 namespace grapevine::services {
 
 using base::ErrorCode;
 using base::Fail;
 
-base::Result<ProposalRequest> ReadProposalRequest(base::ByteView request) {
-  ::gateway::EndorseRequest parsed;
-  if (!parsed.ParseFromArray(request.data(), static_cast<int>(request.size()))) {
-    return Fail(ErrorCode::kInvalid, "the request is malformed");
+namespace {
+
+// All three requests have these fields, but Submit has no organisations.
+enum RequestField : std::uint8_t { kRequestId = 1, kRequestChannel, kRequestContent, kRequestOrganizations };
+
+// Returns the signed proposal or the envelope of a well-formed request; nothing if it is absent. It shares the
+// request's buffer, unless it comes in several parts, which protobuf merges.
+base::Result<std::optional<base::Bytes>> ReadContent(const base::Bytes& request) {
+  std::optional<base::ByteView> first;
+  std::string others;
+  for (wire::FieldReader reader(request); reader.Next();) {
+    if (!reader.field().IsBytes(kRequestContent)) continue;
+    if (const auto part = wire::ReadFlat(reader.field().bytes); !part) return std::unexpected(part.error());
+    if (first) {
+      others += reader.field().bytes;
+    } else {
+      first = reader.field().bytes;
+    }
   }
-  if (!parsed.has_proposed_transaction()) return Fail(ErrorCode::kInvalid, "a proposed transaction is required");
-  base::Bytes signed_proposal(parsed.proposed_transaction().SerializeAsString());
-  auto proposal = endorsement::CheckForm(signed_proposal);
+  if (!first) return std::nullopt;
+  return others.empty() ? request.Slice(*first) : base::Bytes(std::string(*first) + others);
+}
+
+}  // namespace
+
+base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request) {
+  const auto fields = wire::ReadFlat(request, {kRequestId, kRequestChannel, kRequestOrganizations});
+  auto content = ReadContent(request);
+  if (!fields || !content) return Fail(ErrorCode::kInvalid, "the request is malformed");
+  if (!*content) return Fail(ErrorCode::kInvalid, "a proposed transaction is required");
+  auto proposal = endorsement::CheckForm(**content);
   if (!proposal) return std::unexpected(proposal.error());
-  // The payload, and the map in it: all its entries.
-  const auto transient_data = Follow(parsed.proposed_transaction().proposal_bytes(), {{2}, {2, true}});
-  return ProposalRequest{
-      .signed_proposal = std::move(signed_proposal),
-      .channel = std::move(proposal->channel),
-      .chaincode = std::move(proposal->chaincode),
-      .organizations = {parsed.endorsing_organizations().begin(), parsed.endorsing_organizations().end()},
-      .has_transient_data = !transient_data || !transient_data->empty()};
+  // The proposal, its payload, and the map in it: all its entries.
+  const auto transient_data = Follow(**content, {{1}, {2}, {2, true}});
+  std::vector<std::string> organizations;
+  for (wire::FieldReader reader(request); reader.Next();) {
+    if (reader.field().IsBytes(kRequestOrganizations)) organizations.emplace_back(reader.field().bytes);
+  }
+  return ProposalRequest{.signed_proposal = std::move(**content),
+                         .channel = std::move(proposal->channel),
+                         .chaincode = std::move(proposal->chaincode),
+                         .organizations = std::move(organizations),
+                         .has_transient_data = !transient_data || !transient_data->empty()};
+}
+
+base::Result<SubmitRequest> ReadSubmitRequest(const base::Bytes& request) {
+  const auto fields = wire::ReadFlat(request, {kRequestId, kRequestChannel});
+  const auto content = ReadContent(request);
+  if (!fields || !content) return Fail(ErrorCode::kInvalid, "the submit request is malformed");
+  base::Bytes envelope = content->value_or(base::Bytes());
+  const auto parts = wire::ReadFlat(envelope);
+  if (!parts || parts->bytes[1].empty()) return Fail(ErrorCode::kInvalid, "a prepared transaction is required");
+  if (parts->bytes[2].empty()) return Fail(ErrorCode::kInvalid, "prepared transaction must be signed");
+  return SubmitRequest{.envelope = std::move(envelope), .channel = std::string(fields->bytes[kRequestChannel])};
 }
 
 }  // namespace grapevine::services

@@ -1,4 +1,4 @@
-// What a client asks of a chaincode: the request of /gateway.Gateway/Evaluate and Endorse. Internal to the room.
+// The requests of /gateway.Gateway/Evaluate, Endorse and Submit. Internal to the room.
 #pragma once
 
 #include <algorithm>
@@ -24,6 +24,14 @@ struct ProposalRequest {
 };
 
 // Reads a request of Evaluate or Endorse, which have the same fields. kInvalid with the reason.
-base::Result<ProposalRequest> ReadProposalRequest(base::ByteView request);
+base::Result<ProposalRequest> ReadProposalRequest(const base::Bytes& request);
+
+struct SubmitRequest {
+  base::Bytes envelope;  // serialised common.Envelope
+  std::string channel;
+};
+
+// Reads a request of Submit. kInvalid with the reason.
+base::Result<SubmitRequest> ReadSubmitRequest(const base::Bytes& request);
 
 }  // namespace grapevine::services

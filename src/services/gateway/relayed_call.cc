@@ -7,7 +7,7 @@
 #include <iterator>
 #include <utility>
 
-#include "gateway/gateway.pb.h"
+#include "common/common.pb.h"
 #include "services/gateway/peer_choice.h"
 #include "validation/system_chaincodes.h"
 
@@ -56,14 +56,10 @@ bool RelayedCall::Read() {
     request_ = std::move(*request);
     return true;
   }
-  ::gateway::SubmitRequest request;
-  if (!request.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-    return refuse("the submit request is malformed");
-  }
-  if (request.prepared_transaction().payload().empty()) return refuse("a prepared transaction is required");
-  if (request.prepared_transaction().signature().empty()) return refuse("prepared transaction must be signed");
-  request_.channel = request.channel_id();
-  envelope_ = base::Bytes(request.prepared_transaction().SerializeAsString());
+  auto request = ReadSubmitRequest(message);
+  if (!request) return refuse(request.error().message);
+  request_.channel = std::move(request->channel);
+  envelope_ = std::move(request->envelope);
   return true;
 }
 

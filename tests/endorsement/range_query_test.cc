@@ -1,0 +1,106 @@
+// How far ranges are read ahead, and which answers need no worker.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <numeric>
+#include <string>
+#include <vector>
+
+#include "endorsement/given_state.h"
+#include "endorsement/state_queries.h"
+#include "ledger/varint.h"
+#include "state/read_write_set.h"
+
+namespace grapevine::endorsement::testing {
+namespace {
+
+using ::testing::Each;
+using ::testing::ElementsAre;
+using ::testing::Le;
+
+class RangeQueryTest : public ::testing::Test {
+ protected:
+  static std::string KeyAt(std::size_t number) { return fmt::format("k{:05}", number); }
+
+  void Fill(std::size_t keys, std::size_t value_bytes = 10) {
+    state_->values.clear();
+    for (std::size_t i = 0; i < keys; ++i) {
+      state_->values[KeyAt(i)] = {.version = {1, i}, .value = std::string(value_bytes, 'v'), .metadata = ""};
+    }
+  }
+
+  // Takes so many answers, or all. Returns for each one whether it was said to need no disk.
+  std::vector<bool> Ask(std::size_t answers) {
+    keys_.clear();
+    state_->scans.clear();
+    std::vector<bool> in_memory = {false};
+    auto answer = queries_.Open(RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", "", ""));
+    for (;;) {
+      protos::QueryResponse response;
+      EXPECT_TRUE(response.ParseFromString(answer.value().value()));
+      for (const auto& row : response.results()) keys_.emplace_back(ledger::BytesField(row.content(), 2));
+      if (!response.has_more() || in_memory.size() == answers) return in_memory;
+      in_memory.push_back(queries_.HasNextInMemory(response.id()));
+      const std::size_t scans = state_->scans.size();
+      answer = queries_.Next(response.id());
+      EXPECT_TRUE(!in_memory.back() || state_->scans.size() == scans) << "answer " << in_memory.size();
+    }
+  }
+
+  void ExpectKeys(std::size_t count) const {
+    ASSERT_EQ(keys_.size(), count);
+    for (std::size_t i = 0; i < count; ++i) ASSERT_EQ(keys_[i], KeyAt(i));
+  }
+
+  static constexpr std::size_t kAll = 0;
+  std::shared_ptr<GivenState> state_ = std::make_shared<GivenState>();
+  Simulation simulation_{state_, "tx"};
+  StateQueries queries_{100'000, std::size_t{100} << 20};
+  std::vector<std::string> keys_;
+};
+
+TEST_F(RangeQueryTest, IsReadFurtherAheadTheLongerTheChaincodeReads) {
+  simulation_.IgnoreReads();
+  Fill(2000);
+  Ask(1);
+  EXPECT_THAT(state_->scans, ElementsAre(101));
+  EXPECT_THAT(Ask(8), ElementsAre(false, false, true, false, true, true, true, false));
+  EXPECT_THAT(state_->scans, ElementsAre(101, 200, 400, 400));
+  ExpectKeys(800);
+  EXPECT_FALSE(queries_.HasNextInMemory("no such query"));
+}
+
+TEST_F(RangeQueryTest, GivesEachRowOnceWhereverTheRangeEnds) {
+  simulation_.IgnoreReads();
+  for (const std::size_t keys : {0U, 1U, 100U, 101U, 102U, 200U, 201U, 300U, 301U, 302U, 700U, 701U, 702U}) {
+    for (const std::size_t value_bytes : {10U, 2000U}) {
+      SCOPED_TRACE(fmt::format("{} keys of {} bytes", keys, value_bytes));
+      Fill(keys, value_bytes);
+      Ask(kAll);
+      ExpectKeys(keys);
+      EXPECT_EQ(std::reduce(state_->scans.begin(), state_->scans.end()), keys);
+    }
+  }
+}
+
+TEST_F(RangeQueryTest, LargeValuesAreReadOnlyOneAnswerAhead) {
+  Fill(500, 10'000);
+  Ask(kAll);
+  ExpectKeys(500);
+  EXPECT_THAT(state_->scans, Each(Le(101U)));
+}
+
+// All endorsers sign how far the range was read, so rows that were only read ahead must not count.
+TEST_F(RangeQueryTest, RecordsOnlyTheRowsOfItsAnswersAndTheNextOne) {
+  Fill(2000);
+  EXPECT_THAT(Ask(5), Each(false));
+  const auto results = simulation_.Finish();
+  const auto sets = state::ParseReadWriteSet(results.value().results);
+  const auto& range = sets.value().namespaces.at(0).range_queries.at(0);
+  EXPECT_EQ(range.end_key, KeyAt(500));
+  EXPECT_FALSE(range.exhausted);
+}
+
+}  // namespace
+}  // namespace grapevine::endorsement::testing
