@@ -78,6 +78,8 @@ measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all ro
   row "submit, 1,000 new keys" -submit -orgs Org1MSP -f create -first "$1" -each 1000 -n $(((keys - $1) / 1000)) -c 10 -limit 20m
   if [ "$kind" = indexed ]; then
     row "evaluate, a rich query for 20 keys" -f owner -among "$keys" -n 4000
+    # The first reads after bulk writes also pay for the compactions that those have left undone.
+    row "evaluate, the rich query again" -f owner -among "$keys" -n 4000
     return
   fi
   row "evaluate, nothing" -f nop -n 10000
