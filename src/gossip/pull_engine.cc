@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <compare>
+#include <deque>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -10,6 +11,9 @@
 
 namespace grapevine::gossip {
 namespace {
+
+// So many fetches that have timed out still accept their update. Repair begins about one fetch a second.
+constexpr std::size_t kMaxOverdueFetches = 64;
 
 enum class Role : std::uint8_t { kInitiator, kResponder };
 
@@ -62,6 +66,21 @@ class PullEngine::SessionTable {
   void Clear() {
     sessions_.clear();
     deadlines_.clear();
+    overdue_.clear();
+  }
+  // Remembers a fetch that has timed out. On a slow link every update is late, and dropping them would make repair ask
+  // for the same blocks for ever.
+  void AddOverdue(const SessionKey& key, std::size_t asked) {
+    if (overdue_.size() == kMaxOverdueFetches) overdue_.pop_front();
+    overdue_.push_back({.key = key, .asked = asked});
+  }
+  // Forgets an overdue fetch, and returns how many ids it asked for.
+  std::optional<std::size_t> TakeOverdue(const SessionKey& key) {
+    const auto found = std::ranges::find(overdue_, key, &Overdue::key);
+    if (found == overdue_.end()) return std::nullopt;
+    const std::size_t asked = found->asked;
+    overdue_.erase(found);
+    return asked;
   }
   // Counts up to `limit`.
   std::size_t CountResponding(const wire::PkiId& peer, std::size_t limit) const {
@@ -80,6 +99,12 @@ class PullEngine::SessionTable {
   std::size_t size() const { return sessions_.size(); }
 
  private:
+  struct Overdue {
+    SessionKey key;
+    std::size_t asked = 0;
+  };
+
+  std::deque<Overdue> overdue_;  // The oldest is first.
   std::map<SessionKey, Session> sessions_;
   std::set<std::pair<base::SteadyTime, SessionKey>> deadlines_;
 };
@@ -203,6 +228,10 @@ void PullEngine::EndDigestWait() {
 void PullEngine::HandleUpdate(const comm::ReceivedMessagePtr& message, const wire::PullUpdate& update,
                               const Ticket& ticket) {
   const SessionKey key{Role::kInitiator, message->connection().pki_id, update.nonce};
+  if (const auto asked = sessions_->TakeOverdue(key)) {
+    if (update.data.size() > *asked) return Refuse(*message, "more_than_asked");
+    return items_.Receive(message, update.data, ticket);
+  }
   const Session* session = sessions_->Find(key);
   if (session == nullptr || session->phase != Phase::kUpdate) return Refuse(*message, "unknown_nonce");
   if (update.data.size() > session->asked) return Refuse(*message, "more_than_asked");
@@ -312,7 +341,10 @@ void PullEngine::Expire() {
       EndDigestWait();
       continue;
     }
-    if (session.fetch != 0) FinishFetch(session.fetch, false);
+    if (session.fetch != 0) {
+      FinishFetch(session.fetch, false);
+      sessions_->AddOverdue(key, session.asked);
+    }
     sessions_->Erase(key);
   }
   ArmExpiry();

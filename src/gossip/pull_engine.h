@@ -77,7 +77,7 @@ class PullEngine {
   void Handle(const comm::ReceivedMessagePtr& message, const Ticket& ticket);
 
   // Asks one peer for `ids` at once, without waiting for a digest: hello and request go together. `done` gets true when
-  // an update has come, false after twice `response_wait`. Its handle withdraws the report, not the answer. For repair.
+  // an update has come, false after twice `response_wait`. A later update still counts. The handle only cancels `done`.
   base::Handle Fetch(const comm::RemotePeer& peer, std::vector<base::Bytes> ids,
                      std::move_only_function<void(bool)> done);
 

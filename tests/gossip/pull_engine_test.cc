@@ -665,6 +665,54 @@ TEST_F(PullEngineTest, AFetchWithoutAnswerFailsAfterTwiceResponseWait) {
   EXPECT_EQ(puller.engine.sessions(), 0u);
 }
 
+TEST_F(PullEngineTest, ALateUpdateOfAFetchIsAcceptedOnceFromThePeerThatWasAsked) {
+  Puller& puller = AddPuller();
+  Station& slow = AddStation();
+  Station& other = AddStation();
+  Connect(puller, slow);
+  Connect(puller, other);
+  std::vector<bool> outcomes;
+  const auto handle =
+      puller.engine.Fetch(slow.remote(), Slices({"1"}), [&](bool answered) { outcomes.push_back(answered); });
+  RunFor(30s);
+  SendUpdate(other, puller, NonceAt(slow), {"2"});
+  RunFor(10ms);
+  SendUpdate(slow, puller, NonceAt(slow), {"1"});
+  SendUpdate(slow, puller, NonceAt(slow), {"3"});
+  RunFor(10ms);
+  EXPECT_EQ(puller.shelf.received, Ids{"1"});
+  EXPECT_EQ(puller.Refused("data_update", "unknown_nonce"), 2U);
+  EXPECT_EQ(outcomes, std::vector<bool>{false});
+}
+
+TEST_F(PullEngineTest, ALateUpdateWithMoreThanWasFetchedIsRefused) {
+  Puller& puller = AddPuller();
+  Station& slow = AddStation();
+  Connect(puller, slow);
+  const auto handle = puller.engine.Fetch(slow.remote(), Slices({"1"}), [](bool /*answered*/) {});
+  RunFor(5s);
+  SendUpdate(slow, puller, NonceAt(slow), {"1", "2"});
+  RunFor(10ms);
+  EXPECT_TRUE(puller.shelf.received.empty());
+  EXPECT_EQ(puller.Refused("data_update", "more_than_asked"), 1U);
+}
+
+TEST_F(PullEngineTest, OnlyTheLast64OverdueFetchesAreRemembered) {
+  Puller& puller = AddPuller();
+  Station& slow = AddStation();
+  Connect(puller, slow);
+  std::vector<std::uint64_t> nonces;
+  for (int i = 0; i < 65; ++i) {
+    const auto handle = puller.engine.Fetch(slow.remote(), Slices({"1"}), [](bool /*answered*/) {});
+    RunFor(5s);
+    nonces.push_back(NonceAt(slow));
+  }
+  SendUpdate(slow, puller, nonces[0], {"0"});
+  SendUpdate(slow, puller, nonces[1], {"1"});
+  RunFor(10ms);
+  EXPECT_EQ(puller.shelf.received, Ids{"1"});
+}
+
 TEST_F(PullEngineTest, AFetchThatCannotBeMadeFailsInAnEventOfItsOwn) {
   Puller& puller = AddPuller();
   Station& peer = AddStation();

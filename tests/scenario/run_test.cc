@@ -42,6 +42,20 @@ TEST(ScenarioRun, AnUndisturbedNetworkHasEveryBlockSoon) {
   EXPECT_GT(Value(outcome, "bytes"), Value(outcome, "ordererBytes"));
 }
 
+// The missing blocks take 6.4 s on the link, which is longer than repair waits for an answer.
+TEST(ScenarioRun, RepairCatchesUpOverASlowLink) {
+  const Scenario scenario = Given(R"(
+organizations:
+  org1: {peers: 3, core: {peer.gossip.state.enabled: false}}
+links: [{bandwidth: 2 Mbit/s}]
+blocks: {count: 8, every: 3s, size: 200 kB}
+events: [{at: 0s, crash: peer2.org1, for: 60s}]
+expect: {recovery: 30s}
+)");
+  const Outcome outcome = scenario::Run(scenario, 1);
+  EXPECT_TRUE(outcome.violations.empty()) << TextOf(outcome);
+}
+
 TEST(ScenarioRun, EqualSeedsGiveEqualRuns) {
   const Scenario scenario = Given(R"(
 organizations: {org1: 4}
