@@ -13,7 +13,7 @@ shopt -s extglob
 # shellcheck disable=SC2119
 install_packages
 first_linted=873c6478  # Scripts that this commit has are older than their linters, and are checked only if they are named.
-last_linted=12376738   # All code of this commit has passed. Move it only to a commit that has passed .ci/run.
+last_linted=44a72ff5   # All code of this commit has passed. Move it only to a commit that has passed .ci/run.
 files=("$@")
 scripts=("$@")
 analyser=""
