@@ -57,8 +57,8 @@ class PullItems {
 };
 
 // Sessions are bound to (peer, nonce, phase, deadline) on both sides: a nonce means nothing on another peer's
-// connection, and a digest or update that nobody waits for is counted and dropped. One executor; destroying it ends
-// everything.
+// connection, and a digest or update that nobody waits for is counted and dropped, except the late update of a Fetch.
+// One executor; destroying it ends everything.
 class PullEngine {
  public:
   // `type` and `channel` (empty for identities) go into the messages; `comm`, `rounds` and `items` are borrowed.
