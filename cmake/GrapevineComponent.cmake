@@ -1,37 +1,8 @@
-# grapevine_library_in_app(PATH VARIABLE): src/app holds two libraries. The result is "dev" for a file of the development
-# network, of the client, or of the hosted peer with its admin socket, and "app" for a file of the commands.
-function(grapevine_library_in_app path variable)
-  set(files "admin_[a-z]+|feed_position|hosted_peer|printable|transaction_(feed|lines)"
-            "(private_data|relay|state|transaction)_report")
-  list(JOIN files "|" files)
-  if(path MATCHES "^app/((client|dev|project)/|(${files})\\.)" AND NOT path MATCHES "^app/project/init_command\\.")
-    set(${variable} dev PARENT_SCOPE)
-  else()
-    set(${variable} app PARENT_SCOPE)
-  endif()
-endfunction()
-
-# grapevine_folder(NAME VARIABLE): the folder of a component, below the current one.
-function(grapevine_folder name variable)
-  string(REGEX REPLACE "^dev$" app folder ${name})
-  set(${variable} ${folder} PARENT_SCOPE)
-endfunction()
-
 # grapevine_sources(NAME VARIABLE): the sources of a component: its folder, its subfolders and its adapters.
 function(grapevine_sources name variable)
-  grapevine_folder(${name} folder)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc
        ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/app/main/[^/]+$")
-  if(folder STREQUAL "app")
-    foreach(source ${sources})
-      file(RELATIVE_PATH path ${CMAKE_CURRENT_SOURCE_DIR} ${source})
-      grapevine_library_in_app(${path} library)
-      if(NOT library STREQUAL name)
-        list(REMOVE_ITEM sources ${source})
-      endif()
-    endforeach()
-  endif()
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
@@ -45,10 +16,9 @@ endfunction()
 function(grapevine_component name)
   cmake_parse_arguments(ARG "" "" "DEPENDS;LIBRARIES;PRIVATE_LIBRARIES" ${ARGN})
   grapevine_sources(${name} sources)
-  grapevine_folder(${name} folder)
-  set(include_root ${PROJECT_BINARY_DIR}/include/${folder}-room)
+  set(include_root ${PROJECT_BINARY_DIR}/include/${name}-room)
   file(MAKE_DIRECTORY ${include_root})
-  file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${folder} ${include_root}/${folder} SYMBOLIC)
+  file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${name} ${include_root}/${name} SYMBOLIC)
 
   set(kind PUBLIC)
   if(sources OR name STREQUAL "wire")

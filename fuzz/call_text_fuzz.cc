@@ -4,11 +4,11 @@
 #include <cstdlib>
 #include <string>
 
-#include "app/dev/calls/differences.h"
-#include "app/dev/calls/effects.h"
-#include "app/dev/calls/likely_cause.h"
-#include "app/dev/calls/shown_text.h"
-#include "app/printable.h"
+#include "client/printable.h"
+#include "dev/calls/differences.h"
+#include "dev/calls/effects.h"
+#include "dev/calls/likely_cause.h"
+#include "dev/calls/shown_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace app = grapevine::app;

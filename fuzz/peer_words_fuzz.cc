@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "app/client/grpc_target.h"
 #include "app/peer/chaincode_input.h"
 #include "app/peer/command_help.h"
 #include "app/peer/go_format.h"
 #include "app/peer/log_pattern.h"
 #include "app/peer/peer_program.h"
+#include "client/grpc_target.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace app = grapevine::app;

@@ -5,9 +5,9 @@
 #include <cstdlib>
 #include <string>
 
-#include "app/dev/dev_channels.h"
-#include "app/dev/plan_file.h"
-#include "app/dev/stored_plan.h"
+#include "dev/dev_channels.h"
+#include "dev/plan_file.h"
+#include "dev/stored_plan.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace app = grapevine::app;

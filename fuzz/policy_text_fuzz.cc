@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "app/client/collections_file.h"
-#include "app/client/policy_text.h"
+#include "client/collections_file.h"
+#include "client/policy_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using grapevine::app::ParsePolicyText;

@@ -7,12 +7,12 @@
 #include <string>
 #include <string_view>
 
-#include "app/project/compose.h"
-#include "app/project/configtx.h"
-#include "app/project/crypto_config.h"
-#include "app/project/find_network.h"
-#include "app/project/plan_text.h"
-#include "app/project/yaml_tree.h"
+#include "project/compose.h"
+#include "project/configtx.h"
+#include "project/crypto_config.h"
+#include "project/find_network.h"
+#include "project/plan_text.h"
+#include "project/yaml_tree.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace project = grapevine::app::project;

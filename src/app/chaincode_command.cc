@@ -8,12 +8,12 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "app/admin_protocol.h"
-#include "app/client/chaincode_status.h"
-#include "app/client/client_choice.h"
-#include "app/client/unknown_outcome.h"
-#include "app/printable.h"
+#include "app/client_choice.h"
 #include "app/subcommands.h"
+#include "client/chaincode_status.h"
+#include "client/printable.h"
+#include "client/unknown_outcome.h"
+#include "host/admin_protocol.h"
 #include "peer/endorser.pb.h"
 #include "runtime/platform/read_file.h"
 #include "runtime/platform/worker_pool.h"

@@ -8,10 +8,10 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "app/admin_protocol.h"
-#include "app/admin_report.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
+#include "host/admin_report.h"
 #include "runtime/platform/read_file.h"
 
 namespace grapevine::app {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "app/admin_protocol.h"
 #include "app/peer_choice.h"
+#include "host/admin_protocol.h"
 
 namespace grapevine::app {
 

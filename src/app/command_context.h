@@ -8,9 +8,9 @@
 #include <ostream>
 #include <string>
 
-#include "app/admin_client.h"
-#include "app/printable.h"
 #include "base/result.h"
+#include "client/printable.h"
+#include "host/admin_client.h"
 
 namespace CLI {  // NOLINT: CLI11's name
 class App;

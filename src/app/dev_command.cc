@@ -4,12 +4,12 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "app/dev/dev_protocol.h"
-#include "app/dev/dev_run.h"
-#include "app/printable.h"
-#include "app/project/init_command.h"
+#include "app/init_command.h"
 #include "app/subcommands.h"
 #include "base/duration.h"
+#include "client/printable.h"
+#include "dev/dev_protocol.h"
+#include "dev/dev_run.h"
 
 namespace grapevine::app {
 

@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "app/dev/dev_protocol.h"
-#include "app/dev/running_networks.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
 #include "app/text_table.h"
+#include "client/printable.h"
+#include "dev/dev_protocol.h"
+#include "dev/running_networks.h"
 
 namespace grapevine::app {
 

@@ -9,7 +9,7 @@
 #include "runtime/operations/log_output.h"
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
-#include "runtime/storage/fabric_import.h"
+#include "runtime/takeover/fabric_import.h"
 
 namespace grapevine::app {
 namespace {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "app/block_sequence.h"
-#include "app/printable.h"
 #include "app/temporary_folder.h"
+#include "client/printable.h"
 #include "ledger/transaction_id.h"
 #include "msp/block_verifier.h"
 #include "runtime/platform/leveldb_index.h"

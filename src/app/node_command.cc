@@ -7,12 +7,12 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "app/admin_protocol.h"
-#include "app/admin_report.h"
 #include "app/check_command.h"
 #include "app/node_start.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
+#include "host/admin_report.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {

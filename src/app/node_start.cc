@@ -18,10 +18,10 @@
 #include <utility>
 #include <vector>
 
-#include "app/admin_report.h"
-#include "app/hosted_peer.h"
-#include "app/printable.h"
+#include "client/printable.h"
 #include "config/check.h"
+#include "host/admin_report.h"
+#include "host/hosted_peer.h"
 #include "runtime/configuration_file.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/operations_peer.h"
@@ -37,9 +37,9 @@
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/platform/worker_pool.h"
-#include "runtime/storage/linked_blocks.h"
-#include "runtime/storage/restored_blocks.h"
-#include "runtime/storage/shared_folder.h"
+#include "runtime/takeover/linked_blocks.h"
+#include "runtime/takeover/restored_blocks.h"
+#include "runtime/takeover/shared_folder.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
 

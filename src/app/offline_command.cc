@@ -17,7 +17,7 @@
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/data_folder.h"
-#include "runtime/storage/shared_folder.h"
+#include "runtime/takeover/shared_folder.h"
 
 namespace grapevine::app {
 

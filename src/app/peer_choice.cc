@@ -4,8 +4,8 @@
 #include <optional>
 #include <system_error>
 
-#include "app/client/client_choice.h"
-#include "app/dev/running_networks.h"
+#include "app/client_choice.h"
+#include "dev/running_networks.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {

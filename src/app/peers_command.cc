@@ -5,10 +5,10 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "app/admin_protocol.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
 #include "app/text_table.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
 
 namespace grapevine::app {
 

@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "app/admin_protocol.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
 #include "app/text_table.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
 
 namespace grapevine::app {
 

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "app/admin_protocol.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
 
 namespace grapevine::app {
 

@@ -12,12 +12,12 @@
 #include <thread>
 
 #include "app/output_end.h"
-#include "app/printable.h"
 #include "app/seed_sweep.h"
 #include "app/simulate_report.h"
 #include "app/subcommands.h"
 #include "app/text_table.h"
 #include "base/ascii.h"
+#include "client/printable.h"
 #include "scenario/event_kinds.h"
 #include "scenario/library.h"
 #include "scenario/machines.h"

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "app/printable.h"
 #include "app/text_table.h"
+#include "client/printable.h"
 #include "scenario/event_kinds.h"
 #include "scenario/figures.h"
 

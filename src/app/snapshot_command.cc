@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "app/admin_protocol.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
 
 namespace grapevine::app {
 

@@ -5,11 +5,11 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "app/admin_protocol.h"
-#include "app/dev/calls/shown_text.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
 #include "base/base64.h"
+#include "client/printable.h"
+#include "dev/calls/shown_text.h"
+#include "host/admin_protocol.h"
 
 namespace grapevine::app {
 

@@ -8,11 +8,11 @@
 #include <optional>
 #include <utility>
 
-#include "app/admin_protocol.h"
-#include "app/feed_position.h"
 #include "app/output_end.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
+#include "host/feed_position.h"
 
 namespace grapevine::app {
 

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "app/printable.h"
+#include "client/printable.h"
 
 namespace grapevine::app {
 

@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "app/admin_protocol.h"
 #include "app/peer_choice.h"
-#include "app/printable.h"
 #include "app/subcommands.h"
+#include "client/printable.h"
+#include "host/admin_protocol.h"
 
 namespace grapevine::app {
 

@@ -8,7 +8,7 @@
 #include <array>
 #include <string_view>
 
-#include "app/printable.h"
+#include "client/printable.h"
 #include "scenario/machines.h"
 
 namespace grapevine::app {

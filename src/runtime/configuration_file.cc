@@ -22,7 +22,7 @@
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/log_spec.h"
 #include "runtime/platform/read_file.h"
-#include "runtime/storage/shared_folder.h"
+#include "runtime/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -43,6 +43,7 @@ def copy_headers(root: Path, folder: Path) -> None:
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(sources[0], folder / name)
         for short_name in short_names:
+            (folder / short_name).parent.mkdir(parents=True, exist_ok=True)
             (folder / short_name).write_text(f'#include "{name}"\n')
     protos = root / "src/wire/proto"
     if protos.exists():

@@ -1,5 +1,5 @@
 // The log of calls of a development network, with executions that the tests make up, on virtual time.
-#include "app/dev/calls/call_log.h"
+#include "dev/calls/call_log.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "app/dev/calls/likely_cause.h"
-#include "app/dev/calls/shown_text.h"
+#include "dev/calls/likely_cause.h"
+#include "dev/calls/shown_text.h"
 #include "simulation/scheduler.h"
 #include "testnet/transactions.h"
 #include "wire/field_writer.h"

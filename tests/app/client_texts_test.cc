@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "app/client/collections_file.h"
-#include "app/client/policy_text.h"
+#include "client/collections_file.h"
+#include "client/policy_text.h"
 #include "peer/collection.pb.h"
 
 namespace grapevine::app {

@@ -1,13 +1,13 @@
 // configtx.yaml gives the channel that configtxgen makes of it (tests/data/projects).
-#include "app/project/configtx.h"
+#include "project/configtx.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "app/channel_elements.h"
 #include "app/commands.h"
-#include "app/project/profile_config.h"
-#include "app/project/yaml_tree.h"
+#include "project/profile_config.h"
+#include "project/yaml_tree.h"
 
 namespace grapevine::app::project {
 namespace {

@@ -2,10 +2,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "app/dev/check/conflict_risks.h"
-#include "app/dev/check/other_clock.h"
-#include "app/dev/check/replay.h"
-#include "app/dev/check/summary.h"
+#include "dev/check/conflict_risks.h"
+#include "dev/check/other_clock.h"
+#include "dev/check/replay.h"
+#include "dev/check/summary.h"
 
 namespace grapevine::app::check {
 namespace {

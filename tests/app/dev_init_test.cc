@@ -7,17 +7,17 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "app/client/collections_file.h"
 #include "app/commands.h"
-#include "app/dev/chaincode_choice.h"
-#include "app/dev/dev_files.h"
-#include "app/dev/dev_network.h"
-#include "app/dev/plan_file.h"
-#include "app/project/compose.h"
-#include "app/project/crypto_config.h"
-#include "app/project/find_network.h"
-#include "app/project/init_command.h"
-#include "app/project/plan_text.h"
+#include "app/init_command.h"
+#include "client/collections_file.h"
+#include "dev/chaincode_choice.h"
+#include "dev/dev_files.h"
+#include "dev/dev_network.h"
+#include "dev/plan_file.h"
+#include "project/compose.h"
+#include "project/crypto_config.h"
+#include "project/find_network.h"
+#include "project/plan_text.h"
 
 namespace grapevine::app::project {
 namespace {

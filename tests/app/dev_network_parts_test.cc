@@ -6,10 +6,10 @@
 #include <memory>
 #include <string>
 
-#include "app/dev/dev_files.h"
-#include "app/dev/dev_world.h"
-#include "app/dev/saved_states.h"
 #include "app/temporary_folder.h"
+#include "dev/dev_files.h"
+#include "dev/dev_world.h"
+#include "dev/saved_states.h"
 #include "runtime/platform/read_file.h"
 #include "simulation/scheduler.h"
 

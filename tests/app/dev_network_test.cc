@@ -1,5 +1,5 @@
 // Whole development networks in this process, with the chaincode of tests/peer.
-#include "app/dev/dev_network.h"
+#include "dev/dev_network.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "app/client/policy_text.h"
-#include "app/dev/dev_files.h"
-#include "app/dev/plan_file.h"
 #include "app/temporary_folder.h"
+#include "client/policy_text.h"
 #include "common/configtx.pb.h"
+#include "dev/dev_files.h"
+#include "dev/plan_file.h"
 #include "support/paths.h"
 #include "testnet/transactions.h"
 

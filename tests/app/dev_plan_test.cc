@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "app/client/collections_file.h"
-#include "app/dev/connection_profiles.h"
-#include "app/dev/dev_setup.h"
-#include "app/dev/plan_file.h"
-#include "app/dev/stored_plan.h"
 #include "app/temporary_folder.h"
+#include "client/collections_file.h"
+#include "dev/connection_profiles.h"
+#include "dev/dev_setup.h"
+#include "dev/plan_file.h"
+#include "dev/stored_plan.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/read_file.h"
 

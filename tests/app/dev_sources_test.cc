@@ -9,10 +9,10 @@
 #include <tuple>
 #include <utility>
 
-#include "app/dev/chaincode_choice.h"
-#include "app/dev/dev_files.h"
-#include "app/dev/sources/source_changes.h"
 #include "app/temporary_folder.h"
+#include "dev/chaincode_choice.h"
+#include "dev/dev_files.h"
+#include "dev/sources/source_changes.h"
 
 namespace grapevine::app {
 namespace {

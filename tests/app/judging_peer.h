@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "app/admin_service.h"
 #include "app/command_line.h"
 #include "app/commands.h"
+#include "host/admin_service.h"
 #include "runtime/peer_world.h"
 
 namespace grapevine::app {

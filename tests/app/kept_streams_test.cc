@@ -1,5 +1,5 @@
 // Streams of blocks across a save or restore, in a simulated network. tests/dev/ca/control.test.js has real clients.
-#include "app/dev/control/kept_streams.h"
+#include "dev/control/kept_streams.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

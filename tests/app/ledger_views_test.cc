@@ -1,5 +1,5 @@
 // The views of the development network's page and `state list`, on a recorded chain. tests/page has the page itself.
-#include "app/dev/page/ledger_views.h"
+#include "dev/page/ledger_views.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "app/judging_peer.h"
-#include "app/printable.h"
-#include "app/state_report.h"
+#include "client/printable.h"
+#include "host/state_report.h"
 
 namespace grapevine::app {
 namespace {

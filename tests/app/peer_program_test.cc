@@ -5,8 +5,6 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "app/client/grpc_target.h"
-#include "app/client/package_archive.h"
 #include "app/command_line.h"
 #include "app/peer/chaincode_input.h"
 #include "app/peer/client_log.h"
@@ -14,6 +12,8 @@
 #include "app/peer/go_format.h"
 #include "app/peer/user_files.h"
 #include "app/temporary_folder.h"
+#include "client/grpc_target.h"
+#include "client/package_archive.h"
 
 namespace grapevine::app {
 namespace {

@@ -17,10 +17,10 @@
 #include <utility>
 #include <vector>
 
-#include "app/client/client_user.h"
-#include "app/client/unknown_outcome.h"
 #include "app/command_line.h"
 #include "app/commands.h"
+#include "client/client_user.h"
+#include "client/unknown_outcome.h"
 #include "gateway/gateway.pb.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"

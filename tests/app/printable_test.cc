@@ -1,4 +1,4 @@
-#include "app/printable.h"
+#include "client/printable.h"
 
 #include <gtest/gtest.h>
 

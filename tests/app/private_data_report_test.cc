@@ -1,4 +1,4 @@
-#include "app/private_data_report.h"
+#include "host/private_data_report.h"
 
 #include <gtest/gtest.h>
 

@@ -5,9 +5,9 @@
 
 #include <string>
 
-#include "app/project/compose_nodes.h"
-#include "app/project/configtx.h"
-#include "app/project/fablo.h"
+#include "project/compose_nodes.h"
+#include "project/configtx.h"
+#include "project/fablo.h"
 
 namespace grapevine::app::project {
 namespace {

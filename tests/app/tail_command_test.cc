@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "app/judging_peer.h"
-#include "app/transaction_lines.h"
 #include "crypto/hash.h"
+#include "host/transaction_lines.h"
 
 namespace grapevine::app {
 namespace {

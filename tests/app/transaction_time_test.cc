@@ -1,4 +1,4 @@
-#include "app/client/transaction_time.h"
+#include "client/transaction_time.h"
 
 #include <gtest/gtest.h>
 

@@ -20,10 +20,10 @@
 #include <utility>
 #include <vector>
 
-#include "app/admin_client.h"
-#include "app/admin_protocol.h"
 #include "app/demo/replay_orderer.h"
 #include "base/random.h"
+#include "host/admin_client.h"
+#include "host/admin_protocol.h"
 #include "runtime/configuration_file.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/peer.h"

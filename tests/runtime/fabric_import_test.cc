@@ -1,5 +1,5 @@
 // A node goes on with what a Fabric peer has left: tests/data/fabric-folder is the data folder of one.
-#include "runtime/storage/fabric_import.h"
+#include "runtime/takeover/fabric_import.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -22,8 +22,8 @@
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/block_numbers_file.h"
 #include "runtime/storage/data_folder.h"
-#include "runtime/storage/linked_blocks.h"
-#include "runtime/storage/restored_blocks.h"
+#include "runtime/takeover/linked_blocks.h"
+#include "runtime/takeover/restored_blocks.h"
 #include "support/kept_log.h"
 #include "support/paths.h"
 

@@ -1,5 +1,5 @@
 // Tests the private data that is imported from the transient store of a Fabric peer.
-#include "runtime/storage/fabric_transient_store.h"
+#include "runtime/takeover/fabric_transient_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@
 #include "runtime/peer_world.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/data_folder.h"
-#include "runtime/storage/fabric_import.h"
+#include "runtime/takeover/fabric_import.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 

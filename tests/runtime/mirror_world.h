@@ -14,7 +14,7 @@
 #include "peer/transient_store.pb.h"
 #include "privatedata/gatherer.h"
 #include "privatedata/played_chain.h"
-#include "runtime/storage/transient_mirror.h"
+#include "runtime/takeover/transient_mirror.h"
 #include "simulation/simulated_disk.h"
 #include "support/kept_log.h"
 #include "support/private_sets.h"

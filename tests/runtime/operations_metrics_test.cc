@@ -51,7 +51,9 @@ std::map<std::string, std::string> NamesInSource() {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(testing::SourceFolder() / "src")) {
     const std::string path = entry.path().string();
     if (!path.ends_with(".cc") && !path.ends_with(".h")) continue;
-    if (path.contains("/src/simulation/") || path.contains("/src/app/")) continue;
+    if (path.contains("/src/simulation/") || path.contains("/src/app/") || path.contains("/src/dev/") ||
+        path.contains("/src/host/"))
+      continue;
     const std::string text = Read(path);
     if (!text.contains("Metrics") && !text.contains("metrics")) continue;
     for (std::sregex_iterator match(text.begin(), text.end(), literal), end; match != end; ++match) {

@@ -1,6 +1,6 @@
 // A node and a Fabric peer use one data folder in turns: tests/data/fabric-folder is that of a Fabric peer. That Fabric
 // peers go on with what they are given is shown by the case `turns` of tests/interop.
-#include "runtime/storage/shared_folder.h"
+#include "runtime/takeover/shared_folder.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -18,8 +18,8 @@
 #include "runtime/configuration_file.h"
 #include "runtime/peer_world.h"
 #include "runtime/platform/leveldb_index.h"
-#include "runtime/storage/fabric_folder.h"
-#include "runtime/storage/fabric_transient_store.h"
+#include "runtime/takeover/fabric_folder.h"
+#include "runtime/takeover/fabric_transient_store.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 

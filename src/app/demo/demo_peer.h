@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "app/demo/cable.h"
-#include "app/hosted_peer.h"
 #include "app/network_folder.h"
 #include "base/metrics.h"
 #include "follower/follower.h"
+#include "host/hosted_peer.h"
 #include "ledger/ledger.h"
 #include "membership/discovery.h"
 #include "msp/channel_config.h"

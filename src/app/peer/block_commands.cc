@@ -2,12 +2,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "app/client/unknown_outcome.h"
 #include "app/peer/client_stream.h"
 #include "app/peer/commands.h"
 #include "app/peer/orderers.h"
 #include "app/peer/user_files.h"
 #include "base/ascii.h"
+#include "client/unknown_outcome.h"
 #include "common/configtx.pb.h"
 #include "msp/block.h"
 #include "orderer/ab.pb.h"

@@ -5,10 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include "app/client/user_json.h"
 #include "base/base64.h"
 #include "base/characters.h"
 #include "chaincode/json_members.h"
+#include "client/user_json.h"
 
 namespace grapevine::app {
 

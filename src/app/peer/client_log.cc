@@ -6,7 +6,7 @@
 #include <chrono>
 #include <ctime>
 
-#include "app/printable.h"
+#include "client/printable.h"
 
 namespace grapevine::app {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "app/client/client_connection.h"
+#include "client/client_connection.h"
 
 namespace grapevine::app {
 

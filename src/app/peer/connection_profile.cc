@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "app/client/grpc_target.h"
 #include "base/ascii.h"
 #include "base/text.h"
 #include "base/yaml.h"
+#include "client/grpc_target.h"
 
 namespace grapevine::app {
 namespace {

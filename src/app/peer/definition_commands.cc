@@ -4,13 +4,13 @@
 #include <map>
 #include <utility>
 
-#include "app/client/collections_file.h"
-#include "app/client/lifecycle_client.h"
-#include "app/client/policy_text.h"
 #include "app/peer/commands.h"
 #include "app/peer/lifecycle_query.h"
 #include "app/peer/submission.h"
 #include "app/peer/user_files.h"
+#include "client/collections_file.h"
+#include "client/lifecycle_client.h"
+#include "client/policy_text.h"
 
 namespace grapevine::app {
 

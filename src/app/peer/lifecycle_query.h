@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
-#include "app/client/lifecycle_client.h"
 #include "app/peer/endorsers.h"
 #include "app/peer/go_format.h"
+#include "client/lifecycle_client.h"
 
 namespace grapevine::app {
 

@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
-#include "app/client/unknown_outcome.h"
 #include "app/peer/client_stream.h"
+#include "client/unknown_outcome.h"
 #include "common/configtx.pb.h"
 #include "common/configuration.pb.h"
 #include "config/value.h"

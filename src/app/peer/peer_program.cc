@@ -8,7 +8,7 @@
 #include "app/peer/command_help.h"
 #include "app/peer/commands.h"
 #include "app/peer/peer_session.h"
-#include "app/printable.h"
+#include "client/printable.h"
 
 namespace grapevine::app {
 namespace {

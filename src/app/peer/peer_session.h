@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "app/client/client_connection.h"
-#include "app/client/client_user.h"
 #include "app/command_line.h"
 #include "app/peer/client_log.h"
 #include "app/peer/command_tree.h"
+#include "client/client_connection.h"
+#include "client/client_user.h"
 #include "runtime/platform/worker_pool.h"
 
 namespace grapevine::app {

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "app/client/package_archive.h"
+#include "client/package_archive.h"
 
 namespace grapevine::app {
 

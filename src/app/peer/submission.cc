@@ -8,9 +8,9 @@
 #include <set>
 #include <utility>
 
-#include "app/client/unknown_outcome.h"
 #include "app/peer/client_stream.h"
 #include "base/base64.h"
+#include "client/unknown_outcome.h"
 #include "orderer/ab.pb.h"
 #include "peer/events.pb.h"
 #include "services/gateway/prepared_transaction.h"

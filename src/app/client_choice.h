@@ -1,0 +1,36 @@
+// Finds out which peer a command calls, and as which user.
+#pragma once
+
+#include <string>
+
+#include "client/peer_client.h"
+#include "runtime/configuration_file.h"
+
+namespace grapevine::app {
+
+// The options as they were typed; an empty one was not.
+struct ClientArguments {
+  ClientProfile given;
+  std::string config;        // core.yaml of a node on this machine
+  std::string folder;        // of a development network
+  std::string organization;  // in it
+  std::string user;
+  std::string channel{};  // these two choose among the channels and peers of a development network
+  std::string chaincode{};
+};
+
+struct ChosenClient {
+  ClientProfile profile;
+  std::string channel;       // of a development network; else empty
+  std::string admin_socket;  // empty unless the peer is known to be a node on this machine
+};
+
+// Each setting comes from the first of these that has it: the options; the variables of Fabric's command line; a
+// development network that runs; a node's core.yaml. Options that name a development network or a core.yaml go before
+// the variables. `default_user` acts in a development network, also with the variables of `dev env`; an organisation
+// that lacks this user takes its own default one. Blocks on the disk; errors say what is missing.
+base::Result<ChosenClient> ChooseClient(const ClientArguments& arguments,
+                                        const runtime::ProcessEnvironment& environment,
+                                        const std::string& default_user);
+
+}  // namespace grapevine::app

@@ -1,0 +1,172 @@
+#include "app/init_command.h"
+
+#include <fmt/ostream.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <set>
+#include <system_error>
+
+#include "base/ascii.h"
+#include "base/text.h"
+#include "client/printable.h"
+#include "dev/dev_files.h"
+#include "dev/plan_file.h"
+#include "project/find_network.h"
+#include "project/plan_text.h"
+#include "project/yaml_tree.h"
+#include "runtime/platform/read_file.h"
+
+namespace grapevine::app::project {
+namespace {
+
+constexpr char kNetworkDataFolder[] = "grapevine-dev";
+
+bool IsSkippedFolder(const std::string& name) {
+  static const std::set<std::string> kSkipped = {"node_modules", "vendor", "fablo-target", kNetworkDataFolder,
+                                                 kSpareKeysFolder};
+  return name.starts_with('.') || kSkipped.contains(name);
+}
+
+base::Result<std::string> ReadProjectFile(const std::filesystem::path& root, const std::string& path) {
+  std::error_code error;
+  if (const auto size = std::filesystem::file_size(root / path, error); !error && size > kMaxYamlBytes) {
+    return base::Fail(base::ErrorCode::kInvalid, "{}: is larger than {} MB; is it the right file?", path,
+                      kMaxYamlBytes >> 20);
+  }
+  auto text = runtime::ReadFile(root / path, "a file of the project");
+  if (text) *text = base::DecodeText(std::move(*text));
+  return text;
+}
+
+// Once the network has run, the keys in a folder are its own, unless it has had to use a spare folder.
+bool HasForeignKeys(const std::filesystem::path& root, const std::string& folder) {
+  std::error_code ignored;
+  const auto has_files = [&](const std::filesystem::path& path) {
+    return std::filesystem::is_directory(path, ignored) && !std::filesystem::is_empty(path, ignored);
+  };
+  const bool has_keys = std::ranges::any_of(std::array{"msp", "ca", "users", "peers", "orderers"},
+                                            [&](const char* part) { return has_files(root / folder / part); });
+  return has_keys && (!has_files(root / kNetworkDataFolder) || has_files(root / kSpareKeysFolder / folder));
+}
+
+void PrintSummary(const FoundNetwork& network, const std::string& text, std::ostream& out) {
+  const auto row = [&](const char* title, const std::vector<std::string>& names) {
+    fmt::print(out, "  {:<15}{}\n", title,
+               names.empty() ? "none" : Printable(fmt::format("{}", fmt::join(names, ", "))));
+  };
+  std::vector<std::string> organizations;
+  std::vector<std::string> channels;
+  std::vector<std::string> chaincodes;
+  for (const FoundOrganization& organization : network.organizations) organizations.push_back(organization.msp_id);
+  for (const FoundChannel& channel : network.channels) channels.push_back(channel.name);
+  for (const FoundChaincode& one : network.chaincodes) {
+    if (one.is_started) chaincodes.push_back(fmt::format("{} on {}", one.name, one.channel));
+  }
+  row("from", {network.source.empty() ? "the test network of fabric-samples" : network.source});
+  row("organisations", organizations);
+  row("channels", channels);
+  row("chaincodes", chaincodes);
+  std::vector<std::string> lines;
+  std::size_t number = 1;
+  for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(rest.find('\n') + 1), ++number) {
+    const std::string_view line = base::Trim(rest.substr(0, rest.find('\n')));
+    if (line.starts_with("# GUESS:") || line.starts_with("# GAP:")) lines.push_back(std::to_string(number));
+  }
+  if (!lines.empty()) row("check lines", lines);
+}
+
+base::Result<std::string> SourceInProject(const InitOptions& options, ProjectFiles& files) {
+  if (options.source.empty()) return "";
+  std::string path = std::filesystem::path(FullPath(options.source)).lexically_relative(FullPath(options.folder));
+  std::error_code ignored;
+  if (IsWithin(path, "..") || !std::filesystem::is_regular_file(options.source, ignored)) {
+    return base::Fail(base::ErrorCode::kNotFound,
+                      "--from {}: the project has no such file; name a configtx.yaml or a "
+                      "fablo-config.json in it",
+                      Printable(options.source));
+  }
+  files.paths.insert(path);
+  return path;
+}
+
+}  // namespace
+
+base::Result<ProjectFiles> ListProject(const std::string& folder) {
+  const std::filesystem::path root = folder;
+  ProjectFiles files{.paths = {},
+                     .read = [root](const std::string& path) { return ReadProjectFile(root, path); },
+                     .has_foreign_keys = [root](const std::string& path) { return HasForeignKeys(root, path); }};
+  std::vector<std::string> pending = {""};
+  for (std::size_t count = 0; !pending.empty();) {
+    const std::string inner = std::move(pending.back());
+    pending.pop_back();
+    std::error_code error;
+    std::filesystem::directory_iterator entry(root / inner, error);
+    // Containers leave folders behind that only root can read.
+    if (error && inner.empty()) {
+      return base::Fail(base::ErrorCode::kNotFound, "cannot read the folder '{}': {}", Printable(folder),
+                        error.message());
+    }
+    for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+      if (++count > kMaxProjectEntries) {
+        return base::Fail(base::ErrorCode::kExhausted,
+                          "'{}' has more than {} files and folders; run this command in the folder of one project",
+                          Printable(FullPath(folder)), kMaxProjectEntries);
+      }
+      const std::string name = entry->path().filename();
+      std::error_code ignored;
+      if (entry->is_symlink(ignored)) continue;
+      if (entry->is_regular_file(ignored)) files.paths.insert(JoinPath(inner, name));
+      if (entry->is_directory(ignored) && !IsSkippedFolder(name)) pending.push_back(JoinPath(inner, name));
+    }
+  }
+  return files;
+}
+
+base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
+  auto files = ListProject(options.folder);
+  if (!files) return std::unexpected(files.error());
+  const auto source = SourceInProject(options, *files);
+  if (!source) return std::unexpected(source.error());
+  const auto network = FindNetwork(*files, *source);
+  if (!network) return base::Fail(network.error().code, "{}", Printable(network.error().message));
+  const std::string text = PlanText(*network);
+  const std::string path = (std::filesystem::path(options.folder) / kPlanFileName).lexically_normal();
+  std::error_code ignored;
+  if (options.only_prints) {
+    out << text;
+  } else if (files->TextOf(kPlanFileName) == text) {
+    fmt::print(out, "{} is up to date.\n", Printable(path));
+  } else if (std::filesystem::exists(std::filesystem::symlink_status(path, ignored)) && !options.overwrites) {
+    return base::Fail(base::ErrorCode::kDenied,
+                      "{} exists with other content, and stays as it is; --print shows what would be written, and "
+                      "--force replaces it",
+                      Printable(path));
+  } else {
+    if (auto put = PutFile(options.folder + "/" + kPlanFileName, text); !put) return put;
+    fmt::print(out, "Wrote {}.\n", Printable(path));
+  }
+  if (!options.only_prints) PrintSummary(*network, text, out);
+  if (const auto plan = ParsePlanFile(text, path); !plan)
+    return base::Wrap(plan.error(), "the file needs a correction");
+  if (!options.only_prints) fmt::print(out, "Start the network with `grapevine dev` in that folder.\n");
+  return {};
+}
+
+void AddInitCommand(CLI::App& dev, CommandContext& context) {
+  CLI::App* const init =
+      dev.add_subcommand("init", "Write grapevine-dev.yaml from a project's configtx.yaml, Compose or Fablo files");
+  InitOptions& options = context.OnRun(*init, InitProject);
+  init->add_option("FOLDER", options.folder, "Folder of the project")->capture_default_str();
+  init->add_option("--from", options.source, "The configtx.yaml or Fablo file (default: the most likely one)")
+      ->type_name("FILE");
+  CLI::Option* const force = init->add_flag("--force", options.overwrites, "Replace a grapevine-dev.yaml that exists");
+  init->add_flag("--print", options.only_prints, "Print the file instead of writing it")->excludes(force);
+  init->footer("Examples:\n  grapevine dev init\n  grapevine dev init --from network/configtx.yaml --print");
+}
+
+}  // namespace grapevine::app::project

@@ -1,0 +1,162 @@
+#include "client/chaincode_status.h"
+
+#include <fmt/ostream.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "client/lifecycle_client.h"
+#include "client/policy_text.h"
+#include "client/printable.h"
+#include "peer/collection.pb.h"
+
+namespace grapevine::app {
+
+using base::Result;
+using nlohmann::json;
+
+namespace {
+
+json DescribeTerms(const ChaincodeTerms& terms) {
+  common::ApplicationPolicy policy;
+  policy.ParseFromString(terms.validation_parameter());
+  protos::CollectionConfigPackage collections;
+  collections.ParseFromString(terms.collections());
+  json described = {{"sequence", terms.sequence()},
+                    {"version", terms.version()},
+                    {"policy", policy.has_signature_policy() ? PolicyText(policy.signature_policy())
+                                                             : policy.channel_config_policy_reference()},
+                    {"collections", json::array()}};
+  for (const auto& collection : collections.config())
+    described["collections"].push_back(collection.static_collection_config().name());
+  return described;
+}
+
+std::string OrganizationsWith(const json& terms, bool has_approved) {
+  std::vector<std::string> organizations;
+  const json approvals = terms.value("approvals", json::object());
+  for (const auto& [organization, approval] : approvals.items()) {
+    if (approval == has_approved) organizations.push_back(organization);
+  }
+  return fmt::format("{}", fmt::join(organizations, ", "));
+}
+
+// Returns the next step of the lifecycle, or nothing if none is known to be missing.
+std::string FindMissingStep(const json& chaincode, const std::string& channel, const std::string& own,
+                            bool is_administrator) {
+  const json committed = chaincode.value("committed", json::object());
+  const json approved = chaincode.value("approved", json::object());
+  const auto command = [&](const char* step, const json& terms) {
+    return fmt::format("`peer lifecycle chaincode {} -C {} -n {} -v {} --sequence {} ...`", step, channel,
+                       chaincode.value("name", ""), terms.value("version", "1.0"), terms.value("sequence", 1));
+  };
+  if (approved.value("sequence", 0) > committed.value("sequence", 0)) {
+    const std::string others = OrganizationsWith(approved, false);
+    return fmt::format("sequence {} is not committed: {}{}", approved.value("sequence", 0),
+                       others.empty() ? "" : others + " may have to approve it, too; then ",
+                       command("commit", approved));
+  }
+  if (committed.empty()) {
+    return fmt::format("the channel does not define it: {}{}, then commit it",
+                       is_administrator && !chaincode.value("installed", false) ? "install its package, " : "",
+                       "approve it with " + command("approveformyorg", committed));
+  }
+  if (!committed["approvals"].value(own, false)) {
+    return fmt::format("{} has not approved the committed definition: {}", own, command("approveformyorg", committed));
+  }
+  if (chaincode.contains("failure")) return chaincode["failure"];
+  if (!is_administrator || chaincode.value("running", false)) return {};
+  if (approved.value("packageId", "").empty()) {
+    return "the approval names no package: approve again with --package-id, " + command("approveformyorg", committed);
+  }
+  if (chaincode.value("installed", false)) return {};
+  return fmt::format("the package {} is not installed here: `peer lifecycle chaincode install FILE`",
+                     approved.value("packageId", ""));
+}
+
+// `installed` is null unless the user is an administrator.
+Result<json> DescribeOneChaincode(LifecycleClient& lifecycle, const std::string& name,
+                                  const std::vector<std::string>* installed) {
+  json chaincode = {{"name", name}};
+  const auto committed = lifecycle.FindCommitted(name);
+  if (!committed) return std::unexpected(committed.error());
+  if (*committed) {
+    chaincode["committed"] = DescribeTerms((*committed)->terms);
+    chaincode["committed"]["approvals"] = (*committed)->approvals;
+  }
+  if (installed == nullptr) return chaincode;
+  const auto approved = lifecycle.FindApproved(name);
+  if (!approved) return std::unexpected(approved.error());
+  if (!*approved) {
+    chaincode["installed"] =
+        std::ranges::any_of(*installed, [&](const std::string& id) { return id.starts_with(name); });
+    return chaincode;
+  }
+  chaincode["approved"] = DescribeTerms((*approved)->terms);
+  chaincode["approved"]["packageId"] = (*approved)->package_id;
+  chaincode["installed"] = std::ranges::count(*installed, (*approved)->package_id) > 0;
+  if (!*committed || (*approved)->terms.sequence() > (*committed)->terms.sequence()) {
+    const auto approvals = lifecycle.Readiness((*approved)->terms);
+    if (!approvals) return std::unexpected(approvals.error());
+    chaincode["approved"]["approvals"] = *approvals;
+  }
+  return chaincode;
+}
+
+}  // namespace
+
+Result<json> DescribeChaincodeStatus(PeerClient& peer, const std::string& channel, const std::string& name,
+                                     const json& executed) {
+  LifecycleClient lifecycle(peer, channel);
+  const auto names = name.empty() ? lifecycle.Defined() : std::vector<std::string>{name};
+  if (!names) return std::unexpected(names.error());
+  const auto installed = lifecycle.Installed();
+  json status = {{"channel", channel}, {"chaincodes", json::array()}};
+  if (installed) status["installed"] = *installed;
+  for (const std::string& each : *names) {
+    auto chaincode = DescribeOneChaincode(lifecycle, each, installed ? &*installed : nullptr);
+    if (!chaincode) return chaincode;
+    for (const json& entry : executed) {
+      if (entry.value("name", "") != each) continue;
+      (*chaincode)["running"] = entry.value("running", false);
+      if (entry.contains("failure")) (*chaincode)["failure"] = entry["failure"];
+    }
+    const std::string missing = FindMissingStep(*chaincode, channel, peer.profile().msp_id, installed.has_value());
+    chaincode->erase("failure");
+    if (!missing.empty()) (*chaincode)["missing"] = missing;
+    status["chaincodes"].push_back(std::move(*chaincode));
+  }
+  return status;
+}
+
+void PrintChaincodeStatus(const json& status, std::ostream& out) {
+  const auto row = [&](const char* name, const std::string& text) {
+    if (!text.empty()) fmt::print(out, "  {:<12} {}\n", name, Printable(text));
+  };
+  auto unused = status.value("installed", std::vector<std::string>());
+  for (const json& chaincode : status["chaincodes"]) {
+    fmt::print(out, "{}: {}\n", Printable(chaincode.value("name", "")),
+               chaincode.value("running", false) ? "runs"
+               : chaincode.contains("missing")   ? "does not run"
+                                                 : "is defined");
+    if (chaincode.contains("committed")) {
+      const json& terms = chaincode["committed"];
+      row("committed", fmt::format("version {}, sequence {}", terms.value("version", ""), terms.value("sequence", 0)));
+      row("approved by", OrganizationsWith(terms, true));
+      row("policy", terms.value("policy", ""));
+      row("collections", fmt::format("{}", fmt::join(terms["collections"].get<std::vector<std::string>>(), ", ")));
+    }
+    const std::string package = chaincode.value("approved", json::object()).value("packageId", "");
+    std::erase(unused, package);
+    row("package", package);
+    row("missing", chaincode.value("missing", ""));
+  }
+  if (status["chaincodes"].empty()) fmt::print(out, "Channel {} defines no chaincode.\n", status.value("channel", ""));
+  if (!status.contains("installed"))
+    fmt::print(out, "Only an administrator of the peer sees packages and approvals.\n");
+  if (!unused.empty()) fmt::print(out, "Other packages (`grapevine chaincode status NAME` tells of an approval):\n");
+  for (const std::string& package : unused) fmt::print(out, "  {}\n", Printable(package));
+}
+
+}  // namespace grapevine::app

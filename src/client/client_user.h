@@ -1,0 +1,55 @@
+// The user in whose name a command acts, and the messages that this user signs.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "client/transaction_time.h"
+#include "common/common.pb.h"
+#include "msp/msp_folder.h"
+#include "peer/endorser.pb.h"
+
+namespace grapevine::app {
+
+inline constexpr char kProcessProposalMethod[] = "/protos.Endorser/ProcessProposal";
+
+struct ChaincodeRequest {
+  std::string channel;  // empty: the request is about the peer itself
+  std::string chaincode;
+  std::vector<std::string> arguments;  // the function first
+  std::map<std::string, std::string> transient{};
+  std::vector<std::string> organizations{};  // MSP ids of the endorsers; empty: the gateway chooses
+  bool is_init = false;
+  std::int32_t type = 0;  // ChaincodeSpec.type, which peers keep in the transaction without looking at it
+  std::optional<TransactionTime> time{};  // nothing: now
+};
+
+// `certificate_hash` binds a message to the TLS client certificate of its connection, and may be empty. Errors are
+// those of the key.
+class ClientUser {
+ public:
+  explicit ClientUser(msp::LocalMsp local) : local_(std::move(local)) {}
+
+  // Returns the serialised identity.
+  std::string identity() const { return local_.serialized_identity.ToString(); }
+  base::Result<std::string> Sign(const std::string& message) const;
+  // Returns the identity with a new nonce.
+  common::SignatureHeader MakeSignatureHeader() const;
+  // Fills `signed_proposal` in, and returns the id of its transaction.
+  base::Result<std::string> MakeProposal(const ChaincodeRequest& request, const std::string& certificate_hash,
+                                         protos::SignedProposal& signed_proposal) const;
+  // Both return a serialised common.Envelope.
+  base::Result<std::string> SignEnvelope(common::Envelope envelope) const;
+  base::Result<std::string> MakeEnvelope(common::HeaderType type, const std::string& channel, std::string data,
+                                         const std::string& certificate_hash) const;
+
+ private:
+  msp::LocalMsp local_;
+};
+
+}  // namespace grapevine::app

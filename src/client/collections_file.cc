@@ -1,0 +1,119 @@
+#include "client/collections_file.h"
+
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <type_traits>
+#include <utility>
+
+#include "base/ascii.h"
+#include "chaincode/json_members.h"
+#include "client/policy_text.h"
+#include "client/user_json.h"
+#include "peer/collection.pb.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using nlohmann::ordered_json;
+
+namespace {
+
+// Reads the members of one object, and keeps the first complaint.
+class MemberReader {
+ public:
+  explicit MemberReader(const ordered_json& object) : object_(object) {}
+
+  const ordered_json& Find(const char* name) const {
+    static const ordered_json absent;
+    const ordered_json* const found =
+        object_.is_object() ? chaincode::FindMember(object_, base::ToLower(name)) : nullptr;
+    return found != nullptr ? *found : absent;
+  }
+
+  template <typename T>
+  T Read(const char* name, T absent) {
+    const ordered_json& value = Find(name);
+    if (value.is_null()) return absent;
+    const char* wanted = "a text";
+    if constexpr (std::is_same_v<T, bool>) {
+      if (value.is_boolean()) return value;
+      wanted = "true or false";
+    } else if constexpr (std::is_integral_v<T>) {
+      if (value.is_number_unsigned() && std::in_range<T>(value.get<std::uint64_t>())) return value;
+      wanted = "a whole number from 0 on";
+    } else if (value.is_string()) {
+      return value;
+    }
+    if (complaint_.empty()) complaint_ = fmt::format("{} must be {}", name, wanted);
+    return absent;
+  }
+
+  Result<void> outcome() const {
+    return complaint_.empty() ? Result<void>() : Fail(ErrorCode::kInvalid, "{}", complaint_);
+  }
+
+ private:
+  const ordered_json& object_;
+  std::string complaint_;
+};
+
+Result<void> ReadEndorsementPolicy(const ordered_json& described, protos::StaticCollectionConfig& collection) {
+  if (described.is_null()) return {};
+  MemberReader members(described);
+  const std::string signature = members.Read("signaturePolicy", std::string());
+  const std::string reference = members.Read("channelConfigPolicy", std::string());
+  if (auto read = members.outcome(); !read) return read;
+  if (!described.is_object() || (!signature.empty() && !reference.empty())) {
+    return Fail(ErrorCode::kInvalid, "endorsementPolicy must have either signaturePolicy or channelConfigPolicy");
+  }
+  if (!reference.empty()) collection.mutable_endorsement_policy()->set_channel_config_policy_reference(reference);
+  if (signature.empty()) return {};
+  auto policy = ParsePolicyText(signature);
+  if (!policy) return std::unexpected(policy.error());
+  *collection.mutable_endorsement_policy()->mutable_signature_policy() = std::move(*policy);
+  return {};
+}
+
+Result<void> ReadCollection(const ordered_json& described, protos::StaticCollectionConfig& collection) {
+  MemberReader members(described);
+  collection.set_name(members.Read("name", std::string()));
+  collection.set_required_peer_count(members.Read("requiredPeerCount", 0));
+  collection.set_maximum_peer_count(members.Read("maxPeerCount", 1));
+  collection.set_block_to_live(members.Read("blockToLive", std::uint64_t{0}));
+  collection.set_member_only_read(members.Read("memberOnlyRead", false));
+  collection.set_member_only_write(members.Read("memberOnlyWrite", false));
+  const std::string text = members.Read("policy", std::string());
+  if (auto read = members.outcome(); !read) return read;
+  if (collection.name().empty() || text.empty()) return Fail(ErrorCode::kInvalid, "it needs a name and a policy");
+  auto policy = ParsePolicyText(text);
+  if (!policy) return std::unexpected(policy.error());
+  *collection.mutable_member_orgs_policy()->mutable_signature_policy() = std::move(*policy);
+  return ReadEndorsementPolicy(members.Find("endorsementPolicy"), collection);
+}
+
+}  // namespace
+
+Result<std::string> ParseCollections(std::string text) {
+  text = chaincode::DecodeJson(text);
+  ordered_json list;
+  try {
+    list = ParseUserJson(text);
+  } catch (const ordered_json::exception& error) {
+    const std::string_view reason = error.what();
+    return Fail(ErrorCode::kInvalid, "it is not JSON: {}", reason.substr(reason.find("] ") + 2));
+  }
+  if (!list.is_array() && !list.is_null())
+    return Fail(ErrorCode::kInvalid, "it must be a list of collections: [{{\"name\": ...}}]");
+  protos::CollectionConfigPackage package;
+  for (const ordered_json& described : list) {
+    protos::StaticCollectionConfig& collection = *package.add_config()->mutable_static_collection_config();
+    if (auto read = ReadCollection(described, collection); !read) {
+      return base::Wrap(read.error(), "collection {} ('{}')", package.config_size(), collection.name());
+    }
+  }
+  return package.SerializeAsString();
+}
+
+}  // namespace grapevine::app

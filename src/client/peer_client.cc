@@ -1,0 +1,235 @@
+#include "client/peer_client.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "client/unknown_outcome.h"
+#include "common/common.pb.h"
+#include "gateway/gateway.pb.h"
+#include "runtime/peer_files.h"
+#include "runtime/platform/read_file.h"
+#include "wire/field_reader.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+constexpr int kFirstErrorStatus = 400;
+constexpr int kStatusNotFound = 404;
+
+// Returns the message of a status, followed by a line for each peer that its details name.
+std::string WithPeersFailures(const base::Status& status) {
+  constexpr std::uint32_t kDetails = 3;  // of google.rpc.Status
+  constexpr std::uint32_t kValue = 2;    // of google.protobuf.Any
+  std::string text = status.message;
+  for (wire::FieldReader details(status.details); details.Next();) {
+    if (!details.field().IsBytes(kDetails)) continue;
+    for (wire::FieldReader any(details.field().bytes); any.Next();) {
+      ::gateway::ErrorDetail detail;
+      if (!any.field().IsBytes(kValue) || !detail.ParseFromString(std::string(any.field().bytes))) continue;
+      if (text.contains(detail.message())) continue;
+      text += fmt::format("\n  {} ({}): {}", detail.address(), detail.msp_id(), detail.message());
+    }
+  }
+  return text;
+}
+
+base::Error ErrorOfStatus(const base::Status& status) {
+  const bool is_passing = status.code == base::StatusCode::kUnavailable;
+  return {is_passing ? ErrorCode::kUnavailable : ErrorCode::kInvalid, WithPeersFailures(status)};
+}
+
+// Tells whether a gateway's answer to Submit proves that no orderer has accepted the transaction. Any other failure may
+// have come after an orderer got it, and an orderer's SERVICE_UNAVAILABLE does not mean that it has dropped it.
+bool IsFinalRefusal(const base::Status& status) {
+  using enum base::StatusCode;
+  if (status.code != kAborted) {
+    return status.code == kInvalidArgument || status.code == kFailedPrecondition || status.code == kNotFound;
+  }
+  return std::ranges::any_of(
+      std::array{"BAD_REQUEST", "FORBIDDEN", "NOT_FOUND", "REQUEST_ENTITY_TOO_LARGE"},
+      [&](const char* name) { return status.message.contains(fmt::format("status={},", name)); });
+}
+
+// Returns the settings with which the loaders of core.yaml's keys find the user's keys in the profile's token.
+config::Configuration TokenSettingsOf(const ClientProfile& profile) {
+  config::Configuration settings;
+  settings.organization = profile.msp_id;
+  settings.msp_folder = profile.msp_folder;
+  settings.tls.client_cert_file = profile.tls_certificate_file;
+  settings.tls.client_key_file = profile.tls_key_file;
+  settings.key_provider = "PKCS11";
+  settings.pkcs11 = *profile.token;
+  return settings;
+}
+
+// A key in a file goes first, because the token may be that of a node whose core.yaml was only named for its address.
+Result<msp::LocalMsp> LoadUserOf(const ClientProfile& profile, base::WallTime now) {
+  const auto folder = runtime::ReadMspFolder(profile.msp_folder);
+  if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
+  auto user = msp::LoadLocalMsp(*folder, profile.msp_id, runtime::kLocalMspVersion, now);
+  if (!user && profile.token) user = runtime::LoadLocalMsp(TokenSettingsOf(profile), now);
+  if (!user) return base::Wrap(user.error(), "the user's MSP folder '{}'", profile.msp_folder);
+  return user;
+}
+
+Result<DialSettings> DialSettingsOf(const ClientProfile& profile) {
+  DialSettings settings{
+      .address = profile.address, .root_file = profile.tls_root_file, .server_name = profile.server_name};
+  if (!profile.token || profile.tls_root_file.empty() || profile.tls_certificate_file.empty()) {
+    settings.certificate_file = profile.tls_certificate_file;
+    settings.key_file = profile.tls_key_file;
+    return settings;
+  }
+  auto identity = runtime::LoadClientTlsIdentity(TokenSettingsOf(profile));
+  if (!identity) return std::unexpected(identity.error());
+  settings.identity = std::move(*identity);
+  return settings;
+}
+
+// Returns what the chaincode has answered in an endorsed transaction.
+std::string ResultIn(const common::Envelope& envelope) {
+  common::Payload payload;
+  protos::Transaction transaction;
+  protos::ChaincodeActionPayload action;
+  protos::ProposalResponsePayload response;
+  protos::ChaincodeAction outcome;
+  const bool is_read = payload.ParseFromString(envelope.payload()) && transaction.ParseFromString(payload.data()) &&
+                       transaction.actions_size() > 0 && action.ParseFromString(transaction.actions(0).payload()) &&
+                       response.ParseFromString(action.action().proposal_response_payload()) &&
+                       outcome.ParseFromString(response.extension());
+  return is_read ? outcome.response().payload() : std::string();
+}
+
+}  // namespace
+
+PeerClient::PeerClient(ClientProfile profile, ClientUser user, std::unique_ptr<ClientConnection> connection)
+    : profile_(std::move(profile)), user_(std::move(user)), connection_(std::move(connection)) {}
+
+Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Workers& workers,
+                                                        const ClientProfile& profile) {
+  auto user = LoadUserOf(profile, waiter.loop().WallNow());
+  if (!user) return std::unexpected(user.error());
+  const auto settings = DialSettingsOf(profile);
+  if (!settings) return std::unexpected(settings.error());
+  auto connection = ClientConnection::Dial(waiter, workers, *settings);
+  if (!connection) {
+    return base::Wrap(connection.error(), "cannot reach the peer at {} {} TLS", profile.address,
+                      profile.tls_root_file.empty() ? "without" : "with");
+  }
+  return std::unique_ptr<PeerClient>(new PeerClient(profile, ClientUser(std::move(*user)), std::move(*connection)));
+}
+
+template <typename Response, typename Request>
+Result<Response> PeerClient::Call(const char* method, const Request& request) {
+  const auto result = connection_->Call(method, request.SerializeAsString(), kCallTimeout);
+  if (!result) return std::unexpected(result.error());
+  if (!result->status.ok()) return std::unexpected(ErrorOfStatus(result->status));
+  Response response;
+  if (response.ParseFromString(result->response.ToString())) return response;
+  return Fail(ErrorCode::kInvalid, "{} is not a peer: its answer to {} cannot be read", profile_.address, method);
+}
+
+Result<std::string> PeerClient::Propose(const ChaincodeRequest& request) {
+  protos::SignedProposal proposal;
+  if (auto id = user_.MakeProposal(request, connection_->certificate_hash(), proposal); !id) return id;
+  const auto answer = Call<protos::ProposalResponse>(kProcessProposalMethod, proposal);
+  if (!answer) return std::unexpected(answer.error());
+  const protos::Response& response = answer->response();
+  if (response.status() < kFirstErrorStatus) return response.payload();
+  return Fail(response.status() == kStatusNotFound ? ErrorCode::kNotFound : ErrorCode::kInvalid, "{}",
+              response.message());
+}
+
+Result<std::string> PeerClient::Evaluate(const ChaincodeRequest& request) {
+  ::gateway::EvaluateRequest evaluate;
+  auto id = user_.MakeProposal(request, connection_->certificate_hash(), *evaluate.mutable_proposed_transaction());
+  if (!id) return id;
+  evaluate.set_transaction_id(*id);
+  evaluate.set_channel_id(request.channel);
+  evaluate.mutable_target_organizations()->Add(request.organizations.begin(), request.organizations.end());
+  const auto answer = Call<::gateway::EvaluateResponse>("/gateway.Gateway/Evaluate", evaluate);
+  if (!answer) return std::unexpected(answer.error());
+  return answer->result().payload();
+}
+
+Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, const std::string& id) {
+  constexpr std::uint32_t kValidationCode = 2;  // of protos.ProcessedTransaction
+  const auto found =
+      Propose({.channel = channel, .chaincode = "qscc", .arguments = {"GetTransactionByID", channel, id}});
+  // Peers have no status of its own for a transaction that is not there.
+  if (!found && found.error().message.contains("no such transaction ID")) return std::nullopt;
+  if (!found) return std::unexpected(found.error());
+  int code = 0;
+  bool has_envelope = false;
+  for (wire::FieldReader fields(*found); fields.Next();) {
+    has_envelope = has_envelope || fields.field().IsBytes(1);
+    if (fields.field().IsVarint(kValidationCode)) code = static_cast<int>(fields.field().integer);
+  }
+  if (!has_envelope) return Fail(ErrorCode::kInvalid, "the answer of {} has no transaction", profile_.address);
+  return code;
+}
+
+Result<void> PeerClient::Order(const std::string& channel, const std::string& id, common::Envelope transaction) {
+  ::gateway::SubmitRequest submit;
+  submit.set_transaction_id(id);
+  submit.set_channel_id(channel);
+  *submit.mutable_prepared_transaction() = std::move(transaction);
+  const auto result = connection_->Call("/gateway.Gateway/Submit", submit.SerializeAsString(), kCallTimeout);
+  if (result && result->status.ok()) return {};
+  const base::Error cause = result ? ErrorOfStatus(result->status) : result.error();
+  if (result && IsFinalRefusal(result->status)) {
+    return base::Wrap(cause, "transaction {} is endorsed, but was not ordered", id);
+  }
+  return WithAdvice(base::Wrap(cause, "the ordering service has not confirmed the transaction").error(),
+                    UnknownTransactionAdvice(channel, id));
+}
+
+Result<SubmittedTransaction> PeerClient::SubmitWithoutWaiting(
+    const ChaincodeRequest& request, const std::function<void(const std::string& id)>& before_sending) {
+  ::gateway::EndorseRequest endorse;
+  const auto id = user_.MakeProposal(request, connection_->certificate_hash(), *endorse.mutable_proposed_transaction());
+  if (!id) return std::unexpected(id.error());
+  endorse.set_transaction_id(*id);
+  endorse.set_channel_id(request.channel);
+  endorse.mutable_endorsing_organizations()->Add(request.organizations.begin(), request.organizations.end());
+  const auto endorsed = Call<::gateway::EndorseResponse>("/gateway.Gateway/Endorse", endorse);
+  if (!endorsed) return std::unexpected(endorsed.error());
+  const auto signature = user_.Sign(endorsed->prepared_transaction().payload());
+  if (!signature) return std::unexpected(signature.error());
+  common::Envelope transaction = endorsed->prepared_transaction();
+  transaction.set_signature(*signature);
+  if (before_sending) before_sending(*id);
+  if (auto sent = Order(request.channel, *id, std::move(transaction)); !sent) return std::unexpected(sent.error());
+  return SubmittedTransaction{.id = *id, .result = ResultIn(endorsed->prepared_transaction())};
+}
+
+Result<CommittedTransaction> PeerClient::Submit(const ChaincodeRequest& request,
+                                                const std::function<void(const std::string& id)>& before_sending) {
+  const auto submitted = SubmitWithoutWaiting(request, before_sending);
+  if (!submitted) return std::unexpected(submitted.error());
+  ::gateway::CommitStatusRequest question;
+  question.set_transaction_id(submitted->id);
+  question.set_channel_id(request.channel);
+  question.set_identity(user_.identity());
+  ::gateway::SignedCommitStatusRequest signed_question;
+  signed_question.set_request(question.SerializeAsString());
+  const auto signature = user_.Sign(signed_question.request());
+  if (signature) signed_question.set_signature(*signature);
+  const auto status = signature
+                          ? Call<::gateway::CommitStatusResponse>("/gateway.Gateway/CommitStatus", signed_question)
+                          : std::unexpected(signature.error());
+  if (!status) {
+    return WithAdvice(base::Wrap(status.error(), "the transaction is submitted, but no commit was reported").error(),
+                      UnknownTransactionAdvice(request.channel, submitted->id));
+  }
+  return CommittedTransaction{
+      .id = submitted->id, .block = status->block_number(), .code = status->result(), .result = submitted->result};
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,120 @@
+#include "dev/adopted_snapshot.h"
+
+#include <functional>
+#include <utility>
+
+#include "common/common.pb.h"
+#include "dev/dev_files.h"
+#include "follower/snapshot_reader.h"
+#include "follower/snapshot_state_writer.h"
+#include "msp/block.h"
+#include "state/block_step.h"
+
+namespace grapevine::app {
+
+using base::ByteView;
+using base::ErrorCode;
+using base::Result;
+using follower::SnapshotInfo;
+using follower::SnapshotSource;
+
+namespace {
+
+// Makes the development network's genesis block follow the snapshot's last block.
+common::Block FollowingBlock(const std::string& genesis, const SnapshotInfo& info) {
+  common::Block block;
+  block.ParseFromString(genesis);
+  block.mutable_header()->set_number(info.last_block + 1);
+  block.mutable_header()->set_previous_hash(info.last_block_hash);
+  common::OrdererBlockMetadata value;
+  value.mutable_last_config()->set_index(info.last_block + 1);
+  common::Metadata metadata;
+  metadata.set_value(value.SerializeAsString());
+  block.mutable_metadata()->set_metadata(0, metadata.SerializeAsString());
+  return block;
+}
+
+// Says whether a value stays, and may change it.
+using KeepValue = std::function<bool(const std::string& name_space, ByteView key, state::StoredValue& value)>;
+
+// Replaces a pair of files of the copy by what `keep` makes of those of the original.
+Result<void> RewriteState(const SnapshotSource& original, const SnapshotSource& copy, const std::string& pair,
+                          const KeepValue& keep, SnapshotInfo& info) {
+  if (!info.files.contains(pair + ".data")) return {};
+  for (const std::string& name : {pair + ".data", pair + ".metadata"}) {
+    info.files.erase(name);
+    if (auto removed = copy.files->Remove(copy.folder + "/" + name); !removed) return removed;
+  }
+  follower::StatePairWriter writer(*copy.files, copy.folder, pair, /*as_text=*/false);
+  auto read = follower::ReadSnapshotState(
+      original, pair, [&](const std::string& name_space, ByteView key, state::StoredValue value) {
+        return keep(name_space, key, value) ? writer.Add(name_space, key, value) : Result<void>();
+      });
+  return read ? writer.Finish(info.files) : read;
+}
+
+}  // namespace
+
+Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& folder) {
+  const SnapshotSource snapshot{.files = &files, .folder = folder};
+  const auto info = follower::ReadSnapshotInfo(snapshot);
+  if (!info && info.error().code == ErrorCode::kNotFound) {
+    return base::Fail(
+        ErrorCode::kNotFound,
+        "--state: '{}' has no {}: name a folder as `peer snapshot submitrequest` and `grapevine snapshot` "
+        "make it, such as snapshots/completed/CHANNEL/BLOCK",
+        folder, follower::kSignableFile);
+  }
+  if (!info) return base::Wrap(info.error(), "--state");
+  const auto config = follower::ReadSnapshotConfig(snapshot, info->channel);
+  if (!config) return base::Wrap(config.error(), "--state");
+  std::vector<std::string> msp_ids;
+  for (const auto& [msp_id, unused] : (*config)->application_organizations()) msp_ids.push_back(msp_id);
+  if (msp_ids.empty() || msp_ids.size() > kMaxDevOrganizations) {
+    return base::Fail(ErrorCode::kInvalid,
+                      "--state: the channel has {} organisations; a development network has 1 to {}", msp_ids.size(),
+                      kMaxDevOrganizations);
+  }
+  DevPlan plan = TestNetworkPlan(msp_ids, {info->channel});
+  plan.has_couchdb_rules = info->database == state::StateDatabase::kCouchDb;
+  plan.snapshot_hash = follower::SnapshotHash(*info);
+  return plan;
+}
+
+Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& from, const std::string& to,
+                                  const std::string& channel, const std::string& genesis) {
+  const SnapshotSource original{.files = &files, .folder = from};
+  const SnapshotSource copy{.files = &files, .folder = to};
+  auto info = follower::ReadSnapshotInfo(original);
+  if (!info) return std::unexpected(info.error());
+  const common::Block block = FollowingBlock(genesis, *info);
+  common::Envelope envelope;
+  common::Payload payload;
+  envelope.ParseFromString(block.data().data(0));
+  payload.ParseFromString(envelope.payload());
+  const KeepValue with_configuration = [&](const std::string& name_space, ByteView key, state::StoredValue& value) {
+    if (!name_space.empty() || key != state::kConfigurationKey) return true;
+    value.value = payload.data();
+    value.version = {block.header().number(), 0};
+    return true;
+  };
+  const KeepValue without_approvals = [](const std::string& name_space, ByteView, state::StoredValue&) {
+    return !name_space.starts_with("_lifecycle$$");
+  };
+
+  Result<void> done = files.MakeFolder(to);
+  if (done) done = follower::CopySnapshot(original, *info, files, to, {});
+  if (done) done = RewriteState(original, copy, follower::kPublicStatePair, with_configuration, *info);
+  if (done) done = RewriteState(original, copy, follower::kHashedStatePair, without_approvals, *info);
+  std::string serialized = block.SerializeAsString();
+  info->channel = channel;
+  info->last_block = block.header().number();
+  info->previous_block_hash =
+      std::exchange(info->last_block_hash, msp::ParseBlock(serialized)->header.Hash().ToString());
+  if (done) done = PutFile(to + "/" + follower::kSignableFile, follower::SignableText(*info));
+  if (done) done = PutFile(to + "/" + follower::kAdditionalFile, follower::AdditionalText(*info));
+  if (!done) return base::Wrap(done.error(), "--state");
+  return serialized;
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,21 @@
+// Lets a development network begin with the state of a real channel (docs/development.md#real-data). All functions
+// block on the disk.
+#pragma once
+
+#include <string>
+
+#include "base/files.h"
+#include "dev/dev_plan.h"
+
+namespace grapevine::app {
+
+// Returns the plan that fits the snapshot in `folder`: its channel, its MSP ids, its database's rules.
+base::Result<DevPlan> PlanForSnapshot(base::FileSystem& files, const std::string& folder);
+
+// Checks the snapshot in `from` and writes to the new folder `to` what it would be one block later, if that block
+// replaced the channel's configuration by that of the block `genesis`. Returns that block, with which the ordering
+// service begins. The approvals of the real organisations are left out, since only their hashes are known.
+base::Result<std::string> AdoptSnapshot(base::FileSystem& files, const std::string& from, const std::string& to,
+                                        const std::string& channel, const std::string& genesis);
+
+}  // namespace grapevine::app

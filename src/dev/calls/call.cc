@@ -1,0 +1,156 @@
+#include "dev/calls/call.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "base/utc_time.h"
+#include "dev/calls/effects.h"
+#include "dev/calls/shown_text.h"
+#include "services/nested_fields.h"
+
+namespace grapevine::app {
+
+using nlohmann::json;
+
+namespace {
+
+constexpr std::size_t kTitleIdCharacters = 8;
+constexpr std::size_t kBriefArguments = 8;
+constexpr std::size_t kBriefReads = 4;
+constexpr std::size_t kBriefBytes = 80;
+constexpr std::size_t kDetailRows = 100;  // of arguments, reads and writes each
+constexpr std::size_t kDetailBytes = 2000;
+
+std::string BriefReads(const endorsement::Execution& execution) {
+  const Effects effects = EffectsOf(execution);
+  if (effects.reads.empty()) return "nothing";
+  std::vector<std::string> targets;
+  for (const LedgerAccess& read : effects.reads) {
+    if (targets.size() == kBriefReads) break;
+    targets.push_back(DescribeTarget(read, kBriefBytes));
+    if (!read.collection.empty()) targets.back() += " in " + ShownValue(read.collection, kBriefBytes);
+    const bool is_absent =
+        read.kind == LedgerAccess::Kind::kKey && read.is_answered && read.error.empty() && read.value.empty();
+    if (is_absent) targets.back() += " (not there)";
+  }
+  const std::size_t more = effects.reads.size() - targets.size();
+  return fmt::format("{}{}", fmt::join(targets, ", "), more == 0 ? "" : fmt::format(" and {} more", more));
+}
+
+const char* CallStateName(CallState state) {
+  constexpr std::array kNames = {"running", "answered", "endorsed", "submitted",
+                                 "failed",  "valid",    "invalid",  "undone"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+void AddDetailRow(json& details, const char* list, json row) {
+  if (details[list].size() < kDetailRows) return details[list].push_back(std::move(row));
+  details["leftOut"] = details.value("leftOut", 0) + 1;
+}
+
+void AddAccessRows(json& details, const std::vector<LedgerAccess>& accesses, bool is_write) {
+  const std::size_t shown = std::min(accesses.size(), kDetailRows);
+  for (std::size_t i = 0; i < shown; ++i) {
+    const LedgerAccess& access = accesses[i];
+    const bool is_key = access.kind == LedgerAccess::Kind::kKey || access.kind == LedgerAccess::Kind::kPurge;
+    details[is_write ? "writes" : "reads"].push_back(
+        {{"place", DescribePlace(access)},
+         {"key", is_key ? ShownKey(access.key, kDetailBytes) : DescribeTarget(access, kDetailBytes)},
+         {"text", DescribeResult(access, is_write, kDetailBytes)}});
+  }
+  if (shown < accesses.size()) details["leftOut"] = details.value("leftOut", std::size_t{0}) + accesses.size() - shown;
+}
+
+void AddInputRows(json& details, const endorsement::Proposal& proposal) {
+  details["arguments"] = json::array();
+  for (int i = 1; i < proposal.input.args_size(); ++i) {
+    AddDetailRow(details, "arguments", ShownValue(proposal.input.args(i), kDetailBytes));
+  }
+  // The path leads through SignedProposal and Proposal.
+  protos::ChaincodeProposalPayload payload;
+  if (!payload.ParseFromString(services::Follow(proposal.bytes, {{1}, {2}}).value_or(""))) return;
+  std::set<std::string> names;
+  for (const auto& entry : payload.transientmap()) names.insert(ShownValue(entry.first, kBriefBytes));
+  for (const std::string& name : names) AddDetailRow(details, "transient", name);
+}
+
+}  // namespace
+
+void SetInput(LoggedCall& call, const protos::ChaincodeInput& input) {
+  if (input.args().empty()) return;
+  call.function = ShownValue(input.args(0), kBriefBytes);
+  call.argument_count = static_cast<std::size_t>(input.args_size()) - 1;
+  for (int i = 1; i < input.args_size() && call.arguments.size() < kBriefArguments; ++i) {
+    call.arguments.push_back(ShownValue(input.args(i), kBriefBytes));
+  }
+}
+
+std::string CallTitle(const LoggedCall& call) {
+  return fmt::format("{:.{}}  {} {}", call.id, kTitleIdCharacters, call.chaincode, call.function);
+}
+
+std::string CallBrief(const LoggedCall& call) {
+  std::string brief = "[by " + call.creator;
+  if (!call.arguments.empty()) brief += fmt::format("; arguments '{}'", fmt::join(call.arguments, "' '"));
+  if (const std::size_t more = call.argument_count - call.arguments.size(); more > 0) {
+    brief += fmt::format(" and {} more", more);
+  }
+  if (call.execution != nullptr) brief += "; read " + BriefReads(*call.execution);
+  return brief + "]";
+}
+
+const char* KindName(CallKind kind) {
+  return kind == CallKind::kQuery ? "query" : kind == CallKind::kSubmit ? "submit" : "proposal";
+}
+
+json CallSummary(const LoggedCall& call) {
+  json summary = {{"number", call.number},
+                  {"id", call.id},
+                  {"channel", call.channel},
+                  {"time", base::FormatRfc3339Milliseconds(call.time)},
+                  {"kind", KindName(call.kind)},
+                  {"state", CallStateName(call.state)},
+                  {"creator", call.creator},
+                  {"chaincode", call.chaincode},
+                  {"function", call.function},
+                  {"arguments", call.arguments},
+                  {"peers", json::array()},
+                  {"milliseconds", std::chrono::round<std::chrono::milliseconds>(call.duration).count()},
+                  {"warnings", call.warnings}};
+  for (const LoggedCall::Attempt& attempt : call.attempts) summary["peers"].push_back(attempt.peer);
+  if (call.block) summary["block"] = *call.block;
+  if (!call.error.empty()) summary["error"] = call.error;
+  if (!call.remedy.empty()) summary["remedy"] = call.remedy;
+  if (call.differences.list.empty()) return summary;
+  for (const Difference& one : call.differences.list) {
+    summary["differences"].push_back({{"what", one.what}, {"first", one.first}, {"second", one.second}});
+  }
+  summary["differingPeers"] = json::array({call.peer, call.other_peer});
+  summary["cause"] = call.differences.cause;
+  return summary;
+}
+
+json CallDetails(const LoggedCall& call) {
+  json details = CallSummary(call);
+  for (const char* list : {"transient", "reads", "writes"}) details[list] = json::array();
+  if (call.are_details_dropped) details["detailsDropped"] = true;
+  if (call.proposal != nullptr) AddInputRows(details, *call.proposal);
+  if (call.execution == nullptr) return details;
+  const Effects effects = EffectsOf(*call.execution);
+  AddAccessRows(details, effects.reads, false);
+  AddAccessRows(details, effects.writes, true);
+  if (call.execution->is_cut) details["leftOut"] = details.value("leftOut", 0) + 1;
+  const endorsement::Outcome& outcome = call.execution->outcome;
+  details["response"] = ShownValue(outcome.response.payload(), kDetailBytes);
+  if (protos::ChaincodeEvent event; event.ParseFromString(outcome.event) && !event.event_name().empty()) {
+    details["event"] = ShownValue(event.event_name(), kDetailBytes) + " " + ShownValue(event.payload(), kDetailBytes);
+  }
+  return details;
+}
+
+}  // namespace grapevine::app

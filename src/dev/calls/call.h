@@ -1,0 +1,81 @@
+// One call of a chaincode in a development network, and its forms for the terminal and the page.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/executor.h"
+#include "dev/calls/differences.h"
+#include "endorsement/execution.h"
+#include "endorsement/proposal.h"
+
+namespace grapevine::app {
+
+// A client that sends its proposal straight to the peers does not say whether it will submit the result.
+enum class CallKind : std::uint8_t { kQuery, kSubmit, kProposal };
+enum class CallState : std::uint8_t { kRunning, kAnswered, kEndorsed, kSubmitted, kFailed, kValid, kInvalid, kUndone };
+
+// The texts are printable, and their length is bounded.
+struct LoggedCall {
+  // One execution at one peer.
+  struct Attempt {
+    std::string peer;
+    std::optional<bool> has_succeeded{};  // nothing: it runs
+    std::string late_request{};           // the first one that came after the chaincode had ended the transaction
+  };
+
+  std::uint64_t number = 0;
+  std::uint64_t revision = 0;  // of the log, when the call last changed
+  CallKind kind = CallKind::kProposal;
+  CallState state = CallState::kRunning;
+  base::WallTime time{};
+  base::SteadyTime began{};
+  base::Duration duration{};  // until the last execution ended
+  std::string id{};
+  std::string channel{};
+  std::string chaincode{};
+  std::string function{};
+  std::string creator{};
+  std::vector<std::string> arguments{};  // the first ones, shortened
+  std::size_t argument_count = 0;
+  std::vector<Attempt> attempts{};
+  std::string error{};
+  std::string remedy{};
+  std::vector<std::string> warnings{};
+  std::optional<std::uint64_t> block{};
+  std::string peer{};        // whose execution is kept
+  std::string other_peer{};  // whose execution differs from that one
+  Differences differences{};
+  bool is_at_gateway = false;  // a gateway works on it
+  bool has_late_warning = false;
+
+  // The log drops these two when it needs the memory. The proposal is also null if it is malformed.
+  std::shared_ptr<const endorsement::Proposal> proposal{};
+  std::shared_ptr<const endorsement::Execution> execution{};
+  std::size_t bytes = 0;
+  bool are_details_dropped = false;
+};
+
+// Takes the function and the arguments from a proposal.
+void SetInput(LoggedCall& call, const protos::ChaincodeInput& input);
+
+// Returns "ab12cd34  basic CreateAsset".
+std::string CallTitle(const LoggedCall& call);
+// Returns "[by User1@org1.example.com (Org1MSP); arguments 'asset7' 'blue'; read 'asset7']".
+std::string CallBrief(const LoggedCall& call);
+const char* KindName(CallKind kind);
+
+// Returns {"number", "id", "channel", "time", "kind", "state", "creator", "chaincode", "function", "arguments",
+// "peers", "milliseconds", "warnings"}, and if the call has them "block", "error", "remedy", "differences": [{"what",
+// "first", "second"}], "differingPeers" and "cause".
+nlohmann::json CallSummary(const LoggedCall& call);
+// Adds longer "arguments", "transient" (names), "reads" and "writes": [{"place", "key", "text"}], "response", "event",
+// and "leftOut" (a number of rows) or "detailsDropped" if they apply.
+nlohmann::json CallDetails(const LoggedCall& call);
+
+}  // namespace grapevine::app

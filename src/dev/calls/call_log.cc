@@ -1,0 +1,357 @@
+#include "dev/calls/call_log.h"
+
+#include <fmt/ostream.h>
+
+#include <algorithm>
+#include <charconv>
+#include <nlohmann/json.hpp>
+#include <ranges>
+
+#include "client/printable.h"
+#include "dev/calls/effects.h"
+#include "dev/calls/remedies.h"
+#include "dev/calls/shown_text.h"
+#include "endorsement/system_chaincode.h"
+#include "host/transaction_report.h"
+#include "msp/serialized_identity.h"
+#include "validation/validation_code.h"
+
+namespace grapevine::app {
+
+using endorsement::Execution;
+
+namespace {
+
+constexpr std::size_t kCallNameBytes = 250;  // of an id, a channel, a chaincode or a user
+constexpr std::size_t kMaxKnownCreators = 1000;
+constexpr std::size_t kMaxCallWarnings = 10;
+constexpr std::size_t kMaxAttempts = 1000;  // a client that repeats its proposal more often begins another call
+
+// Returns the first request whose answer the chaincode has not waited for. Iterators are often closed in that way, and
+// no harm comes of it.
+std::string FindUnansweredRequest(const Execution& execution) {
+  for (const endorsement::Exchange& exchange : execution.exchanges) {
+    if (!exchange.answer && exchange.request.type() != chaincode::Message::QUERY_STATE_CLOSE) {
+      return DescribeRequest(exchange.request);
+    }
+  }
+  return {};
+}
+
+// Returns the first error that the peer has answered to a request and that has a remedy. The chaincode may have
+// replaced it by a message of its own, or ignored it.
+std::string_view FindCurableRefusal(const Execution& execution) {
+  for (const endorsement::Exchange& exchange : execution.exchanges) {
+    if (!exchange.answer || *exchange.answer) continue;
+    if (!FindRemedy(exchange.answer->error().message).empty()) return exchange.answer->error().message;
+  }
+  return {};
+}
+
+std::string WithRemedyOf(const LoggedCall& call, const std::string& text) {
+  return call.remedy.empty() ? text : text + "; " + call.remedy;
+}
+
+}  // namespace
+
+CallLog::CallLog(base::Executor& executor, std::ostream& terminal, CallLogOptions options)
+    : executor_(executor),
+      terminal_(terminal),
+      options_(options),
+      generation_(fmt::format("{}-", executor.WallNow().time_since_epoch().count())) {}
+
+// ---- The list
+
+CallLog::CallPtr CallLog::Find(std::string_view id) const {
+  const auto found = by_id_.find(ShownValue(id, kCallNameBytes));
+  return found == by_id_.end() ? nullptr : found->second;
+}
+
+CallLog::CallPtr CallLog::Add(CallKind kind, const base::Bytes& signed_proposal) {
+  const endorsement::ProposalTarget target = endorsement::TargetOf(signed_proposal);
+  auto call = std::make_shared<LoggedCall>(LoggedCall{
+      .number = next_number_++,
+      .kind = kind,
+      .time = executor_.WallNow(),
+      .began = executor_.Now(),
+      .id = ShownValue(endorsement::TransactionIdOf(signed_proposal), kCallNameBytes),
+      .channel = ShownValue(target.channel, kCallNameBytes),
+      .chaincode = ShownValue(target.chaincode, kCallNameBytes),
+      .creator = NameOfCreator(target.creator),
+  });
+  if (auto proposal = endorsement::ParseProposal(signed_proposal)) {
+    SetInput(*call, proposal->input);
+    call->proposal = std::make_shared<const endorsement::Proposal>(std::move(*proposal));
+  }
+  calls_.push_back(call);
+  by_id_[call->id] = call;
+  if (calls_.size() > options_.max_calls) {
+    const CallPtr oldest = std::move(calls_.front());
+    calls_.pop_front();
+    bytes_ -= oldest->bytes;
+    if (const auto entry = by_id_.find(oldest->id); entry != by_id_.end() && entry->second == oldest) {
+      by_id_.erase(entry);
+    }
+  }
+  Recount(*call);
+  Touch(*call);
+  return call;
+}
+
+// A few users make all calls, and reading a certificate takes long.
+const std::string& CallLog::NameOfCreator(base::ByteView identity) {
+  identity = identity.substr(0, msp::kMaxIdentitySize);
+  if (const auto known = creators_.find(identity); known != creators_.end()) return known->second;
+  if (creators_.size() >= kMaxKnownCreators) creators_.clear();
+  const nlohmann::json described = DescribeIdentity(identity);
+  std::string name = described.value("subject", "");
+  if (const std::size_t start = name.find("CN="); start != std::string::npos) {
+    name = name.substr(start + 3, name.find_first_of(",/", start) - start - 3);
+  }
+  name = name.empty() ? "an unreadable identity" : fmt::format("{} ({})", name, described.value("mspId", ""));
+  return creators_[std::string(identity)] = ShownValue(name, kCallNameBytes);
+}
+
+void CallLog::Keep(LoggedCall& call, const std::string& peer, std::shared_ptr<const Execution> execution) {
+  call.peer = peer;
+  call.execution = std::move(execution);
+  Recount(call);
+}
+
+// The call itself keeps its details, so that its executions can be compared however large they are.
+void CallLog::Recount(LoggedCall& call) {
+  if (call.number < calls_.front()->number) return;
+  // A parsed proposal has the arguments three times.
+  std::size_t bytes = call.proposal == nullptr ? 0 : 3 * call.proposal->bytes.size();
+  if (const Execution* const execution = call.execution.get()) {
+    bytes += execution->bytes + execution->payload.size() + execution->error.size() + execution->outcome.event.size() +
+             execution->outcome.response.ByteSizeLong();
+  }
+  bytes_ = bytes_ - std::exchange(call.bytes, bytes) + bytes;
+  for (auto other = calls_.begin(); bytes_ > options_.max_bytes && other != calls_.end(); ++other) {
+    LoggedCall& old = **other;
+    if (&old == &call || old.bytes == 0) continue;
+    bytes_ -= std::exchange(old.bytes, 0);
+    old.proposal.reset();
+    old.execution.reset();
+    old.are_details_dropped = true;
+  }
+}
+
+// ---- The steps of a call
+
+CallLog::GatewayEnded CallLog::BeginAtGateway(CallKind kind, const base::Bytes& signed_proposal) {
+  if (endorsement::IsSystemChaincode(endorsement::TargetOf(signed_proposal).chaincode)) return nullptr;
+  // A gateway may pass the call on to another one.
+  const CallPtr known = Find(endorsement::TransactionIdOf(signed_proposal));
+  if (known != nullptr && known->is_at_gateway && known->kind == kind) return nullptr;
+  CallPtr call = Add(kind, signed_proposal);
+  call->is_at_gateway = true;
+  return [this, call = std::move(call)](const base::Status& status) { LeftGateway(call, status); };
+}
+
+endorsement::ExecutionObserver::Ended CallLog::BeginAtPeer(const std::string& peer,
+                                                           const base::Bytes& signed_proposal) {
+  CallPtr call = Find(endorsement::TransactionIdOf(signed_proposal));
+  const bool is_repeated =
+      call != nullptr &&
+      (call->block || call->attempts.size() >= kMaxAttempts ||
+       (!call->is_at_gateway && std::ranges::count(call->attempts, peer, &LoggedCall::Attempt::peer) > 0));
+  if (call == nullptr || is_repeated) call = Add(CallKind::kProposal, signed_proposal);
+  call->attempts.push_back({.peer = peer});
+  return [this, call, attempt = call->attempts.size() - 1](std::shared_ptr<const Execution> execution) {
+    Executed(call, attempt, std::move(execution));
+  };
+}
+
+void CallLog::Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr<const Execution> execution) {
+  LoggedCall::Attempt& ended = call->attempts[attempt];
+  ended.has_succeeded = execution->error.empty();
+  call->duration = executor_.Now() - call->began;
+  Touch(*call);
+  if (!execution->error.empty()) {
+    // The first failure explains the call. Other peers repeat it, or are no longer needed.
+    if (call->state == CallState::kFailed || call->state == CallState::kSubmitted || call->block) return;
+    const bool is_elsewhere_good =
+        std::ranges::any_of(call->attempts, [](const LoggedCall::Attempt& one) { return one.has_succeeded == true; });
+    Keep(*call, ended.peer, execution);
+    return Fail(*call, execution->error, is_elsewhere_good ? ended.peer : "");
+  }
+  const std::string unanswered = FindUnansweredRequest(*execution);
+  if (!unanswered.empty() || !ended.late_request.empty()) {
+    WarnOfLateRequest(*call, unanswered.empty() ? ended.late_request : unanswered);
+  }
+  if (observer_.endorsed) observer_.endorsed(*call, ended.peer, execution);
+  Succeeded(*call, ended.peer, std::move(execution));
+  if (call->state != CallState::kRunning || call->is_at_gateway) return;
+  call->state = CallState::kEndorsed;
+  AwaitSubmit(call);
+}
+
+void CallLog::Succeeded(LoggedCall& call, const std::string& peer, std::shared_ptr<const Execution> execution) {
+  if (!call.differences.list.empty()) return;
+  if (call.execution == nullptr) {
+    if (const std::string_view refusal = FindCurableRefusal(*execution); !refusal.empty()) {
+      Warn(call, fmt::format("the chaincode has ignored an error: {}; {}", ShownError(refusal, call.id),
+                             FindRemedy(refusal)));
+    }
+    return Keep(call, peer, std::move(execution));
+  }
+  if (!call.execution->error.empty()) {
+    // A gateway asks another peer as a matter of course, for example if the first one lacks private data.
+    if (call.state == CallState::kFailed)
+      Warn(call, fmt::format("it has failed at {}, but not at {}", call.peer, peer));
+    return Keep(call, peer, std::move(execution));
+  }
+  if (call.execution->payload == execution->payload) return;
+  call.differences = Compare(*call.execution, *execution, executor_.WallNow());
+  call.other_peer = peer;
+  call.state = CallState::kFailed;
+  call.error = "the endorsements differ";
+  Tell(call, "failed: " + call.error, DifferenceLines(call.differences, call.peer, peer));
+}
+
+void CallLog::LeftGateway(const CallPtr& call, const base::Status& status) {
+  call->is_at_gateway = false;
+  Touch(*call);
+  if (!status.ok()) return call->state == CallState::kFailed ? void() : Fail(*call, status.message);
+  call->error.clear();
+  call->remedy.clear();
+  if (call->kind != CallKind::kQuery) {
+    call->state = CallState::kEndorsed;
+    return AwaitSubmit(call);
+  }
+  call->state = CallState::kAnswered;
+  if (!options_.shows_successes) return;
+  const bool writes = call->execution != nullptr && !EffectsOf(*call->execution).writes.empty();
+  Tell(*call, writes ? "answered; what a query writes is not stored" : "answered");
+}
+
+CallLog::GatewayEnded CallLog::BeginSubmit(std::string_view id) {
+  CallPtr call = Find(id);
+  if (call == nullptr || call->block) return nullptr;
+  call->state = CallState::kSubmitted;
+  Touch(*call);
+  return [this, call = std::move(call)](const base::Status& status) {
+    // A client that leaves does not take its transaction back.
+    if (!status.ok() && status.code != base::StatusCode::kCancelled && !call->block) Fail(*call, status.message);
+  };
+}
+
+std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown) {
+  if (observer_.committed) observer_.committed(id);
+  const std::string remedy(code == 0 ? "" : FindRemedy(validation::CodeName(code)));
+  const CallPtr call = Find(id);
+  // A transaction that is sent again does not change what became of the first one.
+  if (call != nullptr && !call->block) {
+    call->block = block;
+    call->state = code == 0 ? CallState::kValid : CallState::kInvalid;
+    call->error = code == 0 ? "" : fmt::format("{}: {}", validation::CodeName(code), validation::DescribeOutcome(code));
+    call->remedy = remedy;
+    Touch(*call);
+  }
+  if (!is_shown) return {};
+  return (remedy.empty() ? "" : "; " + remedy) + (call == nullptr ? "" : "  " + CallBrief(*call));
+}
+
+void CallLog::SetHeight(const std::string& channel, std::uint64_t height) {
+  for (const CallPtr& call : calls_) {
+    if (call->channel != channel || !call->block || *call->block < height) continue;
+    call->block.reset();
+    call->state = CallState::kUndone;
+    Touch(*call);
+  }
+}
+
+void CallLog::AskedLate(const std::string& peer, const chaincode::Message& request) {
+  const CallPtr call = Find(request.txid());
+  if (call == nullptr || request.type() == chaincode::Message::QUERY_STATE_CLOSE) return;
+  // After an error or a timeout, requests that were under way are no mistake of their own.
+  for (LoggedCall::Attempt& attempt : call->attempts) {
+    if (attempt.peer != peer || attempt.has_succeeded == false || !attempt.late_request.empty()) continue;
+    attempt.late_request = DescribeRequest(request);
+    if (attempt.has_succeeded) WarnOfLateRequest(*call, attempt.late_request);
+  }
+}
+
+// ---- The terminal
+
+void CallLog::Fail(LoggedCall& call, std::string_view error, const std::string& peer) {
+  call.state = CallState::kFailed;
+  call.error = ShownError(error, call.id);
+  call.remedy = FindRemedy(error);
+  if (call.remedy.empty() && call.execution != nullptr && !call.execution->error.empty()) {
+    call.remedy = FindRemedy(FindCurableRefusal(*call.execution));
+  }
+  Touch(call);
+  Tell(call, WithRemedyOf(call, fmt::format("failed{}: {}", peer.empty() ? "" : " only at " + peer, call.error)));
+}
+
+void CallLog::Warn(std::string_view id, const std::string& text) {
+  if (const CallPtr call = Find(id)) return Warn(*call, text);
+  terminal_ << "Warning: " << ShownValue(id, kCallNameBytes) << ": " << text << '\n' << std::flush;
+}
+
+void CallLog::Warn(LoggedCall& call, const std::string& text) {
+  if (call.warnings.size() >= kMaxCallWarnings || std::ranges::count(call.warnings, text) > 0) return;
+  call.warnings.push_back(text);
+  Touch(call);
+  terminal_ << fmt::format("Warning: {}: {}\n", CallTitle(call), text) << std::flush;
+}
+
+void CallLog::WarnOfLateRequest(LoggedCall& call, const std::string& request) {
+  if (std::exchange(call.has_late_warning, true)) return;
+  Warn(call, fmt::format("the chaincode used the ledger ({}) after the transaction had ended, so that is lost: is an "
+                         "await missing, or does a goroutine or thread outlive the function?",
+                         request));
+}
+
+void CallLog::AwaitSubmit(const CallPtr& call) {
+  if (!options_.shows_successes) return;
+  unsubmitted_.emplace_back(executor_.Now() + options_.submit_time, call);
+  if (unsubmitted_.size() == 1) timer_ = executor_.After(options_.submit_time, [this] { TellUnsubmitted(); });
+}
+
+void CallLog::TellUnsubmitted() {
+  for (; !unsubmitted_.empty() && unsubmitted_.front().first <= executor_.Now(); unsubmitted_.pop_front()) {
+    const CallPtr call = unsubmitted_.front().second.lock();
+    if (call == nullptr || call->state != CallState::kEndorsed) continue;
+    // What writes nothing and is not submitted is the query of a client that does not use the gateway.
+    const bool is_query =
+        call->kind == CallKind::kProposal && call->execution != nullptr && EffectsOf(*call->execution).writes.empty();
+    if (is_query) call->state = CallState::kAnswered;
+    Touch(*call);
+    Tell(*call, is_query ? "answered" : "endorsed, and not in a block so far");
+  }
+  if (unsubmitted_.empty()) return;
+  timer_ = executor_.After(unsubmitted_.front().first - executor_.Now(), [this] { TellUnsubmitted(); });
+}
+
+void CallLog::Tell(const LoggedCall& call, const std::string& outcome, const std::string& more_lines) {
+  terminal_ << fmt::format("{}{}  {}  {}  {}\n{}", options_.shows_channels ? call.channel + "  " : "",
+                           KindName(call.kind), CallTitle(call), outcome, CallBrief(call), more_lines)
+            << std::flush;
+}
+
+// ---- The page
+
+std::string CallLog::List(std::string_view cursor) const {
+  std::uint64_t since = 0;
+  const bool is_own = cursor.starts_with(generation_);
+  if (is_own) std::from_chars(cursor.data() + generation_.size(), cursor.data() + cursor.size(), since);
+  nlohmann::json calls = nlohmann::json::array();
+  for (const CallPtr& call : calls_ | std::views::reverse) {
+    if (call->revision > since) calls.push_back(CallSummary(*call));
+  }
+  return CompactJson({{"next", generation_ + std::to_string(revision_)},
+                      {"reset", !is_own},
+                      {"first", next_number_ - calls_.size()},
+                      {"calls", std::move(calls)}});
+}
+
+std::string CallLog::Describe(std::uint64_t number) const {
+  const std::uint64_t first = next_number_ - calls_.size();
+  return number < first || number >= next_number_ ? "null" : CompactJson(CallDetails(*calls_[number - first]));
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,110 @@
+// The newest calls of chaincodes in a development network, with those that never reach a block
+// (docs/development.md#calls).
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <ostream>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/executor.h"
+#include "base/status.h"
+#include "dev/calls/call.h"
+
+namespace grapevine::app {
+
+struct CallLogOptions {
+  bool shows_successes = true;
+  bool shows_channels = false;
+  std::size_t max_calls = 1000;
+  std::size_t max_bytes = std::size_t{64} << 20;  // of proposals and executions; the oldest ones are dropped first
+  // An endorsed call gets a line of its own if it is neither submitted nor in a block after this time.
+  base::Duration submit_time = std::chrono::milliseconds(500);
+};
+
+// Joins what the peers and gateways report about a transaction, compares its executions, writes the lines for the
+// terminal, and answers the page. One executor.
+class CallLog {
+ public:
+  using GatewayEnded = std::move_only_function<void(const base::Status&)>;
+
+  // `executor` and `terminal` must outlive the log, and the log must outlive the functions that it returns.
+  CallLog(base::Executor& executor, std::ostream& terminal, CallLogOptions options);
+  CallLog(const CallLog&) = delete;
+  CallLog& operator=(const CallLog&) = delete;
+
+  struct Observer {
+    // A peer is about to answer with an endorsement.
+    std::function<void(const LoggedCall&, const std::string& peer,
+                       const std::shared_ptr<const endorsement::Execution>&)>
+        endorsed;
+    std::function<void(std::string_view id)> committed;
+  };
+  // There is one observer at a time, as long as the handle lives. The handle must not outlive the log.
+  base::Handle Observe(Observer observer) {
+    observer_ = std::move(observer);
+    return base::Handle([this] { observer_ = {}; });
+  }
+
+  // These report the steps of a call. Proposals and ids may be anything. Each returns the function to call when the
+  // step ends, which for the gateway's steps may be null.
+  GatewayEnded BeginAtGateway(CallKind kind, const base::Bytes& signed_proposal);
+  endorsement::ExecutionObserver::Ended BeginAtPeer(const std::string& peer, const base::Bytes& signed_proposal);
+  GatewayEnded BeginSubmit(std::string_view id);
+  // Reports a request that a peer's chaincode has made after the end of its transaction.
+  void AskedLate(const std::string& peer, const chaincode::Message& request);
+  // Reports a transaction in a block. Returns what its line in the terminal adds about it, which may be empty.
+  std::string Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown);
+  // Reports that a channel has only `height` blocks, as after a restore.
+  void SetHeight(const std::string& channel, std::uint64_t height);
+  // Writes a warning about a transaction to the terminal and into its row. `text` is printable.
+  void Warn(std::string_view id, const std::string& text);
+
+  // Returns {"next": the cursor of the next question, "reset": whether `cursor` is none of this log, "first": the
+  // number of the oldest call, "calls": the CallSummary of each call that has changed since, the newest first}.
+  std::string List(std::string_view cursor) const;
+  // Returns the CallDetails of a call, or "null" if the log does not have it.
+  std::string Describe(std::uint64_t number) const;
+
+ private:
+  using CallPtr = std::shared_ptr<LoggedCall>;
+
+  CallPtr Find(std::string_view id) const;
+  CallPtr Add(CallKind kind, const base::Bytes& signed_proposal);
+  const std::string& NameOfCreator(base::ByteView identity);
+  void Keep(LoggedCall& call, const std::string& peer, std::shared_ptr<const endorsement::Execution> execution);
+  void Recount(LoggedCall& call);
+  void Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr<const endorsement::Execution> execution);
+  void Succeeded(LoggedCall& call, const std::string& peer, std::shared_ptr<const endorsement::Execution> execution);
+  void LeftGateway(const CallPtr& call, const base::Status& status);
+  void Fail(LoggedCall& call, std::string_view error, const std::string& peer = {});
+  void Warn(LoggedCall& call, const std::string& text);
+  void WarnOfLateRequest(LoggedCall& call, const std::string& request);
+  void AwaitSubmit(const CallPtr& call);
+  void TellUnsubmitted();
+  void Tell(const LoggedCall& call, const std::string& outcome, const std::string& more_lines = {});
+  void Touch(LoggedCall& call) { call.revision = ++revision_; }
+
+  base::Executor& executor_;
+  std::ostream& terminal_;
+  const CallLogOptions options_;
+  const std::string generation_;  // tells this log's cursors from those of an earlier network at the same address
+  std::deque<CallPtr> calls_;     // by number
+  std::map<std::string, CallPtr, std::less<>> by_id_;  // the newest call with each id
+  std::uint64_t next_number_ = 0;
+  std::uint64_t revision_ = 0;
+  std::size_t bytes_ = 0;
+  std::map<std::string, std::string, std::less<>> creators_;  // names, by serialised identity
+  std::deque<std::pair<base::SteadyTime, std::weak_ptr<LoggedCall>>> unsubmitted_;
+  base::Handle timer_;
+  Observer observer_;
+};
+
+}  // namespace grapevine::app

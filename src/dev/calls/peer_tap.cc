@@ -1,0 +1,44 @@
+#include "dev/calls/peer_tap.h"
+
+#include <fmt/format.h>
+
+#include "client/printable.h"
+#include "runtime/peer.h"
+#include "services/gateway/proposal_request.h"
+#include "services/gateway/relayed_call.h"
+#include "services/nested_fields.h"
+
+namespace grapevine::app {
+
+void PeerTap::Attach(runtime::PeerHooks& hooks) {
+  hooks.chaincode_config = [this](chaincode::ChaincodeConfig& config) { config.stream.monitor = this; };
+  hooks.services_config = [this](node::MoreServices& services) {
+    services.chaincode_support.endorsing.observer = this;
+    services.gateway.observer = this;
+    services.discovery.logs_missing_endorsers = true;
+  };
+}
+
+bool PeerTap::ShouldReplace(const std::string& package_id, const std::string& transaction_id) {
+  if (!replaces_stuck_) return false;
+  calls_.Warn(transaction_id, fmt::format("chaincode {} is stuck in this transaction, so its process at {} is replaced",
+                                          Printable(package_id.substr(0, package_id.rfind(':'))), peer_));
+  return true;
+}
+
+endorsement::ExecutionObserver::Ended PeerTap::Begin(const base::Bytes& signed_proposal) {
+  return calls_.BeginAtPeer(peer_, signed_proposal);
+}
+
+services::GatewayObserver::Ended PeerTap::Begin(std::string_view method, const base::Bytes& request) {
+  if (method == services::kRelayedSubmit.path) {
+    return calls_.BeginSubmit(services::Follow(request, {{1}}).value_or(""));  // the first field is the id
+  }
+  const bool is_query = method == services::kRelayedEvaluate.path;
+  if (!is_query && method != services::kRelayedEndorse.path) return nullptr;
+  const auto read = services::ReadProposalRequest(request);
+  if (!read) return nullptr;
+  return calls_.BeginAtGateway(is_query ? CallKind::kQuery : CallKind::kSubmit, read->signed_proposal);
+}
+
+}  // namespace grapevine::app

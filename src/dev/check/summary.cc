@@ -1,0 +1,44 @@
+#include "dev/check/summary.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace grapevine::app::check {
+
+void Summary::Settle(std::optional<Verdict>& current, Verdict verdict) {
+  if (current && current->kind >= verdict.kind) return;
+  if (current && --counts_[*current] == 0) counts_.erase(*current);
+  ++counts_[verdict];
+  current = std::move(verdict);
+}
+
+std::size_t Summary::Count(Verdict::Kind kind) const {
+  std::size_t sum = 0;
+  for (const auto& [verdict, count] : counts_) sum += verdict.kind == kind ? count : 0;
+  return sum;
+}
+
+std::string Summary::Lines() const {
+  using enum Verdict::Kind;
+  if (counts_.empty()) return "Check: no transaction was submitted\n";
+  std::string lines = fmt::format("Check: {} deterministic, {} not deterministic, {} not checked\n",
+                                  Count(kDeterministic), Count(kNotDeterministic), Count(kNotChecked));
+  for (const auto& [verdict, count] : counts_) {
+    if (verdict.detail.empty()) continue;
+    const char* const label = verdict.kind == kDeterministic ? "under the same date"
+                              : verdict.kind == kNotChecked  ? "not checked"
+                                                             : "not deterministic";
+    const auto cause = causes_.find(verdict.detail);
+    lines += fmt::format("  {} {}: {}{}\n", count, label, verdict.detail,
+                         cause == causes_.end() ? "" : "; likely cause: " + cause->second);
+  }
+  return lines;
+}
+
+int Summary::status() const {
+  if (Count(Verdict::Kind::kNotDeterministic) > 0) return kNotDeterministicStatus;
+  return Count(Verdict::Kind::kNotChecked) > 0 ? kNotCheckedStatus : 0;
+}
+
+}  // namespace grapevine::app::check

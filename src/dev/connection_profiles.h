@@ -1,0 +1,13 @@
+// The connection profiles of a development network, for applications with fabric-network and similar libraries.
+#pragma once
+
+#include "dev/dev_files.h"
+#include "dev/dev_keys.h"
+
+namespace grapevine::app {
+
+// Returns the test network's kind of profile for each organisation with peers, and Fablo's kind where the plan asks for
+// it. Pure function.
+DevFiles ConnectionProfiles(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys);
+
+}  // namespace grapevine::app

@@ -1,0 +1,63 @@
+#include "dev/control/cut_blocks.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "follower/follower.h"
+
+namespace grapevine::app {
+
+using base::Result;
+
+namespace {
+
+constexpr base::Duration kCommitTimeout = std::chrono::seconds(60);
+
+// An administrator may have added channels that the plan does not have.
+bool IsPeerBehind(const DevWorld& world, const DevNodes& nodes, std::size_t index, const std::string& channel,
+                  std::uint64_t height) {
+  const follower::Follower* const follower = nodes.FindFollower(index, channel);
+  if (follower == nullptr || follower->height() >= height || follower->status().is_trouble()) return false;
+  return std::ranges::count(world.plan.channels, channel, &DevChannel::name) == 0 ||
+         std::ranges::count(nodes.PeersIn(channel), index) > 0;
+}
+
+}  // namespace
+
+std::size_t CountWaitingTransactions(const DevNodes& nodes) {
+  std::size_t count = 0;
+  if (nodes.orderer() == nullptr) return count;
+  for (const std::string& channel : nodes.orderer()->Channels())
+    count += nodes.orderer()->FindChain(channel)->pending();
+  return count;
+}
+
+Result<std::vector<CutBlock>> CutBlocks(const DevWorld& world, const DevNodes& nodes) {
+  std::vector<CutBlock> blocks;
+  for (const std::string& channel : nodes.orderer()->Channels()) {
+    ordering::Chain& chain = *nodes.orderer()->FindChain(channel);
+    if (chain.pending() == 0) continue;
+    blocks.push_back({.channel = channel, .number = chain.cut_height(), .transactions = chain.pending()});
+    chain.Cut();
+  }
+  if (auto committed = AwaitCommits(world, nodes); !committed) return std::unexpected(committed.error());
+  return blocks;
+}
+
+Result<void> AwaitCommits(const DevWorld& world, const DevNodes& nodes) {
+  for (const std::string& channel : nodes.orderer()->Channels()) {
+    const ordering::Chain* const chain = nodes.orderer()->FindChain(channel);
+    const std::uint64_t height = chain == nullptr ? 0 : chain->cut_height();
+    for (std::size_t i = 0; i < world.plan.peers.size(); ++i) {
+      const auto is_done = [&] { return !IsPeerBehind(world, nodes, i, channel, height); };
+      if (is_done()) continue;
+      const std::string what =
+          fmt::format("{} to commit block {} of channel {}", world.plan.peers[i].name, height - 1, channel);
+      const base::Handle notes = NoteWhileWaiting(world.waiter.loop(), [&] { world.Say("Waiting for " + what); });
+      if (auto waited = world.waiter.Until(is_done, kCommitTimeout, what); !waited) return waited;
+    }
+  }
+  return {};
+}
+
+}  // namespace grapevine::app

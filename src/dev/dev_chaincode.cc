@@ -1,0 +1,404 @@
+#include "dev/dev_chaincode.h"
+
+#include <fmt/ostream.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "chaincode/package.h"
+#include "client/policy_text.h"
+#include "dev/chaincode_choice.h"
+#include "dev/dev_files.h"
+#include "dev/dev_package.h"
+#include "runtime/configuration_file.h"
+#include "runtime/platform/read_file.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// The peers give up earlier, and say why.
+constexpr base::Duration kLaunchTimeout = std::chrono::minutes(10);
+// After this time the terminal says that the old code still answers.
+constexpr base::Duration kSlowBuild = std::chrono::seconds(1);
+
+constexpr char kDefaultPolicy[] = "/Channel/Application/Endorsement";
+
+// This file exists while the network imposes a policy on the chaincode, and has the policy from before.
+std::string EarlierPolicyFile(const DevLayout& layout, const DevDefinition& planned) {
+  return fmt::format("{}/{}/{}.policy", layout.definitions(), planned.channel, planned.name);
+}
+
+bool AreEqual(const ChaincodeTerms& one, const ChaincodeTerms& other) {
+  return one.SerializeAsString() == other.SerializeAsString();
+}
+
+}  // namespace
+
+DevChaincode::DevChaincode(const DevWorld& world, base::Processes& processes, const std::string& name,
+                           std::uint16_t debug_port)
+    : world_(world), processes_(processes), debug_port_(debug_port) {
+  for (const DevDefinition& planned : world_.plan.chaincodes) {
+    if (planned.name != name) continue;
+    definitions_.push_back({.planned = &planned, .collections = planned.collections});
+  }
+  Watch();
+}
+
+// The chaincode's own file counts whenever it exists.
+std::string DevChaincode::CollectionsFile(const DevDefinition& planned) const {
+  if (!planned.collections_file.empty() || planned.collections || !is_managed()) return planned.collections_file;
+  return OwnCollectionsFile(planned);
+}
+
+void DevChaincode::Watch() {
+  // What an earlier start has noted may be about another source. A folder that cannot be made fails the build.
+  std::error_code ignored;
+  std::filesystem::create_directories(output(), ignored);
+  for (const char* file : {"/sources", "/used", "/changed", "/main-class", "/no-wrapper"}) {
+    std::filesystem::remove(output() + file, ignored);
+  }
+  std::string lines = is_managed() ? fmt::format("below *.json {}/META-INF/statedb\n", first().source) : "";
+  for (const Definition& definition : definitions_)
+    lines += fmt::format("used {}\n", CollectionsFile(*definition.planned));
+  for (const DevOrganization& organization : world_.plan.organizations) {
+    lines += fmt::format("skip {}\n", world_.layout.Organization(organization));
+  }
+  watch_ = std::make_unique<SourceWatch>(world_.waiter.loop(), first().source, output(), std::move(lines));
+  if (!watch_->is_over_limit()) return;
+  world_.Say(
+      fmt::format("Warning: only {} files of chaincode {} are watched; list what it does not need in .grapevineignore",
+                  kMaxSourceFiles, name()));
+}
+
+bool DevChaincode::is_debugged() const {
+  return std::ranges::any_of(definitions_, [](const Definition& one) { return one.planned->is_debugged; });
+}
+
+std::set<std::size_t> DevChaincode::Peers(const DevNodes& nodes) const {
+  std::set<std::size_t> peers;
+  for (const Definition& definition : definitions_) {
+    for (const std::size_t i : nodes.PeersIn(definition.planned->channel)) peers.insert(i);
+  }
+  return peers;
+}
+
+std::vector<std::string> DevChaincode::Describe() const {
+  std::vector<std::string> lines = {first().source};
+  if (!is_managed()) {
+    lines = {"is defined; start it yourself, in a debugger if you like:",
+             fmt::format("CORE_CHAINCODE_ID_NAME={}:{} CORE_PEER_LOCALMSPID={} CORE_PEER_TLS_ENABLED=false PROGRAM "
+                         "--peer.address 127.0.0.1:{}",
+                         name(), definitions_.front().version, first_peer().msp_id, first_peer().chaincode_port)};
+    if (!first().calls.empty()) lines.emplace_back("its first calls are left to you, too");
+  } else if (!is_running_) {
+    lines.emplace_back("DOES NOT RUN: see the error above. It is tried again when one of its files changes");
+  } else if (is_debugged() && debug_port_ != 0) {
+    lines.push_back(
+        fmt::format("debuggers of Node.js and Java attach to 127.0.0.1:{} for {}, to the next ports for the others",
+                    debug_port_, world_.plan.peers.front().name));
+  }
+  if (world_.plan.channels.size() == 1) return lines;
+  lines.emplace_back("in channel " + first().channel);
+  for (std::size_t i = 1; i < definitions_.size(); ++i) lines.back() += ", " + definitions_[i].planned->channel;
+  return lines;
+}
+
+Result<void> DevChaincode::WriteDebugPorts() const {
+  const std::string folder = output();
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (!error) std::filesystem::remove(folder + "/debug", error);
+  if (error) return Fail(ErrorCode::kIo, "cannot write in '{}': {}", folder, error.message());
+  if (!is_debugged()) return {};
+  std::string ports;
+  int port = debug_port_;
+  for (const DevNode& peer : world_.plan.peers) {
+    ports += fmt::format("{} {}\n", peer.chaincode_port, port == 0 ? 0 : port++);
+  }
+  return PutFile(folder + "/debug", ports);
+}
+
+// The builder reads the file `changed`, and starts nothing while there is a file `unbuilt`.
+Result<void> DevChaincode::PrepareBuild() {
+  if (auto written = WriteDebugPorts(); !written) return written;
+  if (!was_built_) return PutFile(output() + "/unbuilt", "");
+  return PutFile(output() + "/changed", fmt::format("{}\n", fmt::join(edited_, "\n")));
+}
+
+void DevChaincode::BeginBuild() {
+  if (built_ && *built_) edited_.clear();
+  edited_.merge(watch_->BeginBuild());
+  Result<void> prepared = is_managed() ? PrepareBuild() : Result<void>();
+  if (!is_managed() || !prepared) return EndBuild(std::move(prepared));
+  built_.reset();
+  if (is_running_) {
+    slow_build_ = world_.waiter.loop().After(kSlowBuild, [this] {
+      world_.Say(fmt::format("Building chaincode {} ({}); the old code answers meanwhile", name(), NameChanges()));
+    });
+  }
+  base::Program compile{
+      .path = world_.layout.builder() + "/bin/compile", .arguments = {first().source, output()}, .variables = {}};
+  for (const auto& [variable, unused] : runtime::ReadProcessEnvironment()) compile.variables.push_back(variable);
+  build_ = processes_.Start(
+      std::move(compile),
+      [this](std::string_view line) {
+        fmt::print(world_.terminal, "[{} build] {}\n", name(), line);
+        world_.terminal.flush();
+      },
+      [this](const Result<void>& ended) {
+        EndBuild(ended ? ended
+                       : Fail(ErrorCode::kInvalid,
+                              "chaincode {} cannot be built ({}): fix what the lines above say of '{}'", name(),
+                              ended.error().message, first().source));
+      });
+}
+
+void DevChaincode::EndBuild(Result<void> outcome) {
+  slow_build_.Reset();
+  for (const std::string& path : watch_->EndBuild()) {
+    world_.Say(
+        fmt::format("Warning: '{}' has changed during each build of chaincode {}, so it is taken for the build's "
+                    "output. If you have edited it, save another change",
+                    path, name()));
+  }
+  if (!was_built_) watch_->TakeChanged();
+  if (outcome) {
+    was_built_ = true;
+    std::error_code ignored;  // the builder tells if the file stays
+    std::filesystem::remove(output() + "/unbuilt", ignored);
+  }
+  built_ = std::move(outcome);
+}
+
+Result<void> DevChaincode::AwaitBuild() {
+  const base::Handle notes =
+      NoteWhileWaiting(world_.waiter.loop(), [this] { world_.Say("Waiting for the build of chaincode " + name()); });
+  const auto waited = world_.waiter.Until([this] { return built_.has_value(); }, Waiter::kForever, "the build");
+  build_.Reset();
+  if (!waited) return waited;
+  const Result<void> packaged = *built_ || package_.empty() ? Package() : Result<void>();
+  return *built_ ? packaged : *built_;
+}
+
+Result<void> DevChaincode::Package() {
+  if (is_managed()) {
+    auto package = MakeDevPackage(name(), first().source, output());
+    if (!package) return base::Wrap(package.error(), "chaincode {}", name());
+    if (!package_.empty() && package_ != *package) is_outdated_ = true;
+    package_ = std::move(*package);
+    package_id_ = chaincode::PackageId(name(), package_);
+  }
+  for (Definition& definition : definitions_) {
+    const std::string file = CollectionsFile(*definition.planned);
+    if (file.empty()) continue;
+    std::error_code error;
+    if (file == OwnCollectionsFile(*definition.planned) && !std::filesystem::exists(file, error)) {
+      if (std::exchange(definition.collections, std::nullopt)) definition.is_noted = false;
+      continue;
+    }
+    auto collections = ReadCollectionsFile(file);
+    if (!collections) return std::unexpected(collections.error());
+    definition.collections = std::move(*collections);
+  }
+  return {};
+}
+
+// Returns "index.js", or "index.js and 2 more".
+std::string DevChaincode::NameChanges() const {
+  if (edited_.empty()) return "its files";
+  const std::string path = std::filesystem::path(*edited_.begin()).lexically_proximate(first().source);
+  return fmt::format("{}{}", path == "." ? *edited_.begin() : path,
+                     edited_.size() == 1 ? "" : fmt::format(" and {} more", edited_.size() - 1));
+}
+
+bool DevChaincode::TakeOutdated() {
+  const auto is_used = [this](const std::string& path) { return watch_->IsUsed(path); };
+  if (std::ranges::any_of(watch_->TakeChanged(), is_used)) is_outdated_ = true;
+  const bool is_unused = !is_outdated_ && !edited_.empty() && std::ranges::none_of(edited_, is_used);
+  if (is_unused && std::exchange(told_unused_, edited_) != edited_) {
+    world_.Say(fmt::format("chaincode {} keeps running: {} makes no difference to it", name(), NameChanges()));
+  }
+  return is_outdated_;
+}
+
+void DevChaincode::Report(const Result<void>& outcome) {
+  is_outdated_ = !outcome;
+  told_unused_.clear();
+  if (outcome) return world_.Say(fmt::format("chaincode {} has changed, and runs anew ({})", name(), NameChanges()));
+  // An error may have several lines.
+  world_.terminal << "Error: " << outcome.error().message << '\n';
+  if (!is_managed()) return world_.Say("The definition of chaincode " + name() + " stays as it was");
+  world_.Say(is_running_
+                 ? "What answers for chaincode " + name() + " is NOT what is on the disk, until that is corrected"
+                 : "Calls of chaincode " + name() + " fail until that is corrected");
+}
+
+// Returns nothing if the network imposes no policy.
+Result<std::optional<std::string>> DevChaincode::ChoosePolicy(const DevDefinition& planned) const {
+  if (planned.policy || is_managed()) return planned.policy;
+  // One process cannot serve several peers.
+  const DevOrganization& organization = world_.plan.organization(first_peer().msp_id);
+  return ParseApplicationPolicy(
+      fmt::format("OR('{}.{}')", organization.msp_id, organization.has_node_ous ? "peer" : "member"));
+}
+
+Result<ChaincodeTerms> DevChaincode::ChooseTerms(const Definition& definition,
+                                                 const std::optional<LifecycleClient::Committed>& committed) const {
+  const DevDefinition& planned = *definition.planned;
+  ChaincodeTerms terms;
+  terms.set_name(name());
+  terms.set_version("1.0");
+  terms.set_endorsement_plugin("escc");
+  terms.set_validation_plugin("vscc");
+  terms.set_validation_parameter(*ParseApplicationPolicy(kDefaultPolicy));
+  if (committed) terms = committed->terms;
+  const auto imposed = ChoosePolicy(planned);
+  if (!imposed) return std::unexpected(imposed.error());
+  const std::string file = EarlierPolicyFile(world_.layout, planned);
+  const std::string earlier = runtime::ReadFile(file, "a policy").value_or(terms.validation_parameter());
+  if (auto kept = *imposed ? PutFile(file, earlier) : Result<void>(); !kept) return std::unexpected(kept.error());
+  terms.set_validation_parameter(imposed->value_or(earlier));
+  if (!planned.version.empty()) terms.set_version(planned.version);
+  if (definition.collections) terms.set_collections(*definition.collections);
+  if (planned.is_init_required || world_.plan.snapshot_hash.empty()) terms.set_init_required(planned.is_init_required);
+  if (!committed || !AreEqual(terms, committed->terms)) terms.set_sequence(terms.sequence() + 1);
+  return terms;
+}
+
+void DevChaincode::NoteTerms(const Definition& definition, const ChaincodeTerms& terms) const {
+  const DevDefinition& planned = *definition.planned;
+  const auto warn = [&](const std::string& text) {
+    world_.Say(fmt::format("Warning: chaincode {} in channel {} {}", name(), planned.channel, text));
+  };
+  const std::string& policy = terms.validation_parameter();
+  if (is_managed() && !planned.policy && policy != *ParseApplicationPolicy(kDefaultPolicy)) {
+    common::ApplicationPolicy kept;
+    kept.ParseFromString(policy);
+    warn(fmt::format(
+        "keeps the policy {} of its earlier definition; --policy {}={} sets the default",
+        kept.has_signature_policy() ? PolicyText(kept.signature_policy()) : kept.channel_config_policy_reference(),
+        name(), kDefaultPolicy));
+  }
+  if (!definition.collections && !terms.collections().empty() && world_.plan.snapshot_hash.empty()) {
+    warn("keeps the collections of its earlier definition, because Fabric removes none; --fresh begins a new chain");
+  }
+  const std::set<std::string> strangers =
+      FindStrangers(planned.policy.value_or(""), world_.plan.channel(planned.channel));
+  if (!strangers.empty())
+    warn(fmt::format("has a policy with {}, which the channel lacks", fmt::join(strangers, ", ")));
+}
+
+// `terms` is null if another peer of the organisation has approved them.
+Result<void> DevChaincode::InstallAndApprove(DevNodes& nodes, PeerClient& administrator, const std::string& channel,
+                                             const ChaincodeTerms* terms) const {
+  LifecycleClient lifecycle(administrator, channel);
+  const auto installed = lifecycle.Installed();
+  if (!installed) return std::unexpected(installed.error());
+  if (is_managed() && std::ranges::count(*installed, package_id_) == 0) {
+    if (auto done = lifecycle.Install(package_); !done) return done;
+  }
+  if (terms == nullptr) return {};
+  const auto approved = lifecycle.FindApproved(name(), terms->sequence());
+  if (!approved) return std::unexpected(approved.error());
+  if (*approved && AreEqual((*approved)->terms, *terms) && (*approved)->package_id == package_id_) return {};
+  const base::Handle hurry = nodes.Hurry();
+  return lifecycle.Approve(*terms, package_id_);
+}
+
+Result<void> DevChaincode::DefineIn(Definition& definition, DevNodes& nodes, const DevAdministrators& administrators) {
+  const DevDefinition& planned = *definition.planned;
+  const std::vector<std::size_t> peers = nodes.PeersIn(planned.channel);
+  if (peers.empty()) return Fail(ErrorCode::kUnavailable, "no peer is in the channel; --fresh begins a new chain");
+  const auto leading = administrators(peers.front());
+  if (!leading) return std::unexpected(leading.error());
+  LifecycleClient lifecycle(**leading, planned.channel);
+  const auto committed = lifecycle.FindCommitted(name());
+  if (!committed) return std::unexpected(committed.error());
+  const auto terms = ChooseTerms(definition, *committed);
+  if (!terms) return std::unexpected(terms.error());
+  definition.version = terms->version();
+  if (!std::exchange(definition.is_noted, true)) NoteTerms(definition, *terms);
+  std::vector<std::string> organizations;
+  for (const std::size_t i : peers) {
+    const auto administrator = administrators(i);
+    if (!administrator) return std::unexpected(administrator.error());
+    const bool approves = std::ranges::count(organizations, world_.plan.peers[i].msp_id) == 0;
+    if (approves) organizations.push_back(world_.plan.peers[i].msp_id);
+    if (auto done = InstallAndApprove(nodes, **administrator, planned.channel, approves ? &*terms : nullptr); !done)
+      return done;
+  }
+  if (!*committed || !AreEqual(*terms, (*committed)->terms)) {
+    const base::Handle hurry = nodes.Hurry();
+    if (auto done = lifecycle.Commit(*terms, std::move(organizations)); !done) return done;
+  }
+  std::error_code ignored;  // a file that stays has the policy that is in force now
+  if (is_managed() && !planned.policy) std::filesystem::remove(EarlierPolicyFile(world_.layout, planned), ignored);
+  return {};
+}
+
+Result<void> DevChaincode::Define(DevNodes& nodes, const DevAdministrators& administrators) {
+  for (Definition& definition : definitions_) {
+    const std::string& channel = definition.planned->channel;
+    const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [&] {
+      world_.Say(fmt::format("Waiting for chaincode {} to be approved and committed in channel {}", name(), channel));
+    });
+    auto defined = DefineIn(definition, nodes, administrators);
+    if (defined) continue;
+    if (defined.error().code == ErrorCode::kCancelled) return defined;
+    return base::Wrap(defined.error(), "chaincode {} cannot be defined in channel {}", name(), channel);
+  }
+  return {};
+}
+
+Result<void> DevChaincode::Relaunch(const DevNodes& nodes) {
+  if (!is_managed()) return {};
+  // All peers change in one event, so that no transaction is endorsed by old and new code.
+  const std::set<std::size_t> peers = Peers(nodes);
+  const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [this] {
+    world_.Say("Waiting for the transactions that the old code of chaincode " + name() + " executes");
+  });
+  const auto is_busy = [&](std::size_t i) { return nodes.peer(i).running_chaincodes()->IsBusy(package_id_); };
+  auto idle = world_.waiter.Until([&] { return std::ranges::none_of(peers, is_busy); }, kLaunchTimeout,
+                                  "the transactions that the old code executes");
+  if (!idle) return idle;
+  for (const std::size_t i : peers) {
+    // Changed indexes make another package, which the peer launches by itself once it is installed and approved.
+    const auto runs_package = [&](const Definition& definition) {
+      const auto* const invocable = nodes.peer(i).chaincodes()->Find(definition.planned->channel);
+      return invocable != nullptr && invocable->contains(name()) && invocable->at(name()).package_id == package_id_;
+    };
+    if (std::ranges::none_of(definitions_, runs_package)) continue;
+    nodes.peer(i).running_chaincodes()->Relaunch(package_id_);
+  }
+  return {};
+}
+
+Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
+  is_running_ = false;
+  if (!is_managed()) return {};
+  const base::Handle notes = NoteWhileWaiting(
+      world_.waiter.loop(), [this] { world_.Say("Waiting for chaincode " + name() + " to connect to its peers"); });
+  for (const std::size_t i : Peers(nodes)) {
+    const chaincode::Chaincodes& running = *nodes.peer(i).running_chaincodes();
+    auto waited =
+        world_.waiter.Until([&] { return running.IsRunning(package_id_) || !running.FailureOf(package_id_).empty(); },
+                            kLaunchTimeout, "the chaincode");
+    if (!waited) return waited;
+    if (running.IsRunning(package_id_)) continue;
+    return Fail(ErrorCode::kUnavailable,
+                "chaincode {} does not run: {}. Fix the errors that it printed above; it must connect to the peer that "
+                "--peer.address names, as shim.Start and `fabric-chaincode-node start` do",
+                name(), running.FailureOf(package_id_));
+  }
+  is_running_ = true;
+  return {};
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,79 @@
+#include "dev/dev_layout.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+#include <filesystem>
+#include <string_view>
+
+namespace grapevine::app {
+
+namespace {
+
+// Returns "PEER0_ORG1", which is a word of the shell whatever the names are.
+std::string VariableOfPeer(const DevNode& peer, const DevOrganization& organization) {
+  std::string name = peer.name.substr(0, peer.name.find('.')) + "_" + organization.name;
+  for (char& letter : name) {
+    const auto byte = static_cast<unsigned char>(letter);
+    letter = std::isalnum(byte) != 0 ? static_cast<char>(std::toupper(byte)) : '_';
+  }
+  return std::isdigit(static_cast<unsigned char>(name.front())) != 0 ? "PEER" + name : name;
+}
+
+}  // namespace
+
+std::string OrderersFolder(const DevOrganization& organization) {
+  const std::filesystem::path folder = organization.folder;
+  return folder.parent_path().filename() == "peerOrganizations" ? "peers" : "orderers";
+}
+
+ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const DevNode& peer,
+                         const DevOrganization& organization, const std::string& user) {
+  return {.address = DevAddress(peer.port),
+          .msp_id = organization.msp_id,
+          .msp_folder = layout.UserMsp(organization, user),
+          .tls_root_file = plan.has_tls ? layout.TlsRoot(plan.organization(peer.msp_id)) : ""};
+}
+
+DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const DevOrganization& organization) {
+  const DevChannel& channel = plan.ChannelFor(organization.msp_id);
+  // An organisation that is to join a channel later needs its own peer for that.
+  const DevNode& in_channel = plan.PeerFor(organization.msp_id, channel);
+  const auto own = std::ranges::find(plan.peers, organization.msp_id, &DevNode::msp_id);
+  const DevNode& peer = in_channel.msp_id == organization.msp_id || own == plan.peers.end() ? in_channel : *own;
+  const std::string tls_root = layout.TlsRoot(plan.organization(peer.msp_id));
+  const std::string user = layout.UserMsp(organization, organization.default_user());
+  DevVariables variables = {{"GRAPEVINE_DEV", layout.root},
+                            {"CHANNEL_NAME", channel.name},
+                            {"MSP_ID", organization.msp_id},
+                            {"PEER_ENDPOINT", DevAddress(peer.port)},
+                            {"PEER_HOST_ALIAS", peer.name},
+                            {"CRYPTO_PATH", layout.Organization(organization)},
+                            {"TLS_CERT_PATH", tls_root},
+                            {"CERT_DIRECTORY_PATH", user + "/signcerts"},
+                            {"KEY_DIRECTORY_PATH", user + "/keystore"},
+                            {"CORE_PEER_ADDRESS", DevAddress(peer.port)},
+                            {"CORE_PEER_LOCALMSPID", organization.msp_id},
+                            {"CORE_PEER_MSPCONFIGPATH", layout.UserMsp(organization, kDevAdmin)},
+                            {"CORE_PEER_TLS_ENABLED", plan.has_tls ? "true" : "false"},
+                            {"CORE_PEER_TLS_ROOTCERT_FILE", tls_root},
+                            {"ORDERER_ADDRESS", DevAddress(plan.orderer().port)},
+                            {"ORDERER_ADMIN_ADDRESS", DevAddress(plan.orderer_admin_port)},
+                            {"ORDERER_CA", layout.TlsRoot(plan.organization(plan.orderer().msp_id))}};
+  // Fabric's programs read their files in the working folder if the variable is not set.
+  const char* const given = std::getenv("FABRIC_CFG_PATH");
+  const bool has_own_files = access("core.yaml", F_OK) == 0 || access("configtx.yaml", F_OK) == 0;
+  if (given == nullptr || *given == 0 ? !has_own_files : std::string_view(given).contains("/grapevine-dev/nodes/")) {
+    variables.emplace_back("FABRIC_CFG_PATH", layout.Node(peer.name));
+  }
+  for (const DevNode& other : plan.peers) {
+    const DevOrganization& owner = plan.organization(other.msp_id);
+    variables.emplace_back(VariableOfPeer(other, owner) + "_ADDRESS", DevAddress(other.port));
+    variables.emplace_back(VariableOfPeer(other, owner) + "_CA", layout.TlsRoot(owner));
+  }
+  return variables;
+}
+
+}  // namespace grapevine::app

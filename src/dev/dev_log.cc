@@ -1,0 +1,54 @@
+#include "dev/dev_log.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <utility>
+
+#include "dev/calls/remedies.h"
+#include "endorsement/system_chaincode.h"
+
+namespace grapevine::app {
+
+namespace {
+
+// A peer logs what the programs of the builder `dev` write under this name, followed by the package's label.
+constexpr std::string_view kBuilderLogger = "gossip.dev.";
+
+// Returns whether a warning is about a proposal of which the log of calls says more. That log has no proposals for
+// system chaincodes, and none that a peer turns away because it has too many.
+bool IsToldAsCall(std::string_view line) {
+  constexpr std::string_view kBeforeName = "] for chaincode '";
+  const std::size_t position = line.find(kBeforeName);
+  if (position == std::string_view::npos || line.contains("too many proposals at a time")) return false;
+  const std::string_view name = line.substr(position + kBeforeName.size());
+  return !endorsement::IsSystemChaincode(name.substr(0, name.find('\'')));
+}
+
+}  // namespace
+
+DevLog::DevLog(const std::string& path, runtime::LogSpec spec, Listener listener)
+    : output_({.spec = std::move(spec), .write = [this](std::string_view line) { file_ << line << std::flush; }}),
+      listener_(std::move(listener)) {
+  std::error_code ignored;
+  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
+  file_.open(path);
+}
+
+bool DevLog::Enabled(base::LogLevel level, std::string_view logger) const {
+  return logger.starts_with(kBuilderLogger) || output_.Enabled(level, logger);
+}
+
+bool DevLog::Admit(base::LogLevel level, std::string_view logger, std::string_view format) {
+  return logger.starts_with(kBuilderLogger) || output_.Admit(level, logger, format);
+}
+
+void DevLog::Write(base::LogLevel level, std::string_view logger, std::string_view line) {
+  output_.Write(level, logger, line);
+  if (logger.starts_with(kBuilderLogger)) return listener_.chaincode_said(logger.substr(kBuilderLogger.size()), line);
+  if (level < base::LogLevel::kWarn || IsToldAsCall(line)) return;
+  const std::string_view remedy = line.contains("refused ") ? FindRemedy(line) : "";
+  listener_.warned(remedy.empty() ? std::string(line) : fmt::format("{}; {}", line, remedy));
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,262 @@
+#include "dev/dev_network.h"
+
+#include <filesystem>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "dev/adopted_snapshot.h"
+#include "dev/connection_profiles.h"
+#include "dev/dev_channels.h"
+#include "dev/dev_files.h"
+#include "dev/first_calls.h"
+#include "dev/stored_plan.h"
+#include "runtime/platform/remove_folder.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+DevNetwork::DevNetwork(Waiter& waiter, DevNetworkOptions options, std::ostream& terminal)
+    : options_(std::move(options)),
+      workers_(waiter.loop(), std::max(2U, std::thread::hardware_concurrency())),
+      world_{waiter, workers_, files_, terminal, setup_.layout, setup_.plan, keys_},
+      processes_(waiter.loop()) {}
+
+Result<std::unique_ptr<DevNetwork>> DevNetwork::Start(Waiter& waiter, DevNetworkOptions options,
+                                                      std::ostream& terminal) {
+  std::unique_ptr<DevNetwork> network(new DevNetwork(waiter, std::move(options), terminal));
+  auto setup = SetUp(network->files_, network->options_.wishes);
+  if (!setup) return std::unexpected(setup.error());
+  network->setup_ = std::move(*setup);
+  Result<void> done = network->WriteFiles();
+  if (done && network->options_.is_checked) done = check::WriteClockScript(network->setup_.layout);
+  if (done) network->BeginBuilds();
+  if (done) done = network->StartNodes();
+  if (done) done = network->authorities_.Start();
+  if (done) done = network->StartChaincodes();
+  if (!done) return std::unexpected(done.error());
+  return network;
+}
+
+// An earlier chain is removed only when the project's files have turned out to be right.
+Result<void> DevNetwork::WriteFiles() {
+  const DevLayout& layout = setup_.layout;
+  const DevPlan& plan = setup_.plan;
+  auto keys = MakeKeys(layout, plan);
+  if (!keys) return std::unexpected(keys.error());
+  keys_ = std::move(*keys);
+  std::set<std::string> warnings(setup_.warnings.begin(), setup_.warnings.end());
+  for (const DevChannel& channel : plan.channels) {
+    if (setup_.is_continued) break;
+    auto block = MakeGenesisBlock(setup_.configtx, plan, keys_, channel, warnings);
+    if (!block) return std::unexpected(block.error());
+    genesis_blocks_[channel.name] = std::move(*block);
+  }
+  const auto written = WriteKeys(layout, plan, keys_);
+  if (!written) return std::unexpected(written.error());
+  warnings.insert(written->begin(), written->end());
+  if (auto put = PutFiles(layout, ConnectionProfiles(layout, plan, keys_)); !put) return put;
+  const auto copied = MakeCopies(layout, plan);
+  if (!copied) return std::unexpected(copied.error());
+  for (const std::string& warning : warnings) world_.Say("Warning: " + warning);
+  for (const std::string& note : *copied) world_.Say(note);
+  const Result<void> cleared = setup_.is_continued ? states().FinishRestore() : RemoveChain();
+  return cleared ? WriteNodeFiles(layout, plan) : cleared;
+}
+
+// Keys, saved states and what was built stay.
+Result<void> DevNetwork::RemoveChain() const {
+  const DevLayout& layout = setup_.layout;
+  std::error_code error;
+  std::filesystem::remove(layout.plan_file(), error);
+  if (error) return Fail(ErrorCode::kIo, "cannot remove '{}': {}", layout.plan_file(), error.message());
+  return runtime::RemoveFolder(layout.nodes());
+}
+
+void DevNetwork::BeginBuilds() {
+  std::size_t debug_port = options_.debug_port;
+  for (const DevDefinition& planned : setup_.plan.chaincodes) {
+    if (std::ranges::count(chaincodes_, planned.name, &DevChaincode::name) > 0) continue;
+    DevChaincode& chaincode =
+        chaincodes_.emplace_back(world_, processes_, planned.name, static_cast<std::uint16_t>(debug_port));
+    chaincode.BeginBuild();
+    if (chaincode.is_debugged() && debug_port != 0) debug_port += setup_.plan.peers.size();
+  }
+}
+
+Result<void> DevNetwork::StartNodes() {
+  // Peers that have a chain launch its chaincodes at once, and must not get what an earlier start has built.
+  for (DevChaincode& chaincode : chaincodes_) {
+    if (setup_.is_continued) static_cast<void>(chaincode.AwaitBuild());  // StartChaincodes tells the outcome.
+  }
+  // A chain that is lost before it has a transaction is no loss, so joining does not wait for the disk.
+  if (!setup_.is_kept || !setup_.is_continued) throwaway_.emplace();
+  const auto may_halt = [](const DevChaincode& chaincode) {
+    return chaincode.is_debugged() || !chaincode.is_managed();
+  };
+  nodes_.emplace(world_, DevNodesOptions{.block_time = options_.block_time,
+                                         .is_debugging = std::ranges::any_of(chaincodes_, may_halt),
+                                         .program = options_.program,
+                                         .shows_successes = options_.shown == TransactionTicker::Shown::kAll});
+  Result<void> done = nodes_->Start();
+  if (done && !setup_.is_continued) done = BeginChannels();
+  genesis_blocks_.clear();
+  if (done) done = nodes_->AwaitReady(false);
+  if (setup_.is_kept) throwaway_.reset();
+  if (!done && setup_.is_continued && done.error().code != ErrorCode::kIo) {
+    return Fail(done.error().code, "{}; the logs are in '{}/logs', and --fresh begins a new chain",
+                done.error().message, setup_.layout.own());
+  }
+  return done ? PutFile(setup_.layout.plan_file(), PlanText(setup_.plan)) : done;
+}
+
+Result<void> DevNetwork::BeginChannels() {
+  const std::string& snapshot = options_.wishes.snapshot;
+  const std::string adopted = snapshot.empty() ? "" : setup_.layout.nodes() + "/snapshot";
+  for (auto& [channel, block] : genesis_blocks_) {
+    auto first =
+        adopted.empty() ? Result<std::string>(block) : AdoptSnapshot(files_, snapshot, adopted, channel, block);
+    if (!first) return std::unexpected(first.error());
+    block = std::move(*first);
+    if (auto put = PutFile(setup_.layout.FirstBlock(channel), block); !put) return put;
+  }
+  const Result<void> done = nodes_->Join(genesis_blocks_, adopted);
+  return done && !adopted.empty() ? runtime::RemoveFolder(adopted) : done;
+}
+
+Result<void> DevNetwork::StartChaincodes() {
+  if (options_.is_checked) checker_.emplace(world_, processes_, *nodes_);
+  const auto ends_start = [this](const Result<void>& outcome) {
+    return !outcome && (options_.needs_all_chaincodes || world_.waiter.is_interrupted());
+  };
+  std::map<std::string, Result<void>> outcomes;  // by name
+  for (DevChaincode& chaincode : chaincodes_) {
+    if (const auto& built = outcomes[chaincode.name()] = chaincode.AwaitBuild(); ends_start(built)) return built;
+    CheckFromNowOn(chaincode);
+  }
+  if (auto defined = DefineChaincodes(); !defined) return defined;
+  for (DevChaincode& chaincode : chaincodes_) {
+    Result<void>& outcome = outcomes[chaincode.name()];
+    if (outcome) outcome = chaincode.AwaitRunning(*nodes_);
+    if (ends_start(outcome)) return outcome;
+    if (!outcome) chaincode.Report(outcome);
+  }
+  return CallChaincodes();
+}
+
+void DevNetwork::CheckFromNowOn(const DevChaincode& chaincode) {
+  if (!checker_ || !chaincode.is_managed()) return;
+  checker_->Use(chaincode.name(),
+                {.package_id = chaincode.package_id(),
+                 .source = chaincode.source(),
+                 .output = setup_.layout.Chaincode(chaincode.name())},
+                [&chaincode] { return chaincode.has_changed(); });
+}
+
+// Ends when the network is ready for applications.
+Result<void> DevNetwork::DefineChaincodes() {
+  if (chaincodes_.empty()) return {};
+  const DevPlan& plan = setup_.plan;
+  std::vector<std::unique_ptr<PeerClient>> clients(plan.peers.size());
+  const DevAdministrators administrators = [&](std::size_t i) -> Result<PeerClient*> {
+    if (clients[i] != nullptr) return clients[i].get();
+    const DevNode& peer = plan.peers[i];
+    auto client = PeerClient::Connect(world_.waiter, workers_,
+                                      DevProfile(setup_.layout, plan, peer, plan.organization(peer.msp_id), kDevAdmin));
+    if (!client) return std::unexpected(client.error());
+    clients[i] = std::move(*client);
+    return clients[i].get();
+  };
+  for (DevChaincode& chaincode : chaincodes_) {
+    if (auto defined = chaincode.Define(*nodes_, administrators); !defined) return defined;
+  }
+  return nodes_->AwaitReady(true);
+}
+
+Result<void> DevNetwork::CallChaincodes() {
+  StartTickers();
+  for (const DevDefinition& chaincode : setup_.plan.chaincodes) {
+    if (!std::ranges::find(chaincodes_, chaincode.name, &DevChaincode::name)->is_running()) continue;
+    if (auto called = MakeFirstCalls(world_, *nodes_, chaincode); !called) return called;
+  }
+  return {};
+}
+
+void DevNetwork::StartTickers() {
+  if (!tickers_.empty()) return;
+  for (const DevChannel& channel : setup_.plan.channels) {
+    const std::vector<std::size_t> peers = nodes_->PeersIn(channel.name);
+    if (peers.empty()) continue;
+    tickers_.emplace_back(
+        [this, peer = peers.front(), name = channel.name] { return nodes_->FindFollower(peer, name); }, channel.name,
+        nodes_->calls(), world_.terminal, options_.shown, setup_.plan.channels.size() > 1 ? channel.name + "  " : "");
+  }
+}
+
+Result<std::unique_ptr<PeerClient>> DevNetwork::Connect(const std::string& organization, const std::string& user) {
+  const DevPlan& plan = setup_.plan;
+  const auto found = FindDevOrganization(plan, organization);
+  if (!found) return std::unexpected(found.error());
+  const DevOrganization& own = **found;
+  const DevNode& peer = plan.PeerFor(own.msp_id, plan.ChannelFor(own.msp_id));
+  return PeerClient::Connect(world_.waiter, workers_,
+                             DevProfile(setup_.layout, plan, peer, own, user.empty() ? own.default_user() : user));
+}
+
+void DevNetwork::RebuildChanged() {
+  for (DevChaincode& chaincode : chaincodes_) {
+    if (!chaincode.has_changed()) continue;
+    const base::Handle pause = checker_ ? checker_->Pause() : base::Handle();
+    chaincode.BeginBuild();
+    Result<void> done = chaincode.AwaitBuild();
+    if (done && !chaincode.TakeOutdated()) continue;
+    if (checker_) checker_->NoteEdit(chaincode.name());
+    if (done) done = chaincode.Relaunch(*nodes_);
+    if (done) CheckFromNowOn(chaincode);
+    if (done) done = DefineChaincodes();
+    if (done) done = chaincode.AwaitRunning(*nodes_);
+    const Result<void> called = done ? CallChaincodes() : Result<void>();
+    if (world_.waiter.is_interrupted()) return;
+    chaincode.Report(done);
+    if (!called) world_.Say("Error: " + called.error().message);
+  }
+}
+
+Result<void> DevNetwork::Save(const std::string& name) {
+  if (auto checked = SavedStates::CheckName(name); !checked) return checked;
+  return ChangeData(false, [&] { return states().Save(name); });
+}
+
+Result<void> DevNetwork::Restore(const std::string& name) {
+  if (auto checked = SavedStates::CheckName(name); !checked) return checked;
+  if (auto prepared = states().PrepareRestore(name); !prepared) return prepared;
+  if (checker_) checker_->NoteRestore();
+  return ChangeData(true, [&] {
+    Result<void> finished = states().FinishRestore();
+    is_half_restored_ = !finished;
+    return finished;
+  });
+}
+
+// A restored state may be older than the definitions of the chaincodes, and than their first calls.
+Result<void> DevNetwork::ChangeData(bool replaces_chains, const std::function<Result<void>()>& change) {
+  if (auto held = nodes_->HoldClients(); !held) return held;
+  const auto are_told = [this] { return std::ranges::all_of(tickers_, &TransactionTicker::is_idle); };
+  static_cast<void>(world_.waiter.Until(are_told, kFirstWaitingNote, "the last transactions"));
+  tickers_.clear();
+  const auto close_and_change = [&] {
+    authorities_.CloseRegistries();
+    return change();
+  };
+  Result<void> changed = nodes_->WhileClosed(close_and_change, replaces_chains);
+  if (is_broken() || world_.waiter.is_interrupted()) return changed;
+  Result<void> ready = nodes_->ReleaseClients([this] { StartTickers(); });
+  if (ready) ready = DefineChaincodes();
+  if (ready) ready = CallChaincodes();
+  return changed ? ready : changed;
+}
+
+}  // namespace grapevine::app

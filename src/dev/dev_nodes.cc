@@ -1,0 +1,410 @@
+#include "dev/dev_nodes.h"
+
+#include <fmt/ostream.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "client/printable.h"
+#include "dev/control/cut_blocks.h"
+#include "dev/page/ledger_page.h"
+#include "node/channel_peer.h"
+#include "runtime/configuration_file.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// Nodes of one process find each other at once; without progress for so long something is wrong.
+constexpr base::Duration kReadyTimeout = std::chrono::seconds(60);
+constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
+// A test may fake its clock, and a stream that is kept repeats its old request. base::WallTime holds no wider window.
+constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
+
+// Fabric's variable for the time that a transaction may take is the only one that reaches the peers.
+auto TimeoutVariable() {
+  auto variables = runtime::ReadProcessEnvironment();
+  std::erase_if(variables, [](const auto& variable) { return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT"; });
+  return variables;
+}
+
+// Returns what fills the places of a service's connection.json. As in the test network, `peername` is peer0org1 and so
+// on, unless the developer's variable has one. A variable that is no JSON object is refused when a package needs it.
+std::string ServiceValuesOf(const DevNode& peer, const DevOrganization& organization) {
+  std::string given = runtime::ReadVariable(runtime::ReadProcessEnvironment(), "CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG");
+  auto values = given.empty() ? nlohmann::json::object() : nlohmann::json::parse(given, nullptr, false);
+  if (!values.is_object()) return given;
+  values.emplace("peername", peer.name.substr(0, peer.name.find('.')) + organization.label());
+  return CompactJson(values);
+}
+
+// Two anchor peers that start together would call each other, and TLS handshakes take most of the start of a large
+// network. So of two anchor peers only the later one in the plan calls.
+void DropLaterAnchors(const DevPlan& plan, std::size_t index, std::vector<membership::AnchorPeer>& anchors) {
+  if (std::ranges::count(anchors, DevAddress(plan.peers[index].port), &membership::AnchorPeer::endpoint) == 0) return;
+  std::set<std::string> later;
+  for (std::size_t i = index + 1; i < plan.peers.size(); ++i) later.insert(DevAddress(plan.peers[i].port));
+  std::erase_if(anchors, [&](const membership::AnchorPeer& anchor) { return later.contains(anchor.endpoint); });
+}
+
+}  // namespace
+
+std::vector<std::string> InheritedVariables() {
+  std::vector<std::string> names;
+  for (const auto& [name, unused] : runtime::ReadProcessEnvironment()) {
+    if (!name.starts_with("CORE_PEER_") && name != "CHAINCODE_SERVER_ADDRESS") names.push_back(name);
+  }
+  return names;
+}
+
+DevNodes::DevNodes(const DevWorld& world, DevNodesOptions options) : world_(world), options_(std::move(options)) {
+  for (const DevChannel& channel : world_.plan.channels) {
+    for (const std::string& name : channel.peers) planned_[channel.name].push_back(world_.plan.PeerIndex(name));
+  }
+}
+
+DevNodes::~DevNodes() { shows_warnings_ = false; }
+
+Result<std::unique_ptr<DevLog>> DevNodes::OpenLog(const std::string& node, const std::string& shown, DevPeer* of) {
+  auto spec = runtime::ParseLogSpec(runtime::ReadVariable(runtime::ReadProcessEnvironment(), "FABRIC_LOGGING_SPEC"));
+  if (!spec) return base::Wrap(spec.error(), "FABRIC_LOGGING_SPEC");
+  const auto show = [this, shown](std::string_view source, std::string_view line) {
+    // A chaincode is the developer's own program, and may colour its lines.
+    fmt::print(world_.terminal, "[{} {}] {}\n", source, shown, line);
+    world_.terminal.flush();
+  };
+  const auto warn = [this, show, of](std::string_view line) {
+    if (of != nullptr) of->last_warning = line;
+    if (shows_warnings_) show("node", Printable(line));
+  };
+  return std::make_unique<DevLog>(world_.layout.Log(node), std::move(*spec),
+                                  DevLog::Listener{.chaincode_said = show, .warned = warn});
+}
+
+runtime::PeerHost DevNodes::HostOf(DevLog& log) const {
+  return {.loop = world_.waiter.loop(), .workers = world_.workers, .files = world_.files, .log = log};
+}
+
+Result<void> DevNodes::Start() {
+  auto log = OpenLog(world_.plan.orderer().name, "orderer", nullptr);
+  if (!log) return std::unexpected(log.error());
+  orderer_log_ = std::move(*log);
+  if (auto started = StartOrderer(); !started) return started;
+  for (std::size_t i = 0; i < world_.plan.peers.size(); ++i) {
+    if (auto started = StartPeer(i); !started) return base::Wrap(started.error(), "{}", world_.plan.peers[i].name);
+  }
+  return {};
+}
+
+Result<void> DevNodes::StartOrderer() {
+  const DevNode& node = world_.plan.orderer();
+  const testnet::Organization& organization = world_.keys.organizations.at(node.msp_id);
+  const testnet::Member& member = world_.keys.Of(node);
+  runtime::OrdererOptions options{.msp_id = node.msp_id,
+                                  .msp = testnet::LocalMspFolder(organization, member),
+                                  .listen_address = fmt::format("127.0.0.1:{}", node.port),
+                                  .admin_listen_address = fmt::format("127.0.0.1:{}", world_.plan.orderer_admin_port),
+                                  .data_folder = world_.layout.Node(node.name) + "/data",
+                                  .block_time = options_.block_time,
+                                  .is_hurried = [this] { return is_hurried_; },
+                                  .is_held = [this] { return holds_blocks_; }};
+  if (world_.plan.has_tls) {
+    options.tls_certificate = member.tls_certificate;
+    options.tls_key = member.tls_key.PrivatePem();
+    options.admin_client_authorities = {organization.tls_ca.certificate};
+  }
+  auto orderer = runtime::Orderer::Open(HostOf(*orderer_log_), std::move(options));
+  if (!orderer) return base::Wrap(orderer.error(), "{}", node.name);
+  orderer_ = std::move(*orderer);
+  return {};
+}
+
+Result<void> DevNodes::StartPeer(std::size_t index) {
+  const DevNode& planned = world_.plan.peers[index];
+  // The developer's CORE_PEER_ variables are for clients: they must not reach the peers.
+  auto loaded = runtime::LoadConfiguration(world_.layout.Node(planned.name) + "/core.yaml", TimeoutVariable());
+  if (!loaded) return std::unexpected(loaded.error());
+  config::Configuration& configuration = loaded->reading.configuration;
+  configuration.chaincode.builders.at(0).variables = InheritedVariables();
+  configuration.chaincode.service_values = ServiceValuesOf(planned, world_.plan.organization(planned.msp_id));
+  configuration.authentication_time_window = kDevTimeWindow;
+  configuration.has_time_window_check = false;
+  if (options_.is_debugging) {
+    configuration.chaincode.execute_timeout = configuration.gateway_endorsement_timeout = kDebuggingTimeout;
+  }
+  auto files = runtime::LoadPeerFiles(configuration);
+  if (!files) return std::unexpected(files.error());
+  DevPeer& node = *peers_.emplace_back(std::make_unique<DevPeer>());
+  const bool is_alone = std::ranges::count(world_.plan.peers, planned.msp_id, &DevNode::msp_id) == 1;
+  auto log = OpenLog(planned.name, is_alone ? planned.msp_id : planned.name, &node);
+  if (!log) return std::unexpected(log.error());
+  node.log = std::move(*log);
+  runtime::PeerHooks hooks;
+  node.tap.emplace(calls_, planned.name, !options_.is_debugging).Attach(hooks);
+  hooks.node_config = [this](node::NodeConfig& config) {
+    config.channel.follower.ordered_height = [this](const std::string& channel) { return height(channel); };
+  };
+  hooks.configuration = [this, index](const std::string&, node::AppliedConfiguration& applied) {
+    DropLaterAnchors(world_.plan, index, applied.join.anchor_peers);
+  };
+  hooks.application_server = [this, &node](base::Server& server) {
+    auto streams = std::make_unique<KeptStreams>(world_.waiter.loop(), server,
+                                                 [this](const std::string& channel) { return height(channel); });
+    node.streams = streams.get();
+    return streams;
+  };
+  auto hosted = HostedPeer::Open(
+      HostOf(*node.log),
+      {.configuration = std::move(configuration), .files = std::move(*files), .hooks = std::move(hooks), .seed = {}},
+      {.log = node.log->output(),
+       .program = options_.program,
+       .extend = [this, index](runtime::OperationsSources& sources) { AddPage(index, sources); }});
+  if (!hosted) return std::unexpected(hosted.error());
+  node.hosted = std::move(*hosted);
+  Result<void> started = peer(index).Start();
+  if (started) started = node.hosted->Listen();
+  node.last_warning.clear();  // every start warns of the development mode
+  return started;
+}
+
+void DevNodes::AddPage(std::size_t index, runtime::OperationsSources& sources) {
+  const auto list_peers = [this, index] {
+    std::vector<BrowsedPeer> peers = {{world_.plan.peers[index].name, &peer(index)}};
+    for (std::size_t i = 0; i < peers_.size(); ++i) {
+      if (i != index && peers_[i]->hosted != nullptr) peers.push_back({world_.plan.peers[i].name, &peer(i)});
+    }
+    return peers;
+  };
+  LedgerPageSources page{.peers = list_peers,
+                         .generation = std::to_string(world_.waiter.loop().WallNow().time_since_epoch().count()),
+                         .list_calls = [this](std::string_view cursor) { return calls_.List(cursor); },
+                         .describe_call = [this](std::uint64_t number) { return calls_.Describe(number); }};
+  for (const DevChannel& channel : world_.plan.channels) page.planned_channels.push_back(channel.name);
+  AddLedgerPage(std::move(page), sources);
+}
+
+// The peers join all channels at once, so that one contact with an anchor peer serves them all.
+Result<void> DevNodes::Join(const std::map<std::string, std::string>& blocks, const std::string& snapshot) {
+  const base::Handle notes =
+      NoteWhileWaiting(world_.waiter.loop(), [&] { world_.Say("Waiting for the peers to join their channels"); });
+  for (const auto& entry : blocks) {
+    const auto ordered = world_.waiter.For<std::string>(
+        [&](auto done) {
+          orderer_->JoinChannel(base::Bytes(entry.second), std::move(done));
+          return base::Handle();
+        },
+        kReadyTimeout, "the ordering node");
+    if (!ordered) return base::Wrap(ordered.error(), "{}: channel {}", world_.plan.orderer().name, entry.first);
+  }
+  std::size_t pending = 0;
+  Result<void> outcome;
+  const base::Lifetime waiting;
+  for (const auto& [channel, block] : blocks) {
+    for (const std::size_t i : planned_.at(channel)) {
+      ++pending;
+      auto done = waiting.Guard([&, i, name = channel](const Result<std::string>& joined) {
+        --pending;
+        if (!joined) outcome = base::Wrap(joined.error(), "{}: channel {}", world_.plan.peers[i].name, name);
+      });
+      snapshot.empty() ? peer(i).JoinChannel(base::Bytes(block), std::move(done))
+                       : peer(i).JoinBySnapshot(snapshot, std::move(done));
+    }
+  }
+  const auto waited = world_.waiter.Until([&] { return pending == 0; }, Waiter::kForever, "the peers");
+  return waited ? outcome : waited;
+}
+
+follower::Follower* DevNodes::FindFollower(std::size_t index, const std::string& channel) const {
+  node::Node* const running = peer(index).node();
+  node::ChannelPeer* const joined = running == nullptr ? nullptr : running->FindChannel(channel);
+  return joined == nullptr ? nullptr : joined->follower();
+}
+
+// The peers of a removed organisation may never get the block that removes it, so the others' configuration counts.
+std::string DevNodes::FindAbsence(std::size_t index, const std::string& channel) const {
+  msp::ChannelConfigPtr newest = peer(index).FindConfig(channel);
+  if (newest == nullptr)
+    return peer(index).StoppedChannels().contains(channel) ? "" : "it has left or paused the channel";
+  for (const std::size_t other : planned_.at(channel)) {
+    const msp::ChannelConfigPtr config = peer(other).FindConfig(channel);
+    if (config != nullptr && config->sequence() > newest->sequence()) newest = config;
+  }
+  const std::string& msp_id = world_.plan.peers[index].msp_id;
+  return newest->application_organizations().contains(msp_id) ? "" : msp_id + " is no longer a member";
+}
+
+std::vector<std::size_t> DevNodes::PeersIn(const std::string& channel) const {
+  std::vector<std::size_t> present = planned_.at(channel);
+  std::erase_if(present, [&](std::size_t i) { return !FindAbsence(i, channel).empty(); });
+  return present;
+}
+
+std::string DevNodes::FindTrouble(std::size_t index, const std::string& channel) const {
+  const auto& stopped = peer(index).StoppedChannels();
+  if (stopped.contains(channel)) return stopped.at(channel).message;
+  const follower::Follower* const follower = FindFollower(index, channel);
+  return follower != nullptr && follower->status().is_trouble() ? follower->status().reason : "";
+}
+
+std::string DevNodes::FindOwnObstacle(std::size_t index, const std::string& channel, bool has_chaincodes) const {
+  const follower::Follower* const follower = FindFollower(index, channel);
+  if (follower == nullptr) return "has not opened the ledger";
+  if (follower->height() < height(channel) || follower->height() == 0) {
+    return fmt::format("has committed {} of {} blocks", follower->height(), height(channel));
+  }
+  const auto* const invocable = peer(index).chaincodes()->Find(channel);
+  if (invocable == nullptr) return "does not know the channel's chaincodes";
+  for (const DevDefinition& chaincode : world_.plan.chaincodes) {
+    if (!has_chaincodes || chaincode.channel != channel || invocable->contains(chaincode.name)) continue;
+    return "cannot execute the chaincode " + chaincode.name;
+  }
+  return {};
+}
+
+std::string DevNodes::FindUnmetPeer(std::size_t index, const std::vector<std::size_t>& others) const {
+  const auto met = peer(index).node()->gossip().Peers();
+  if (met.size() + 1 >= peers_.size()) return {};
+  for (const std::size_t other : others) {
+    const DevNode& planned = world_.plan.peers[other];
+    if (other == index || std::ranges::count(met, DevAddress(planned.port), &gossip::Peer::endpoint) > 0) continue;
+    return "has not met " + planned.name;
+  }
+  return {};
+}
+
+std::string DevNodes::FindUnknownPeer(std::size_t index, const std::vector<std::size_t>& others,
+                                      const std::string& channel, bool has_chaincodes) const {
+  const auto known = peer(index).node()->gossip().PeersOfChannel(channel);
+  for (const std::size_t other : others) {
+    if (other == index) continue;
+    const DevNode& planned = world_.plan.peers[other];
+    const auto member = std::ranges::find(known, DevAddress(planned.port),
+                                          [](const channel::ChannelMember& one) { return one.peer.endpoint; });
+    if (member == known.end()) return "does not see " + planned.name;
+    for (const DevDefinition& chaincode : world_.plan.chaincodes) {
+      if (!has_chaincodes || chaincode.channel != channel) continue;
+      if (std::ranges::count(member->properties.chaincodes, chaincode.name, &wire::Chaincode::name) > 0) continue;
+      return fmt::format("has not heard that {} has the chaincode {}", planned.name, chaincode.name);
+    }
+  }
+  return {};
+}
+
+Result<void> DevNodes::AwaitEach(const std::string& channel, const FindObstacle& find_obstacle, base::Duration limit) {
+  for (const std::size_t i : planned_.at(channel)) {
+    const std::string who = fmt::format("{} in channel {}", world_.plan.peers[i].name, channel);
+    const auto describe = [&] {
+      const std::string& warning = peers_[i]->last_warning;
+      return fmt::format("{} {}{}", who, find_obstacle(i), warning.empty() ? "" : "; its last warning: " + warning);
+    };
+    const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [&] { world_.Say("Waiting: " + describe()); });
+    const auto is_absent = [&] { return !FindAbsence(i, channel).empty(); };
+    auto waited = world_.waiter.Until(
+        [&] { return is_absent() || !FindTrouble(i, channel).empty() || find_obstacle(i).empty(); }, limit, "a peer");
+    if (!waited)
+      return waited.error().code == ErrorCode::kCancelled ? waited : Fail(ErrorCode::kTimeout, "{}", describe());
+    if (const std::string trouble = FindTrouble(i, channel); !trouble.empty() && !is_absent()) {
+      return Fail(ErrorCode::kUnavailable, "{}: {}", who, trouble);
+    }
+  }
+  return {};
+}
+
+Result<void> DevNodes::AwaitBlocks(const std::string& channel, bool has_chaincodes) {
+  // Taking over a large snapshot shows no progress.
+  auto ready = AwaitEach(
+      channel, [&](std::size_t i) { return FindOwnObstacle(i, channel, has_chaincodes); },
+      world_.plan.snapshot_hash.empty() ? kReadyTimeout : Waiter::kForever);
+  for (const std::size_t i : planned_.at(channel)) {
+    const std::string absence = FindAbsence(i, channel);
+    const std::string line = fmt::format("Warning: {} takes no part in channel {}: {}; --fresh begins a new chain",
+                                         world_.plan.peers[i].name, channel, absence);
+    if (ready && !absence.empty() && told_absences_.insert(line).second) world_.Say(line);
+  }
+  return ready;
+}
+
+Result<void> DevNodes::AwaitReady(bool has_chaincodes) {
+  for (const DevChannel& channel : world_.plan.channels) {
+    if (auto ready = AwaitBlocks(channel.name, has_chaincodes); !ready) return ready;
+    const std::vector<std::size_t> present = PeersIn(channel.name);
+    if (auto met = AwaitEach(
+            channel.name, [&](std::size_t i) { return FindUnmetPeer(i, present); }, kReadyTimeout);
+        !met) {
+      return met;
+    }
+    // What a peer said before it met the others would reach them only with the next round, seconds later.
+    for (const std::size_t i : present) peer(i).chaincodes()->Advertise(channel.name);
+  }
+  for (const DevChannel& channel : world_.plan.channels) {
+    const std::vector<std::size_t> present = PeersIn(channel.name);
+    const auto find_unknown = [&](std::size_t i) { return FindUnknownPeer(i, present, channel.name, has_chaincodes); };
+    if (auto known = AwaitEach(channel.name, find_unknown, kReadyTimeout); !known) return known;
+  }
+  shows_warnings_ = true;
+  return {};
+}
+
+base::Handle DevNodes::Hurry() {
+  is_hurried_ = true;
+  return base::Handle([this] { is_hurried_ = false; });
+}
+
+// The first cut lets calls that wait for a commit end; the second one takes what has come meanwhile. A peer that does
+// not commit must not prevent a restore, so their timeouts are ignored.
+Result<void> DevNodes::HoldClients() {
+  const base::Handle hurry = Hurry();
+  static_cast<void>(CutBlocks(world_, *this));
+  std::size_t busy = peers_.size();
+  const base::Lifetime waiting;
+  for (const auto& node : peers_) node->hosted->peer().HoldCalls(waiting.Guard([&] { --busy; }));
+  const base::Handle notes = NoteWhileWaiting(world_.waiter.loop(), [this] { world_.Say("Waiting for calls to end"); });
+  if (auto waited = world_.waiter.Until([&] { return busy == 0; }, Waiter::kForever, "calls"); !waited) return waited;
+  const auto cut = CutBlocks(world_, *this);
+  if (!cut && cut.error().code == ErrorCode::kCancelled) return std::unexpected(cut.error());
+  for (const auto& node : peers_) node->streams->Detach();
+  return {};
+}
+
+Result<void> DevNodes::ReleaseClients(const std::function<void()>& before) {
+  Result<void> ready = AwaitReady(false);
+  if (ready) ready = AwaitCommits(world_, *this);  // also in the channels that the plan does not have
+  before();
+  for (const auto& node : peers_) {
+    node->streams->Attach();
+    node->hosted->peer().ReleaseCalls();
+  }
+  return ready;
+}
+
+Result<void> DevNodes::WhileClosed(const std::function<Result<void>()>& change, bool replaces_chains) {
+  ChannelHeights before;
+  for (const std::string& channel : orderer_->Channels()) before[channel] = height(channel);
+  shows_warnings_ = false;
+  is_broken_ = true;
+  for (const auto& node : peers_) {
+    node->hosted->StopListening();
+    node->hosted->peer().Suspend();
+  }
+  orderer_.reset();
+  // The results of jobs may hold databases open until the loop has dropped them.
+  auto idle = world_.waiter.Until([this] { return world_.workers.in_flight() == 0; }, Waiter::kForever, "the workers");
+  if (!idle) return idle;
+  for (const auto& node : peers_) node->hosted->peer().CloseDataFolder();
+  Result<void> changed = change();
+  Result<void> opened = StartOrderer();
+  for (std::size_t i = 0; opened && i < peers_.size(); ++i) {
+    if (replaces_chains) peers_[i]->streams->Rewind(before);
+    opened = peer(i).Resume();
+    if (opened) opened = peers_[i]->hosted->Listen();
+  }
+  is_broken_ = !opened;
+  return opened ? changed : opened;
+}
+
+}  // namespace grapevine::app

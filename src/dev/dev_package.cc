@@ -1,0 +1,28 @@
+#include "dev/dev_package.h"
+
+#include <filesystem>
+
+#include "client/package_archive.h"
+#include "runtime/platform/read_file.h"
+
+namespace grapevine::app {
+
+using base::Result;
+
+Result<std::string> MakeDevPackage(const std::string& label, const std::string& source, const std::string& output) {
+  PackedFiles code = {{"location", source + "\n" + output + "\n"}};
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator entry(source + "/META-INF/statedb", error);
+  for (; !error && entry != std::filesystem::recursive_directory_iterator(); entry.increment(error)) {
+    if (entry->path().extension() != ".json" || entry->path().filename().string().starts_with('.')) continue;
+    auto index = runtime::ReadFile(entry->path(), "an index");
+    if (!index) return index;
+    code[entry->path().lexically_relative(source)] = std::move(*index);
+  }
+  auto packed = PackArchive(code);
+  if (!packed) return packed;
+  return PackArchive({{"metadata.json", fmt::format(R"({{"type":"grapevine-dev","label":"{}"}})", label)},
+                      {"code.tar.gz", std::move(*packed)}});
+}
+
+}  // namespace grapevine::app

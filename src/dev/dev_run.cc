@@ -1,0 +1,161 @@
+#include "dev/dev_run.h"
+
+#include <fmt/ostream.h>
+#include <fmt/ranges.h>
+#include <sys/resource.h>
+
+#include <csignal>
+#include <list>
+#include <utility>
+
+#include "client/printable.h"
+#include "dev/control/control_socket.h"
+#include "dev/user_command.h"
+#include "runtime/platform/signal_watch.h"
+
+namespace grapevine::app {
+
+using base::Result;
+
+namespace {
+
+void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
+  const DevPlan& plan = network.setup().plan;
+  const DevLayout& layout = network.setup().layout;
+  const auto row = [&](const std::string& name, const std::string& text) {
+    fmt::print(terminal, "  {:<12} {}\n", name, text);
+  };
+  const auto node_row = [&](const std::string& name, std::uint16_t port, const std::string& host) {
+    row(name, fmt::format("{:<16} {}", DevAddress(port), host));
+  };
+  const DevChannel& first = plan.channels.front();
+  fmt::print(terminal, "{}. One node orders it, for development only.\n\n",
+             plan.channels.size() > 1
+                 ? "The network is ready"
+                 : fmt::format("Channel {} is ready at height {}", first.name, network.nodes().height(first.name)));
+  for (const DevNode& peer : plan.peers) node_row(peer.msp_id, peer.port, peer.name);
+  node_row("orderer", plan.orderer().port, plan.orderer().name);
+  for (const DevOrganization& organization : plan.organizations) {
+    const auto& ca = organization.ca;
+    if (ca)
+      node_row("CA", ca->port,
+               fmt::format("{} of {}{}", Printable(ca->name), organization.msp_id, ca->has_tls ? "" : ", without TLS"));
+  }
+  for (const DevChannel& channel : plan.channels) {
+    if (plan.channels.size() == 1) break;
+    row("channel", fmt::format("{:<16} height {}; {}", channel.name, network.nodes().height(channel.name),
+                               fmt::join(channel.members, ", ")));
+  }
+  row("page", fmt::format("http://127.0.0.1:{}/", plan.PeerFor("", first).operations_port));
+  for (const DevChaincode& chaincode : network.chaincodes()) {
+    std::string name = chaincode.name();
+    for (const std::string& line : chaincode.Describe()) row(std::exchange(name, ""), line);
+  }
+  const DevOrganization& organization = plan.organization(plan.PeerFor("", first).msp_id);
+  const auto relative = [&](const std::string& path) { return path.substr(layout.root.size() + 1); };
+  fmt::print(terminal, "\nAn application of {} needs, below {}{}:\n\n", organization.msp_id, layout.root,
+             network.setup().is_kept ? "" : " (removed at the end)");
+  if (plan.has_tls) row("TLS root", relative(layout.TlsRoot(organization)));
+  row("identity", relative(layout.UserMsp(organization, organization.default_user())));
+  row("profile", relative(layout.ConnectionProfile(organization)) + ".json");
+  fmt::print(terminal,
+             "\n  eval \"$(grapevine dev env)\"       sets variables for applications and for Fabric's `peer`\n"
+             "  {}\n\nCtrl-C ends the network.\n",
+             plan.chaincodes.empty()
+                 ? "grapevine dev --chaincode NAME=FOLDER   begins with a chaincode of yours"
+                 : fmt::format("grapevine chaincode invoke {} FUNCTION ARGUMENT...", plan.chaincodes.front().name));
+  terminal.flush();
+}
+
+// Its members are in the order in which they are made, and end in the opposite one.
+class DevProcess {
+ public:
+  DevProcess(const std::optional<std::string>& command, std::ostream& terminal)
+      : command_line_(command), terminal_(terminal) {}
+
+  Result<int> Run(DevNetworkOptions options) {
+    auto network = DevNetwork::Start(waiter_, std::move(options), terminal_);
+    if (network) network_ = std::move(*network);
+    Result<void> done = network ? Announce() : std::unexpected(network.error());
+    while (done && !(command_ && command_->status())) done = ServeNext();
+    const std::optional<int> status = command_ ? command_->status() : std::nullopt;
+    // What the command has left running must not submit while the checks are awaited.
+    if (done) command_.reset();
+    const int checked = network_ && (done || signal_ != 0) && !network_->is_broken() ? network_->FinishChecks() : 0;
+    if (signal_ != 0) return command_line_ ? kSignalStatus + signal_ : 0;
+    if (!done) return std::unexpected(WithDiskRemedy(done.error()));
+    return *status != 0 ? *status : checked;
+  }
+
+ private:
+  void EndBy(int signal) {
+    signal_ = signal;
+    waiter_.Interrupt();
+  }
+
+  std::list<runtime::SignalWatch> WatchSignals() {
+    std::list<runtime::SignalWatch> watches;
+    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+      watches.emplace_back(loop_, signal, [this, signal] { EndBy(signal); });
+    }
+    return watches;
+  }
+
+  Result<void> Announce() {
+    const DevSetup& setup = network_->setup();
+    auto control =
+        ControlSocket::Listen(*network_, {.is_quiet = command_line_.has_value(), .stop = [this] { EndBy(SIGTERM); }});
+    if (!control) return std::unexpected(control.error());
+    control_ = std::move(*control);
+    if (auto published = setup.entry->Publish(setup.layout.root); !published) return published;
+    if (!command_line_) {
+      PrintGreeting(*network_, terminal_);
+      return {};
+    }
+    DevVariables variables = VariablesOf(setup.layout, setup.plan, **FindDevOrganization(setup.plan, ""));
+    const auto chaincode =
+        std::ranges::find(setup.plan.chaincodes, setup.plan.channels.front().name, &DevDefinition::channel);
+    if (chaincode != setup.plan.chaincodes.end()) variables.emplace_back("CHAINCODE_NAME", chaincode->name);
+    auto command = UserCommand::Start(loop_, *command_line_, variables, *setup.entry);
+    if (!command) return std::unexpected(command.error());
+    command_ = std::move(*command);
+    return {};
+  }
+
+  // An error ends the network.
+  Result<void> ServeNext() {
+    const auto has_work = [this] {
+      return control_->has_calls() || network_->has_changed_source() || (command_ && command_->status());
+    };
+    if (auto waited = waiter_.Until(has_work, Waiter::kForever, "work"); !waited) return waited;
+    if (command_ && command_->status()) return {};
+    network_->RebuildChanged();
+    return control_->has_calls() && !waiter_.is_interrupted() ? control_->ServeNext() : Result<void>();
+  }
+
+  const std::optional<std::string>& command_line_;
+  std::ostream& terminal_;
+  runtime::EventLoop loop_;
+  Waiter waiter_{loop_};
+  int signal_ = 0;
+  std::list<runtime::SignalWatch> signals_ = WatchSignals();  // made before the first thread
+  std::unique_ptr<DevNetwork> network_;
+  std::unique_ptr<ControlSocket> control_;
+  std::unique_ptr<UserCommand> command_;
+};
+
+}  // namespace
+
+Result<int> RunDev(DevNetworkOptions options, const std::optional<std::string>& command, std::ostream& terminal) {
+  std::signal(SIGPIPE, SIG_IGN);  // the reader of the terminal's lines may go first
+  // Each peer has a connection to every other one, and databases: many of them pass the usual 1,024 files.
+  if (rlimit limit{}; getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+    limit.rlim_cur = limit.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &limit);
+  }
+  if (command) options.shown = TransactionTicker::Shown::kInvalid;
+  options.needs_all_chaincodes = command.has_value();
+  return DevProcess(command, terminal).Run(std::move(options));
+}
+
+}  // namespace grapevine::app

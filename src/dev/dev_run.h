@@ -1,0 +1,17 @@
+// `grapevine dev`: runs a development network until a signal, or the end of the user's command, ends it.
+#pragma once
+
+#include <optional>
+#include <ostream>
+#include <string>
+
+#include "dev/dev_network.h"
+
+namespace grapevine::app {
+
+// Returns the exit status: that of `command`, which is for the shell; without one 0 after SIGINT, SIGTERM or SIGHUP.
+// `dev stop` counts as SIGTERM. `terminal` gets what an application needs to know, the output of chaincodes, and a line
+// for each transaction. Nothing runs afterwards.
+base::Result<int> RunDev(DevNetworkOptions options, const std::optional<std::string>& command, std::ostream& terminal);
+
+}  // namespace grapevine::app

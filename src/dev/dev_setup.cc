@@ -1,0 +1,239 @@
+#include "dev/dev_setup.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "crypto/hash.h"
+#include "dev/adopted_snapshot.h"
+#include "dev/dev_channels.h"
+#include "dev/dev_files.h"
+#include "dev/plan_file.h"
+#include "dev/stored_plan.h"
+#include "project/yaml_tree.h"
+#include "runtime/platform/read_file.h"
+#include "runtime/storage/data_folder.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+constexpr std::size_t kDefaultOrganizations = 2;
+// The network writes its own files this far below grapevine-dev; further down are builds, which may have links.
+constexpr int kOwnFilesDepth = 3;
+
+// A project may come with a folder grapevine-dev.
+Result<void> CheckOwnFolder(const DevLayout& layout) {
+  Result<void> inside = CheckInside(layout, layout.own());
+  if (!layout.is_project) return inside;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(layout.own(), error), end; inside && !error && entry != end;
+       entry.increment(error)) {
+    // A restore replaces the folders of nodes at any depth.
+    const bool is_node_data = entry->path().string().starts_with(layout.nodes() + "/");
+    if (is_node_data ? entry->path().filename() == "externalbuilder" : entry.depth() == kOwnFilesDepth) {
+      entry.disable_recursion_pending();
+    }
+    if (!entry->is_symlink(error)) continue;
+    return Fail(ErrorCode::kInvalid, "'{}' is a link, which the network did not make: remove it",
+                entry->path().string());
+  }
+  return inside;
+}
+
+Result<void> TakeFolder(base::FileSystem& files, DevSetup& setup) {
+  const std::string& root = setup.layout.root;
+  std::error_code error;
+  if (std::filesystem::exists(root + "/ledgersData", error)) {
+    return Fail(ErrorCode::kInvalid,
+                "'{}' is the data folder of a peer, which `grapevine node start` opens: name another --folder. To "
+                "develop with its data, make a snapshot (`grapevine snapshot`) and name that with --state",
+                root);
+  }
+  if (root.contains('\n')) return Fail(ErrorCode::kInvalid, "the folder's name has a line feed: name another --folder");
+  if (auto inside = CheckOwnFolder(setup.layout); !inside) return inside;
+  if (auto made = files.MakeFolder(setup.layout.own()); !made) return made;
+  auto lock = files.LockFolder(setup.layout.own());
+  if (!lock && lock.error().code == ErrorCode::kUnavailable) {
+    return Fail(ErrorCode::kUnavailable, "a network runs in '{}' already: stop it, or name another --folder", root);
+  }
+  if (!lock) return std::unexpected(lock.error());
+  setup.lock = std::move(*lock);
+  return {};
+}
+
+// The plan is written when all nodes have joined: without it there is no chain that anybody has used.
+Result<std::optional<DevPlan>> ReadStoredPlan(const DevLayout& layout) {
+  const auto text = runtime::ReadFile(layout.plan_file(), "the network's settings");
+  if (!text && text.error().code == ErrorCode::kNotFound) return std::nullopt;
+  if (!text) return std::unexpected(text.error());
+  if (auto plan = ParsePlan(*text)) return plan;
+  return Fail(ErrorCode::kInvalid,
+              "'{}' is damaged, or was written by another release: --fresh begins a new chain in this folder",
+              layout.plan_file());
+}
+
+std::string FindPlanFile(const DevWishes& wishes) {
+  if (!wishes.file.empty()) return wishes.file;
+  for (const std::filesystem::path folder : {wishes.folder, std::string()}) {
+    if (std::error_code error; std::filesystem::exists(folder / kPlanFileName, error)) return folder / kPlanFileName;
+  }
+  return {};
+}
+
+Result<std::string> ReadYamlFile(const std::string& path, const std::string& purpose) {
+  std::error_code error;
+  if (const auto size = std::filesystem::file_size(path, error); !error && size > project::kMaxYamlBytes) {
+    return Fail(ErrorCode::kInvalid, "'{}' has more than {} bytes: name the file that has {}", path,
+                project::kMaxYamlBytes, purpose);
+  }
+  return ReadPlainFile(path, purpose);
+}
+
+Result<void> PlanByFile(const std::string& file, const DevWishes& wishes, DevSetup& setup) {
+  if (!wishes.channels.empty() || !wishes.msp_ids.empty() || wishes.organizations || !wishes.snapshot.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "'{}' says which organisations and channels the network has: edit it, and leave --org, --orgs, "
+                "--channel and --state out; or start in another folder",
+                file);
+  }
+  const auto text = ReadYamlFile(file, "the network's description");
+  if (!text) return std::unexpected(text.error());
+  auto plan = ParsePlanFile(*text, file);
+  if (!plan) return std::unexpected(plan.error());
+  const std::filesystem::path origin = std::filesystem::path(file).parent_path();
+  for (DevDefinition& chaincode : plan->chaincodes) {
+    for (std::string* path : {&chaincode.source, &chaincode.collections_file}) {
+      if (!path->empty()) *path = FullPath(origin / *path);
+    }
+    if (std::error_code error; std::filesystem::is_other(chaincode.collections_file, error)) {
+      return Fail(ErrorCode::kInvalid, "{}: '{}' is not a regular file", chaincode.place, chaincode.collections_file);
+    }
+  }
+  if (!plan->configtx.empty()) {
+    const std::string path = origin / plan->configtx;
+    const auto profiles = ReadYamlFile(path, "the channels' profiles");
+    if (!profiles) return base::Wrap(profiles.error(), "{}: configtx", file);
+    auto configtx = project::ReadConfigtx(*profiles, path);
+    if (!configtx) return std::unexpected(configtx.error());
+    setup.configtx = std::move(*configtx);
+    plan->configtx = FullPath(path);
+    plan->configtx_hash = base::ToHex(crypto::Sha256(*profiles).view());
+  }
+  setup.plan = std::move(*plan);
+  return {};
+}
+
+Result<void> CheckFlags(const DevWishes& wishes) {
+  for (const std::string& name : wishes.channels) {
+    if (!runtime::IsChannelName(name)) return Fail(ErrorCode::kInvalid, "--channel '{}': {}", name, kChannelNameRule);
+    if (std::ranges::count(wishes.channels, name) > 1)
+      return Fail(ErrorCode::kInvalid, "--channel {} is given twice", name);
+  }
+  for (const std::string& id : wishes.msp_ids) {
+    if (!IsDevName(id)) return Fail(ErrorCode::kInvalid, "--org '{}': an MSP id has {}", id, kDevNameRule);
+    if (std::ranges::count(wishes.msp_ids, id) > 1) return Fail(ErrorCode::kInvalid, "--org {} is given twice", id);
+  }
+  if (wishes.channels.size() > kMaxDevChannels || wishes.msp_ids.size() > kMaxDevOrganizations) {
+    return Fail(ErrorCode::kInvalid, "a development network has at most {} organisations and {} channels",
+                kMaxDevOrganizations, kMaxDevChannels);
+  }
+  if (wishes.channels.size() > 1 && !wishes.snapshot.empty()) {
+    return Fail(ErrorCode::kInvalid, "--state: a snapshot has one channel: give --channel at most once");
+  }
+  return {};
+}
+
+// The flags vary the test network. What they leave open is taken from the snapshot, or from the folder's chain.
+Result<void> PlanByFlags(base::FileSystem& files, const DevWishes& wishes, const std::optional<DevPlan>& stored,
+                         DevSetup& setup) {
+  if (auto checked = CheckFlags(wishes); !checked) return checked;
+  Result<DevPlan> model = stored.value_or(DevPlan{.channels = {{.name = "mychannel"}}});
+  if (!wishes.snapshot.empty()) model = PlanForSnapshot(files, wishes.snapshot);
+  if (!model) return std::unexpected(model.error());
+  std::vector<std::string> msp_ids = wishes.msp_ids;
+  if (msp_ids.empty()) {
+    const std::size_t count =
+        wishes.organizations.value_or(model->peers.empty() ? kDefaultOrganizations : model->peers.size());
+    for (std::size_t i = 0; i < count; ++i) {
+      msp_ids.push_back(i < model->peers.size() ? model->peers[i].msp_id : fmt::format("Org{}MSP", i + 1));
+    }
+  }
+  std::vector<std::string> channels = wishes.channels;
+  for (const DevChannel& channel : model->channels) {
+    if (wishes.channels.empty()) channels.push_back(channel.name);
+  }
+  setup.plan = TestNetworkPlan(msp_ids, channels);
+  setup.plan.has_couchdb_rules = model->has_couchdb_rules;
+  setup.plan.snapshot_hash = model->snapshot_hash;
+  return {};
+}
+
+Result<void> ContinueChain(const DevPlan& stored, const DevWishes& wishes, DevSetup& setup) {
+  DevPlan& plan = setup.plan;
+  setup.is_continued = true;
+  KeepPorts(stored, !setup.layout.is_project && !wishes.first_port, plan);
+  if (const std::string difference = FindDifference(stored, plan); !difference.empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "the chain in '{}' was made with other settings ({}; see '{}'): {} to go on with it, or add --fresh to "
+                "begin a new one",
+                setup.layout.root, difference, setup.layout.plan_file(),
+                setup.layout.is_project ? "take the change back, and give --port as before,"
+                                        : "leave --channel, --org, --orgs, --port, --couchdb and --state out");
+  }
+  if (std::exchange(plan.configtx_hash, stored.configtx_hash) != stored.configtx_hash) {
+    setup.warnings.emplace_back(
+        "configtx.yaml has changed since this chain began, and the channels keep their configuration: --fresh begins a "
+        "new chain with it");
+  }
+  return {};
+}
+
+Result<void> SettlePlan(base::FileSystem& files, const DevWishes& wishes, const std::string& file, DevSetup& setup) {
+  Result<void> done = file.empty() ? Result<void>() : PlanByFile(file, wishes, setup);
+  if (done && setup.is_kept) done = TakeFolder(files, setup);
+  if (!done) return done;
+  const auto stored = setup.is_kept && !wishes.is_fresh ? ReadStoredPlan(setup.layout) : std::nullopt;
+  if (!stored) return std::unexpected(stored.error());
+  if (file.empty()) done = PlanByFlags(files, wishes, *stored, setup);
+  setup.plan.has_couchdb_rules = setup.plan.has_couchdb_rules || wishes.wants_couchdb;
+  if (done) done = CompleteChannels(setup.configtx, setup.plan);
+  if (done) done = ChooseChaincodes(wishes.chaincodes, setup.plan);
+  if (done && wishes.first_port) done = AssignPorts(*wishes.first_port, setup.plan);
+  return done && *stored ? ContinueChain(**stored, wishes, setup) : done;
+}
+
+}  // namespace
+
+Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes) {
+  DevSetup setup;
+  const std::string file = FindPlanFile(wishes);
+  setup.layout = {
+      .root = FullPath(wishes.folder.empty() ? std::filesystem::path(file).parent_path() / "." : wishes.folder.c_str()),
+      .is_project = !file.empty()};
+  setup.is_kept = !wishes.folder.empty() || !file.empty() || setup.layout.root.ends_with("/test-network");
+  if (auto settled = SettlePlan(files, wishes, file, setup); !settled) return std::unexpected(settled.error());
+  if (setup.is_kept && !setup.is_continued && !wishes.snapshot.empty() &&
+      FullPath(wishes.snapshot).starts_with(FullPath(setup.layout.nodes()) + "/")) {
+    return Fail(ErrorCode::kInvalid,
+                "--state: a new chain removes '{}', and the snapshot with it: move the snapshot out of that folder",
+                setup.layout.nodes());
+  }
+  auto ports = PortReservation::Make(setup.plan);
+  if (!ports && setup.is_continued)
+    return Fail(ports.error().code, "{}; other ports need --fresh", ports.error().message);
+  if (!ports) return std::unexpected(ports.error());
+  setup.ports = std::move(*ports);
+  setup.warnings.insert(setup.warnings.end(), setup.ports->warnings().begin(), setup.ports->warnings().end());
+  auto entry = NetworkEntry::Make(setup.plan.peers.front().port);
+  if (!entry) return std::unexpected(entry.error());
+  setup.entry = std::move(*entry);
+  if (!setup.is_kept) setup.layout.root = setup.entry->path();
+  return setup;
+}
+
+}  // namespace grapevine::app

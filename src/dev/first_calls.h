@@ -1,0 +1,14 @@
+// The transactions that a plan wants submitted once on a new chain.
+#pragma once
+
+#include "dev/dev_nodes.h"
+#include "dev/dev_world.h"
+
+namespace grapevine::app {
+
+// Submits, in order, those calls of the chaincode that this chain has not had yet, and blocks until they are committed.
+// Their number is part of a saved state. A call that fails ends it, and is submitted again the next time; so is one
+// during which the process is killed. Precondition: the chaincode runs.
+base::Result<void> MakeFirstCalls(const DevWorld& world, DevNodes& nodes, const DevDefinition& chaincode);
+
+}  // namespace grapevine::app

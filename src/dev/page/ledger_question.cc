@@ -1,0 +1,60 @@
+#include <fmt/format.h>
+
+#include <limits>
+#include <string_view>
+#include <utility>
+
+#include "base/ascii.h"
+#include "client/printable.h"
+#include "dev/page/ledger_views.h"
+
+namespace grapevine::app {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+std::optional<state::Version> ParsePlaceText(std::string_view text) {
+  const std::size_t dot = text.find('.');
+  const auto block = base::ParseNumber<std::uint64_t>(text.substr(0, dot));
+  const auto transaction = dot == std::string_view::npos ? std::optional(std::numeric_limits<std::uint64_t>::max())
+                                                         : base::ParseNumber<std::uint64_t>(text.substr(dot + 1));
+  if (!block || !transaction) return std::nullopt;
+  return state::Version{.block = *block, .transaction = *transaction};
+}
+
+}  // namespace
+
+std::string PlaceText(const state::Version& place) { return fmt::format("{}.{}", place.block, place.transaction); }
+
+Result<LedgerQuestion> ParseLedgerQuestion(const std::map<std::string, std::string>& arguments) {
+  const auto argument = [&](const char* name) { return arguments.contains(name) ? arguments.at(name) : std::string(); };
+  const auto refuse = [&](const char* name, const char* form) {
+    return Fail(ErrorCode::kInvalid, "'{}' must be {}, not '{}'", name, form, Printable(argument(name)));
+  };
+  const std::string only = argument("only");
+  LedgerQuestion question{.from = ParsePlaceText(argument("from")),
+                          .id = argument("id"),
+                          .chaincode = argument("chaincode"),
+                          .collection = argument("collection"),
+                          .text = argument("text"),
+                          .only_invalid = only == "invalid",
+                          .only_events = only == "events"};
+  if (!question.from && !argument("from").empty()) return refuse("from", "BLOCK or BLOCK.TRANSACTION");
+  if (!only.empty() && !question.only_invalid && !question.only_events) return refuse("only", "invalid or events");
+  const auto since = base::ParseNumber<std::uint64_t>(argument("since"));
+  if (!since && !argument("since").empty()) return refuse("since", "the number of a block");
+  question.since = since.value_or(0);
+  for (const auto& [name, member] : {std::pair("key", &question.key), std::pair("start", &question.start)}) {
+    auto key = ParseTypedKey(argument(name));
+    if (!key) return std::unexpected(key.error());
+    *member = std::move(*key);
+  }
+  // A user who searches may type a backslash that stands for itself.
+  question.text = ParseTypedKey(question.text).value_or(question.text);
+  return question;
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,271 @@
+// The views of chaincodes and their keys, and the search.
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/ascii.h"
+#include "base/characters.h"
+#include "client/printable.h"
+#include "crypto/hash.h"
+#include "dev/calls/shown_text.h"
+#include "dev/page/ledger_views.h"
+#include "dev/page/private_writes.h"
+#include "dev/page/transaction_describer.h"
+#include "validation/chaincode_definitions.h"
+#include "validation/key_change.h"
+
+namespace grapevine::app {
+
+using base::ByteView;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using nlohmann::json;
+
+namespace {
+
+constexpr char kNotHeld[] = "(this peer holds only its hash)";
+
+// Returns the collections that the chaincode defines, and the implicit ones that have keys.
+std::vector<std::string> BrowsedCollections(const BrowsedLedger& ledger, const std::string& chaincode) {
+  std::vector<std::string> names;
+  validation::ChaincodeDefinitions definitions(ledger.blocks, state::StateDatabase::kLevelDb, false);
+  if (const auto* const definition = definitions.Find(chaincode).value_or(nullptr)) {
+    for (const auto& [name, unused] : definition->collections) names.push_back(name);
+  }
+  for (const std::string& organization : ledger.organizations) {
+    const std::string name = std::string(validation::kImplicitCollectionPrefix) + organization;
+    // A state that cannot be read is reported by the view that asks for the keys.
+    static_cast<void>(
+        ledger.blocks.Scan(state::HashedNamespace(chaincode, name), {}, {}, [&](ByteView, const state::StoredValue&) {
+          names.push_back(name);
+          return false;
+        }));
+  }
+  return names;
+}
+
+json KeyRow(json key, const std::string& value, const state::Version& version) {
+  key["value"] = value;
+  key["version"] = PlaceText(version);
+  return key;
+}
+
+// Returns a short text at which a list that has ended with `last` goes on with `next`.
+std::string StartBetween(ByteView last, ByteView next, const LedgerViewBounds& bounds) {
+  const auto common = static_cast<std::size_t>(std::ranges::mismatch(last, next).in2 - next.begin());
+  ByteView rest = next;
+  while (!rest.empty() && next.size() - rest.size() <= std::max(common, bounds.linked_key_bytes))
+    base::TakeCharacter(rest);
+  return TypedKey(next.substr(0, next.size() - rest.size()));
+}
+
+Result<json> ListPublicKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  const LedgerViewBounds& bounds = ledger.bounds;
+  json answer = {{"rows", json::array()}};
+  json& rows = answer["rows"];
+  std::size_t examined = 0;
+  std::size_t read_bytes = 0;
+  std::string last;
+  const auto scanned =
+      ledger.blocks.Scan(question.chaincode, question.start, {}, [&](ByteView key, const state::StoredValue& stored) {
+        if (rows.size() >= bounds.rows || examined++ >= bounds.examined_keys || read_bytes >= bounds.read_bytes) {
+          answer["next"] = StartBetween(last, key, bounds);
+          return false;
+        }
+        last = key;
+        read_bytes += key.size() + stored.value.size();
+        if (!key.contains(question.text)) return true;
+        rows.push_back(
+            KeyRow(LinkToKey(key, bounds), ShownValue(stored.value, bounds.row_value_bytes), stored.version));
+        return true;
+      });
+  if (!scanned) return std::unexpected(scanned.error());
+  return answer;
+}
+
+Result<json> ListPrivateKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  const LedgerViewBounds& bounds = ledger.bounds;
+  const auto start = base::FromHex(question.start);
+  if (!start) return Fail(ErrorCode::kInvalid, "in a collection 'start' must be a hash in hexadecimal");
+  // The names of the keys are read afterwards, because a scan must not use the state.
+  const std::size_t wanted = question.text.empty() ? bounds.rows : bounds.examined_keys / 10;
+  std::vector<std::pair<std::string, state::StoredValue>> hashes;
+  const auto scanned = ledger.blocks.Scan(state::HashedNamespace(question.chaincode, question.collection), *start, {},
+                                          [&](ByteView key_hash, const state::StoredValue& hashed) {
+                                            hashes.emplace_back(key_hash, hashed);
+                                            return hashes.size() <= wanted;
+                                          });
+  if (!scanned) return std::unexpected(scanned.error());
+  json answer = {{"rows", json::array()}};
+  PrivateWrites writes(ledger);
+  for (std::size_t i = 0; i < hashes.size(); ++i) {
+    const auto& [key_hash, hashed] = hashes[i];
+    if (i == wanted || answer["rows"].size() >= bounds.rows || writes.is_exhausted()) {
+      answer["next"] = base::ToHex(key_hash);
+      break;
+    }
+    const auto* const held = writes.Find(question.chaincode, question.collection, hashed.version, key_hash);
+    if (!question.text.empty() && (held == nullptr || !held->key.contains(question.text))) continue;
+    const auto value = writes.FindCurrent(question.chaincode, question.collection, key_hash, hashed);
+    answer["rows"].push_back(KeyRow(held != nullptr ? LinkToKey(held->key, bounds) : json{{"key", HashText(key_hash)}},
+                                    value ? ShownValue(*value, bounds.row_value_bytes) : kNotHeld, hashed.version));
+  }
+  return answer;
+}
+
+// Returns the places of a key's changes, one more than a page has rows. A public key has the newest first. The store of
+// private data has the oldest first, and also knows the transactions that are invalid.
+Result<std::vector<state::Version>> FindKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& question,
+                                                   ByteView key_hash) {
+  std::vector<state::Version> places;
+  const auto take = [&](const state::Version& place) {
+    if (place.block < ledger.blocks.height()) places.push_back(place);
+    return places.size() <= ledger.bounds.rows;
+  };
+  Result<void> scanned;
+  if (question.collection.empty()) {
+    const state::Version newest = question.from.value_or(state::Version{.block = ledger.blocks.height()});
+    scanned = ledger.blocks.state()->HistoryFrom(question.chaincode, question.key, newest, take);
+  } else if (ledger.private_sets) {
+    scanned = ledger.private_sets->ScanTransactionsWith({question.chaincode, question.collection}, key_hash,
+                                                        question.from.value_or(state::Version()), take);
+  }
+  if (!scanned) return std::unexpected(scanned.error());
+  return places;
+}
+
+Result<json> ListKeyChanges(const BrowsedLedger& ledger, const LedgerQuestion& question, ByteView key_hash,
+                            PrivateWrites& writes) {
+  const auto places = FindKeyChanges(ledger, question, key_hash);
+  if (!places) return std::unexpected(places.error());
+  json answer = {{"rows", json::array()}};
+  TransactionDescriber describer(ledger);
+  std::optional<BrowsedBlock> block;
+  std::size_t read_bytes = 0;
+  for (std::size_t i = 0; i < places->size(); ++i) {
+    const state::Version& place = (*places)[i];
+    if (i == ledger.bounds.rows || read_bytes >= ledger.bounds.read_bytes || (i > 0 && writes.is_exhausted())) {
+      answer["next"] = PlaceText(place);
+      break;
+    }
+    if (place.block < ledger.blocks.first_block()) continue;  // private data can be older than a snapshot
+    if (!block || block->view.header.number != place.block) {
+      auto read = BrowsedBlock::Read(ledger.blocks, place.block);
+      if (!read) return std::unexpected(read.error());
+      block = std::move(*read);
+      read_bytes += block->bytes.size();
+    }
+    if (place.transaction >= block->codes.size() || block->code(place.transaction) != 0) continue;
+    const ByteView envelope = block->view.transactions[place.transaction];
+    std::optional<std::string> value;
+    if (question.collection.empty()) {
+      value = validation::FindKeyChange(envelope, question.chaincode, question.key, place).value.value_or("");
+    } else if (const auto* const held = writes.Find(question.chaincode, question.collection, place, key_hash)) {
+      value = held->value;
+    }
+    if (!value) continue;
+    json& row = answer["rows"].emplace_back(describer.Summarize(validation::ParseTransaction(envelope), place, 0));
+    if (!value->empty()) row["value"] = ShownValue(*value, ledger.bounds.detail_value_bytes);
+  }
+  return answer;
+}
+
+// Adds the keys of a chaincode that begin with the text, also composite ones, and private keys that equal it.
+Result<void> SearchKeys(const BrowsedLedger& ledger, const std::string& chaincode, const std::string& text,
+                        std::size_t& read_bytes, json& found) {
+  const LedgerViewBounds& bounds = ledger.bounds;
+  const auto add = [&](ByteView key, const std::string& value, const state::Version& version) -> json& {
+    json& row = found.emplace_back(KeyRow(LinkToKey(key, bounds), value, version));
+    row["chaincode"] = chaincode;
+    return row;
+  };
+  const std::string key_hash = crypto::Sha256(text).ToString();
+  for (const std::string& collection : BrowsedCollections(ledger, chaincode)) {
+    const auto hashed = ledger.blocks.Get(state::HashedNamespace(chaincode, collection), key_hash);
+    if (!hashed) return std::unexpected(hashed.error());
+    if (!*hashed) continue;
+    const auto value = PrivateWrites(ledger).FindCurrent(chaincode, collection, key_hash, **hashed);
+    add(text, value ? ShownValue(*value, bounds.row_value_bytes) : kNotHeld, (*hashed)->version)["collection"] =
+        collection;
+  }
+  for (const std::string& prefix : {text, '\0' + text}) {
+    auto scanned = ledger.blocks.Scan(chaincode, prefix, prefix + '\xff', [&](ByteView key, const auto& stored) {
+      add(key, ShownValue(stored.value, bounds.row_value_bytes), stored.version);
+      read_bytes += stored.value.size();
+      return found.size() < bounds.rows && read_bytes < bounds.read_bytes;
+    });
+    if (!scanned) return scanned;
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<json> ViewChaincodes(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  const auto names = ledger.blocks.Chaincodes();
+  if (!names) return std::unexpected(names.error());
+  const std::string chosen = question.chaincode.empty() && !names->empty() ? names->front() : question.chaincode;
+  return json{{"chaincodes", *names}, {"chaincode", chosen}, {"collections", BrowsedCollections(ledger, chosen)}};
+}
+
+Result<json> ViewKeys(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  if (question.chaincode.empty()) return Fail(ErrorCode::kInvalid, "name the chaincode with 'chaincode'");
+  return question.collection.empty() ? ListPublicKeys(ledger, question) : ListPrivateKeys(ledger, question);
+}
+
+Result<json> ViewKey(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  if (question.chaincode.empty()) return Fail(ErrorCode::kInvalid, "name the chaincode with 'chaincode'");
+  const bool is_private = !question.collection.empty();
+  const std::string key_hash = crypto::Sha256(question.key).ToString();
+  auto stored = is_private
+                    ? ledger.blocks.Get(state::HashedNamespace(question.chaincode, question.collection), key_hash)
+                    : ledger.blocks.Get(question.chaincode, question.key);
+  if (!stored) return std::unexpected(stored.error());
+  PrivateWrites writes(ledger);
+  auto answer = ListKeyChanges(ledger, question, key_hash, writes);
+  if (!answer) return answer;
+  (*answer)["key"] = ShownKey(question.key, ledger.bounds.linked_key_bytes);
+  (*answer)["first"] = ledger.blocks.first_block();
+  if (!*stored) return answer;
+  (*answer)["version"] = PlaceText((*stored)->version);
+  const auto value = is_private ? writes.FindCurrent(question.chaincode, question.collection, key_hash, **stored)
+                                : std::optional(std::move((*stored)->value));
+  const std::size_t max_bytes = ledger.bounds.whole_value_bytes;
+  // A text keeps its lines.
+  if (value && value->size() <= max_bytes && IsText(*value)) {
+    (*answer)["value"] = *value;
+  } else {
+    (*answer)["value"] = value ? ShownValue(*value, max_bytes) : kNotHeld;
+  }
+  return answer;
+}
+
+Result<json> ViewSearch(const BrowsedLedger& ledger, const LedgerQuestion& question) {
+  constexpr std::size_t kMinIdCharacters = 6;
+  const follower::JudgedBlocks& blocks = ledger.blocks;
+  if (question.text.empty()) return Fail(ErrorCode::kInvalid, "name what to search for with 'text'");
+  json answer = {{"ids", json::array()}, {"keys", json::array()}};
+  const auto number = base::ParseNumber<std::uint64_t>(question.text);
+  if (number && *number >= blocks.first_block() && *number < blocks.height()) answer["block"] = *number;
+  if (question.text.size() >= kMinIdCharacters) {
+    const auto scanned = blocks.FindTransactionIds(base::ToLower(question.text), [&](ByteView id) {
+      answer["ids"].push_back(Printable(id));
+      return answer["ids"].size() < ledger.bounds.rows;
+    });
+    if (!scanned) return std::unexpected(scanned.error());
+  }
+  const auto chaincodes = blocks.Chaincodes();
+  if (!chaincodes) return std::unexpected(chaincodes.error());
+  std::size_t read_bytes = 0;
+  for (const std::string& chaincode : *chaincodes) {
+    const auto searched = SearchKeys(ledger, chaincode, question.text, read_bytes, answer["keys"]);
+    if (!searched) return std::unexpected(searched.error());
+    if (answer["keys"].size() < ledger.bounds.rows && read_bytes < ledger.bounds.read_bytes) continue;
+    answer["more"] = true;
+    break;
+  }
+  return answer;
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,229 @@
+#include "dev/page/transaction_describer.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+#include <vector>
+
+#include "client/policy_text.h"
+#include "client/printable.h"
+#include "dev/calls/shown_text.h"
+#include "host/transaction_report.h"
+#include "ledger/transaction_codes.h"
+#include "state/read_check.h"
+#include "validation/chaincode_definitions.h"
+
+namespace grapevine::app {
+
+using base::ByteView;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+using nlohmann::json;
+
+namespace {
+
+std::string VersionText(const std::optional<state::Version>& version) {
+  return version ? fmt::format("block {}, transaction {}", version->block, version->transaction) : "not there";
+}
+
+std::string PolicyOfKey(const state::MetadataWrite& write) {
+  common::SignaturePolicyEnvelope policy;
+  if (write.entries.empty() || !policy.ParseFromString(std::string(write.entries.front().value)))
+    return "no policy of its own";
+  return "policy " + Printable(PolicyText(policy));
+}
+
+}  // namespace
+
+Result<BrowsedBlock> BrowsedBlock::Read(const follower::JudgedBlocks& blocks, std::uint64_t number) {
+  if (number >= blocks.height()) {
+    return Fail(ErrorCode::kNotFound, "there is no block {}: the ledger's height is {}", number, blocks.height());
+  }
+  if (number < blocks.first_block()) {
+    return Fail(ErrorCode::kNotFound, "block {} is not here: the ledger begins with block {}, after a snapshot", number,
+                blocks.first_block());
+  }
+  auto bytes = blocks.Read(number);
+  if (!bytes) return std::unexpected(bytes.error());
+  BrowsedBlock block{.bytes = std::move(*bytes), .view = {}, .codes = {}};
+  auto view = ledger::ParseBlock(block.bytes);
+  if (!view) return std::unexpected(view.error());
+  const auto codes = ledger::TransactionCodes(*view);
+  if (!codes) return std::unexpected(codes.error());
+  block.view = std::move(*view);
+  block.codes = *codes;
+  return block;
+}
+
+json LinkToKey(ByteView key, const LedgerViewBounds& bounds) {
+  json link = {{"key", ShownKey(key, bounds.linked_key_bytes)}};
+  if (key.size() <= bounds.linked_key_bytes) link["link"] = TypedKey(key);
+  return link;
+}
+
+json TransactionDescriber::Summarize(const validation::Transaction& transaction, state::Version place,
+                                     std::uint8_t code) {
+  const std::size_t max_bytes = ledger_.bounds.row_value_bytes;
+  json row = {{"block", place.block},
+              {"transaction", place.transaction},
+              {"id", ShownValue(transaction.id, max_bytes)},
+              {"time", TimeOf(transaction)},
+              {"valid", code == 0},
+              {"codeName", validation::CodeName(code)},
+              {"creator", NameOf(transaction.creator)}};
+  if (!transaction.chaincode) return row;
+  row["chaincode"] = ShownValue(transaction.chaincode->name, max_bytes);
+  const std::vector<std::string> arguments = ArgumentsOf(transaction);
+  if (!arguments.empty()) row["function"] = ShownValue(arguments.front(), max_bytes);
+  std::string summary;
+  for (std::size_t i = 1; i < arguments.size() && summary.size() < max_bytes; ++i) {
+    if (i > 1) summary += ", ";
+    summary += ShownValue(arguments[i], max_bytes);
+  }
+  row["summary"] = std::move(summary);
+  if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
+    row["eventName"] = ShownValue(event->name, max_bytes);
+    row["eventPayload"] = ShownValue(event->payload, max_bytes);
+  }
+  return row;
+}
+
+json TransactionDescriber::Describe(const validation::Transaction& transaction, state::Version place,
+                                    std::uint8_t code) {
+  place_ = place;
+  code_ = code;
+  described_ = Summarize(transaction, place, code);
+  for (const char* list : {"reasons", "endorsers", "arguments", "reads", "writes"}) described_[list] = json::array();
+  if (code != 0) described_["reasons"].push_back(validation::DescribeOutcome(code));
+  for (const validation::Endorsement& endorsement : transaction.endorsements) {
+    if (Takes("endorsers")) described_["endorsers"].push_back(NameOf(endorsement.endorser));
+  }
+  const std::vector<std::string> arguments = ArgumentsOf(transaction);
+  for (std::size_t i = 1; i < arguments.size(); ++i) {
+    if (Takes("arguments")) described_["arguments"].push_back(Shown(arguments[i]));
+  }
+  if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
+    described_["event"] = Shown(event->name) + " " + Shown(event->payload);
+  }
+  if (!transaction.results) return std::move(described_);
+  for (const state::NamespaceSet& set : transaction.results->namespaces) {
+    // Every transaction reads the definition of its chaincode, which matters only if that has changed.
+    const bool is_routine =
+        set.name == validation::kLifecycleNamespace && transaction.chaincode && transaction.chaincode->name != set.name;
+    AddReads(set, is_routine);
+    AddWrites(set);
+    for (const state::CollectionSet& collection : set.collections) AddCollection(set.name, collection, is_routine);
+  }
+  return std::move(described_);
+}
+
+void TransactionDescriber::AddReads(const state::NamespaceSet& set, bool is_routine) {
+  const std::size_t max_bytes = ledger_.bounds.linked_key_bytes;
+  for (const state::KeyRead& read : set.reads) {
+    const auto change = code_ == state::kMvccReadConflict ? FindLaterChange(set.name, read) : std::nullopt;
+    if (change && Takes("reasons")) {
+      described_["reasons"].push_back(fmt::format("it has read '{}' ({}), but {} changed that key",
+                                                  ShownKey(read.key, max_bytes), VersionText(read.version),
+                                                  VersionText(change)));
+    }
+    if ((!change && is_routine) || !Takes("reads")) continue;
+    json& row = AddRow("reads", set.name, {}, LinkToKey(read.key, ledger_.bounds), VersionText(read.version));
+    row["stale"] = change.has_value();
+    if (read.version) row["version"] = PlaceText(*read.version);
+    if (change) row["changedBy"] = PlaceText(*change);
+  }
+  for (const state::RangeQuery& range : set.range_queries) {
+    if (!Takes("reads")) continue;
+    AddRow("reads", set.name, {},
+           {{"key", ShownKey(range.start_key, max_bytes) + " ... " + ShownKey(range.end_key, max_bytes)}},
+           range.summary ? "a long range" : fmt::format("a range of {} keys", range.rows.size()));
+  }
+}
+
+void TransactionDescriber::AddWrites(const state::NamespaceSet& set) {
+  for (const state::KeyWrite& write : set.writes) {
+    if (!Takes("writes")) continue;
+    AddRow("writes", set.name, {}, LinkToKey(write.key, ledger_.bounds),
+           write.is_delete ? "deleted" : Shown(write.value));
+  }
+  for (const state::MetadataWrite& write : set.metadata_writes) {
+    if (Takes("writes")) AddRow("writes", set.name, {}, LinkToKey(write.key, ledger_.bounds), PolicyOfKey(write));
+  }
+}
+
+void TransactionDescriber::AddCollection(ByteView chaincode, const state::CollectionSet& collection, bool is_routine) {
+  // The name of a key is in the private set that wrote it.
+  const auto name_of = [&](ByteView key_hash, const PrivateWrites::Write* held) {
+    return held != nullptr ? LinkToKey(held->key, ledger_.bounds) : json{{"key", HashText(key_hash)}};
+  };
+  for (const state::KeyRead& read : collection.reads) {
+    if (is_routine || !Takes("reads")) continue;
+    const auto* const held = read.version && !private_.is_exhausted()
+                                 ? private_.Find(chaincode, collection.name, *read.version, read.key)
+                                 : nullptr;
+    json& row = AddRow("reads", chaincode, collection.name, name_of(read.key, held), VersionText(read.version));
+    if (read.version) row["version"] = PlaceText(*read.version);
+  }
+  for (const state::KeyWrite& write : collection.writes) {
+    if (!Takes("writes")) continue;
+    const auto* const held = private_.Find(chaincode, collection.name, place_, write.key);
+    std::string text = held != nullptr && held->value ? Shown(*held->value) : HashText(write.value);
+    if (write.is_purge || write.is_delete) text = write.is_purge ? "purged" : "deleted";
+    AddRow("writes", chaincode, collection.name, name_of(write.key, held), text);
+  }
+}
+
+// Returns the last change of a key before this transaction, if the transaction has read something else.
+std::optional<state::Version> TransactionDescriber::FindLaterChange(ByteView chaincode, const state::KeyRead& read) {
+  const follower::JudgedBlocks& blocks = ledger_.blocks;
+  if (blocks.state() == nullptr || ++searched_keys_ > ledger_.bounds.examined_keys) return std::nullopt;
+  std::optional<state::Version> last;
+  const auto scanned = blocks.state()->HistoryFrom(chaincode, read.key, place_, [&](const state::Version& version) {
+    last = version;
+    return false;
+  });
+  if (!scanned || !last || last == read.version) return std::nullopt;
+  if (read.version) return last;
+  // Whether that change deleted the key is written only in its transaction, which is parsed as a whole.
+  constexpr std::size_t kMaxParsedTransactions = 20;
+  if (++parsed_transactions_ > kMaxParsedTransactions) return std::nullopt;
+  const auto changes = blocks.ReadChanges(chaincode, read.key, {&*last, 1});
+  return changes && !changes->empty() && changes->front().value ? last : std::nullopt;
+}
+
+// A few identities sign everything, and reading a certificate takes long.
+const std::string& TransactionDescriber::NameOf(ByteView identity) {
+  const auto [known, is_new] = names_.try_emplace(std::string(identity));
+  if (!is_new) return known->second;
+  const json described = DescribeIdentity(identity);
+  std::string name = described.value("subject", "");
+  if (const std::size_t common_name = name.find("CN="); common_name != std::string::npos) {
+    name = name.substr(common_name + 3, name.find_first_of(",/", common_name) - common_name - 3);
+  }
+  if (!name.empty()) known->second = Printable(fmt::format("{} ({})", name, described.value("mspId", "")));
+  return known->second;
+}
+
+std::string TransactionDescriber::Shown(ByteView value) const {
+  return ShownValue(value, ledger_.bounds.detail_value_bytes);
+}
+
+bool TransactionDescriber::Takes(const char* list) {
+  if (described_[list].size() < ledger_.bounds.detail_rows) return true;
+  described_["leftOut"] = described_.value("leftOut", 0) + 1;
+  return false;
+}
+
+json& TransactionDescriber::AddRow(const char* list, ByteView chaincode, ByteView collection, json key,
+                                   const std::string& text) {
+  json& row = described_[list].emplace_back(std::move(key));
+  row["place"] = collection.empty() ? Shown(chaincode) : Shown(chaincode) + ", collection " + Shown(collection);
+  row["chaincode"] = Shown(chaincode);
+  if (!collection.empty()) row["collection"] = Shown(collection);
+  row["text"] = text;
+  row["stale"] = false;
+  return row;
+}
+
+}  // namespace grapevine::app

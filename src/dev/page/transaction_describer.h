@@ -1,0 +1,66 @@
+// Describes the transactions of a ledger for the page, in the forms that browser/answers.d.ts has. All texts are
+// printable.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+
+#include "dev/page/ledger_views.h"
+#include "dev/page/private_writes.h"
+#include "ledger/block.h"
+#include "validation/transaction.h"
+
+namespace grapevine::app {
+
+// A validated block, taken apart. The views borrow from the bytes, which copies share.
+struct BrowsedBlock {
+  base::Bytes bytes;
+  ledger::BlockView view;
+  base::ByteView codes;  // one for each transaction
+
+  // Blocks on the disk. kNotFound says which blocks the ledger has.
+  static base::Result<BrowsedBlock> Read(const follower::JudgedBlocks& blocks, std::uint64_t number);
+  std::uint8_t code(std::size_t index) const { return static_cast<std::uint8_t>(codes[index]); }
+};
+
+// Returns {"key": for the eye, "link": the key as a request takes it, unless it is too long for that}.
+nlohmann::json LinkToKey(base::ByteView key, const LedgerViewBounds& bounds);
+
+// Serves one job. Calls block on the disk. `ledger` must outlive it.
+class TransactionDescriber {
+ public:
+  explicit TransactionDescriber(const BrowsedLedger& ledger) : ledger_(ledger), private_(ledger) {}
+
+  // Returns a TransactionRow.
+  nlohmann::json Summarize(const validation::Transaction& transaction, state::Version place, std::uint8_t code);
+  // Returns a Transaction: the row, and what it was called with, read and wrote, and why it is invalid.
+  nlohmann::json Describe(const validation::Transaction& transaction, state::Version place, std::uint8_t code);
+
+ private:
+  void AddReads(const state::NamespaceSet& set, bool is_routine);
+  void AddWrites(const state::NamespaceSet& set);
+  void AddCollection(base::ByteView chaincode, const state::CollectionSet& collection, bool is_routine);
+  std::optional<state::Version> FindLaterChange(base::ByteView chaincode, const state::KeyRead& read);
+  const std::string& NameOf(base::ByteView identity);
+  std::string Shown(base::ByteView value) const;
+  // Tells whether the list takes another entry, and counts it as left out if not.
+  bool Takes(const char* list);
+  // Adds an Access to the list, and returns it.
+  nlohmann::json& AddRow(const char* list, base::ByteView chaincode, base::ByteView collection, nlohmann::json key,
+                         const std::string& text);
+
+  const BrowsedLedger& ledger_;
+  PrivateWrites private_;
+  std::map<std::string, std::string> names_;  // by serialised identity
+  std::size_t searched_keys_ = 0;
+  std::size_t parsed_transactions_ = 0;
+  state::Version place_;
+  std::uint8_t code_ = 0;
+  nlohmann::json described_;
+};
+
+}  // namespace grapevine::app

@@ -1,0 +1,63 @@
+// The development networks that run for this user: each has an entry in a folder for temporary files, by which commands
+// find it. All functions block on the disk.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "dev/dev_layout.h"
+
+namespace grapevine::app {
+
+// The entry of this process's network. It disappears with all that is in it however the process ends: after a kill, a
+// small process that has waited for that moment removes it.
+class NetworkEntry {
+ public:
+  // The entry is named after `port` if possible, so that a network without a folder has the same paths each time.
+  static base::Result<std::unique_ptr<NetworkEntry>> Make(std::uint16_t port);
+  ~NetworkEntry();
+  NetworkEntry(const NetworkEntry&) = delete;
+  NetworkEntry& operator=(const NetworkEntry&) = delete;
+
+  const std::string& path() const { return path_; }
+  std::string socket() const;
+  // Lets commands find the network, whose files are in `folder`.
+  base::Result<void> Publish(const std::string& folder) const;
+  // Has this group of processes ended, too, if this process is killed. A child may call it between fork and exec.
+  void EndAfterKill(pid_t group) const;
+
+ private:
+  NetworkEntry(std::string path, int lock) : path_(std::move(path)), lock_(lock) {}
+  base::Result<void> StartCleaner();
+
+  const std::string path_;
+  const int lock_;
+  int to_cleaner_ = -1;
+  pid_t cleaner_ = 0;
+};
+
+struct RunningNetwork {
+  DevLayout layout;
+  DevPlan plan;
+  std::string socket;  // takes the calls of dev_protocol.h
+  pid_t process = 0;   // a network of an earlier release does not tell it
+};
+
+// Returns the networks that are ready, in the order of their folders.
+base::Result<std::vector<RunningNetwork>> ListRunningNetworks();
+
+// Returns the network in `folder`; if that is empty, the one that GRAPEVINE_DEV names, else that of the working folder,
+// else the only one. kNotFound if there is none, kInvalid if there are several to choose from.
+base::Result<RunningNetwork> FindRunningNetwork(std::string folder);
+
+// Makes a call of dev_protocol.h at the network that FindRunningNetwork finds, and returns the answer.
+base::Result<std::string> CallRunningNetwork(const std::string& folder, const char* method, const std::string& request);
+
+// Ends a network, and returns when its ports and its folder are free. kTimeout if that takes more than a minute.
+base::Result<void> StopRunningNetwork(const RunningNetwork& network);
+
+}  // namespace grapevine::app

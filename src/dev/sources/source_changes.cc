@@ -1,0 +1,69 @@
+#include "dev/sources/source_changes.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace grapevine::app {
+
+// A wrong guess here costs one more build. The opposite one would leave old code running.
+bool SourceChanges::MayBeOutput(const std::string& path) const {
+  constexpr std::array kCompiled = {".go", ".java", ".kt", ".ts"};
+  const bool is_compiled = std::ranges::any_of(kCompiled, [&](const char* ending) { return path.ends_with(ending); });
+  return !ever_edited_.contains(path) && (!is_compiled || path.ends_with(".d.ts"));
+}
+
+void SourceChanges::Written(const SourceWrite& write) {
+  const std::string& path = write.path;
+  const auto note = [&](Originals& originals) {
+    const auto original = originals.try_emplace(path, write.before).first;
+    if (original->second == write.after) originals.erase(original);
+  };
+  note(changed_);
+  if (is_building_ && (!write.is_input || outputs_.contains(path))) return;
+  note(edited_);
+  if (is_building_) {
+    // Editors seldom save a file without a change, or a new one, just while a build runs.
+    if ((!edited_.contains(path) || !edited_.at(path)) && MayBeOutput(path)) new_outputs_.insert(path);
+  } else if (write.before != write.after) {
+    ever_edited_.insert(path);
+    if (!write.after) ever_edited_.erase(path);
+    outputs_.erase(path);
+    suspects_.erase(path);
+  }
+}
+
+std::set<std::string> SourceChanges::BeginBuild() {
+  is_building_ = true;
+  std::set<std::string> paths;
+  for (const auto& [path, unused] : std::exchange(edited_, {})) paths.insert(path);
+  return paths;
+}
+
+std::vector<std::string> SourceChanges::EndBuild() {
+  is_building_ = false;
+  std::vector<std::string> restless;
+  std::map<std::string, int> suspects;
+  for (const auto& [path, original] : std::exchange(edited_, {})) {
+    if (!original && MayBeOutput(path)) continue;
+    new_outputs_.erase(path);
+    if (suspects_[path] + 1 < kBuildsUntilOutput) {
+      suspects[path] = suspects_[path] + 1;
+      edited_[path] = original;
+    } else {
+      outputs_.insert(path);
+      restless.push_back(path);
+    }
+  }
+  suspects_ = std::move(suspects);
+  outputs_.merge(std::exchange(new_outputs_, {}));
+  return restless;
+}
+
+std::set<std::string> SourceChanges::TakeChanged() {
+  std::set<std::string> paths;
+  for (const auto& [path, unused] : std::exchange(changed_, {})) paths.insert(path);
+  return paths;
+}
+
+}  // namespace grapevine::app

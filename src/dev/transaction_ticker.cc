@@ -1,0 +1,88 @@
+#include "dev/transaction_ticker.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/printable.h"
+#include "dev/calls/shown_text.h"
+#include "host/transaction_report.h"
+#include "ledger/block.h"
+#include "ledger/transaction_id.h"
+#include "validation/transaction.h"
+#include "validation/validation_code.h"
+
+namespace grapevine::app {
+
+namespace {
+
+constexpr std::size_t kShownIdCharacters = 8;
+constexpr std::size_t kShownCallBytes = 200;
+
+struct TickedTransaction {
+  std::string id;
+  std::uint8_t code = 0;
+  std::string line;  // without its end; empty if it is not shown
+};
+
+std::vector<TickedTransaction> ReadTicked(const follower::JudgedBlocks& blocks, std::uint64_t number,
+                                          TransactionTicker::Shown shown) {
+  const auto block = blocks.Read(number);
+  if (!block) return {};
+  const auto view = ledger::ParseBlock(*block);
+  if (!view) return {};
+  const base::ByteView codes = view->metadata.at(ledger::kTransactionsFilterSlot);
+  std::vector<TickedTransaction> ticked;
+  for (std::size_t i = 0; i < std::min(view->transactions.size(), codes.size()); ++i) {
+    const auto code = static_cast<std::uint8_t>(codes[i]);
+    ticked.push_back({.id = ledger::TransactionId(view->transactions[i]), .code = code, .line = {}});
+    if (code == 0 && shown == TransactionTicker::Shown::kInvalid) continue;
+    const validation::Transaction transaction = validation::ParseTransaction(view->transactions[i]);
+    const std::string call = transaction.chaincode
+                                 ? fmt::format("{} {}", transaction.chaincode->name, FunctionOf(transaction))
+                                 : "configuration";
+    ticked.back().line = fmt::format(
+        "block {}  {}  {}  {}", number, Printable(transaction.id.substr(0, kShownIdCharacters)),
+        ShownValue(call, kShownCallBytes),
+        code == 0 ? "valid" : fmt::format("{}: {}", validation::CodeName(code), validation::DescribeOutcome(code)));
+  }
+  return ticked;
+}
+
+}  // namespace
+
+TransactionTicker::TransactionTicker(std::function<follower::Follower*()> find, const std::string& channel,
+                                     CallLog& calls, std::ostream& terminal, Shown shown, std::string prefix)
+    : find_(std::move(find)), calls_(calls), terminal_(terminal), shown_(shown), prefix_(std::move(prefix)) {
+  follower::Follower* const follower = find_();
+  if (follower == nullptr) return;
+  next_ = follower->height();
+  calls_.SetHeight(channel, next_);
+  growth_ = follower->OnGrowth([this] { Read(); });
+}
+
+bool TransactionTicker::is_idle() const {
+  const follower::Follower* const follower = find_();
+  return follower == nullptr || (!is_reading_ && next_ >= follower->height());
+}
+
+void TransactionTicker::Read() {
+  const follower::Follower* const follower = find_();  // the peer may have left the channel during a read
+  if (is_reading_ || follower == nullptr || next_ >= follower->height()) return;
+  is_reading_ = true;
+  const std::uint64_t number = next_++;
+  read_ = follower->Read(
+      [number, shown = shown_](const follower::JudgedBlocks& blocks) { return ReadTicked(blocks, number, shown); },
+      [this, number](const std::vector<TickedTransaction>& ticked) {
+        std::string lines;
+        for (const auto& [id, code, line] : ticked) {
+          const std::string more = calls_.Committed(id, number, code, !line.empty());
+          if (!line.empty()) lines += prefix_ + line + more + '\n';
+        }
+        terminal_ << lines << std::flush;
+        is_reading_ = false;
+        Read();
+      });
+}
+
+}  // namespace grapevine::app

@@ -1,0 +1,68 @@
+#include "host/hosted_peer.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace grapevine::app {
+
+using base::Result;
+
+namespace {
+
+// Returns all that the operations endpoint uses, to see whether it was renewed.
+std::vector<std::string> PemsOf(const runtime::TlsMaterial& tls) {
+  std::vector<std::string> pems = tls.client_authorities;
+  if (tls.server != nullptr) pems.insert(pems.end(), {tls.server->ChainPem(), tls.server->KeyPem()});
+  return pems;
+}
+
+}  // namespace
+
+HostedPeer::HostedPeer(base::IoLoop& loop, Services services, runtime::TlsMaterial operations_tls)
+    : loop_(loop), services_(std::move(services)), operations_tls_(std::move(operations_tls)) {}
+
+Result<std::unique_ptr<HostedPeer>> HostedPeer::Open(runtime::PeerHost host, runtime::PeerOptions options,
+                                                     Services services) {
+  std::unique_ptr<HostedPeer> hosted(new HostedPeer(host.loop, std::move(services), options.files.operations_tls));
+  auto peer = runtime::Peer::Open(host, std::move(options));
+  if (!peer) return std::unexpected(peer.error());
+  hosted->peer_ = std::move(*peer);
+  return hosted;
+}
+
+void HostedPeer::StopListening() {
+  operations_.reset();
+  admin_.reset();
+}
+
+Result<void> HostedPeer::Listen() {
+  if (const std::string& socket = peer_->configuration().admin_socket; !socket.empty()) {
+    auto admin = AdminService::Listen(loop_, *peer_, socket, services_.program.version);
+    if (!admin) return std::unexpected(admin.error());
+    admin_ = std::move(*admin);
+  }
+  return ListenForOperations();
+}
+
+Result<void> HostedPeer::ListenForOperations() {
+  const config::OperationsConfig& config = peer_->configuration().operations;
+  if (config.listen_address.empty()) return {};
+  runtime::OperationsSources sources = runtime::ShowPeer(loop_, *peer_, services_.log, services_.program);
+  if (services_.extend) services_.extend(sources);
+  auto operations = runtime::OperationsServer::Listen(loop_, runtime::OperationsOptionsOf(config, operations_tls_),
+                                                      std::move(sources));
+  if (!operations) return std::unexpected(operations.error());
+  operations_ = std::move(*operations);
+  return {};
+}
+
+// The endpoint reads its certificate only when it begins to listen.
+Result<void> HostedPeer::RenewOperations(const runtime::TlsMaterial& tls) {
+  const bool is_renewed = PemsOf(tls) != PemsOf(std::exchange(operations_tls_, tls));
+  if (!is_renewed && operations_ != nullptr) return {};
+  operations_.reset();
+  return ListenForOperations();
+}
+
+}  // namespace grapevine::app

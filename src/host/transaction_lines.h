@@ -1,0 +1,35 @@
+// The transactions of a channel as lines of JSON, for programs that store them elsewhere (docs/off-chain.md).
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "base/result.h"
+#include "follower/judged_blocks.h"
+#include "host/feed_position.h"
+
+namespace grapevine::app {
+
+struct FeedQuestion {
+  std::string channel;
+  std::string chaincode;  // only transactions that call it, or touch its data; empty: all
+  FeedPosition from;
+};
+
+// The limits of one answer. A line that is longer comes alone.
+struct FeedBounds {
+  std::size_t answer_bytes = 1UL << 20;
+  std::size_t read_bytes = 16UL << 20;  // bounds the blocks read where few transactions match
+};
+
+struct FeedLines {
+  std::string text;   // ASCII; each line ends with a line feed
+  FeedPosition next;  // behind them
+};
+
+// What is judged, as far as the bounds allow. Nothing that others wrote can break a line, nor has it zero characters,
+// which databases refuse. Blocks on the disk.
+base::Result<FeedLines> ReadTransactionLines(const follower::JudgedBlocks& blocks, const FeedQuestion& question,
+                                             const FeedBounds& bounds = {});
+
+}  // namespace grapevine::app

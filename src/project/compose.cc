@@ -1,0 +1,278 @@
+#include "project/compose.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <optional>
+#include <set>
+#include <string_view>
+
+#include "base/ascii.h"
+#include "project/yaml_tree.h"
+
+namespace grapevine::app::project {
+namespace {
+
+using Variables = std::map<std::string, std::string>;
+
+constexpr int kMaxDefaultDepth = 8;  // ${A:-${B:-...}}
+
+std::string_view WithoutQuotes(std::string_view text) {
+  const bool is_quoted = text.size() > 1 && (text[0] == '"' || text[0] == '\'') && text.back() == text[0];
+  return is_quoted ? text.substr(1, text.size() - 2) : text;
+}
+
+void Continue(ComposeService& service, const ComposeService& later) {
+  if (!later.image.empty()) service.image = later.image;
+  if (!later.container_name.empty()) service.container_name = later.container_name;
+  if (!later.command.empty()) service.command = later.command;
+  for (const auto& [name, value] : later.environment) service.environment[name] = value;
+  service.ports.insert(service.ports.end(), later.ports.begin(), later.ports.end());
+  service.volumes.insert(service.volumes.end(), later.volumes.begin(), later.volumes.end());
+  service.uses_host_network |= later.uses_host_network;
+}
+
+// Files for several organisations may each call their service "peer".
+bool AreDifferentNodes(const ComposeService& a, const ComposeService& b) {
+  const auto differ = [](const std::string& x, const std::string& y) { return !x.empty() && !y.empty() && x != y; };
+  const auto names = {"CORE_PEER_ID", "FABRIC_CA_SERVER_CA_NAME", "ORDERER_GENERAL_LOCALMSPID"};
+  return differ(a.container_name, b.container_name) ||
+         std::ranges::any_of(names, [&](const char* name) { return differ(a.Variable(name), b.Variable(name)); });
+}
+
+// Reads "7051" or "7051-7053" as the first port and the count.
+std::pair<std::uint16_t, std::uint16_t> PortRange(std::string_view text) {
+  const auto first = base::ParseNumber<std::uint16_t>(text.substr(0, text.find('-')));
+  const auto last = base::ParseNumber<std::uint16_t>(text.substr(text.find('-') + 1));
+  if (!first || !last || *first == 0 || *last < *first) return {0, 0};
+  return {*first, static_cast<std::uint16_t>(*last - *first + 1)};
+}
+
+class ComposeReader {
+ public:
+  ComposeReader(const ProjectFiles& files, const std::string& path) : files_(files), file_(path) {
+    std::string folder = ParentOf(path);
+    while (!folder.empty() && !files.paths.contains(folder + "/.env")) folder = ParentOf(folder);
+    dot_env_ = JoinPath(folder, ".env");
+  }
+
+  // Names the file that a YamlError is about.
+  const std::string& file() const { return file_; }
+
+  std::vector<ComposeService> Read() {
+    ReadVariables(dot_env_, {}, variables_);
+    const std::string path = file_;
+    std::vector<ComposeService> services;
+    for (const YamlNode& node : Tree(path)["services"].Entries()) services.push_back(ReadService(path, node, 0));
+    return services;
+  }
+
+ private:
+  const YamlNode& Tree(const std::string& path) {
+    if (const auto known = trees_.find(path); known != trees_.end()) return known->second;
+    auto tree = files_.Parse(path, ReadYamlTree);
+    if (!tree) throw YamlError(0, tree.error().message);
+    Spend(*tree);
+    return trees_[path] = std::move(*tree);
+  }
+
+  void Spend(const YamlNode& at, std::size_t bytes) {
+    bytes_ += bytes;
+    if (bytes_ <= kMaxComposeBytes) return;
+    at.Fail(fmt::format("variables and extends expand to more than {} MB; remove some", kMaxComposeBytes >> 20));
+  }
+
+  void Spend(const YamlNode& node) {
+    Spend(node, sizeof node);
+    for (const YamlNode& child : node.children) Spend(child);
+  }
+
+  void ReadVariables(const std::string& path, const YamlNode& at, Variables& variables) {
+    const std::string text = files_.TextOf(path);
+    Spend(at, text.size());
+    for (const std::string& whole : SplitAt(text, "\n")) {
+      std::string_view line = base::Trim(whole);
+      if (line.starts_with("export ")) line.remove_prefix(line.find(' ') + 1);
+      if (line.starts_with('#') || !line.contains('=')) continue;
+      std::string_view value = base::Trim(line.substr(line.find('=') + 1));
+      const std::size_t quote = value.starts_with('"') || value.starts_with('\'') ? value.find(value[0], 1) : 0;
+      value = base::Trim(value.substr(0, value.find(" #", quote)));
+      variables[std::string(base::Trim(line.substr(0, line.find('='))))] =
+          value.starts_with('\'') ? std::string(WithoutQuotes(value)) : Expand(WithoutQuotes(value), at);
+    }
+  }
+
+  // Returns the value of "V", "V:-default", "V-default", "V:+other" or "V:?error".
+  std::string Lookup(std::string_view form, const YamlNode& at, int depth) {
+    const std::size_t end = std::min(form.find_first_of(":-+?"), form.size());
+    const auto found = variables_.find(std::string(form.substr(0, end)));
+    std::string value = found == variables_.end() ? "" : found->second;
+    std::string_view rest = form.substr(end);
+    const bool is_set = rest.starts_with(':') ? !value.empty() : found != variables_.end();
+    if (rest.starts_with(':')) rest.remove_prefix(1);
+    if (!rest.starts_with(is_set ? '+' : '-')) return value;
+    if (depth == kMaxDefaultDepth) at.Fail(fmt::format("defaults are nested more than {} deep; remove some", depth));
+    return Expand(rest.substr(1), at, depth + 1);
+  }
+
+  std::string Expand(std::string_view text, const YamlNode& at, int depth = 0) {
+    Spend(at, text.size() + sizeof at);
+    std::string expanded;
+    for (std::size_t dollar = 0; (dollar = text.find('$')) != std::string_view::npos;) {
+      expanded += text.substr(0, dollar);
+      text.remove_prefix(dollar + 1);
+      std::size_t end = 0;
+      std::string value = "$";
+      if (text.starts_with('{')) {
+        for (int open = 0; end < text.size() && (end == 0 || open > 0); ++end) {
+          open += (text[end] == '{') - (text[end] == '}');
+        }
+        if (text[end - 1] != '}') at.Fail("has a ${ without its }; add it");
+        value = Lookup(text.substr(1, end - 2), at, depth);
+      } else if (text.starts_with('$')) {
+        end = 1;
+      } else {
+        while (end < text.size() && (std::isalnum(static_cast<unsigned char>(text[end])) || text[end] == '_')) ++end;
+        if (end != 0) value = Lookup(text.substr(0, end), at, depth);
+      }
+      Spend(at, value.size());
+      expanded += value;
+      text.remove_prefix(end);
+    }
+    return expanded.append(text);
+  }
+
+  std::string Value(const YamlNode& node) { return Expand(node.Text(), node); }
+
+  void ReadEnvironment(const std::string& folder, const YamlNode& node, Variables& environment) {
+    for (const YamlNode* entry : node["env_file"].Elements()) {
+      const auto path = files_.Resolve(folder, Value(entry->is_map() ? (*entry)["path"] : *entry));
+      if (path) ReadVariables(*path, *entry, environment);
+    }
+    const YamlNode& given = node["environment"];
+    for (const YamlNode& entry : given.is_list() ? given.children : given.Entries()) {
+      if (given.is_list() && entry.is_map()) entry.Fail("needs NAME=VALUE in a list; replace the colon by =");
+      const std::string text = given.is_list() ? Value(entry) : entry ? entry.key + "=" + Value(entry) : entry.key;
+      const std::string name = text.substr(0, text.find('='));
+      if (name.size() < text.size()) {
+        environment[name] = text.substr(name.size() + 1);
+      } else if (variables_.contains(name)) {
+        environment[name] = Expand("${" + name + "}", entry);
+      }
+    }
+  }
+
+  void ReadPorts(const YamlNode& list, ComposeService& service) {
+    for (const YamlNode* entry : list.Elements()) {
+      const std::string text =
+          entry->is_map() ? Value((*entry)["published"]) + ":" + Value((*entry)["target"]) : Value(*entry);
+      const std::size_t colon = text.rfind(':');
+      if (colon == std::string::npos || text.ends_with("/udp")) continue;
+      const std::string_view outer = std::string_view(text).substr(0, colon);
+      const auto [host, host_count] = PortRange(outer.substr(outer.rfind(':') + 1));
+      const auto [inner, count] = PortRange(std::string_view(text).substr(colon + 1, text.find('/') - colon - 1));
+      service.ports.push_back({host, inner, std::min(count, host_count)});
+    }
+  }
+
+  void ReadVolumes(const std::string& folder, const YamlNode& list, ComposeService& service) {
+    for (const YamlNode* entry : list.Elements()) {
+      const std::vector<std::string> parts = entry->is_map()
+                                                 ? std::vector{Value((*entry)["source"]), Value((*entry)["target"])}
+                                                 : SplitAt(Value(*entry), ":");
+      if (parts.size() < 2 || !(parts[0].starts_with('.') || parts[0].contains('/'))) continue;
+      if (auto source = files_.Resolve(folder, parts[0])) service.volumes.push_back({std::move(*source), parts[1]});
+    }
+  }
+
+  ComposeService ReadBase(const std::string& path, const YamlNode& extends, std::size_t depth) {
+    if (depth == kMaxExtendsDepth) extends.Fail("services extend each other in a circle; remove one extends");
+    const std::string name = Value(extends.is_map() ? extends["service"] : extends);
+    const std::string written = extends.is_map() ? Value(extends["file"]) : "";
+    const std::string other = written.empty() ? path : files_.Resolve(ParentOf(path), written).value_or("");
+    if (!files_.paths.contains(other)) extends.Fail(fmt::format("the project has no file '{}'; correct it", written));
+    const YamlNode& root = Tree(other);
+    if (!root.is_map() || !root["services"].is_map() || !root["services"][name]) {
+      extends.Fail(fmt::format("{} has no service '{}'; correct the name", other, name));
+    }
+    ComposeService service = ReadService(other, root["services"][name], depth + 1);
+    service.bases.push_back(name);
+    file_ = path;
+    return service;
+  }
+
+  ComposeService ReadService(const std::string& path, const YamlNode& node, std::size_t depth) {
+    file_ = path;
+    ComposeService service = node["extends"] ? ReadBase(path, node["extends"], depth) : ComposeService{};
+    service.name = node.key;
+    std::erase(service.bases, service.name);
+    ComposeService own;
+    own.image = Value(node["image"]);
+    own.container_name = Value(node["container_name"]);
+    own.uses_host_network = Value(node["network_mode"]) == "host";
+    for (const YamlNode* part : node["command"].Elements()) {
+      for (std::string& word : SplitAt(Value(*part), " \t\r\n'\";\\")) own.command.push_back(std::move(word));
+    }
+    ReadEnvironment(ParentOf(path), node, own.environment);
+    ReadPorts(node["ports"], own);
+    ReadVolumes(ParentOf(path), node["volumes"], own);
+    Continue(service, own);
+    return service;
+  }
+
+  const ProjectFiles& files_;
+  std::string file_;
+  std::string dot_env_;
+  Variables variables_;
+  std::map<std::string, YamlNode> trees_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace
+
+std::string ComposeService::Variable(const std::string& variable) const {
+  const auto found = environment.find(variable);
+  return found == environment.end() ? "" : std::string(WithoutQuotes(base::Trim(found->second)));
+}
+
+std::uint16_t ComposeService::HostPort(std::uint16_t inner) const {
+  for (const Ports& range : ports) {
+    if (inner >= range.inner && inner - range.inner < range.count) {
+      return static_cast<std::uint16_t>(range.host + inner - range.inner);
+    }
+  }
+  return uses_host_network ? inner : 0;
+}
+
+base::Result<std::vector<ComposeService>> ReadComposeFile(const ProjectFiles& files, const std::string& path) {
+  ComposeReader reader(files, path);
+  try {
+    return reader.Read();
+  } catch (const YamlError& error) {
+    const std::string place = error.line == 0 ? "" : fmt::format("{}:{}: ", reader.file(), error.line);
+    return base::Fail(base::ErrorCode::kInvalid, "{}{}", place, error.what());
+  }
+}
+
+std::vector<ComposeService> MergeServices(const std::vector<ComposeService>& services) {
+  std::set<std::string> bases;
+  for (const ComposeService& service : services) bases.insert(service.bases.begin(), service.bases.end());
+  std::vector<ComposeService> merged;
+  std::multimap<std::string, std::size_t> places;
+  for (const ComposeService& service : services) {
+    if (bases.contains(service.name) && service.container_name.empty() && service.ports.empty()) continue;
+    const auto [first, last] = places.equal_range(service.name);
+    const auto same =
+        std::find_if(first, last, [&](const auto& place) { return !AreDifferentNodes(merged[place.second], service); });
+    if (same != last) {
+      Continue(merged[same->second], service);
+      continue;
+    }
+    places.emplace(service.name, merged.size());
+    merged.push_back(service);
+  }
+  return merged;
+}
+
+}  // namespace grapevine::app::project

@@ -1,0 +1,172 @@
+#include "runtime/takeover/fabric_import.h"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "privatedata/imported_sets.h"
+#include "runtime/platform/folder_draft.h"
+#include "runtime/platform/remove_folder.h"
+#include "runtime/storage/block_numbers_file.h"
+#include "runtime/storage/data_folder.h"
+#include "runtime/takeover/fabric_folder.h"
+#include "runtime/takeover/fabric_sets_import.h"
+#include "runtime/takeover/import_step.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// A channel's blocks are collected in a folder whose name has this end. Unlike a draft, it survives the process.
+constexpr std::string_view kImportingEnd = "_importing";
+// This file lies beside a channel's blocks, and lists the Fabric peer's snapshot requests as of the last import.
+constexpr const char* kImportedRequestsFile = "grapevine_fabric_requests";
+
+class Importer {
+ public:
+  Importer(base::FileSystem& files, const FabricFolder& from, DataFolder& to, std::string requests_folder,
+           const ImportControl& control)
+      : files_(files), from_(from), to_(to), requests_folder_(std::move(requests_folder)), control_(control) {}
+
+  Result<ImportedLedger> Import(const FabricLedger& ledger) {
+    const bool was_here = to_.HasLedger(ledger.channel);
+    ImportedLedger imported{.channel = ledger.channel,
+                            .height = ledger.height,
+                            .private_sets = 0,
+                            .left_out = was_here ? "it is here already" : ledger.obstacle,
+                            .was_here = was_here,
+                            .is_leaving = ledger.is_leaving,
+                            .private_height = ledger.private_height,
+                            .is_paused = ledger.is_paused,
+                            .missing_sets = ledger.missing_sets};
+    if (ledger.is_leaving || (!was_here && !ledger.obstacle.empty())) return imported;
+    // The node fetches the newer blocks of a channel that it has, as it always does.
+    const auto sets = was_here ? ImportPrivateSets(from_, ledger, to_.private_data(), control_) : AddChannel(ledger);
+    if (!sets) return std::unexpected(sets.error());
+    imported.private_sets = *sets;
+    if (auto merged = MergeSnapshotRequests(ledger.channel); !merged) return std::unexpected(merged.error());
+    return imported;
+  }
+
+  // Removes what stopped imports have left of channels that the Fabric peer no longer has, or the node has joined.
+  Result<void> RemoveAbandonedImports() {
+    const auto names = files_.List(to_.chains_folder());
+    if (!names) return std::unexpected(names.error());
+    for (const std::string& name : *names) {
+      if (!name.ends_with(kImportingEnd)) continue;
+      const std::string channel = name.substr(0, name.size() - kImportingEnd.size());
+      Result<void> removed;
+      if (!to_.HasLedger(channel)) removed = privatedata::ImportedSets(to_.private_data(), channel).Clear();
+      if (removed) removed = RemoveFolder(to_.LedgerFolder(name));
+      if (!removed) return removed;
+    }
+    return {};
+  }
+
+  // A backup of blocks may have been restored into the Fabric peer's part of a shared folder.
+  void WarnOfUnlistedBlocks(const std::vector<FabricLedger>& ledgers) const {
+    for (const std::string& name : files_.List(from_.BlocksOf("")).value_or(std::vector<std::string>())) {
+      const bool is_listed = std::ranges::find(ledgers, name, &FabricLedger::channel) != ledgers.end();
+      if (is_listed || !IsChannelName(name) || to_.HasLedger(name)) continue;
+      control_.log.Warn(
+          "channel {}: the blocks in '{}' are not used, because the Fabric peer does not list this channel; if they "
+          "are a backup, stop this peer and move that folder into '{}'",
+          name, from_.BlocksOf(name), to_.chains_folder());
+    }
+  }
+
+ private:
+  // Returns the number of private sets.
+  Result<std::uint64_t> AddChannel(const FabricLedger& ledger) {
+    const std::string folder = to_.LedgerFolder(ledger.channel) + std::string(kImportingEnd);
+    auto added = AddChannelFrom(folder, ledger);
+    if (added || added.error().code == ErrorCode::kCancelled) return added;
+    // The copies must not keep a full disk full. The empty folder stays for RemoveAbandonedImports.
+    for (const std::string& name : files_.List(folder).value_or(std::vector<std::string>())) {
+      static_cast<void>(files_.Remove(folder + "/" + name));
+    }
+    return added;
+  }
+
+  Result<std::uint64_t> AddChannelFrom(const std::string& folder, const FabricLedger& ledger) {
+    ImportStep step(control_, ledger.channel, "copying block file");
+    auto done = files_.MakeFolder(folder);
+    if (done) done = from_.CopyBlocks(ledger.channel, folder, std::bind_front(&ImportStep::Reach, &step));
+    if (!done) return std::unexpected(done.error());
+    if (ledger.height == 0) {
+      return Fail(ErrorCode::kCorrupt, "'{}' has no complete block", from_.BlocksOf(ledger.channel));
+    }
+    auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
+    if (!sets) return sets;
+    done = to_.AdoptLedger(ledger.channel, folder, ledger.is_paused);
+    if (!done) return std::unexpected(done.error());
+    if (ledger.is_paused) {
+      control_.log.Info("channel {0}: paused, as it is at the Fabric peer; `grapevine node resume -c {0}` opens it",
+                        ledger.channel);
+    }
+    return sets;
+  }
+
+  // Applies only what the Fabric peer has changed since the last import. Otherwise a request that the node has
+  // fulfilled or cancelled would come back at every start.
+  Result<void> MergeSnapshotRequests(const std::string& channel) {
+    const auto now = from_.SnapshotRequests(channel);
+    if (!now && now.error().code == ErrorCode::kNotFound) return {};
+    if (!now) return std::unexpected(now.error());
+    const auto before = ReadBlockNumbers(files_, to_.LedgerFolder(channel), kImportedRequestsFile);
+    if (!before) return std::unexpected(before.error());
+    if (*now == *before) return {};
+    auto own = ReadBlockNumbers(files_, requests_folder_, channel);
+    if (!own) return std::unexpected(own.error());
+    std::erase_if(*own, [&](std::uint64_t block) { return before->contains(block) && !now->contains(block); });
+    for (const std::uint64_t block : *now) {
+      if (before->contains(block) || !own->insert(block).second) continue;
+      control_.log.Info("channel {}: the Fabric peer's request for a snapshot of block {} is taken over", channel,
+                        block);
+    }
+    if (auto written = WriteBlockNumbers(files_, requests_folder_, channel, *own); !written) return written;
+    return WriteBlockNumbers(files_, to_.LedgerFolder(channel), kImportedRequestsFile, *now);
+  }
+
+  base::FileSystem& files_;
+  const FabricFolder& from_;
+  DataFolder& to_;
+  const std::string requests_folder_;
+  const ImportControl& control_;
+};
+
+}  // namespace
+
+Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
+                                        const std::string& organization, const ImportControl& control) {
+  if (organization.empty()) return Fail(ErrorCode::kInvalid, "peer.localMspId is not set: it says whose data this is");
+  auto data = DataFolder::Open(files, to);
+  if (!data) return std::unexpected(data.error());
+  const auto scratch = FolderDraft::Make(files, to + "/grapevine/import" + kDraftEnd);
+  if (!scratch) return std::unexpected(scratch.error());
+  const auto folder = FabricFolder::Open(files, from, (*scratch)->path());
+  if (!folder) return std::unexpected(folder.error());
+  const auto ledgers = (*folder)->Ledgers();
+  if (!ledgers) return std::unexpected(ledgers.error());
+  FabricImport done;
+  Importer importer(files, **folder, **data, SnapshotRequestsFolder(to), control);
+  for (const FabricLedger& ledger : *ledgers) {
+    auto imported = importer.Import(ledger);
+    if (!imported) return base::Wrap(imported.error(), "channel {}", ledger.channel);
+    done.ledgers.push_back(std::move(*imported));
+  }
+  if (auto removed = importer.RemoveAbandonedImports(); !removed) return std::unexpected(removed.error());
+  importer.WarnOfUnlistedBlocks(*ledgers);
+  auto packages = (*folder)->CopyPackages(to + "/lifecycle/chaincodes");
+  if (!packages) return std::unexpected(packages.error());
+  done.packages = std::move(*packages);
+  return done;
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,140 @@
+#include "runtime/takeover/shared_folder.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <vector>
+
+#include "runtime/peer.h"
+#include "runtime/platform/leveldb_index.h"
+#include "runtime/storage/data_folder.h"
+#include "runtime/takeover/fabric_folder.h"
+#include "runtime/takeover/way_back.h"
+
+namespace grapevine::runtime {
+
+namespace fs = std::filesystem;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& files, const std::string& folder,
+                                                             const std::string& organization, base::Logger log,
+                                                             const std::function<bool()>& stop_asked) {
+  std::unique_ptr<SharedFolder> shared(new SharedFolder(files, folder, std::move(log)));
+  Result<void> done = shared->Lock();
+  if (done) done = shared->ShareChaincodes();
+  if (done) done = shared->Import(organization, stop_asked);
+  if (done) done = shared->PrepareWayBack(stop_asked);
+  if (!done) return base::Wrap(done.error(), "cannot take over '{}'", folder);
+  return shared;
+}
+
+Result<bool> SharedFolder::Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel) {
+  SharedFolder shared(files, folder, {});
+  Result<void> done = shared.Lock();
+  if (done) done = RemoveWayBack(folder, channel);
+  if (!done) return base::Wrap(done.error(), "cannot change '{}'", folder);
+  return UnjoinFabricPeer(folder, channel);
+}
+
+SharedFolder::SharedFolder(base::FileSystem& files, std::string folder, base::Logger log)
+    : files_(files), folder_(std::move(folder)), log_(std::move(log)) {}
+
+SharedFolder::~SharedFolder() {
+  way_back_.reset();
+  if (against_fabric_ >= 0) close(against_fabric_);
+}
+
+Result<void> SharedFolder::Lock() {
+  const std::string place = folder_ + "/ledgersData/fileLock";
+  if (auto made = files_.MakeFolder(place); !made) return made;
+  against_fabric_ = open((place + "/LOCK").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, DEFFILEMODE);
+  if (against_fabric_ < 0) return Fail(ErrorCode::kIo, "cannot open '{}/LOCK': {}", place, std::strerror(errno));
+  if (flock(against_fabric_, LOCK_SH | LOCK_NB) != 0) {
+    return Fail(ErrorCode::kUnavailable, "a Fabric peer runs there: stop it first");
+  }
+  auto lock = files_.LockFolder(place);
+  if (!lock && lock.error().code == ErrorCode::kUnavailable) {
+    return Fail(ErrorCode::kUnavailable, "another Grapevine peer runs there: stop it first");
+  }
+  if (!lock) return std::unexpected(lock.error());
+  against_nodes_ = std::move(*lock);
+  // A Fabric peer takes its lock by opening this folder as a database, which must be whole unless the folder is empty.
+  std::error_code error;
+  if (fs::exists(place + "/CURRENT", error)) return {};
+  const auto database = LevelDbIndex::Open(place);
+  return database ? Result<void>() : std::unexpected(database.error());
+}
+
+Result<void> SharedFolder::ShareChaincodes() {
+  if (auto made = files_.MakeFolder(OwnPartOf(folder_)); !made) return made;
+  for (const char* const name : {"/lifecycle", "/externalbuilder"}) {
+    if (auto made = files_.MakeFolder(folder_ + name); !made) return made;
+    const std::string link = OwnPartOf(folder_) + name;
+    if (symlink((std::string("..") + name).c_str(), link.c_str()) != 0 && errno != EEXIST) {
+      return Fail(ErrorCode::kIo, "cannot make the link '{}': {}", link, std::strerror(errno));
+    }
+  }
+  return {};
+}
+
+Result<void> SharedFolder::Import(const std::string& organization, const std::function<bool()>& stop_asked) {
+  std::vector<ImportedLedger> ledgers;
+  if (std::error_code error; fs::exists(folder_ + "/ledgersData/ledgerProvider", error)) {
+    auto done =
+        ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, {.log = log_, .stop_asked = stop_asked});
+    if (!done) return std::unexpected(done.error());
+    ledgers = std::move(done->ledgers);
+  }
+  for (const ImportedLedger& ledger : ledgers) {
+    if (ledger.left_out.empty()) {
+      log_.Info("channel {}: taken over from the Fabric peer, {} blocks and {} sets of private data", ledger.channel,
+                ledger.height, ledger.private_sets);
+    } else if (!ledger.was_here && !ledger.is_leaving) {
+      log_.Warn("channel {}: not taken over from the Fabric peer: {}", ledger.channel, ledger.left_out);
+    }
+  }
+  auto way_back = WayBack::Open(files_, folder_, std::move(ledgers), log_);
+  if (!way_back) return std::unexpected(way_back.error());
+  way_back_ = std::move(*way_back);
+  return {};
+}
+
+Result<void> SharedFolder::PrepareWayBack(const std::function<bool()>& stop_asked) {
+  const auto data = DataFolder::Open(files_, OwnPartOf(folder_));
+  return data ? way_back_->Prepare(**data, stop_asked) : std::unexpected(data.error());
+}
+
+void SharedFolder::Attach(PeerHooks& hooks) {
+  is_attached_ = true;
+  const auto source_of = [](const ChannelStorage& storage) {
+    return MirrorSource{.private_data = storage.private_data,
+                        .read_block = [blocks = storage.blocks](std::uint64_t number) { return blocks.Read(number); },
+                        .stop_asked = [stop = storage.stop] { return stop.stop_requested(); }};
+  };
+  hooks.joining = [this, source_of](const ChannelStorage& storage) {
+    return way_back_->Prepare(storage.channel, source_of(storage));
+  };
+  // The hook owns the indexes, because a peer keeps its hooks until its last job has ended.
+  using Indexes = std::map<std::string, std::unique_ptr<base::KeyValueIndex>>;
+  hooks.private_data = [this, source_of, indexes = std::make_shared<Indexes>()](const ChannelStorage& storage) {
+    auto& index = (*indexes)[storage.channel];
+    if (index == nullptr) index = way_back_->Wrap(storage.channel, source_of(storage));
+    return index.get();
+  };
+}
+
+Result<void> SharedFolder::GiveBack() {
+  if (!is_attached_) {
+    if (auto prepared = PrepareWayBack({}); !prepared) return prepared;
+  }
+  return way_back_->Report();
+}
+
+}  // namespace grapevine::runtime
