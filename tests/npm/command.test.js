@@ -9,16 +9,16 @@ const { test } = require('node:test');
 const { folderWith, says } = require('./support');
 
 const command = path.resolve('node_modules/.bin/grapevine');
-const programPackage = path.resolve(`node_modules/grapevine-linux-${process.arch}`);
+const programPackage = path.join(fs.realpathSync(command), `../../linux-${process.arch}`);
 const run = (args, variables) => spawnSync(command, args, { encoding: 'utf8', env: { ...process.env, ...variables } });
 const script = (body) => path.join(folderWith({ grapevine: `#!/bin/sh\n${body}\n` }), 'grapevine');
 const preloading = (code) => ({ NODE_OPTIONS: `--require "${path.join(folderWith({ 'first.js': code }), 'first.js')}"` });
 const glibc = (version) => `process.report.getReport = () => ({ header: { glibcVersionRuntime: ${JSON.stringify(version)} } })`;
 
-test("only this processor's program is installed, with its licences and without scripts", () => {
-  assert.deepEqual(fs.readdirSync('node_modules').filter((name) => name.startsWith('grapevine')), ['grapevine', path.basename(programPackage)]);
+test('the program is installed with its licences and without scripts, and the earlier name cannot be published', () => {
+  assert.equal(require('grapevine/package.json').private, true);
   assert.deepEqual(fs.readdirSync(path.join(programPackage, 'licenses')), ['library.txt']);
-  for (const folder of ['grapevine', programPackage]) {
+  for (const folder of ['grapevine', 'grapevine-fabric']) {
     const { version, scripts } = require(`${folder}/package.json`);
     assert.deepEqual([version, scripts], ['1.2.3', undefined]);
   }
@@ -59,14 +59,14 @@ test('a system that cannot run the program is named in one line', () => {
   assert.equal(run(['--version'], preloading(glibc('2.34'))).status, 0);
 });
 
-test("without the processor's package the program comes from PATH, but is never the command itself", (t) => {
+test("without the processor's program, that comes from PATH, but is never the command itself", (t) => {
   fs.renameSync(programPackage, `${programPackage}.away`);
   t.after(() => fs.renameSync(`${programPackage}.away`, programPackage));
   const links = folderWith({});
   fs.symlinkSync(command, path.join(links, 'grapevine'));
   fs.symlinkSync(process.execPath, path.join(links, 'node'));
   const PATH = `${path.dirname(command)}:${links}`;
-  assert.match(run([], { PATH }).stderr, /^error: the package grapevine-linux-\w+ is not installed.*\n$/);
+  assert.match(run([], { PATH }).stderr, /^error: this package has no program for .*\n$/);
   assert.equal(run([], { PATH: `${PATH}:${path.dirname(script('echo found'))}` }).stdout, 'found\n');
   assert.match(run([], { GRAPEVINE_PROGRAM: links }).stderr, /GRAPEVINE_PROGRAM names .* not an executable file/);
 });

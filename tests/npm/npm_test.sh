@@ -22,6 +22,8 @@ for processor in x86_64 arm64; do tar -C "$work" -czf "$PACKAGES/grapevine-1.2.3
 tar -C "$SOURCES/examples/assets" --exclude node_modules -c . | tar -C "$work/assets" -x
 cp -r "$SOURCES"/tests/npm/{*.js,*.mjs,probe} "$work/assets/test"
 cd "$work/assets"
-npm install --no-save --include=optional "$PACKAGES/grapevine-1.2.3.tgz"
+# The example uses the package's name, and the tests of this folder use the name of earlier releases.
+npm install --no-save "$PACKAGES"/grapevine-[0-9]*.tgz "$PACKAGES"/grapevine-fabric-*.tgz
 npm test
-for file in command library lifetime builds tutorial; do node --test-reporter=spec "test/$file.test.js"; done
+for file in command library lifetime builds managers; do node --test-reporter=spec "test/$file.test.js"; done
+PATH=$work/top/bin:$PATH node --test-reporter=spec test/tutorial.test.js

@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const path = require('node:path');
 const { after, before, beforeEach, describe, it } = require('node:test');
-const { start } = require('grapevine');
+const { start } = require('grapevine-fabric');
 const connect = require('./connect');
 
 const text = (bytes) => Buffer.from(bytes).toString();

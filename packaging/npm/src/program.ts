@@ -1,5 +1,5 @@
 // Finds the program `grapevine`, or says in one line why this system has none.
-import { accessSync, constants, realpathSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 
 const OLDEST_GLIBC = '2.34';
@@ -36,14 +36,6 @@ function isExecutable(file: string): boolean {
   }
 }
 
-function findInPackage(name: string): string | undefined {
-  try {
-    return require.resolve(`${name}/bin/grapevine`);
-  } catch {
-    return undefined;
-  }
-}
-
 // PATH may also have the command of this package, which would start itself without end.
 function findInPath(): string | undefined {
   return (process.env.PATH ?? '')
@@ -53,7 +45,7 @@ function findInPath(): string | undefined {
     .find((file) => isExecutable(file) && !realpathSync(file).endsWith('.js'));
 }
 
-/** Returns the program that GRAPEVINE_PROGRAM names, else the one in the processor's package, else the one in PATH. */
+/** Returns the program that GRAPEVINE_PROGRAM names, else the package's own, else the one in PATH. */
 export function findProgram(): string {
   const named = process.env.GRAPEVINE_PROGRAM;
   if (named) {
@@ -61,8 +53,8 @@ export function findProgram(): string {
     return path.resolve(named);
   }
   checkSystem();
-  const name = `grapevine-linux-${process.arch}`;
-  const program = findInPackage(name) ?? findInPath();
+  const packed = path.join(__dirname, '..', `linux-${process.arch}`, 'bin', 'grapevine');
+  const program = existsSync(packed) ? packed : findInPath();
   if (program) return program;
-  throw new Error(`the package ${name} is not installed, and PATH has no grapevine: install that package's .tgz file, or set GRAPEVINE_PROGRAM`);
+  throw new Error(`this package has no program for ${process.arch}, and PATH has no grapevine: put one there, or set GRAPEVINE_PROGRAM`);
 }

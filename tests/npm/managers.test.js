@@ -1,0 +1,28 @@
+// pnpm and both generations of Yarn install the package with its program.
+'use strict';
+const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
+const { test } = require('node:test');
+
+const registry = execFileSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).trim();
+const file = 'grapevine-fabric-1.2.3.tgz';
+
+for (const [manager, command, settings] of [
+  ['pnpm@10.34.10', 'pnpm', {}],
+  ['yarn@1.22.22', 'yarn', { YARN_REGISTRY: registry }],
+  ['@yarnpkg/cli-dist@4.19.0', 'yarn', { YARN_NPM_REGISTRY_SERVER: registry, YARN_ENABLE_TELEMETRY: '0' }],
+]) {
+  test(`${manager} installs the command and the library`, () => {
+    const cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'manager'));
+    const env = { ...process.env, ...settings };
+    const run = (...args) => execFileSync('npm', ['exec', '--yes', '--package', manager, '--', command, ...args], { cwd, env, encoding: 'utf8' });
+    fs.copyFileSync(path.join(process.env.PACKAGES, file), path.join(cwd, file));
+    fs.writeFileSync(path.join(cwd, 'use.js'), "console.log('start is a', typeof require('grapevine-fabric').start);");
+    fs.writeFileSync(path.join(cwd, 'package.json'), JSON.stringify({ private: true, scripts: { use: 'grapevine --version && node use.js' } }));
+    run('add', '-D', `./${file}`);
+    assert.match(run('run', 'use'), /^grapevine \d[^]*^start is a function/m);
+  });
+}
