@@ -7,7 +7,7 @@
 // in the same process, by the same committer. `--ledger memory` has the new node's ledgers in /dev/shm. `--kib 1`:
 // blocks of one transaction that writes 1 KiB; certificates and signatures come on top, the table says what a block
 // has. Prints a table; exit code 1 if a run did not come to its end.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 #include "catchup_bench_node.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <stdexcept>

@@ -7,7 +7,7 @@
 #include "comm_bench.h"
 
 #include <absl/synchronization/mutex.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/resource.h>
 #include <sys/wait.h>

@@ -8,7 +8,7 @@
 // many keys already. Beside it, in the same run: what three ECDSA P-256 verifications by OpenSSL cost, on two threads.
 // Each step is a process of its own. CPU seconds compare well on a busy machine, rates do not: `cores` tells how much
 // of it the follower got. Exit code 1 if a transaction is not valid.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/ec.h>
 #include <openssl/evp.h>
 #include <sys/resource.h>

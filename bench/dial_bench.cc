@@ -7,7 +7,7 @@
 // live stream as soon as the dials are over, at most one in each direction, no message lost, nobody presumed dead, and
 // exactly one stream at the end. Two Fabric 2.5.11 peers end without any connection in 44 % of such trials.
 // Prints a table and one line of JSON; exit code 1 if any trial violates a requirement.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>

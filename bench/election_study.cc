@@ -3,7 +3,7 @@
 // organisation. Deterministic; prints a table in Markdown.
 //
 //   election_study [seeds]
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>

@@ -7,7 +7,7 @@
 // workers and the bytes that nodes are made from. All nodes start at the same instant (--stagger-ms) and know the first
 // one; blocks enter there. Ledgers are durable, in a temporary folder; `--ledger memory` has them in /dev/shm. Times
 // are those of the loop. Prints a table and one line of JSON per run; exit code 1 if a run did not come to its end.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>

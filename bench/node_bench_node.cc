@@ -1,6 +1,6 @@
 #include "node_bench_node.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <stdexcept>
 #include <utility>

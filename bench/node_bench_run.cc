@@ -1,6 +1,6 @@
 #include "node_bench_run.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -2,7 +2,7 @@
 // model of a network, without whole nodes. Deterministic; prints tables in Markdown.
 //
 //   push_study [blocks per network]
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 // What a transaction costs beside its signatures: taking its read-write set apart, comparing what it read, applying and
 // storing what it writes. Two keys of 200 bytes each are read and written again, in a state of so many keys.
 #include <benchmark/benchmark.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <filesystem>
 #include <memory>

@@ -1,6 +1,14 @@
 # Compiler, linker and warnings for who works on Grapevine itself, the same for every target.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
+# Without a preset or a build type, the program is built as a release is.
+if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+  set(CMAKE_BUILD_TYPE RelWithDebInfo)
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
+endif()
+set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile the files of a library as one unit")
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0 CACHE STRING "The number of files in a unit; 0 means all")
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths below the source folder are hashed relative to it, so that builds in several folders share results. Huge

@@ -3,10 +3,9 @@
 # the chaincode of examples/assets. On a terminal that network stays until Ctrl-C. The last line says how to put the
 # command on the PATH. With options, which go to `grapevine demo`, only the first part runs.
 . "$(dirname "$0")/common.sh"
-say_duration demo
-if [ $# -gt 0 ]; then install_packages build libraries demo; else install_packages build libraries demo example; fi
+if [ $# -gt 0 ]; then use_toolchain build libraries demo; else use_toolchain build libraries demo example; fi
 build demo -- grapevine >&2
-grapevine=$root/build/demo/src/grapevine
+grapevine=$root/$builds/demo/src/grapevine
 cd "$caller"  # paths in the options are relative to where the user stands
 [ $# -eq 0 ] || exec "$grapevine" demo "$@"
 "$grapevine" demo

@@ -1,19 +1,22 @@
 #!/usr/bin/env bash
 # Runs every fuzz target for a minute (or --seconds N) on a corpus that starts from the recorded fixtures
 # or, for HTTP/2, from exchanges that a program beside the target records.
+# --quick builds without optimisation, in build/fuzz-quick, and runs each target for 3 s.
 # New inputs are kept in build/fuzz/corpus; a crash leaves its input in build/fuzz/crashes and ends with status 1.
 . "$(dirname "$0")/common.sh"
+preset=fuzz
 seconds=60
 only=
 while [ $# -gt 0 ]; do
   case $1 in
     --seconds) seconds=${2:?--seconds needs a number}; shift ;;
+    --quick) preset=fuzz-quick seconds=3 ;;
     *) only=$1 ;;
   esac
   shift
 done
 install_packages
-build fuzz
+build $preset
 data=tests/data/fabric-2.5.5
 mkdir -p build/fuzz/crashes
 seed_corpus() {
@@ -23,7 +26,7 @@ seed_corpus() {
     config_block) cp $data/*.block $data/blocks/config-*.block "$2" ;;
     filtered_block) for block in tests/data/validation/malformed/blocks/*.block; do cp "$block" "$2"; done ;;
     broadcast) cp tests/data/ordering/broadcast/*.pb "$2" ;;
-    config_update) build/fuzz/fuzz/config_update_seeds "$2" ;;
+    config_update) build/$preset/fuzz/config_update_seeds "$2" ;;
     ca_request)
       sed -n 's/^{"n":\([0-9]*\),.*"method":"\([A-Z]*\)","target":"\([^"]*\)"\(.*"body":"\({.*}\)",\)\?.*"expect".*/\1 \2 \3 \5/p' tests/data/ca/index.json |
         while read -r number method target body; do printf '%s\n' "$method" "$target" "${body//\\\"/\"}" >"$2/$number"; done
@@ -45,12 +48,12 @@ seed_corpus() {
       for example in tests/data/projects/*/project; do
         find "$example" -type f -printf '=== %P\n' -exec cat {} \; -printf '\n' >"$2/$(basename "${example%/*}")"
       done ;;
-    rpc_frame) build/fuzz/fuzz/rpc_frame_seeds "$2" ;;
+    rpc_frame) build/$preset/fuzz/rpc_frame_seeds "$2" ;;
     block_file) head -c 200000 $data/blocks/peer.blockfile_000000 >"$2/peer"; head -c 200000 $data/blocks/orderer.blockfile_000000 >"$2/orderer" ;;
   esac
 }
 failed=0
-for program in build/fuzz/fuzz/*_fuzz; do
+for program in build/$preset/fuzz/*_fuzz; do
   name=$(basename "$program" _fuzz)
   [ -z "$only" ] || [ "$only" = "$name" ] || continue
   corpus=build/fuzz/corpus/$name

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# clang-format and clang-tidy for C++, ShellCheck, ESLint and tsc. `scripts/api.sh --self-test` lints the Python.
+# clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, gofmt and go vet. `scripts/api.sh --self-test` lints the Python.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
-#   scripts/lint.sh --changed    what differs from the commit in $BASE, or else from $last_linted below
+#   scripts/lint.sh --changed    what differs from the commit in $BASE, else from the merge base with main; on main itself, from the last release
 # clang-tidy reads files together that the build compiles together: that takes a tenth of the time. What is left is mostly
 # clang's analyser, which follows paths through the program: it looks at all sources or at files that are named, but for tests, where it
 # finds nothing. Headers are compiled by themselves, too, as for a program that includes them first; with --changed only the installed ones.
@@ -13,7 +13,6 @@ shopt -s extglob
 # shellcheck disable=SC2119
 install_packages
 first_linted=873c6478  # Scripts that this commit has are older than their linters, and are checked only if they are named.
-last_linted=44a72ff5   # All code of this commit has passed. Move it only to a commit that has passed .ci/run.
 files=("$@")
 scripts=("$@")
 analyser=""
@@ -27,10 +26,21 @@ code_of() { sed -E '/^#include/d; s,(^|[[:space:]])//.*,,' | tr -d '[:space:]'; 
 has_new_code() { # has_new_code FILE: whether more than its place, comments and includes differ from $base
   [ -z "$base" ] || [ "$(git show "$base:${former_name[$1]:-$1}" 2>/dev/null | code_of)" != "$(code_of <"$1")" ]
 }
+# A shallow clone lacks old commits, so its oldest one takes their place.
+available() {
+  git rev-parse --quiet --verify "$1^{commit}" && return
+  say "this clone lacks $1, so only changes within its history are checked; 'git fetch --unshallow' brings the rest"
+  git rev-list --max-parents=0 HEAD | tail -n 1
+}
+default_base() {
+  local fork releases=(tests/api/releases/[0-9]*)
+  fork=$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main 2>/dev/null || true)
+  if [ -n "$fork" ] && [ "$fork" != "$(git rev-parse HEAD)" ]; then echo "$fork"; else available "${releases[-1]##*-}"; fi
+}
 if [ "${1:-}" = --changed ]; then
   analyser=$without_analyser$without_slow
   for_tests+=$without_slow
-  base=${BASE:-$last_linted}
+  base=${BASE:-$(default_base)}
   changed=$(git diff --name-only --diff-filter=d "$base")
   mapfile -t files <<<"$changed"
   while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M -l0 --diff-filter=R "$base")
@@ -39,8 +49,8 @@ elif [ $# -eq 0 ]; then
   mapfile -t files < <(git ls-files)
 fi
 if [ $# -eq 0 ] || [ -n "$base" ]; then
-  added=$(git diff --name-only -M --diff-filter=A "$first_linted")
-  mapfile -t scripts < <(printf '%s\n' "$added" .ci/run scripts/{test,lint}.sh)
+  added=$(git diff --name-only -M --diff-filter=A "$(available "$first_linted")")
+  mapfile -t scripts < <(printf '%s\n' "$added" .ci/run scripts/{common,test,lint}.sh)
 fi
 
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
@@ -57,6 +67,12 @@ if [ $# -eq 0 ] || [ -n "$base" ] || [[ "$* " =~ \.(m?[jt]s|json)\  ]]; then
     scripts/eslint/node_modules/.bin/tsc --noEmit --project "$project"
   done
 fi
+
+for file in "${files[@]}"; do
+  [[ $file == *.go ]] || continue
+  gofmt "$file" | diff -u "$file" -
+  if [ -f "${file%/*}/go.mod" ]; then (cd "${file%/*}" && go vet .); fi
+done
 
 mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\n')
 [ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"
@@ -78,11 +94,14 @@ mapfile -t joined < <(find build/lint -path '*/joined/*.cc')
 mapfile -t together < <(find build/lint -name 'unity_*_cxx.cxx')
 units=()
 for file in "${files[@]}"; do
-  [[ $file == *.cc ]] || continue
   has_new_code "$file" || continue
+  if [[ $file == *.h ]]; then # A header is checked through its own source, or through another that includes it.
+    header=${file##@(src/compat|src|testing|tests)/} file=${file%.h}.cc
+    [ -f "$file" ] || file=$(git grep -lF "#include \"$header\"" -- '*.cc' | sed -n 1p) || continue
+  fi
   if unit=$(grep -lF "\"$file\"" "${joined[@]}"); then
     unit=${unit%.cc}.part.cc
-    echo "#include \"$file\"" >>"$unit"
+    grep -qsF "\"$file\"" "$unit" || echo "#include \"$file\"" >>"$unit"
   else
     unit=$(grep -lF "\"$root/$file\"" "${together[@]}" | head -n 1 || true)
   fi

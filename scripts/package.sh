@@ -7,7 +7,6 @@
 # upgrade of an earlier one. Archives can be made on Debian 12 only: a later glibc would tie them to later systems.
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
-fail() { echo "error: $*" >&2; exit 1; }
 option=$*
 [[ $option == @(|--arm64|--deb-only) ]] || fail "usage: scripts/package.sh [--arm64 | --deb-only]"
 if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release && [ "$option" != --deb-only ]; then

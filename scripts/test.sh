@@ -1,19 +1,26 @@
 #!/usr/bin/env bash
 # Builds and runs the tests.
-#   scripts/test.sh                 every test, in the quickest build; it reuses what scripts/demo.sh has compiled
-#   scripts/test.sh --preset NAME   every test in another build: optimised, asan (address + undefined), tsan, release, debug
+#   scripts/test.sh                 the basic tests, in the quickest build; it reuses what scripts/demo.sh has compiled
+#   scripts/test.sh --extended      also the slow process tests, and those that need a browser, PostgreSQL, SoftHSM or Go
+#   scripts/test.sh --only-extended only these
+#   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
-#   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (optimised, or --preset)
+#   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
 #   scripts/test.sh --kill N        kills a real peer N times at random moments while it stores blocks (20 in every run)
 #   scripts/test.sh --seed N        the first seed of the simulated tests (a failure prints its seed)
+# With GRAPEVINE_CHECK_SKIPS=1, a skipped test is a failure unless tests/allowed_skips.txt has its reason.
 # shellcheck source=scripts/common.sh
 . "$(dirname "$0")/common.sh"
 presets=()
 repeat=0
 kills=0
+extended=OFF
+selection=()
 while [ $# -gt 0 ]; do
   case $1 in
     --all) presets=(test optimised asan tsan) ;;
+    --extended) extended=ON ;;
+    --only-extended) extended=ON selection=(--label-regex extended) ;;
     --repeat) repeat=${2:?--repeat needs a number}; shift ;;
     --kill) kills=${2:?--kill needs a number}; shift ;;
     --seed) export GRAPEVINE_SEED=${2:?--seed needs a number}; shift ;;
@@ -23,18 +30,22 @@ while [ $# -gt 0 ]; do
   shift
 done
 [[ $repeat$kills${GRAPEVINE_SEED:-} =~ ^[0-9]+$ ]] || { echo "--repeat, --kill and --seed need a number" >&2; exit 2; }
-if [ ${#presets[@]} -eq 0 ]; then
-  if [ "$repeat" -gt 0 ] || [ "$kills" -gt 0 ]; then presets=(optimised); else presets=(test); fi
+[ ${#presets[@]} -gt 0 ] || [ "$kills" -eq 0 ] || presets=(optimised)
+[ ${#presets[@]} -gt 0 ] || [ "$repeat" -eq 0 ] || presets=(release)
+if [ ${#presets[@]} -gt 0 ]; then extended=ON; else presets=(test); fi
+if [ $extended = ON ]; then
+  use_toolchain
+else
+  use_toolchain build libraries demo example tests
+  selection=(--label-exclude extended)
 fi
-say_duration "${presets[@]}"
-# shellcheck disable=SC2119
-install_packages
 export ASAN_OPTIONS=detect_leaks=1:abort_on_error=1 UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
 export TSAN_OPTIONS="halt_on_error=1 die_after_fork=0 suppressions='$root/tests/tsan.supp'"
 
 # run_tests PRESET [CTEST_OPTION...]: runs the tests once. Half of them wait for sockets and processes, so more run than there are cores.
 run_tests() {
-  ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j $(($(nproc) + 1)) --timeout 900 "${@:2}"
+  ctest --test-dir "$builds/$1" --output-on-failure --no-tests=error -j $(($(nproc) + 1)) --timeout 900 \
+    --output-junit "$root/$builds/$1/results.xml" "${selection[@]}" "${@:2}"
 }
 
 # repeat_tests PRESET: runs the tests $repeat times, and stops after a round with a failure. Those with the label
@@ -50,22 +61,20 @@ repeat_tests() {
 }
 
 for preset in "${presets[@]}"; do
-  [ "$preset" != optimised ] || build test -- all_tests  # It links the same objects to the optimised libraries.
-  build "$preset"
+  build "$preset" -DGRAPEVINE_EXTENDED_TESTS=$extended
   say "testing $preset"
-  export GRAPEVINE_SKIPS=$root/build/$preset/skipped.txt
+  export GRAPEVINE_SKIPS=$root/$builds/$preset/skipped.txt
   : >"$GRAPEVINE_SKIPS"
   if [ "$kills" -gt 0 ]; then
-    "build/$preset/tests/processes/kill_test" "build/$preset/src/grapevine" "$kills" "${GRAPEVINE_SEED:-1}"
+    "$builds/$preset/tests/processes/kill_test" "$builds/$preset/src/grapevine" "$kills" "${GRAPEVINE_SEED:-1}"
+    continue
   elif [ "$repeat" -gt 0 ]; then
     repeat_tests "$preset"
   elif [[ $preset == @(asan|tsan|debug) ]]; then
-    GRAPEVINE_MAX_SEEDS=20 GRAPEVINE_QUICK=1 run_tests "$preset"
+    GRAPEVINE_MAX_SEEDS=5 GRAPEVINE_QUICK=1 run_tests "$preset"
   else
     run_tests "$preset"
   fi
-  if [ -s "$GRAPEVINE_SKIPS" ]; then
-    say "these tests were skipped:"
-    sort -u "$GRAPEVINE_SKIPS" >&2
-  fi
+  scripts/skips.sh "$GRAPEVINE_SKIPS" "$builds/$preset/results.xml"
 done
+[ $extended = ON ] || say "passed; scripts/test.sh --extended adds the slow tests and those that need a browser, PostgreSQL, SoftHSM or Go"

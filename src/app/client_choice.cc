@@ -126,7 +126,7 @@ Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArgument
   }
   FillIn(chosen.profile, DevProfile(network.layout, plan, peer, organization, user));
   chosen.channel = channel.name;
-  chosen.admin_socket = network.layout.Node(peer.name) + "/data/grapevine/admin.sock";
+  chosen.admin_socket = FindAdminSocket(network, peer.name);
   return {};
 }
 

@@ -1,6 +1,7 @@
 #include "app/simulate_report.h"
 
 #include <fmt/ostream.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

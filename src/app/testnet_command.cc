@@ -1,6 +1,6 @@
 #include "app/testnet_command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>

@@ -2,7 +2,7 @@
 // lines caused by remote input go through a LogLimit.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string>
@@ -68,7 +68,11 @@ class Logger {
  private:
   template <typename... Args>
   void Log(LogLevel level, fmt::format_string<Args...> format, Args&&... args) const {
+#if FMT_VERSION >= 100000
+    const fmt::string_view cause = format.get();
+#else
     const fmt::string_view cause = format;
+#endif
     if (sink_ != nullptr && sink_->Enabled(level, name_) && sink_->Admit(level, name_, {cause.data(), cause.size()})) {
       sink_->Write(level, name_, fmt::format(format, std::forward<Args>(args)...));
     }

@@ -1,7 +1,7 @@
 // Errors are values: one error type for every component, with a message that says what to do.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <expected>
 #include <string>

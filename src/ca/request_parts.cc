@@ -1,6 +1,6 @@
 #include "ca/request_parts.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

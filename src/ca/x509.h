@@ -1,45 +1,27 @@
-// Reads certificate requests, and makes certificates and revocation lists in the form of Fabric's CA, with OpenSSL.
+// Reads certificate requests, and makes certificates and revocation lists in the form of Fabric's CA.
 // Pure functions and immutable values; errors are kInvalid.
 #pragma once
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "ca/times.h"
+#include "crypto/keys.h"
+#include "crypto/x509_writer.h"
 #include "msp/certificate.h"
-
-struct evp_pkey_st;  // NOLINT: OpenSSL's name
 
 namespace grapevine::ca {
 
 // Returns hexadecimal digits in lower case, without colons and leading zeros: the form of serial numbers and AKIs.
 std::string ShortHex(std::string_view hex);
 
-// Each part of a name may have several values.
-struct Subject {
-  std::vector<std::string> countries = {};
-  std::vector<std::string> states = {};
-  std::vector<std::string> localities = {};
-  std::vector<std::string> organizations = {};
-  std::vector<std::string> units = {};
-  std::vector<std::string> common_names = {};
-  std::vector<std::string> serial_numbers = {};
-};
-
-struct AlternativeNames {
-  std::vector<std::string> dns_names = {};
-  std::vector<std::string> email_addresses = {};
-  std::vector<std::string> ip_addresses = {};  // each has 4 or 16 bytes
-  std::vector<std::string> uris = {};
-
-  // Sorts the hosts of an enrolment by their form.
-  static AlternativeNames FromHosts(const std::vector<std::string>& hosts);
-};
+using Subject = crypto::x509::Name;
+using crypto::x509::AlternativeNames;
 
 struct SigningRequest {
   Subject subject;
@@ -68,7 +50,7 @@ struct CertificateContent {
 // A root certificate with its key.
 class Issuer {
  public:
-  // Both texts are PEM. The certificate needs a subject key identifier.
+  // Both texts are PEM. The certificate needs an ECDSA key and a subject key identifier.
   static base::Result<Issuer> Load(std::string_view certificate, std::string_view key);
 
   const msp::Certificate& root() const { return *root_; }
@@ -81,10 +63,11 @@ class Issuer {
   base::Result<std::string> ListRevoked(const std::map<std::string, Time>& revoked, Time now, Time next_update) const;
 
  private:
-  Issuer() = default;
+  Issuer(msp::CertificatePtr root, crypto::PrivateKey key) : root_(std::move(root)), key_(std::move(key)) {}
+  base::Result<std::string> Sign(std::string_view type, const std::string& to_be_signed) const;
 
   msp::CertificatePtr root_;
-  std::shared_ptr<evp_pkey_st> key_;
+  crypto::PrivateKey key_;
 };
 
 }  // namespace grapevine::ca

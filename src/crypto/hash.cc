@@ -5,6 +5,8 @@
 #include <new>
 #include <utility>
 
+#include "crypto/openssl_check.h"
+
 namespace grapevine::crypto {
 
 namespace {
@@ -27,7 +29,7 @@ struct Hasher::Context {
   Context& operator=(const Context&) = delete;
 
   void Begin() {
-    if (!std::exchange(begun, true)) EVP_DigestInit_ex(state, algorithm, nullptr);
+    if (!std::exchange(begun, true)) Required(EVP_DigestInit_ex(state, algorithm, nullptr));
   }
 
   const EVP_MD* algorithm;
@@ -42,7 +44,7 @@ Hasher& Hasher::operator=(Hasher&&) noexcept = default;
 
 void Hasher::Update(base::ByteView content) {
   context_->Begin();
-  EVP_DigestUpdate(context_->state, content.data(), content.size());
+  Required(EVP_DigestUpdate(context_->state, content.data(), content.size()));
 }
 
 void Hasher::CopyFrom(const Hasher& other) {
@@ -54,7 +56,7 @@ void Hasher::CopyFrom(const Hasher& other) {
 Digest Hasher::Finish() {
   context_->Begin();
   Digest digest;
-  EVP_DigestFinal_ex(context_->state, digest.data(), nullptr);
+  Required(EVP_DigestFinal_ex(context_->state, digest.data(), nullptr));
   context_->begun = false;
   return digest;
 }

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "crypto/der.h"
+#include "crypto/openssl_check.h"
 #include "crypto/openssl_error.h"
 #include "crypto/openssl_pointer.h"
 #include "crypto/p256_ecdsa.h"
@@ -99,9 +100,9 @@ struct PublicKey::Data {
 
   bool Verify(const EcdsaSignature& signature, const Digest& digest) const {
     const std::string canonical = EncodeEcdsaSignature(signature);
-    const EvpContext context(EVP_PKEY_CTX_dup(verifying.get()));
-    return context != nullptr && EVP_PKEY_verify(context.get(), crypto::Data(canonical), canonical.size(),
-                                                 crypto::Data(digest.view()), Digest::kSize) == 1;
+    const EvpContext context(Required(EVP_PKEY_CTX_dup(verifying.get())));
+    return EVP_PKEY_verify(context.get(), crypto::Data(canonical), canonical.size(), crypto::Data(digest.view()),
+                           Digest::kSize) == 1;
   }
 };
 
@@ -171,10 +172,9 @@ base::Result<void> PublicKey::Verify(base::ByteView signature, base::ByteView me
   if (algorithm() != KeyAlgorithm::kEd25519) {
     return Fail(ErrorCode::kInvalid, "this kind of key cannot verify signatures: only ECDSA and Ed25519 can");
   }
-  const MdContext context(EVP_MD_CTX_new());
-  return MatchIf(context != nullptr &&
-                 EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, data_->key.get()) == 1 &&
-                 EVP_DigestVerify(context.get(), crypto::Data(signature), signature.size(), crypto::Data(message),
+  const MdContext context(Required(EVP_MD_CTX_new()));
+  Required(EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, data_->key.get()));
+  return MatchIf(EVP_DigestVerify(context.get(), crypto::Data(signature), signature.size(), crypto::Data(message),
                                   message.size()) == 1);
 }
 

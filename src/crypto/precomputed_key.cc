@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "crypto/openssl_check.h"
 #include "crypto/openssl_error.h"
 #include "crypto/openssl_pointer.h"
 #include "crypto/p256_ecdsa.h"
@@ -48,7 +49,7 @@ class Scalar {
     std::array<unsigned char, Digest::kSize> bytes{};
     std::size_t size = 0;
     mpz_export(bytes.data(), &size, 1, 1, 1, 0, value_);
-    return Number(BN_bin2bn(bytes.data(), static_cast<int>(size), nullptr));
+    return Number(Required(BN_bin2bn(bytes.data(), static_cast<int>(size), nullptr)));
   }
 
  private:
@@ -66,13 +67,13 @@ base::Bytes ToBytes(const BIGNUM* number) {
 class P256Multiples final : public PrecomputedKey {
  public:
   explicit P256Multiples(const EVP_PKEY* key)
-      : curve_(EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1)),
-        of_key_(EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1)),
+      : curve_(Required(EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1))),
+        of_key_(Required(EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1))),
         order_(ToBytes(EC_GROUP_get0_order(curve_.get()))) {
     std::array<unsigned char, 65> encoded{};  // uncompressed: 0x04, x, y
     std::size_t size = 0;
-    const NumberContext numbers(BN_CTX_new());
-    const Point point(EC_POINT_new(curve_.get()));
+    const NumberContext numbers(Required(BN_CTX_new()));
+    const Point point(Required(EC_POINT_new(curve_.get())));
     ready_ =
         EVP_PKEY_get_octet_string_param(key, OSSL_PKEY_PARAM_PUB_KEY, encoded.data(), encoded.size(), &size) == 1 &&
         EC_POINT_oct2point(curve_.get(), point.get(), encoded.data(), size, numbers.get()) == 1 &&
@@ -93,19 +94,17 @@ class P256Multiples final : public PrecomputedKey {
     Scalar of_key;
     of_generator.SetToProduct(Scalar(digest.view()), inverse, order_);
     of_key.SetToProduct(r, inverse, order_);
-    const NumberContext numbers(BN_CTX_new());
-    const Number x(BN_new());
-    const Point sum(EC_POINT_new(curve_.get()));
-    const Point part(EC_POINT_new(of_key_.get()));
-    const bool valid =
-        EC_POINT_mul(curve_.get(), sum.get(), of_generator.ToNumber().get(), nullptr, nullptr, numbers.get()) == 1 &&
-        EC_POINT_mul(of_key_.get(), part.get(), of_key.ToNumber().get(), nullptr, nullptr, numbers.get()) == 1 &&
-        EC_POINT_add(curve_.get(), sum.get(), sum.get(), part.get(), numbers.get()) == 1 &&
-        EC_POINT_get_affine_coordinates(curve_.get(), sum.get(), x.get(), nullptr, numbers.get()) == 1 &&
-        BN_nnmod(x.get(), x.get(), EC_GROUP_get0_order(curve_.get()), numbers.get()) == 1 &&
-        BN_cmp(x.get(), r.ToNumber().get()) == 0;
-    if (!valid) TakeOpenSslError();
-    return valid;
+    const NumberContext numbers(Required(BN_CTX_new()));
+    const Number x(Required(BN_new()));
+    const Point sum(Required(EC_POINT_new(curve_.get())));
+    const Point part(Required(EC_POINT_new(of_key_.get())));
+    Required(EC_POINT_mul(curve_.get(), sum.get(), of_generator.ToNumber().get(), nullptr, nullptr, numbers.get()));
+    Required(EC_POINT_mul(of_key_.get(), part.get(), of_key.ToNumber().get(), nullptr, nullptr, numbers.get()));
+    Required(EC_POINT_add(curve_.get(), sum.get(), sum.get(), part.get(), numbers.get()));
+    if (EC_POINT_is_at_infinity(curve_.get(), sum.get()) == 1) return false;
+    Required(EC_POINT_get_affine_coordinates(curve_.get(), sum.get(), x.get(), nullptr, numbers.get()));
+    Required(BN_nnmod(x.get(), x.get(), EC_GROUP_get0_order(curve_.get()), numbers.get()));
+    return BN_cmp(x.get(), r.ToNumber().get()) == 0;
   }
 
  private:
@@ -128,7 +127,7 @@ class LaneTable final : public PrecomputedKey {
   // OpenSSL counts references in keys that it otherwise only reads.
   LaneTable(const EVP_PKEY* key, const p256::Point& point)
       : point_(point), table_(p256::MakeTable(point)), key_(const_cast<EVP_PKEY*>(key)) {
-    EVP_PKEY_up_ref(key_.get());
+    Required(EVP_PKEY_up_ref(key_.get()));
   }
 
   const p256::Table* table() const override { return table_.get(); }
@@ -138,9 +137,9 @@ class LaneTable final : public PrecomputedKey {
     p256::Verify({&check, 1});
     if (check.valid) return *check.valid;
     const std::string der = EncodeEcdsaSignature(signature);
-    const OpenSslPointer<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(EVP_PKEY_CTX_new(key_.get(), nullptr));
+    const OpenSslPointer<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(Required(EVP_PKEY_CTX_new(key_.get(), nullptr)));
+    Required(EVP_PKEY_verify_init(context.get()));
     const bool valid =
-        context != nullptr && EVP_PKEY_verify_init(context.get()) == 1 &&
         EVP_PKEY_verify(context.get(), reinterpret_cast<const unsigned char*>(der.data()), der.size(),
                         reinterpret_cast<const unsigned char*>(digest.view().data()), Digest::kSize) == 1;
     if (!valid) TakeOpenSslError();

@@ -1,6 +1,6 @@
 #include "delivery/deliver_messages.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <limits>
 

@@ -2,7 +2,7 @@
 // grapevine-dev. No function touches the disk.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>

@@ -100,7 +100,8 @@ Result<void> DevNetwork::StartNodes() {
   nodes_.emplace(world_, DevNodesOptions{.block_time = options_.block_time,
                                          .is_debugging = std::ranges::any_of(chaincodes_, may_halt),
                                          .program = options_.program,
-                                         .shows_successes = options_.shown == TransactionTicker::Shown::kAll});
+                                         .shows_successes = options_.shown == TransactionTicker::Shown::kAll,
+                                         .control_socket = setup_.entry->socket()});
   Result<void> done = nodes_->Start();
   if (done && !setup_.is_continued) done = BeginChannels();
   genesis_blocks_.clear();

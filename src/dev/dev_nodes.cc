@@ -9,6 +9,7 @@
 #include "client/printable.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/page/ledger_page.h"
+#include "dev/running_networks.h"
 #include "node/channel_peer.h"
 #include "runtime/configuration_file.h"
 
@@ -163,7 +164,8 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
       {.configuration = std::move(configuration), .files = std::move(*files), .hooks = std::move(hooks), .seed = {}},
       {.log = node.log->output(),
        .program = options_.program,
-       .extend = [this, index](runtime::OperationsSources& sources) { AddPage(index, sources); }});
+       .extend = [this, index](runtime::OperationsSources& sources) { AddPage(index, sources); },
+       .fallback_socket = FallbackAdminSocket(options_.control_socket, index)});
   if (!hosted) return std::unexpected(hosted.error());
   node.hosted = std::move(*hosted);
   Result<void> started = peer(index).Start();

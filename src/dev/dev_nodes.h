@@ -23,6 +23,7 @@ struct DevNodesOptions {
   bool is_debugging = false;                 // a chaincode may take as long as its developer does
   runtime::ProgramVersion program;
   bool shows_successes = true;  // else only calls that fail have a line in the terminal
+  std::string control_socket;
 };
 
 // Returns the names of the variables that chaincodes get: the developer's environment, without what is meant for

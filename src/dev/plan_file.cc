@@ -60,8 +60,9 @@ class PlanReader {
   static void Allow(const YamlNode& map, std::initializer_list<std::string_view> keys) {
     for (const YamlNode& entry : map.Entries()) {
       if (std::ranges::count(keys, entry.key) > 0) continue;
-      throw project::YamlError(entry.line, fmt::format("there is no key '{}' here, but {}; mind the indentation",
-                                                       Printable(entry.key), fmt::join(keys, ", ")));
+      throw project::YamlError(
+          entry.line, fmt::format("there is no key '{}' here, but {}; mind the indentation", Printable(entry.key),
+                                  fmt::join(keys.begin(), keys.end(), ", ")));
     }
   }
 

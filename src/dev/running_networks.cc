@@ -174,6 +174,16 @@ void NetworkEntry::EndAfterKill(pid_t group) const {
   static_cast<void>(!write(to_cleaner_, line.data(), static_cast<std::size_t>(end - line.data())));
 }
 
+std::string FallbackAdminSocket(const std::string& control_socket, std::size_t peer) {
+  return std::filesystem::path(control_socket).replace_filename(fmt::format("admin-{}.sock", peer));
+}
+
+std::string FindAdminSocket(const RunningNetwork& network, const std::string& peer) {
+  const auto index = std::ranges::find(network.plan.peers, peer, &DevNode::name) - network.plan.peers.begin();
+  const std::string fallback = FallbackAdminSocket(network.socket, static_cast<std::size_t>(index));
+  return access(fallback.c_str(), F_OK) == 0 ? fallback : network.layout.Node(peer) + "/data/grapevine/admin.sock";
+}
+
 Result<std::vector<RunningNetwork>> ListRunningNetworks() {
   const auto entries = EntriesFolder();
   if (!entries) return std::unexpected(entries.error());

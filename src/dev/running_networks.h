@@ -47,6 +47,11 @@ struct RunningNetwork {
   pid_t process = 0;   // a network of an earlier release does not tell it
 };
 
+// Returns the admin socket of the plan's peer with this index, for a network whose folder cannot hold Unix sockets.
+std::string FallbackAdminSocket(const std::string& control_socket, std::size_t peer);
+// Returns the admin socket on which this peer of the network listens.
+std::string FindAdminSocket(const RunningNetwork& network, const std::string& peer);
+
 // Returns the networks that are ready, in the order of their folders.
 base::Result<std::vector<RunningNetwork>> ListRunningNetworks();
 

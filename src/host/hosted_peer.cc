@@ -39,6 +39,9 @@ void HostedPeer::StopListening() {
 Result<void> HostedPeer::Listen() {
   if (const std::string& socket = peer_->configuration().admin_socket; !socket.empty()) {
     auto admin = AdminService::Listen(loop_, *peer_, socket, services_.program.version);
+    if (!admin && admin.error().code == base::ErrorCode::kIo && !services_.fallback_socket.empty()) {
+      admin = AdminService::Listen(loop_, *peer_, services_.fallback_socket, services_.program.version);
+    }
     if (!admin) return std::unexpected(admin.error());
     admin_ = std::move(*admin);
   }

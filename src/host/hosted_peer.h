@@ -19,6 +19,8 @@ class HostedPeer {
     runtime::ProgramVersion program{};
     // Optional: adds to what the operations endpoint shows, each time that it begins to listen.
     std::function<void(runtime::OperationsSources&)> extend{};
+    // The admin socket moves here if the file system refuses the configured one. An empty path makes that an error.
+    std::string fallback_socket{};
   };
 
   // Opens the peer as runtime::Peer::Open does. The caller then calls Listen, and starts the peer.

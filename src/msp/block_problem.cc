@@ -1,6 +1,6 @@
 #include "msp/block_problem.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string_view>
 

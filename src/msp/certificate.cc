@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "crypto/openssl_check.h"
 #include "msp/der.h"
 #include "msp/name_constraints.h"
 #include "msp/pem.h"
@@ -40,7 +41,7 @@ RecentCertificate& PlaceOfRecent(base::ByteView der) {
 std::string EncodeName(const X509_NAME* name) {
   const unsigned char* bytes = nullptr;
   std::size_t size = 0;
-  if (X509_NAME_get0_der(name, &bytes, &size) != 1) return {};
+  crypto::Required(X509_NAME_get0_der(name, &bytes, &size));
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
@@ -127,9 +128,9 @@ const X509_ALGOR* SignatureAlgorithmOf(const X509* x509) {
 }  // namespace
 
 std::string IntegerText(const ASN1_INTEGER* integer) {
-  const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(ASN1_INTEGER_to_BN(integer, nullptr), &BN_free);
-  if (number == nullptr) return {};
-  char* text = BN_bn2hex(number.get());
+  const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(crypto::Required(ASN1_INTEGER_to_BN(integer, nullptr)),
+                                                           &BN_free);
+  char* text = crypto::Required(BN_bn2hex(number.get()));
   std::string hex = text;
   OPENSSL_free(text);
   return hex;

@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "crypto/openssl_check.h"
 #include "msp/msp_state.h"
 #include "msp/sanitize.h"
 
@@ -37,8 +38,8 @@ std::string Msp::State::Identifier(std::span<const CertificatePtr> certificates)
   for (const CertificatePtr& certificate : certificates) content += certificate->der();
   std::array<char, EVP_MAX_MD_SIZE> digest{};
   unsigned int size = 0;
-  EVP_Digest(content.data(), content.size(), reinterpret_cast<unsigned char*>(digest.data()), &size, identifier_hash,
-             nullptr);
+  crypto::Required(EVP_Digest(content.data(), content.size(), reinterpret_cast<unsigned char*>(digest.data()), &size,
+                              identifier_hash, nullptr));
   return {digest.data(), size};
 }
 

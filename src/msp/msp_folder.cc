@@ -171,7 +171,7 @@ class FolderReader {
       const std::string& name = entry.first.Scalar();
       if (std::ranges::find(known, name) != known.end()) continue;
       warnings_.push_back(fmt::format("{}: {}.{} is not a known key; the keys there are {}", kConfigFile, place, name,
-                                      fmt::join(known, ", ")));
+                                      fmt::join(known.begin(), known.end(), ", ")));
     }
   }
 

@@ -251,7 +251,7 @@ base::Result<std::vector<ComposeService>> ReadComposeFile(const ProjectFiles& fi
     return reader.Read();
   } catch (const YamlError& error) {
     const std::string place = error.line == 0 ? "" : fmt::format("{}:{}: ", reader.file(), error.line);
-    return base::Fail(base::ErrorCode::kInvalid, "{}{}", place, error.what());
+    return base::Fail(base::ErrorCode::kInvalid, "{}{}", place, Printable(error.problem));
   }
 }
 

@@ -114,7 +114,7 @@ class ConfigtxReader {
       const std::string lower = base::ToLower(entry.key);
       if (std::ranges::any_of(known, [&](std::string_view name) { return base::ToLower(name) == lower; })) continue;
       Warn(entry, fmt::format("{} is ignored, and configtxgen refuses it; the keys here are {}", entry.key,
-                              fmt::join(known, ", ")));
+                              fmt::join(known.begin(), known.end(), ", ")));
     }
   }
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "crypto/openssl_check.h"
 #include "query/index.h"
 #include "query/options.h"
 #include "query/term.h"
@@ -41,7 +42,7 @@ std::string MakeUpName(const Value& request) {
   const std::string bytes = terms.Take();
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
-  EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_sha1(), nullptr);
+  crypto::Required(EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_sha1(), nullptr));
   return base::ToHex(ByteView(reinterpret_cast<const char*>(digest.data()), size));
 }
 

@@ -1,7 +1,7 @@
 // How a chaincode is told that CouchDB does not take its query. Internal to the room.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

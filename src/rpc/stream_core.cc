@@ -1,6 +1,6 @@
 #include "rpc/stream_core.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "crypto/openssl_check.h"
 #include "rpc/tls_native.h"
 
 namespace grapevine::rpc {
@@ -32,9 +33,9 @@ Result<X509StackPtr> ReadCertificates(ByteView pem) {
   ERR_clear_error();
   const std::string decoded = base::DecodeText(std::string(pem));
   const BioPtr text = OpenText(decoded);
-  X509StackPtr certificates(sk_X509_new_null());
+  X509StackPtr certificates(crypto::Required(sk_X509_new_null()));
   while (X509* certificate = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr)) {
-    sk_X509_push(certificates.get(), certificate);
+    crypto::Required(sk_X509_push(certificates.get(), certificate));
     // OpenSSL decodes the extensions at their first use, which is to happen before threads share the certificate.
     X509_check_purpose(certificate, -1, 0);
   }
@@ -134,18 +135,18 @@ Result<std::shared_ptr<const TlsIdentity>> TlsIdentity::FromSigner(ByteView cert
 const DigestSigner& TlsIdentity::signer() const { return native_->signer; }
 
 std::string TlsIdentity::ChainPem() const {
-  const BioPtr text(BIO_new(BIO_s_mem()));
-  PEM_write_bio_X509(text.get(), native_->leaf.get());
+  const BioPtr text(crypto::Required(BIO_new(BIO_s_mem())));
+  crypto::Required(PEM_write_bio_X509(text.get(), native_->leaf.get()));
   for (int i = 0; i < sk_X509_num(native_->chain.get()); ++i) {
-    PEM_write_bio_X509(text.get(), sk_X509_value(native_->chain.get(), i));
+    crypto::Required(PEM_write_bio_X509(text.get(), sk_X509_value(native_->chain.get(), i)));
   }
   return TextOf(text);
 }
 
 std::string TlsIdentity::KeyPem() const {
   if (native_->signer) return {};
-  const BioPtr text(BIO_new(BIO_s_mem()));
-  PEM_write_bio_PrivateKey(text.get(), native_->key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  const BioPtr text(crypto::Required(BIO_new(BIO_s_mem())));
+  crypto::Required(PEM_write_bio_PrivateKey(text.get(), native_->key.get(), nullptr, nullptr, 0, nullptr, nullptr));
   return TextOf(text);
 }
 
@@ -154,8 +155,8 @@ TlsTrust::~TlsTrust() = default;
 
 Result<std::shared_ptr<const TlsTrust>> TlsTrust::FromPem(const std::vector<std::string>& certificates) {
   auto native = std::make_unique<Native>();
-  native->store.reset(X509_STORE_new());
-  native->certificates.reset(sk_X509_new_null());
+  native->store.reset(crypto::Required(X509_STORE_new()));
+  native->certificates.reset(crypto::Required(sk_X509_new_null()));
   std::vector<Bytes> seen;
   for (std::size_t i = 0; i < certificates.size(); ++i) {
     auto read = ReadCertificates(certificates[i]);
@@ -165,13 +166,13 @@ Result<std::shared_ptr<const TlsTrust>> TlsTrust::FromPem(const std::vector<std:
       Bytes der = EncodeCertificate(next);
       if (std::ranges::find(seen, der) != seen.end()) continue;
       seen.push_back(std::move(der));
-      X509_STORE_add_cert(native->store.get(), next);
-      sk_X509_push(native->certificates.get(), certificate.release());
+      crypto::Required(X509_STORE_add_cert(native->store.get(), next));
+      crypto::Required(sk_X509_push(native->certificates.get(), certificate.release()));
     }
   }
   X509_STORE_set_check_issued(native->store.get(), IsIssuer);
   // Intermediates count as trusted in Fabric's pool.
-  X509_STORE_set_flags(native->store.get(), X509_V_FLAG_PARTIAL_CHAIN);
+  crypto::Required(X509_STORE_set_flags(native->store.get(), X509_V_FLAG_PARTIAL_CHAIN));
   ERR_clear_error();
   return std::shared_ptr<const TlsTrust>(new TlsTrust(std::move(native)));
 }

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include "crypto/openssl_check.h"
 #include "rpc/tls_native.h"
 #include "rpc/tls_refusal.h"
 
@@ -75,17 +76,17 @@ struct TlsContext::Native {
 namespace {
 
 ContextPtr NewContext(bool server) {
-  ContextPtr context(SSL_CTX_new(server ? TLS_server_method() : TLS_client_method()));
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  ContextPtr context(crypto::Required(SSL_CTX_new(server ? TLS_server_method() : TLS_client_method())));
+  crypto::Required(SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION));
   SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context.get(), 0);
-  SSL_CTX_set_cipher_list(context.get(), kTls12Suites);
+  crypto::Required(SSL_CTX_set_cipher_list(context.get(), kTls12Suites));
   if (server) {
     SSL_CTX_set_alpn_select_cb(context.get(), SelectAlpn, nullptr);
   } else {
-    SSL_CTX_set_alpn_protos(context.get(), kAlpn, sizeof(kAlpn));
+    crypto::Required(SSL_CTX_set_alpn_protos(context.get(), kAlpn, sizeof(kAlpn)) == 0);
   }
   return context;
 }
@@ -138,7 +139,7 @@ struct TlsConnection::Native {
   }
   static const BIO_METHOD* Method() {
     static const BIO_METHOD* const method = [] {
-      BIO_METHOD* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "bytes");
+      BIO_METHOD* made = crypto::Required(BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "bytes"));
       BIO_meth_set_write(made, WriteBio);
       BIO_meth_set_read(made, ReadBio);
       BIO_meth_set_ctrl(made, ControlBio);
@@ -147,9 +148,9 @@ struct TlsConnection::Native {
     return method;
   }
   void Attach(SSL_CTX* settings) {
-    ssl.reset(SSL_new(settings));
-    SSL_set_app_data(ssl.get(), &refusal);
-    BIO* bio = BIO_new(Method());
+    ssl.reset(crypto::Required(SSL_new(settings)));
+    crypto::Required(SSL_set_app_data(ssl.get(), &refusal));
+    BIO* bio = crypto::Required(BIO_new(Method()));
     BIO_set_data(bio, this);
     BIO_set_init(bio, 1);
     SSL_set_bio(ssl.get(), bio, bio);
@@ -190,7 +191,7 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Connect(const TlsContext& 
   SSL* const ssl = native->ssl.get();
   SSL_set_connect_state(ssl);
   native->SetTime(now - config.time_shift);
-  SSL_set1_verify_cert_store(ssl, trust->native().store.get());
+  crypto::Required(SSL_set1_verify_cert_store(ssl, trust->native().store.get()));
   SSL_set_verify(ssl, SSL_VERIFY_PEER, AcceptServerAsGo());
   X509_VERIFY_PARAM* const parameters = SSL_get0_param(ssl);
   X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_PARTIAL_CHAIN);
@@ -202,7 +203,10 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Connect(const TlsContext& 
       !host.empty() && (address ? X509_VERIFY_PARAM_set1_ip_asc(parameters, host.c_str())
                                 : X509_VERIFY_PARAM_set1_host(parameters, host.data(), host.size())) == 1;
   if (!named) return Fail(ErrorCode::kInvalid, "TLS: '{}' is not a host that a certificate can name", host);
-  if (!address) SSL_set_tlsext_host_name(ssl, host.c_str());
+  if (!address && SSL_set_tlsext_host_name(ssl, host.c_str()) != 1) {
+    ERR_clear_error();
+    return base::Fail(base::ErrorCode::kInvalid, "'{}' is too long for the name of a TLS server", host);
+  }
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));
   const auto used =
       connection->UseIdentity(config.identity ? config.identity() : nullptr, config.workers, config.signing_workers);
@@ -226,10 +230,11 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Accept(const TlsContext& c
     const auto trust = config.client_trust ? config.client_trust() : nullptr;
     if (!trust) return Fail(ErrorCode::kInvalid, "client certificates are required, but no client CAs are configured");
     native->trust = trust;
-    SSL_set1_verify_cert_store(ssl, trust->native().store.get());
+    crypto::Required(SSL_set1_verify_cert_store(ssl, trust->native().store.get()));
     X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     const STACK_OF(X509)* const certificates = trust->native().certificates.get();
-    for (int i = 0; i < sk_X509_num(certificates); ++i) SSL_add_client_CA(ssl, sk_X509_value(certificates, i));
+    for (int i = 0; i < sk_X509_num(certificates); ++i)
+      crypto::Required(SSL_add_client_CA(ssl, sk_X509_value(certificates, i)));
   }
   SSL_set_verify(ssl, SSL_VERIFY_PEER | (verify ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0), AcceptClientAsGo());
   std::unique_ptr<TlsConnection> connection(new TlsConnection(std::move(native)));

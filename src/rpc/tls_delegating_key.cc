@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "crypto/openssl_check.h"
 #include "rpc/tls_native.h"
 
 // OpenSSL 3 calls EC_KEY_METHOD deprecated, but its only replacement is a whole provider.
@@ -39,7 +40,7 @@ ECDSA_SIG* SignBySigner(const unsigned char* digest, int size, const BIGNUM*, co
 
 const EC_KEY_METHOD* DelegatingMethod() {
   static const EC_KEY_METHOD* const method = [] {
-    EC_KEY_METHOD* const made = EC_KEY_METHOD_new(EC_KEY_OpenSSL());
+    EC_KEY_METHOD* const made = crypto::Required(EC_KEY_METHOD_new(EC_KEY_OpenSSL()));
     int (*encode)(int, const unsigned char*, int, unsigned char*, unsigned*, const BIGNUM*, const BIGNUM*, EC_KEY*) =
         nullptr;
     EC_KEY_METHOD_get_sign(made, &encode, nullptr, nullptr);
@@ -54,9 +55,9 @@ const EC_KEY_METHOD* DelegatingMethod() {
 KeyPtr MakeDelegatingKey(X509* certificate, DigestSigner sign) {
   EVP_PKEY* const public_key = X509_get0_pubkey(certificate);
   const EC_KEY* const public_half = public_key != nullptr ? EVP_PKEY_get0_EC_KEY(public_key) : nullptr;
-  const std::unique_ptr<EC_KEY, void (*)(EC_KEY*)> ec_key(EC_KEY_new(), EC_KEY_free);
+  const std::unique_ptr<EC_KEY, void (*)(EC_KEY*)> ec_key(crypto::Required(EC_KEY_new()), EC_KEY_free);
   auto signer = std::make_unique<DigestSigner>(std::move(sign));
-  KeyPtr key(EVP_PKEY_new());
+  KeyPtr key(crypto::Required(EVP_PKEY_new()));
   const bool is_made = public_half != nullptr && EC_KEY_set_method(ec_key.get(), DelegatingMethod()) == 1 &&
                        EC_KEY_set_group(ec_key.get(), EC_KEY_get0_group(public_half)) == 1 &&
                        EC_KEY_set_public_key(ec_key.get(), EC_KEY_get0_public_key(public_half)) == 1 &&

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "crypto/openssl_check.h"
 #include "rpc/socket.h"
 #include "rpc/tls_native.h"
 #include "rpc/tls_refusal.h"
@@ -116,10 +117,12 @@ bool NamesHost(base::ByteView certificate, const std::string& host) {
 }
 
 Result<void> TlsIdentity::CheckFor(TlsRole role, const TlsTrust& trust) const {
-  const std::unique_ptr<X509_STORE_CTX, Freer<X509_STORE_CTX_free>> verification(X509_STORE_CTX_new());
-  X509_STORE_CTX_init(verification.get(), trust.native().store.get(), native_->leaf.get(), native_->chain.get());
+  const std::unique_ptr<X509_STORE_CTX, Freer<X509_STORE_CTX_free>> verification(
+      crypto::Required(X509_STORE_CTX_new()));
+  crypto::Required(
+      X509_STORE_CTX_init(verification.get(), trust.native().store.get(), native_->leaf.get(), native_->chain.get()));
   const bool is_server = role == TlsRole::kServer;
-  X509_STORE_CTX_set_default(verification.get(), is_server ? "ssl_server" : "ssl_client");
+  crypto::Required(X509_STORE_CTX_set_default(verification.get(), is_server ? "ssl_server" : "ssl_client"));
   X509_STORE_CTX_set_verify_cb(verification.get(), is_server ? AcceptServerAsGo() : AcceptClientAsGo());
   X509_VERIFY_PARAM* const parameters = X509_STORE_CTX_get0_param(verification.get());
   X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_NO_CHECK_TIME);

@@ -1,6 +1,7 @@
 #include "scenario/event_kinds.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

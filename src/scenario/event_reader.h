@@ -1,4 +1,4 @@
-// The events, groups and links of a scenario file. Throws Complaint.
+// The events, groups and links of a scenario file. Throws base::YamlError.
 #pragma once
 
 #include <vector>

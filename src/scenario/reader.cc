@@ -1,6 +1,8 @@
 #include "scenario/reader.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <yaml-cpp/exceptions.h>
 
 #include <algorithm>
 #include <cctype>
@@ -11,7 +13,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "base/yaml.h"
 #include "config/check.h"
 #include "config/source.h"
 #include "scenario/event_reader.h"
@@ -45,8 +46,8 @@ class ScenarioReader {
  public:
   explicit ScenarioReader(const Limits& limits) : limits_(limits) {}
 
-  Scenario Read(const YAML::Node& root) {
-    const YamlValue file(root, "", root.Mark());
+  Scenario Read(const base::YamlNode& root) {
+    const YamlValue file(root, "");
     std::map<std::string, YamlValue> parts;
     const auto keep = [&](const YamlValue& value) { parts.emplace(value.key(), value); };
     // Names come before the fields that use them, in whatever order they are written.
@@ -173,7 +174,7 @@ class ScenarioReader {
   // Keys of core.yaml, as there. What a peer would refuse or not know is refused here.
   static void ReadCore(const YamlValue& value, config::ConfigValues& core) {
     if (!value.is_map()) value.Fail("must have keys of core.yaml below it, as peer: {gossip: {pullInterval: 4s}}");
-    const auto given = config::ReadCoreYaml(YAML::Dump(value.node()));
+    const auto given = config::ReadCoreYaml(base::WriteYamlTree(value.node()));
     if (!given) value.Fail(given.error().message);
     for (const auto& [key, text] : *given) core.insert_or_assign(key, text);
     auto [configuration, findings] = config::ReadConfiguration(core);
@@ -286,9 +287,8 @@ auto Reading(const std::string& name, const std::string& text, Read read) -> bas
   using base::ErrorCode;
   try {
     return read();
-  } catch (const Complaint& complaint) {
-    return base::Fail(ErrorCode::kInvalid, "{}:{}:{}: {}", name, complaint.line(), complaint.column(),
-                      complaint.what());
+  } catch (const base::YamlError& complaint) {
+    return base::Fail(ErrorCode::kInvalid, "{}:{}:{}: {}", name, complaint.line, complaint.column, complaint.what());
   } catch (const YAML::Exception& error) {
     return base::Fail(ErrorCode::kInvalid, "{}:{}:{}: not YAML: {}{}", name, error.mark.line + 1, error.mark.column + 1,
                       error.msg, base::FindInvisibleCause(text, error.mark.line + 1));
@@ -304,8 +304,8 @@ base::Result<Scenario> ReadScenario(const std::string& text, const std::string& 
                       limits.file_bytes);
   }
   return Reading(name, text, [&] {
-    const YAML::Node root = base::LoadYaml(text).root;
-    if (!root.IsMap()) throw Complaint({}, "is not a scenario: it needs keys, as organizations: {org1: 5}");
+    const base::YamlNode root = base::ParseYamlTree(base::DecodeText(text));
+    if (!root.is_map()) throw base::YamlError(1, "is not a scenario: it needs keys, as organizations: {org1: 5}");
     Scenario scenario = ScenarioReader(limits).Read(root);
     scenario.name = name;
     return scenario;
@@ -314,8 +314,8 @@ base::Result<Scenario> ReadScenario(const std::string& text, const std::string& 
 
 base::Result<void> ReplaceEvents(const std::string& list, Scenario& scenario, const Limits& limits) {
   auto events = Reading("events", list, [&] {
-    const YAML::Node root = base::LoadYaml(list).root;
-    return ReadEvents(YamlValue(root, "events", root.Mark()), scenario, limits);
+    const base::YamlNode root = base::ParseYamlTree(list);
+    return ReadEvents(YamlValue(root, "events"), scenario, limits);
   });
   if (!events) return std::unexpected(events.error());
   scenario.events = std::move(*events);

@@ -1,6 +1,7 @@
 #include "scenario/swarm.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <vector>
 

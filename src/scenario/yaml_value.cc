@@ -1,12 +1,12 @@
 #include "scenario/yaml_value.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <set>
 #include <span>
 
 #include "base/ascii.h"
@@ -42,13 +42,14 @@ double Measured(std::string_view text, std::span<const Measure> measures) {
 }  // namespace
 
 void YamlValue::Fail(const std::string& text) const {
-  throw Complaint(mark_, key_.empty() ? text : key_ + ": " + text);
+  throw base::YamlError(is_entry_ ? node_->key_line : node_->line, key_.empty() ? text : key_ + ": " + text,
+                        is_entry_ ? node_->key_column : node_->column);
 }
 
 std::string YamlValue::Text() const {
-  if (!node_.IsScalar()) Fail("must be a single value");
-  if (!wire::IsUtf8(node_.Scalar())) Fail("is not UTF-8; save the file as that");
-  return node_.Scalar();
+  if (!is_scalar()) Fail("must be a single value");
+  if (!wire::IsUtf8(node_->text)) Fail("is not UTF-8; save the file as that");
+  return node_->text;
 }
 
 bool YamlValue::YesOrNo() const {
@@ -111,9 +112,9 @@ std::uint32_t YamlValue::Share() const {
 }
 
 std::vector<YamlValue> YamlValue::Elements() const {
-  if (!node_.IsSequence()) return {*this};
+  if (!node_->is_list()) return {*this};
   std::vector<YamlValue> elements;
-  for (const YAML::Node& element : node_) elements.emplace_back(element, key_, element.Mark());
+  for (const base::YamlNode& element : node_->children) elements.emplace_back(element, key_);
   return elements;
 }
 
@@ -125,14 +126,11 @@ std::vector<std::string> YamlValue::Words() const {
 }
 
 std::vector<YamlValue> YamlValue::Entries() const {
-  if (!node_.IsMap()) Fail("must have keys with values below it");
+  if (!is_map()) Fail("must have keys with values below it");
   std::vector<YamlValue> entries;
-  std::set<std::string> seen;
-  for (const auto& entry : node_) {
-    if (!entry.first.IsScalar()) throw Complaint(entry.first.Mark(), "a key must be text");
-    const std::string& key = entry.first.Scalar();
-    if (!seen.insert(key).second) throw Complaint(entry.first.Mark(), key + ": appears twice; remove one of them");
-    entries.emplace_back(entry.second, key, entry.first.Mark());
+  for (const base::YamlNode& entry : node_->children) {
+    entries.emplace_back(entry, entry.key, true);
+    if (entry.is_key_repeated) entries.back().Fail("appears twice; remove one of them");
   }
   return entries;
 }

@@ -2,43 +2,29 @@
 // would be right.
 #pragma once
 
-#include <yaml-cpp/yaml.h>
-
 #include <cstdint>
 #include <functional>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/executor.h"
+#include "base/yaml_tree.h"
 
 namespace grapevine::scenario {
 
-// What is wrong with a file. Thrown by the readers, caught where the file is read.
-class Complaint : public std::runtime_error {
- public:
-  Complaint(const YAML::Mark& mark, const std::string& text)
-      : std::runtime_error(text), line_(mark.line + 1), column_(mark.column + 1) {}
-  int line() const { return line_; }  // counts from 1
-  int column() const { return column_; }
-
- private:
-  int line_;
-  int column_;
-};
-
+// The tree must outlive its values. Their functions throw base::YamlError.
 class YamlValue {
  public:
-  // `key`: what stands before it, for messages, and where.
-  YamlValue(const YAML::Node& node, std::string key, const YAML::Mark& mark)
-      : node_(node), key_(std::move(key)), mark_(mark) {}
+  // Errors name `key`, and the place of the node's own key if it is the entry of a map.
+  YamlValue(const base::YamlNode& node, std::string key, bool is_entry = false)
+      : node_(&node), key_(std::move(key)), is_entry_(is_entry) {}
 
   const std::string& key() const { return key_; }
-  const YAML::Node& node() const { return node_; }
-  bool is_map() const { return node_.IsMap(); }
-  bool is_scalar() const { return node_.IsScalar(); }
+  const base::YamlNode& node() const { return *node_; }
+  bool is_map() const { return node_->is_map(); }
+  bool is_scalar() const { return node_->kind == base::YamlNode::Kind::kText; }
   // "KEY: TEXT", with the place.
   [[noreturn]] void Fail(const std::string& text) const;
 
@@ -68,9 +54,9 @@ class YamlValue {
   void Fields(const std::vector<Field>& fields) const;
 
  private:
-  YAML::Node node_;
+  const base::YamlNode* node_;
   std::string key_;
-  YAML::Mark mark_;
+  bool is_entry_;
 };
 
 }  // namespace grapevine::scenario

@@ -1,6 +1,6 @@
 #include "testnet/assets.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

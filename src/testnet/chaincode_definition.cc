@@ -1,6 +1,6 @@
 #include "testnet/chaincode_definition.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/policies.pb.h"
 #include "peer/lifecycle/lifecycle.pb.h"

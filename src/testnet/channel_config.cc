@@ -1,6 +1,6 @@
 #include "testnet/channel_config.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstddef>
 

@@ -1,5 +1,5 @@
 // Files of a network, as cryptogen lays them out.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

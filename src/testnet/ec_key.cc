@@ -1,6 +1,6 @@
 #include "testnet/ec_key.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/bn.h>
 #include <openssl/ec.h>
 #include <openssl/obj_mac.h>
@@ -9,8 +9,9 @@
 
 #include "crypto/der.h"
 #include "crypto/hash.h"
+#include "crypto/openssl_check.h"
 #include "crypto/openssl_pointer.h"
-#include "testnet/der.h"
+#include "crypto/x509_writer.h"
 
 namespace grapevine::testnet {
 namespace {
@@ -23,18 +24,18 @@ using Group = crypto::OpenSslPointer<EC_GROUP, EC_GROUP_free>;
 using Point = crypto::OpenSslPointer<EC_POINT, EC_POINT_free>;
 
 Number ToNumber(base::ByteView bytes) {
-  return Number(
-      BN_bin2bn(reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()), nullptr));
+  return Number(crypto::Required(
+      BN_bin2bn(reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()), nullptr)));
 }
 
 std::string ToBytes(const BIGNUM* number) {
   std::string bytes(kBytes, '\0');
-  BN_bn2binpad(number, reinterpret_cast<unsigned char*>(bytes.data()), kBytes);
+  crypto::Required(BN_bn2binpad(number, reinterpret_cast<unsigned char*>(bytes.data()), kBytes));
   return bytes;
 }
 
 const EC_GROUP* Curve() {
-  static const Group curve(EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1));
+  static const Group curve(crypto::Required(EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1)));
   return curve.get();
 }
 
@@ -80,8 +81,8 @@ class Nonces {
 
 // id-ecPublicKey with prime256v1.
 std::string KeyAlgorithm() {
-  return DerSequenceOf(
-      {DerObjectIdentifier("\x2a\x86\x48\xce\x3d\x02\x01"), DerObjectIdentifier("\x2a\x86\x48\xce\x3d\x03\x01\x07")});
+  return crypto::x509::Sequence({crypto::x509::ObjectIdentifier("\x2a\x86\x48\xce\x3d\x02\x01"),
+                                 crypto::x509::ObjectIdentifier("\x2a\x86\x48\xce\x3d\x03\x01\x07")});
 }
 
 }  // namespace
@@ -94,11 +95,12 @@ struct EcKey::Data {
 EcKey EcKey::FromScalar(base::ByteView scalar) {
   auto data = std::make_shared<Data>();
   data->scalar = ToNumber(scalar);
-  const Point point(EC_POINT_new(Curve()));
-  EC_POINT_mul(Curve(), point.get(), data->scalar.get(), nullptr, nullptr, nullptr);
+  const Point point(crypto::Required(EC_POINT_new(Curve())));
+  crypto::Required(EC_POINT_mul(Curve(), point.get(), data->scalar.get(), nullptr, nullptr, nullptr));
   data->point.resize(1 + 2 * kBytes);
-  EC_POINT_point2oct(Curve(), point.get(), POINT_CONVERSION_UNCOMPRESSED,
-                     reinterpret_cast<unsigned char*>(data->point.data()), data->point.size(), nullptr);
+  crypto::Required(EC_POINT_point2oct(Curve(), point.get(), POINT_CONVERSION_UNCOMPRESSED,
+                                      reinterpret_cast<unsigned char*>(data->point.data()), data->point.size(),
+                                      nullptr));
   return EcKey(std::move(data));
 }
 
@@ -110,43 +112,46 @@ EcKey EcKey::Derive(std::uint64_t seed, std::string_view label) {
 }
 
 std::string EcKey::Sign(base::ByteView message) const {
-  const Context context(BN_CTX_new());
+  const Context context(crypto::Required(BN_CTX_new()));
   const Number digest = ToNumber(crypto::Sha256(message).view());
-  const Number reduced(BN_new());
-  BN_nnmod(reduced.get(), digest.get(), Order(), context.get());
+  const Number reduced(crypto::Required(BN_new()));
+  crypto::Required(BN_nnmod(reduced.get(), digest.get(), Order(), context.get()));
   Nonces nonces(ToBytes(data_->scalar.get()), ToBytes(reduced.get()));
-  const Point point(EC_POINT_new(Curve()));
-  const Number x(BN_new());
-  const Number r(BN_new());
-  const Number s(BN_new());
+  const Point point(crypto::Required(EC_POINT_new(Curve())));
+  const Number x(crypto::Required(BN_new()));
+  const Number r(crypto::Required(BN_new()));
+  const Number s(crypto::Required(BN_new()));
   while (true) {  // r = x of nonce G; s = (digest + r scalar) / nonce; neither may be zero
     const Number nonce = nonces.Next();
-    EC_POINT_mul(Curve(), point.get(), nonce.get(), nullptr, nullptr, context.get());
-    EC_POINT_get_affine_coordinates(Curve(), point.get(), x.get(), nullptr, context.get());
-    BN_nnmod(r.get(), x.get(), Order(), context.get());
-    BN_mod_mul(s.get(), r.get(), data_->scalar.get(), Order(), context.get());
-    BN_mod_add(s.get(), s.get(), reduced.get(), Order(), context.get());
-    const Number inverse(BN_mod_inverse(nullptr, nonce.get(), Order(), context.get()));
-    BN_mod_mul(s.get(), s.get(), inverse.get(), Order(), context.get());
+    crypto::Required(EC_POINT_mul(Curve(), point.get(), nonce.get(), nullptr, nullptr, context.get()));
+    crypto::Required(EC_POINT_get_affine_coordinates(Curve(), point.get(), x.get(), nullptr, context.get()));
+    crypto::Required(BN_nnmod(r.get(), x.get(), Order(), context.get()));
+    crypto::Required(BN_mod_mul(s.get(), r.get(), data_->scalar.get(), Order(), context.get()));
+    crypto::Required(BN_mod_add(s.get(), s.get(), reduced.get(), Order(), context.get()));
+    const Number inverse(crypto::Required(BN_mod_inverse(nullptr, nonce.get(), Order(), context.get())));
+    crypto::Required(BN_mod_mul(s.get(), s.get(), inverse.get(), Order(), context.get()));
     if (!BN_is_zero(r.get()) && !BN_is_zero(s.get())) break;
   }
-  const Number negated(BN_new());
-  BN_sub(negated.get(), Order(), s.get());
+  const Number negated(crypto::Required(BN_new()));
+  crypto::Required(BN_sub(negated.get(), Order(), s.get()));
   const BIGNUM* low = BN_cmp(negated.get(), s.get()) < 0 ? negated.get() : s.get();
-  return DerSequenceOf({crypto::DerInteger(ToBytes(r.get())), crypto::DerInteger(ToBytes(low))});
+  return crypto::x509::Sequence({crypto::DerInteger(ToBytes(r.get())), crypto::DerInteger(ToBytes(low))});
 }
 
 const std::string& EcKey::point() const { return data_->point; }
 
 std::string EcKey::Ski() const { return crypto::Sha256(data_->point).ToString(); }
 
-std::string EcKey::SpkiDer() const { return DerSequenceOf({KeyAlgorithm(), DerBitString(data_->point)}); }
+std::string EcKey::SpkiDer() const {
+  return crypto::x509::Sequence({KeyAlgorithm(), crypto::x509::BitString(data_->point)});
+}
 
 std::string EcKey::PrivatePem() const {
-  const std::string sec1 = DerSequenceOf({crypto::DerInteger(1), crypto::DerOctetString(ToBytes(data_->scalar.get())),
-                                          Der(0xa1, DerBitString(data_->point))});
-  return Pem("PRIVATE KEY",
-             DerSequenceOf({crypto::DerInteger(std::uint64_t{0}), KeyAlgorithm(), crypto::DerOctetString(sec1)}));
+  const std::string sec1 =
+      crypto::x509::Sequence({crypto::DerInteger(1), crypto::DerOctetString(ToBytes(data_->scalar.get())),
+                              crypto::EncodeDer(0xa1, crypto::x509::BitString(data_->point))});
+  return crypto::x509::Pem("PRIVATE KEY", crypto::x509::Sequence({crypto::DerInteger(std::uint64_t{0}), KeyAlgorithm(),
+                                                                  crypto::DerOctetString(sec1)}));
 }
 
 }  // namespace grapevine::testnet

@@ -1,6 +1,6 @@
 #include "testnet/network.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "testnet/transactions.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 

@@ -1,6 +1,7 @@
 #include "simulation/transcript.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>

@@ -1,5 +1,5 @@
 // docs/configuration.md shows the tables of the code.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <fstream>

@@ -258,7 +258,10 @@ test('bad input is told with its remedy, and the next start works', async (t) =>
 
 test('a full disk is told, and the next start works', (t) => {
   const folder = newFolder();
-  if (spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'small', folder]).status !== 0) return t.skip('cannot mount');
+  if (spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'small', folder]).status !== 0) {
+    if (process.env.GRAPEVINE_SKIPS) fs.appendFileSync(process.env.GRAPEVINE_SKIPS, `dev, ${t.name}: cannot mount\n`);
+    return t.skip('cannot mount');
+  }
   const script = `mount -t tmpfs -o size=8m small "$0"
     start() { grapevine dev --port 0 --folder "$0" --run "$1"; echo "status $?"; }
     for room in 0 100k 500k; do

@@ -3,7 +3,8 @@ add_executable(store_chaincode store_chaincode.cc)
 target_link_libraries(store_chaincode PRIVATE grapevine_runtime)
 add_test(NAME peer COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/peer_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
 set_tests_properties(peer PROPERTIES LABELS loopback TIMEOUT 600 COST 10)
-add_dependencies(app_test store_chaincode)  # Its development networks run this chaincode.
-if(TARGET all_tests)
-  add_dependencies(all_tests store_chaincode)
-endif()
+foreach(program app_test all_tests)  # Their development networks run this chaincode.
+  if(TARGET ${program})
+    add_dependencies(${program} store_chaincode)
+  endif()
+endforeach()

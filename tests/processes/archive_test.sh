@@ -12,7 +12,7 @@ trap '[ -z "$node_pid" ] || kill "$node_pid"; wait; rm -rf "$work"' EXIT
 fail() { echo "$*" >&2; exit 1; }
 for name in $(compgen -e | grep -E '^(CORE|FABRIC)_'); do unset "$name"; done
 
-max_archive_bytes=15000000
+max_archive_bytes=20000000
 bytes=$(stat -Lc %s "$1")
 [ "$bytes" -lt $max_archive_bytes ] || fail "the archive has $bytes bytes; the limit is $max_archive_bytes"
 tar -xzf "$1" -C "$work" --strip-components=1

@@ -4,7 +4,7 @@
 // GRAPEVINE is the program under test, run as `node start`. In this process: the ordering service, and a peer of the
 // same organisation that hears what the victim advertises.
 #include <fcntl.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/wait.h>

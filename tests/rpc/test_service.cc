@@ -1,6 +1,6 @@
 #include "rpc/test_service.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <sstream>

@@ -79,7 +79,7 @@ Exploration Explore(PartyKind kind_a, PartyKind kind_b, Checks checks) {
 using Outcomes = std::set<std::string>;
 
 TEST(Crossing, TwoFabricPeersKeepOneStreamOrNone) {
-  if (grapevine::testing::Quick()) GTEST_SKIP() << "40,000 runs of two model peers: for the optimised build";
+  if (grapevine::testing::Quick()) GTEST_SKIP() << "GRAPEVINE_QUICK leaves out 40,000 runs of two model peers";
   const Exploration explored = Explore(PartyKind::kFabric, PartyKind::kFabric, Checks::kInstant);
   EXPECT_FALSE(explored.diverged);
   EXPECT_EQ(explored.outcomes(), (Outcomes{"X", "Y", "none"}));

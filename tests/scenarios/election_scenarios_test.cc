@@ -177,13 +177,13 @@ std::size_t NewcomerLeadsOfTen(bool fabric, std::uint64_t max_blocks_behind) {
 }
 
 TEST(ElectionScenario, WithoutTheRuleANewcomerWithAnEmptyLedgerLeads) {
-  if (testing::Quick()) GTEST_SKIP() << "about the world without the rule";
+  if (testing::Quick()) GTEST_SKIP() << "GRAPEVINE_QUICK leaves out tests of the world without the rule";
   EXPECT_EQ(NewcomerLeadsOfTen(false, 0), 10U);
 }
 
 // Among Fabric peers it depends on whose window ends when.
 TEST(ElectionScenario, AFabricNewcomerWithAnEmptyLedgerMayLead) {
-  if (testing::Quick()) GTEST_SKIP() << "about the model";
+  if (testing::Quick()) GTEST_SKIP() << "GRAPEVINE_QUICK leaves out tests of the model";
   EXPECT_GT(NewcomerLeadsOfTen(true, 0), 0U);
 }
 

@@ -1,7 +1,7 @@
 // What becomes of the transactions of one block, case by case.
 #include "state/block_step.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include "state/golden_chain.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <fstream>

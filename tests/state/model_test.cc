@@ -1,5 +1,5 @@
 // Random blocks over few keys come out as a model says that does the obvious thing, slowly.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Finds the ways in which a test can pass or fail by chance, or pass without checking.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <regex>

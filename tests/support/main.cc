@@ -88,7 +88,10 @@ int main(int argc, char** argv) {
       std::fprintf(stderr, "no test matches %s\n", argv[1]);
       return 2;
     }
-    GTEST_FLAG_SET(filter, filter);
+    // A filter that only excludes cases applies to the folder. Any other filter takes the folder's place.
+    const std::string given = GTEST_FLAG_GET(filter);
+    if (given == "*") GTEST_FLAG_SET(filter, filter);
+    if (given.starts_with('-')) GTEST_FLAG_SET(filter, filter + given);
   }
   ::testing::TestEventListeners& listeners = ::testing::UnitTest::GetInstance()->listeners();
   listeners.Append(new grapevine::testing::IterationCounter);

@@ -4,7 +4,7 @@
 
 #include "crypto/der.h"
 #include "crypto/keys.h"
-#include "testnet/der.h"
+#include "crypto/x509_writer.h"
 
 namespace grapevine::testnet {
 namespace {
@@ -57,17 +57,18 @@ TEST(EcKey, IsReadByTheCryptoRoom) {
 }
 
 TEST(Der, LengthsAreMinimal) {
-  EXPECT_EQ(base::ToHex(Der(0x04, "")), "0400");
-  EXPECT_EQ(base::ToHex(Der(0x04, std::string(127, '\0'))).substr(0, 6), "047f00");
-  EXPECT_EQ(base::ToHex(Der(0x04, std::string(128, '\0'))).substr(0, 8), "04818000");
-  EXPECT_EQ(base::ToHex(Der(0x04, std::string(256, '\0'))).substr(0, 10), "0482010000");
+  EXPECT_EQ(base::ToHex(crypto::EncodeDer(0x04, "")), "0400");
+  EXPECT_EQ(base::ToHex(crypto::EncodeDer(0x04, std::string(127, '\0'))).substr(0, 6), "047f00");
+  EXPECT_EQ(base::ToHex(crypto::EncodeDer(0x04, std::string(128, '\0'))).substr(0, 8), "04818000");
+  EXPECT_EQ(base::ToHex(crypto::EncodeDer(0x04, std::string(256, '\0'))).substr(0, 10), "0482010000");
 }
 
 // Lines of 64, LF, final LF; the PKI-ID is a hash over this text.
 TEST(Der, PemHasLinesOf64) {
-  EXPECT_EQ(Pem("X", "a"), "-----BEGIN X-----\nYQ==\n-----END X-----\n");
-  EXPECT_EQ(Pem("X", std::string(48, '\0')), "-----BEGIN X-----\n" + std::string(64, 'A') + "\n-----END X-----\n");
-  EXPECT_EQ(Pem("X", std::string(51, '\0')),
+  EXPECT_EQ(crypto::x509::Pem("X", "a"), "-----BEGIN X-----\nYQ==\n-----END X-----\n");
+  EXPECT_EQ(crypto::x509::Pem("X", std::string(48, '\0')),
+            "-----BEGIN X-----\n" + std::string(64, 'A') + "\n-----END X-----\n");
+  EXPECT_EQ(crypto::x509::Pem("X", std::string(51, '\0')),
             "-----BEGIN X-----\n" + std::string(64, 'A') + "\nAAAA\n-----END X-----\n");
 }
 

@@ -1,6 +1,6 @@
 #include "validation/golden_folder.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <fstream>
 #include <iterator>

@@ -1,6 +1,11 @@
 // The command `grapevine`. Called by the name `peer`, it is `grapevine peer`.
-#include <google/protobuf/stubs/logging.h>
+#include <google/protobuf/stubs/common.h>
 #include <openssl/crypto.h>
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+#include <absl/log/globals.h>
+#else
+#include <google/protobuf/stubs/logging.h>
+#endif
 
 #include <algorithm>
 #include <filesystem>
@@ -11,6 +16,7 @@
 #include <vector>
 
 #include "app/command_line.h"
+#include "crypto/openssl_check.h"
 #include "runtime/platform/simulation_memory.h"
 
 // The settings of jemalloc, which the variable MALLOC_CONF can override. Free memory goes back to the system within two
@@ -25,7 +31,15 @@ int main(int argc, char** argv) {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   if (argc > 1 && std::string_view(argv[1]) == "simulate") grapevine::runtime::TuneForSimulation(argv);
   // What hostile input makes the library say is not for people; the program's own errors are.
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+#else
   google::protobuf::SetLogHandler(nullptr);
+#endif
+  if (const auto usable = grapevine::crypto::CheckOpenSsl(); !usable) {
+    std::cerr << "Error: " << usable.error().message << '\n';
+    return 1;
+  }
   std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   if (argc > 0 && std::filesystem::path(argv[0]).filename() == "peer") arguments.insert(arguments.begin(), "peer");
   return grapevine::app::RunCommandLine({.version = GRAPEVINE_VERSION, .commit = GRAPEVINE_COMMIT},

@@ -1,6 +1,6 @@
 #include "dev/sources/source_files.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,11 +1,9 @@
 #include "runtime/docker/http_exchange.h"
 
-#include <http_parser.h>
-
-#include <optional>
 #include <utility>
 
 #include "base/duration.h"
+#include "runtime/docker/http_response.h"
 
 namespace grapevine::runtime {
 
@@ -22,20 +20,6 @@ class RunningExchange final : public rpc::LinkEvents {
  public:
   RunningExchange(base::IoLoop& loop, std::unique_ptr<rpc::Link> link, HttpExchange exchange)
       : loop_(loop), link_(std::move(link)), exchange_(std::move(exchange)), unsent_(exchange_.body) {
-    http_parser_init(&parser_, HTTP_RESPONSE);
-    parser_.data = this;
-    http_parser_settings_init(&settings_);
-    settings_.on_body = [](http_parser* parser, const char* data, std::size_t size) {
-      auto& self = *static_cast<RunningExchange*>(parser->data);
-      if (auto taken = self.exchange_.received(parser->status_code, {data, size}); !taken) {
-        self.outcome_ = std::unexpected(std::move(taken.error()));
-      }
-      return self.outcome_ ? 1 : 0;
-    };
-    settings_.on_message_complete = [](http_parser* parser) {
-      static_cast<RunningExchange*>(parser->data)->outcome_ = unsigned{parser->status_code};
-      return 1;  // nothing behind it is read
-    };
     RenewPatience();
   }
 
@@ -47,17 +31,17 @@ class RunningExchange final : public rpc::LinkEvents {
 
   void OnReceived(ByteView bytes) override {
     RenewPatience();
-    const std::size_t parsed = http_parser_execute(&parser_, &settings_, bytes.data(), bytes.size());
-    if (outcome_) return End(*outcome_);
-    if (parsed == bytes.size() && parser_.http_errno == HPE_OK) return;
-    End(base::Fail(ErrorCode::kInvalid, "the answer is not HTTP/1.1: {}",
-                   http_errno_description(HTTP_PARSER_ERRNO(&parser_))));
+    const auto body = response_.Read(bytes);
+    if (!body) return End(std::unexpected(body.error()));
+    const auto taken = body->empty() ? Result<void>() : exchange_.received(response_.status(), *body);
+    if (!taken) return End(std::unexpected(taken.error()));
+    if (response_.is_complete()) End(response_.status());
   }
 
   // A response without a length ends with the connection.
   void OnBroken(const base::Error& error) override {
-    http_parser_execute(&parser_, &settings_, nullptr, 0);
-    End(outcome_.value_or(std::unexpected(error)));
+    response_.ReadEnd();
+    End(response_.is_complete() ? Result<unsigned>(response_.status()) : std::unexpected(error));
   }
 
   void Send(ByteView bytes) {
@@ -92,9 +76,7 @@ class RunningExchange final : public rpc::LinkEvents {
   const std::unique_ptr<rpc::Link> link_;
   HttpExchange exchange_;
   ByteView unsent_;  // the rest of the request's body
-  http_parser parser_{};
-  http_parser_settings settings_{};
-  std::optional<Result<unsigned>> outcome_;  // set by the parser's callbacks
+  HttpResponseReader response_;
   base::Handle next_piece_;
   base::Handle timer_;
 };

@@ -1,6 +1,6 @@
 #include "runtime/operations/operations_text.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string_view>

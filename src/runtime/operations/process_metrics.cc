@@ -1,6 +1,6 @@
 #include "runtime/operations/process_metrics.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 #include "runtime/platform/event_loop.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>

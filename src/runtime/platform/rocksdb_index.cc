@@ -228,11 +228,15 @@ RocksDbIndex::~RocksDbIndex() = default;
 Result<void> RocksDbIndex::OpenDatabase(Access access) const {
   database_.reset();
   files_->Resume();
+#if ROCKSDB_MAJOR >= 10
+  std::unique_ptr<rocksdb::DB> opened;
+#else
   rocksdb::DB* opened = nullptr;
+#endif
   const rocksdb::Options options = MakeOptions(*environment_);
   const rocksdb::Status status = access == Access::kWrite ? rocksdb::DB::Open(options, folder_, &opened)
                                                           : rocksdb::DB::OpenForReadOnly(options, folder_, &opened);
-  std::unique_ptr<rocksdb::DB> database(opened);
+  std::unique_ptr<rocksdb::DB> database(std::exchange(opened, nullptr));
   if (!status.ok() || files_->has_failed()) {
     // A missing CURRENT file means that there is no database, and perhaps no place for one either.
     return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);

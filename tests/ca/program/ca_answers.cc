@@ -1,6 +1,6 @@
 // ca_answers FOLDER...: sends the certificate authority the requests that Fabric's has answered
 // (tests/data/ca/README.md has the layout), and prints each difference. Ends with status 1 if there is one.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <exception>
 #include <map>

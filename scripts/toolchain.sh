@@ -1,0 +1,122 @@
+# shellcheck shell=bash
+# Sourced by common.sh: provides the compiler and the libraries, from apt or from conda-forge (docs/building.md).
+#   GRAPEVINE_TOOLCHAIN=system|conda   chooses their source
+#   GRAPEVINE_INSTALL=no               installs nothing
+#   CXX                                names another compiler
+
+# The folder of each preset is below $builds.
+builds=build
+toolchain_options=()
+conda_prefix=$PWD/build/conda/toolchain
+# shellcheck disable=SC2016
+container='docker run --rm -it -v "$PWD":/grapevine -w /grapevine debian:12 scripts/'${0##*/}
+
+# has_glibc MINOR: tells whether the system has glibc 2.MINOR or later.
+has_glibc() { [[ $(getconf GNU_LIBC_VERSION 2>/dev/null) =~ ^glibc\ 2\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$1" ]; }
+
+# This file must remain readable for Bash 3.2, so that macOS gets this message.
+[ "$(uname -s)" = Linux ] || fail "Grapevine needs Linux; use a container: $container"
+has_glibc 34 || fail "Grapevine needs glibc 2.34 or later; use a container: $container"
+case ${GRAPEVINE_TOOLCHAIN:-system} in system | conda) ;; *) fail "GRAPEVINE_TOOLCHAIN must be system or conda" ;; esac
+case ${GRAPEVINE_INSTALL:-yes} in yes | no) ;; *) fail "GRAPEVINE_INSTALL must be yes or no" ;; esac
+
+may_install() { [ "${GRAPEVINE_INSTALL:-yes}" = yes ]; }
+
+find_conda() {
+  local name
+  for name in micromamba "${MAMBA_EXE:-mamba}" "${CONDA_EXE:-conda}"; do type -P "$name" && return; done
+}
+
+# Debian 12, Ubuntu 24.04 and their derivatives are the first whose packages are new enough. Their glibc identifies them.
+has_recent_apt() { command -v apt-get >/dev/null && has_glibc 36; }
+
+# Many systems have sudo without letting every user use it. Outside the administrators' groups it is the last resort.
+can_become_root() {
+  [ "$(id -u)" -ne 0 ] || return 0
+  command -v sudo >/dev/null && { [[ " $(id -nG) " =~ \ (sudo|wheel|admin)\  ]] || ! find_conda >/dev/null; }
+}
+
+# missing_packages [SECTION...]: prints the packages of packages.txt that are not installed, of these sections or of all.
+# "All" leaves out the sections that are marked "(on request)".
+missing_packages() {
+  local section="" heading="" package
+  while read -r package; do
+    case $package in
+      "#"*) heading=$package section=${package#\# } section=${section%%[:, ]*}; continue ;;
+      "") continue ;;
+      npm) ! command -v npm >/dev/null || continue ;; # Many developers have Node.js from elsewhere.
+      clang-19) [[ -z ${CXX:-} || $# -eq 0 ]] || continue ;;
+      chromium*) grep -qx ID=debian /etc/os-release || continue ;; # Ubuntu has Chromium only as a snap.
+    esac
+    [[ $# -eq 0 && $heading != *"(on request)"* || " $* " == *" $section "* ]] || continue
+    [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || echo "$package"
+  done <scripts/packages.txt
+}
+
+# install_packages [SECTION...]: installs the missing packages with apt.
+install_packages() {
+  local missing sudo=()
+  may_install || return 0
+  has_recent_apt || fail "this needs the packages of Debian 12 or later; use a container: $container"
+  mapfile -t missing < <(missing_packages "$@")
+  [ ${#missing[@]} -gt 0 ] || return 0
+  if [ "$(id -u)" -ne 0 ]; then
+    command -v sudo >/dev/null || fail "packages are missing; run as root: apt-get install ${missing[*]}"
+    sudo=(sudo)
+  fi
+  say "installing ${missing[*]}"
+  "${sudo[@]}" apt-get update -q >&2
+  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >&2 ||
+    fail "apt cannot install the packages; the demo and the tests also work with GRAPEVINE_TOOLCHAIN=conda"
+}
+
+install_conda_packages() {
+  local conda platform packages
+  may_install || fail "the toolchain in build/conda is missing or outdated; run once without GRAPEVINE_INSTALL=no"
+  conda=$(find_conda) || fail "no usable package manager: put micromamba, mamba or conda on the PATH, or use a container: $container"
+  case $(uname -m) in
+    x86_64) platform=linux-64 ;;
+    aarch64) platform=linux-aarch64 ;;
+    *) fail "conda-forge has no toolchain for $(uname -m); use a container: $container" ;;
+  esac
+  mapfile -t packages < <(sed "/^#/d; s/PLATFORM/$platform/" scripts/conda-packages.txt)
+  say "installing the compiler and the libraries from conda-forge into build/conda"
+  rm -rf build/conda
+  "$conda" create --yes --quiet --prefix "$conda_prefix" --override-channels --channel conda-forge "${packages[@]}" >&2
+  # The copy marks the installation as complete, so an interrupted one starts again.
+  cp scripts/conda-packages.txt "$conda_prefix"
+}
+
+use_conda() {
+  [ "$(cat scripts/conda-packages.txt)" = "$(cat "$conda_prefix/conda-packages.txt" 2>/dev/null)" ] || install_conda_packages
+  export PATH=$conda_prefix/bin:$PATH CMAKE_PREFIX_PATH=$conda_prefix CXX=${CXX:-$conda_prefix/bin/clang++}
+  export PKG_CONFIG_PATH=$conda_prefix/lib/pkgconfig:$conda_prefix/share/pkgconfig
+  # shellcheck disable=SC2034
+  builds=build/conda toolchain_options=("-DCMAKE_BUILD_RPATH=$conda_prefix/lib" "-DCMAKE_INSTALL_RPATH=$conda_prefix/lib")
+}
+
+# choose_toolchain [SECTION...]: prints "system" or "conda".
+choose_toolchain() {
+  if has_recent_apt && { [ -z "$(missing_packages "$@")" ] || { may_install && can_become_root; }; }; then
+    echo system
+  elif may_install || [ -d "$conda_prefix" ]; then
+    echo conda
+  else
+    echo system
+  fi
+}
+
+# use_toolchain [SECTION...]: provides these sections of packages.txt, or the toolchain from conda-forge in their place.
+use_toolchain() {
+  [ -z "${CXX:-}" ] || command -v "$CXX" >/dev/null || fail "CXX names '$CXX', which is not a program"
+  if [ "${GRAPEVINE_TOOLCHAIN:-$(choose_toolchain "$@")}" = conda ]; then
+    use_conda
+  elif has_recent_apt; then
+    install_packages "$@"
+  fi
+  command -v "${CXX:-clang++-19}" >/dev/null || export CXX=c++
+  local tool
+  for tool in cmake ninja "${CXX:-clang++-19}"; do
+    command -v "$tool" >/dev/null || fail "$tool is not installed; install it, or run: GRAPEVINE_INSTALL=yes GRAPEVINE_TOOLCHAIN=conda $0"
+  done
+}
