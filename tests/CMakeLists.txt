@@ -3,6 +3,10 @@ find_package(GTest REQUIRED)
 
 # Tests spend their time in the rooms, so their own code is compiled in the quickest way (docs/internals.md).
 add_compile_options(-O0)
+if(GRAPEVINE_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # These checks of every member access take most of the time that sanitizers add to compiling. The libraries keep them.
+  add_compile_options(-fsanitize-address-outline-instrumentation -fno-sanitize=alignment,function,null,vptr)
+endif()
 
 file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cc)
 list(REMOVE_ITEM support_sources ${CMAKE_CURRENT_SOURCE_DIR}/support/paths.cc)
