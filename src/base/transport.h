@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "base/executor.h"
 #include "base/handle.h"
+#include "base/progress.h"
 #include "base/result.h"
 #include "base/status.h"
 
@@ -91,6 +92,8 @@ class Stream {
   virtual const Metadata& metadata() const = 0;
   // Server: until when the client waits, if it has said so; then the stream ends with kDeadlineExceeded.
   virtual std::optional<SteadyTime> deadline() const { return std::nullopt; }
+  // Returns how far messages have come in both directions. A stream that wraps another one passes this on.
+  virtual StreamProgress progress() const { return {}; }
 };
 
 struct CallOptions {

@@ -321,6 +321,11 @@ base::Handle Comm::Handshake(const RemotePeer& peer, Probes::Done done) {
   });
 }
 
+bool Comm::IsArriving(const wire::PkiId& pki_id) const {
+  const auto found = links_.find(pki_id);
+  return found != links_.end() && found->second->IsArriving();
+}
+
 std::vector<PeerState> Comm::Peers() const {
   std::vector<PeerState> peers;
   for (const auto& [pki_id, link] : links_) peers.push_back(StateOf(*link));

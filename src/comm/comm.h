@@ -98,6 +98,10 @@ class Comm : private PeerLinkHost {
   // What is left to do is to destroy it.
   void Stop();
 
+  // Whether a large message of the peer is arriving at base::kLowestRate or faster, or has only just arrived. Its other
+  // messages wait behind that one, so their absence says nothing. Ask when a timeout expires, and again every second.
+  bool IsArriving(const wire::PkiId& pki_id) const;
+
   // Returns the state of all peers in order of PKI-ID.
   std::vector<PeerState> Peers() const;
   // Returns the state of one peer; nothing if it has no connection record.

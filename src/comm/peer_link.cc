@@ -19,6 +19,10 @@ PeerLink::PeerLink(const Context& context, PeerLinkHost& host, const wire::PkiId
 
 bool PeerLink::idle() const { return !open() && leaving_.empty() && !dialling_ && queue_.empty(); }
 
+bool PeerLink::IsArriving() const {
+  return (out_ != nullptr && out_->IsArriving()) || std::ranges::any_of(ins_, &PeerStream::IsArriving);
+}
+
 void PeerLink::MaybeRetire() {
   if (idle()) host_.Retire(pki_id_);
 }

@@ -67,6 +67,7 @@ class PeerLink final : public PeerStreamOwner {
   std::size_t incoming_open() const { return ins_.size(); }
   std::size_t queued() const { return queue_.size(); }
   bool idle() const;
+  bool IsArriving() const;
 
   void OnStreamHeard(PeerStream& stream) override;
   void OnStreamAcknowledgement(const wire::Message& message) override { host_.Acknowledged(pki_id_, message); }

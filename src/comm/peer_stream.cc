@@ -80,6 +80,14 @@ void PeerStream::OnSent(std::size_t count) {
 
 // ---- Receiving
 
+bool PeerStream::IsArriving() const {
+  constexpr base::Duration kLongestStall = 5s;
+  const base::StreamProgress progress = (*stream_)->progress();
+  const base::SteadyTime due =
+      std::min(progress.last_received, progress.arriving_since + base::TransferTime(progress.arriving_received));
+  return progress.arriving_size > 0 && context_.executor().Now() < due + kLongestStall;
+}
+
 void PeerStream::GrantOne() { (*stream_)->Read(1); }
 
 void PeerStream::OnMessage(base::Bytes encoded) {

@@ -74,6 +74,7 @@ class PeerStream final : public base::StreamHandler {
   base::SteadyTime last_heard() const { return last_heard_; }  // established, or the last message
   bool has_delivered() const { return has_delivered_; }        // a message after the handshake
   base::Duration age() const { return context_.executor().Now() - established_; }
+  bool IsArriving() const;
   // Fit to be sent on.
   bool settled() const { return has_delivered_ || age() >= context_.config.settle_after; }
 
