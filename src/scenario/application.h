@@ -33,12 +33,12 @@ class Application {
   TransactionMaker& transactions() { return transactions_; }
   // The transactions of the next block. Those with private data were endorsed meanwhile, so that it must reach all
   // members; if there are none, one without.
-  std::vector<std::string> TakeNext(std::size_t bytes);
+  std::vector<std::string> TakeNext(std::size_t bytes, std::size_t private_bytes);
   // The number of private sets that went with transactions so far.
   std::uint64_t private_sets() const { return private_sets_; }
 
  private:
-  void Propose(std::size_t bytes);
+  void Propose(std::size_t bytes, std::size_t private_bytes);
 
   std::string channel_;
   TransactionMaker transactions_;

@@ -75,6 +75,10 @@ base::Task Director::Strike(const Event& event, const std::vector<MachineIndex>&
     case Action::kReset:
       Reset(machines);
       return {};
+    case Action::kForget:
+      for (const MachineIndex index : machines)
+        stage_.world().network().ForgetConnections(*stage_.machines()[index].host);
+      return {};
     case Action::kHostile:
       return AddHostilePeers(event);
     case Action::kConfigure:

@@ -30,6 +30,7 @@ constexpr std::array kEventKinds = {
     EventKind{"withhold", Action::kWithhold, Targets::kOrderers, kMay},
     EventKind{"hostile", Action::kHostile, Targets::kShare, kMay},
     EventKind{"configure", Action::kConfigure, Targets::kChannels, kNo},
+    EventKind{"forget", Action::kForget, Targets::kMachines, kNo},
 };
 
 std::string ListText(const Group& words) {

@@ -1,6 +1,7 @@
 #include "scenario/life_meter.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace grapevine::scenario {
 
@@ -28,6 +29,14 @@ bool LifeMeter::AllKnowAll() const {
 void LifeMeter::Reachable(MachineIndex machine, bool reachable) {
   const auto known = came_back_.find(machine);
   if (!reachable || known != came_back_.end()) came_back_[machine] = stage_.Now();
+  views_.erase(machine);
+  const auto& peer = stage_.machines()[machine].peer;
+  if (!reachable || peer == nullptr) return;
+  const std::uint64_t counted = false_deaths_;
+  LookAt(machine);
+  false_deaths_ = counted;  // the deaths so far happened while it was cut off
+  // A death may last only a moment, so regular looks would miss it.
+  views_[machine].changes = peer->gossip().membership().OnChange([this, machine] { LookAt(machine); });
 }
 
 bool LifeMeter::MustBeKnown(MachineIndex peer) const {
@@ -36,20 +45,35 @@ bool LifeMeter::MustBeKnown(MachineIndex peer) const {
 }
 
 void LifeMeter::LookClosely() {
-  for (const auto& [id, index] : stage_.peers()) {
-    if (!MustBeKnown(index)) continue;
-    const auto& membership = stage_.machines()[index].peer->gossip().membership();
-    if (membership.sizes().dead == 0) continue;
-    for (const membership::Member& member : membership.DeadMembers()) {
-      const auto dead = stage_.peers().find(member.peer.pki_id);
-      if (dead == stage_.peers().end() || !MustBeKnown(dead->second)) continue;
-      if (wrongly_dead_.empty()) mistaken_ = index;
-      wrongly_dead_.insert(dead->second);
-    }
+  for (const auto& [index, view] : views_) {
+    if (!view.dead.empty()) LookAt(index);
   }
 }
 
+void LifeMeter::LookAt(MachineIndex peer) {
+  const Stage::Machine& machine = stage_.machines()[peer];
+  const auto& membership = machine.peer->gossip().membership();
+  View& view = views_[peer];
+  const std::set<MachineIndex> before = std::exchange(view.dead, {});
+  if (membership.sizes().dead == 0) return;
+  std::uint64_t living = 0;
+  for (const membership::Member& member : membership.DeadMembers()) {
+    const auto dead = stage_.peers().find(member.peer.pki_id);
+    if (dead == stage_.peers().end()) continue;
+    view.dead.insert(dead->second);
+    if (!has_begun_ || !stage_.IsReachable(dead->second)) continue;
+    if (!before.contains(dead->second)) ++living;
+    if (!MustBeKnown(peer) || !MustBeKnown(dead->second)) continue;
+    if (wrongly_dead_.empty()) mistaken_ = peer;
+    wrongly_dead_.insert(dead->second);
+  }
+  // A member that was first heard of as dead has not died here.
+  const std::uint64_t deaths = machine.host->metrics().CounterValue("gossip_membership_deaths");
+  false_deaths_ += std::min(living, deaths - std::exchange(view.deaths, deaths));
+}
+
 void LifeMeter::AddTo(Figures& figures) const {
+  figures["falseDeaths"].value = static_cast<std::int64_t>(false_deaths_);
   Figure& figure = figures["presumedDead"];
   figure.value = static_cast<std::int64_t>(wrongly_dead_.size());
   if (!wrongly_dead_.empty()) figure.where = stage_.machines()[mistaken_].name;

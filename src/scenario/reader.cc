@@ -60,6 +60,7 @@ class ScenarioReader {
         {"privateData", [this](const auto& value) { ReadPrivateData(value); }},
         {"regions", [this](const auto& value) { ReadRegions(value); }},
         {"links", [this](const auto& value) { ReadLinks(value); }},
+        {"lines", [this](const auto& value) { ReadLines(value); }},
         {"blocks", [this](const auto& value) { ReadLoad(value); }},
         {"events", [this](const auto& value) { scenario_.events = ReadEvents(value, scenario_, limits_); }},
         {"expect", [this](const auto& value) { ReadExpectations(value); }},
@@ -247,13 +248,41 @@ class ScenarioReader {
     for (const YamlValue& element : value.Elements()) scenario_.links.push_back(ReadLink(element, scenario_, limits_));
   }
 
+  void ReadLines(const YamlValue& value) {
+    std::set<std::string> placed;
+    for (const YamlValue& element : value.Elements()) {
+      Line& line = scenario_.lines.emplace_back();
+      simulation::LineModel& model = line.model;
+      element.Fields({{"site", [&](const auto& field) { line.site = field.Words(); }},
+                      {"bandwidth", [&](const auto& field) { model.download = field.Rate(); }},
+                      {"upload", [&](const auto& field) { model.upload = field.Rate(); }},
+                      {"latency", [&](const auto& field) { model.latency = field.Time(0s, 1min); }},
+                      {"queue", [&](const auto& field) { model.queue = field.Time(0s, 1min); }},
+                      {"idleTimeout", [&](const auto& field) { model.idle_timeout = field.Time(1s, limits_.time); }}});
+      if (line.site.empty()) element.Fail("a line needs the machines behind it, as site: org1");
+      if (model.upload == 0) model.upload = model.download;
+      CheckGroup(element, scenario_, line.site, Targets::kMachines);
+      const std::vector<std::string> machines = Named(scenario_, line.site);
+      if (machines.empty()) element.Fail("the machines of a site cannot change; name peers, organisations or regions");
+      for (const std::string& machine : machines) {
+        if (!placed.insert(machine).second)
+          element.Fail(fmt::format("{} is behind another line; remove it from one", machine));
+      }
+    }
+  }
+
   void ReadLoad(const YamlValue& value) {
     Load& load = scenario_.load;
     const auto read_count = [&](const YamlValue& field) { load.blocks = field.Count(0, limits_.blocks); };
     if (value.is_scalar()) return read_count(value);
-    value.Fields({{"count", read_count},
-                  {"every", [&](const auto& field) { load.every = field.Time(1ms, limits_.time); }},
-                  {"size", [&](const auto& field) { load.bytes = field.Bytes(1, limits_.block_bytes); }}});
+    value.Fields(
+        {{"count", read_count},
+         {"every", [&](const auto& field) { load.every = field.Time(1ms, limits_.time); }},
+         {"size", [&](const auto& field) { load.bytes = field.Bytes(1, limits_.block_bytes); }},
+         {"privateSize", [&](const auto& field) { load.private_bytes = field.Bytes(1, limits_.block_bytes); }}});
+    if (load.private_bytes > 0 && scenario_.private_data.empty()) {
+      value.Fail("privateSize needs organisations that get private data; add privateData, or leave it out");
+    }
     if (load.every * static_cast<std::int64_t>(load.blocks) > limits_.time) {
       value.Fail("all blocks together take more than a day; order fewer, or more often");
     }

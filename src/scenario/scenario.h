@@ -55,11 +55,18 @@ struct Link {
   std::optional<bool> connects;  // whether `from` may open connections to `to`
 };
 
+// Machines whose connections to all others share one line.
+struct Line {
+  Group site;
+  simulation::LineModel model;
+};
+
 // The load that each channel gets.
 struct Load {
   std::size_t blocks = 30;
   base::Duration every = 1s;
-  std::uint64_t bytes = 20'000;  // transaction bytes per block
+  std::uint64_t bytes = 20'000;     // transaction bytes per block
+  std::uint64_t private_bytes = 0;  // the least size of the private value that goes with each block
 };
 
 enum class Action {
@@ -78,7 +85,8 @@ enum class Action {
   kClock,
   kWithhold,
   kHostile,
-  kConfigure
+  kConfigure,
+  kForget
 };
 
 struct Event {
@@ -109,6 +117,7 @@ struct Scenario {
   std::vector<std::string> private_data;  // organisations whose peers get some with each block; none: nothing is judged
   std::vector<Region> regions;
   std::vector<Link> links;
+  std::vector<Line> lines{};
   Load load{};
   std::vector<Event> events;
   std::vector<Expectation> expectations;

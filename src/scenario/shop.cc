@@ -22,21 +22,23 @@ class Order {
  public:
   explicit Order(const Message& invocation) : transaction_(invocation.txid()), channel_(invocation.channel_id()) {
     protos::ChaincodeInput input;
-    if (!input.ParseFromString(invocation.payload()) || input.args_size() != 3 || input.args(0) != Shop::kOrder) return;
+    if (!input.ParseFromString(invocation.payload()) || input.args_size() != 4 || input.args(0) != Shop::kOrder) return;
     key_ = input.args(1);
     const std::string& bytes = input.args(2);
     std::from_chars(bytes.data(), bytes.data() + bytes.size(), bytes_);
+    const std::string& private_bytes = input.args(3);
+    std::from_chars(private_bytes.data(), private_bytes.data() + private_bytes.size(), private_bytes_);
   }
 
   // What the chaincode says next; `answer` is the peer's.
   Message Next(const std::string& answer) {
     switch (step_++) {
       case 0:
-        return key_.empty() ? Refuse("it takes orders: a key and a number of bytes") : Get();
+        return key_.empty() ? Refuse("it takes orders: a key and two sizes") : Get();
       case 1:
         return answer.empty() ? Put({}, std::string(bytes_, 'x')) : Refuse("there is an order " + key_);
       case 2:
-        return Put(Shop::kCollection, "price of " + key_);
+        return Put(Shop::kCollection, "price of " + key_ + std::string(private_bytes_, ' '));
       default:
         return Complete();
     }
@@ -74,6 +76,7 @@ class Order {
   std::string channel_;
   std::string key_;
   std::size_t bytes_ = 0;
+  std::size_t private_bytes_ = 0;
   int step_ = 0;
 };
 

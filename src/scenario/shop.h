@@ -17,7 +17,7 @@ class Shop final : public chaincode::Launcher {
   static constexpr char kName[] = "shop";
   static constexpr char kCollection[] = "prices";
   static constexpr char kPackage[] = "shop:1";  // its id
-  // The function to invoke. Its arguments are a new key and the size of its value in bytes.
+  // The function to invoke. Its arguments are a new key and the sizes of its public and private values in bytes.
   static constexpr char kOrder[] = "order";
 
   explicit Shop(base::Executor& executor) : executor_(executor) {}

@@ -26,6 +26,8 @@ simulation::NetworkConfig NetworkOf(const Scenario& scenario) {
   simulation::NetworkConfig config;
   // Connections to the ordering service carry blocks of any size.
   config.max_message_bytes = std::max<std::uint64_t>(config.max_message_bytes, 2 * scenario.load.bytes);
+  // TCP notices a dead path before gRPC's pings do.
+  config.client_keepalive = config.server_keepalive = 2 * config.tcp_keepalive;
   return config;
 }
 
@@ -53,6 +55,11 @@ Stage::Stage(const Scenario& scenario, std::uint64_t seed)
     if (machines_[i].peer) by_id_[machines_[i].peer->pki_id()] = i;
   }
   for (const Link& link : scenario_.links) SetLink(link);
+  for (const Line& line : scenario_.lines) {
+    std::vector<const simulation::Host*> hosts;
+    for (const std::string& name : Named(scenario_, line.site)) hosts.push_back(machines_[by_name_.at(name)].host);
+    world_.network().AddSite(hosts, line.model);
+  }
   world_.network().Observe([this](const simulation::Host& from, const simulation::Host& to, const base::Bytes& message,
                                   bool) { Sent(from, to, message); });
 }
@@ -237,7 +244,7 @@ void Stage::Join(MachineIndex index) {
 void Stage::Order(const std::string& channel, std::size_t bytes) {
   const ChainState& state = chains_.at(channel);
   if (state.application) {
-    state.chain->Order(state.application->TakeNext(bytes));
+    state.chain->Order(state.application->TakeNext(bytes, scenario_.load.private_bytes));
   } else {
     state.chain->Order(bytes);
   }

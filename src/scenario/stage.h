@@ -105,6 +105,7 @@ class Stage {
 
   const Scenario& scenario() const { return scenario_; }
   simulation::World& world() { return world_; }
+  std::uint64_t line_bytes() const { return world_.network().line_bytes(); }
   simulation::Authority& authority() { return authority_; }
   const std::vector<Machine>& machines() const { return machines_; }
   const std::map<wire::PkiId, MachineIndex>& peers() const { return by_id_; }

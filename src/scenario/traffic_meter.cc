@@ -15,7 +15,10 @@ TrafficMeter::TrafficMeter(const Stage& stage)
   }
 }
 
-void TrafficMeter::Begin() { has_begun_ = true; }
+void TrafficMeter::Begin() {
+  has_begun_ = true;
+  line_bytes_before_ = stage_.line_bytes();
+}
 
 void TrafficMeter::Ordered(const std::string&, std::uint64_t, std::size_t bytes) {
   if (has_begun_) ordered_ += bytes;
@@ -46,6 +49,7 @@ void TrafficMeter::AddTo(Figures& figures) const {
   set("peerBytes", sent_[busiest]);
   figures["peerBytes"].where = stage_.machines()[busiest].name;
   if (!stage_.scenario().regions.empty()) set("regionBytes", between_regions_);
+  if (!stage_.scenario().lines.empty()) set("lineBytes", stage_.line_bytes() - line_bytes_before_);
   set("bytes", bytes_);
   set("messages", messages_);
 }

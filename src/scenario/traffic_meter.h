@@ -19,6 +19,7 @@ class TrafficMeter final : public Meter {
   void Sent(MachineIndex from, MachineIndex to, const base::Bytes& message) override;
 
  private:
+  std::uint64_t line_bytes_before_ = 0;
   bool has_begun_ = false;
   std::vector<std::size_t> regions_;  // each machine's region; 0: none
   std::vector<std::uint64_t> sent_;   // bytes of each machine

@@ -136,7 +136,7 @@ std::string TransactionMaker::Public(std::size_t bytes) {
   return Make({.chaincode = Shop::kName, .arguments = {Shop::kOrder}, .results = Encode(results)});
 }
 
-base::Bytes TransactionMaker::Propose(std::size_t bytes) {
+base::Bytes TransactionMaker::Propose(std::size_t bytes, std::size_t private_bytes) {
   ++made_;
   ::common::ChannelHeader channel = testnet::MakeChannelHeader(::common::ENDORSER_TRANSACTION, channel_, {});
   const ::common::SignatureHeader creator = testnet::MakeSignatureHeader(Signers(), Client(), NonceLabel());
@@ -148,8 +148,8 @@ base::Bytes TransactionMaker::Propose(std::size_t bytes) {
   protos::ChaincodeInvocationSpec invocation;
   protos::ChaincodeSpec& spec = *invocation.mutable_chaincode_spec();
   spec.mutable_chaincode_id()->set_name(Shop::kName);
-  for (const std::string& argument :
-       {std::string(Shop::kOrder), fmt::format("order{}", made_), fmt::to_string(bytes)}) {
+  for (const std::string& argument : {std::string(Shop::kOrder), fmt::format("order{}", made_), fmt::to_string(bytes),
+                                      fmt::to_string(private_bytes)}) {
     spec.mutable_input()->add_args(argument);
   }
   protos::ChaincodeProposalPayload payload;

@@ -34,7 +34,7 @@ class TransactionMaker {
   std::string Public(std::size_t bytes);  // endorsed elsewhere
 
   // Returns the serialised protos.SignedProposal of a transaction with private data.
-  base::Bytes Propose(std::size_t bytes);
+  base::Bytes Propose(std::size_t bytes, std::size_t private_bytes);
   // Completes a transaction with an endorser's answer. Returns nothing if that is no endorsement.
   std::optional<std::string> Complete(base::ByteView proposal, const base::UnaryResult& answer) const;
 

@@ -13,8 +13,6 @@ using base::Status;
 using base::StatusCode;
 
 namespace {
-// What a packet costs on the wire besides its payload.
-constexpr std::uint64_t kPacketOverheadBytes = 60;
 // Larger payloads are fingerprinted at both ends only: the trace must stay cheap.
 constexpr std::size_t kFingerprintBytes = 128;
 
@@ -42,7 +40,7 @@ std::shared_ptr<SimulatedConnection> SimulatedConnection::Establish(Network& net
 }
 
 SimulatedConnection::SimulatedConnection(Network& network, std::uint64_t id, Host& client, Host& server)
-    : network_(network), id_(id), hosts_(client.id(), server.id()) {
+    : network_(network), id_(id), hosts_(client.id(), server.id()), last_packet_(network.scheduler_.Now()) {
   constexpr std::uint64_t kFirstEphemeralPort = 32768;
   constexpr std::uint64_t kEphemeralPorts = 28232;
   Host* const hosts[] = {&client, &server};
@@ -70,17 +68,20 @@ base::SteadyTime SimulatedConnection::Transmit(Side side, Packet packet) {
   const base::SteadyTime now = network_.scheduler_.Now();
   if (!from.open) return now;
   const LinkModel& link = network_.Link(*from.host, *to.host);
-  const std::uint64_t bytes = packet.payload.size() + kPacketOverheadBytes;
-  base::SteadyTime departure = now;
+  const bool is_part = packet.type == PacketType::kPart;
+  const std::uint64_t bytes = is_part ? packet.number : packet.payload.size() - packet.offset;
+  base::SteadyTime departure = network_.PassLines(*from.host, *to.host, bytes);
   if (link.bytes_per_second > 0) {
-    // Whole nanoseconds, without overflow up to 16 GiB per packet.
-    departure = std::max(now, from.free_at) + base::Duration(bytes * 1'000'000'000ULL / link.bytes_per_second);
-    from.free_at = departure;
+    from.free_at =
+        std::max(now, from.free_at) + SendingTime(bytes + (is_part ? 0 : kPacketOverheadBytes), link.bytes_per_second);
+    departure = std::max(departure, from.free_at);
   }
-  if (packet.type == PacketType::kMessage) {
+  if ((is_part || packet.type == PacketType::kMessage) && packet.offset == 0) {
     ++network_.messages_;
     if (network_.observer_) network_.observer_(*from.host, *to.host, packet.payload, to.open);
   }
+  PassFirewalls();
+  if (forgotten_) return departure;
   if (!to.open) {
     if (to.vanished && to.host->machine_up() && PathIsOpen()) BounceLater(side, departure);
   } else if (!network_.PathOpen(*from.host, *to.host)) {
@@ -89,6 +90,28 @@ base::SteadyTime SimulatedConnection::Transmit(Side side, Packet packet) {
     Dispatch(side, std::move(packet), departure);
   }
   return departure;
+}
+
+// TCP's keepalive probes count as traffic.
+void SimulatedConnection::PassFirewalls() {
+  const auto [out, in] = network_.Crossed(host(kClient), host(kServer));
+  if (out == in) return;
+  const base::SteadyTime now = network_.scheduler_.Now();
+  const base::Duration idle = std::min(now - std::exchange(last_packet_, now), config().tcp_keepalive);
+  for (const Network::Site* site : {out, in}) {
+    if (site != nullptr && site->line.idle_timeout > base::Duration::zero() && idle > site->line.idle_timeout) Forget();
+  }
+}
+
+void SimulatedConnection::Forget() {
+  if (std::exchange(forgotten_, true)) return;
+  for (const Side side : {kClient, kServer}) {
+    if (!ends_[side].open) continue;
+    network_.scheduler_.ScheduleDetached(network_.scheduler_.Now() + 2 * config().tcp_keepalive, ends_[side].executor,
+                                         {EventKind::kTimer, id_}, [weak = weak_from_this(), side] {
+                                           if (const auto self = weak.lock()) self->Break(side, "connection timed out");
+                                         });
+  }
 }
 
 // The other machine came back and does not know this connection: it answers with a reset.

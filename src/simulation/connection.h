@@ -19,6 +19,14 @@ namespace grapevine::simulation {
 
 class SimulatedStream;
 
+// What a packet costs on the wire besides its payload.
+inline constexpr std::uint64_t kPacketOverheadBytes = 60;
+
+// Returns whole nanoseconds, without overflow up to 16 GiB.
+inline base::Duration SendingTime(std::uint64_t bytes, std::uint64_t bytes_per_second) {
+  return base::Duration(bytes * 1'000'000'000ULL / bytes_per_second);
+}
+
 enum class PacketType : std::uint8_t {
   kOpen,           // request headers of a stream
   kMessage,        // one message of a stream
@@ -29,6 +37,7 @@ enum class PacketType : std::uint8_t {
   kUnaryRequest,   // whole unary call
   kUnaryResponse,  // its result
   kClose,          // the sender's end of the connection is gone
+  kPart,           // the next `number` bytes of the message in `payload`, whose end follows as kMessage
 };
 
 struct Packet {
@@ -42,7 +51,8 @@ struct Packet {
   std::uint64_t number = 0;
   base::Bytes payload;
   std::unique_ptr<Headers> headers;
-  bool followed = false;  // the next one of its direction arrives in the same event
+  bool followed = false;     // the next one of its direction arrives in the same event
+  std::uint64_t offset = 0;  // bytes of `payload` that earlier parts have carried
 };
 
 class SimulatedConnection final : public std::enable_shared_from_this<SimulatedConnection> {
@@ -76,6 +86,10 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
   void HostCrashed(const Host& host, CrashKind kind);
   void HostReads(const Host& host);
   void Reset();
+  // Drops all further packets, until TCP gives the connection up at both ends.
+  void Forget();
+  // Returns the path from this end to the other as one line, whose rate is `download`.
+  LineModel Bottleneck(Side from) const { return network_.Bottleneck(host(from), host(Other(from))); }
 
   bool Joins(const Host& a, const Host& b) const {
     return (ends_[0].host == &a && ends_[1].host == &b) || (ends_[0].host == &b && ends_[1].host == &a);
@@ -123,11 +137,14 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
   void StopKeepalive(Side side);
   void BounceLater(Side side, base::SteadyTime departure);
   bool PathIsOpen() const;
+  void PassFirewalls();
 
   Network& network_;
   std::uint64_t id_;
   std::pair<std::uint32_t, std::uint32_t> hosts_;
   std::array<End, 2> ends_;
+  base::SteadyTime last_packet_;
+  bool forgotten_ = false;
   std::uint32_t next_stream_ = 1;
   std::map<std::uint32_t, PendingCall> calls_;
   std::move_only_function<void(const base::Status&)> closed_;

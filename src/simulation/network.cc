@@ -1,5 +1,6 @@
 #include "simulation/network.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -56,7 +57,66 @@ base::Duration Network::Latency(const Host& from, const Host& to) {
   const LinkModel& link = Link(from, to);
   base::Duration latency = random_.Between(link.latency_min, link.latency_max);
   while (link.loss_per_million > 0 && random_.Chance(link.loss_per_million, kMillion)) latency += link.retransmission;
+  const auto [out, in] = Crossed(from, to);
+  if (out != nullptr) latency += out->line.latency;
+  if (in != nullptr) latency += in->line.latency;
   return latency;
+}
+
+void Network::AddSite(const std::vector<const Host*>& hosts, LineModel line) {
+  const auto site = std::make_shared<Site>(Site{.line = line});
+  for (const Host* host : hosts) sites_[host->id()] = site;
+}
+
+std::pair<Network::Site*, Network::Site*> Network::Crossed(const Host& from, const Host& to) const {
+  if (sites_.empty()) return {};
+  const auto site_of = [this](const Host& host) {
+    const auto found = sites_.find(host.id());
+    return found == sites_.end() ? nullptr : found->second.get();
+  };
+  const std::pair sites(site_of(from), site_of(to));
+  if (sites.first == sites.second) return {};
+  return sites;
+}
+
+LineModel Network::Bottleneck(const Host& from, const Host& to) const {
+  const LinkModel& link = Link(from, to);
+  LineModel path{.download = link.bytes_per_second, .latency = link.latency_max, .queue = {}};
+  const auto add = [&path](const LineModel& line, std::uint64_t rate) {
+    path.latency += line.latency;
+    if (rate > 0 && (path.download == 0 || rate < path.download)) {
+      path.download = rate;
+      path.queue = line.queue;
+    }
+  };
+  const auto [out, in] = Crossed(from, to);
+  if (out != nullptr) add(out->line, out->line.upload);
+  if (in != nullptr) add(in->line, in->line.download);
+  return path;
+}
+
+base::SteadyTime Network::PassLines(const Host& from, const Host& to, std::uint64_t bytes) {
+  constexpr std::uint64_t kPayloadPerPacket = 1440;
+  bytes += (bytes / kPayloadPerPacket + 1) * kPacketOverheadBytes;
+  base::SteadyTime passed = scheduler_.Now();
+  const auto pass = [&](base::SteadyTime& free_at, std::uint64_t rate) {
+    line_bytes_ += bytes;
+    if (rate == 0) return;
+    free_at = std::max(scheduler_.Now(), free_at) + SendingTime(bytes, rate);
+    passed = std::max(passed, free_at);
+  };
+  const auto [out, in] = Crossed(from, to);
+  if (out != nullptr) pass(out->upload_free_at, out->line.upload);
+  if (in != nullptr) pass(in->download_free_at, in->line.download);
+  return passed;
+}
+
+void Network::ForgetConnections(const Host& host) {
+  ForEachConnectionOf(host, [&](SimulatedConnection& connection) {
+    const auto [out, in] =
+        Crossed(connection.host(SimulatedConnection::kClient), connection.host(SimulatedConnection::kServer));
+    if (out != in || !sites_.contains(host.id())) connection.Forget();
+  });
 }
 
 const char* Network::WhyNotConnect(const Host& from, const Host* to) const {

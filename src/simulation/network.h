@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/random.h"
 #include "base/transport.h"
@@ -26,9 +27,19 @@ class SimulatedConnection;
 struct LinkModel {
   base::Duration latency_min = std::chrono::microseconds(200);
   base::Duration latency_max = std::chrono::microseconds(800);  // uniform between the two
-  std::uint64_t bytes_per_second = 0;                           // 0: unlimited
+  std::uint64_t bytes_per_second = 0;                           // of each connection; 0: unlimited
   std::uint32_t loss_per_million = 0;                           // lost packets; each costs one retransmission
   base::Duration retransmission = std::chrono::milliseconds(200);
+};
+
+// The line between a site and all other hosts. The connections that cross it share its rates.
+struct LineModel {
+  std::uint64_t download = 0;  // bytes per second towards the site; 0: unlimited
+  std::uint64_t upload = 0;    // bytes per second from the site; 0: unlimited
+  base::Duration latency{};    // one way, in addition to that of the link
+  // The router's buffer. A transfer keeps it full, so that all other packets wait this long.
+  base::Duration queue = std::chrono::milliseconds(200);
+  base::Duration idle_timeout{};  // the firewall forgets connections that are idle for this long; 0: never
 };
 
 struct NetworkConfig {
@@ -40,6 +51,10 @@ struct NetworkConfig {
   // How long a path may be dead before an end gives its connections up: keepalive interval plus timeout.
   base::Duration client_keepalive = std::chrono::seconds(80);
   base::Duration server_keepalive = std::chrono::seconds(7220);
+  // Where a rate is set, a stream's window grows with bandwidth times delay, up to this size.
+  std::uint64_t max_window_bytes = 32 * 1024 * 1024;
+  // TCP probes an idle connection at this interval, and gives up a forgotten one after two intervals.
+  base::Duration tcp_keepalive = std::chrono::seconds(15);
 };
 
 class Network {
@@ -52,6 +67,13 @@ class Network {
   // The link from `from` to `to` (one direction); others keep NetworkConfig::link.
   void SetLink(const Host& from, const Host& to, LinkModel model);
   void SetDefaultLink(LinkModel model) { config_.link = model; }
+
+  // Puts the hosts behind one line. A host is at one site at most.
+  void AddSite(const std::vector<const Host*>& hosts, LineModel line);
+  // Returns the bytes that all lines have carried in both directions, with packet headers.
+  std::uint64_t line_bytes() const { return line_bytes_; }
+  // Makes a firewall forget the host's connections, except those within its site. Neither end is told.
+  void ForgetConnections(const Host& host);
 
   // Packets from `from` to `to` are held back (false) or pass again (true): what was held then arrives, in order.
   void SetPath(Host& from, Host& to, bool open);
@@ -78,6 +100,18 @@ class Network {
   friend class SimulatedTransport;
   friend class SimulatedConnection;
   using Pair = std::pair<std::uint32_t, std::uint32_t>;
+  struct Site {
+    LineModel line;
+    base::SteadyTime download_free_at{};
+    base::SteadyTime upload_free_at{};
+  };
+
+  // Returns the sites whose lines a packet takes out and in; null where there is none.
+  std::pair<Site*, Site*> Crossed(const Host& from, const Host& to) const;
+  // Returns the link and the lines from `from` to `to` as one line, whose rate is `download`.
+  LineModel Bottleneck(const Host& from, const Host& to) const;
+  // Queues a payload on the lines between the hosts, and returns when it has passed them.
+  base::SteadyTime PassLines(const Host& from, const Host& to, std::uint64_t bytes);
 
   void AddHost(Host& host);
   void RemoveHost(Host& host);
@@ -102,6 +136,8 @@ class Network {
   NetworkConfig config_;
   std::map<base::Endpoint, Host*> hosts_;
   std::map<Pair, LinkModel> links_;
+  std::map<std::uint32_t, std::shared_ptr<Site>> sites_;  // by host
+  std::uint64_t line_bytes_ = 0;
   std::set<Pair> blocked_;
   std::set<Pair> undialable_;
   // The connections of each host in order of their numbers, so that what happens to one host concerns no others.

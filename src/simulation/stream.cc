@@ -33,11 +33,45 @@ void SimulatedStream::Send(base::Bytes message) {
   Pump();
 }
 
+// Where a rate is set, a message leaves in parts, so that connections take turns on a line. Returns false if the next
+// part must wait.
+bool SimulatedStream::SendPart() {
+  constexpr std::uint64_t kPartsPerSecond = 50;
+  constexpr base::Duration kPartTime = base::Duration(std::chrono::seconds(1)) / std::int64_t{kPartsPerSecond};
+  constexpr std::uint64_t kSmallestPart = 1400;
+  const LineModel path = connection_->Bottleneck(side_);
+  const NetworkConfig& config = connection_->config();
+  const std::uint64_t part = path.download / kPartsPerSecond;
+  const auto parts_in_flight = static_cast<std::uint64_t>(4 * (path.latency + path.queue + kPartTime) / kPartTime);
+  // A window grows to hold the whole of a message that has begun.
+  if (offset_ == 0 && in_flight_ >= config.window_bytes + std::min(part * parts_in_flight, config.max_window_bytes)) {
+    return false;
+  }
+  if (busy_until_ - executor().Now() >= path.queue + kPartTime) {
+    next_part_ = executor().scheduler().Schedule(busy_until_ - path.queue, &executor(), {EventKind::kSent, id_},
+                                                 [this] { Pump(); });
+    return false;
+  }
+  const std::uint64_t left = outbox_.front().size() - offset_;
+  const std::uint64_t bytes = path.download == 0 ? left : std::min(left, std::max(part, kSmallestPart));
+  in_flight_ += bytes;
+  progress_.sent += bytes;
+  if (bytes < left) {
+    busy_until_ =
+        connection_->Transmit(side_, {PacketType::kPart, id_, bytes, outbox_.front(), nullptr, false, offset_});
+    offset_ += bytes;
+    return true;
+  }
+  busy_until_ =
+      connection_->Transmit(side_, {PacketType::kMessage, id_, 0, outbox_.take_front(), nullptr, false, offset_});
+  offset_ = 0;
+  Departed(std::max(
+      {executor().Now(), busy_until_ - path.queue, departures_.empty() ? base::SteadyTime() : departures_.back().at}));
+  return true;
+}
+
 void SimulatedStream::Pump() {
-  while (!over_ && !outbox_.empty() && in_flight_ < connection_->config().window_bytes) {
-    base::Bytes message = outbox_.take_front();
-    in_flight_ += message.size();
-    Departed(connection_->Transmit(side_, {PacketType::kMessage, id_, 0, std::move(message), nullptr}));
+  while (!over_ && !outbox_.empty() && SendPart()) {
   }
   if (over_ || last_packet_sent_ || !outbox_.empty()) return;
   if (half_closed_) {
@@ -97,10 +131,27 @@ void SimulatedStream::Reject(Status status) {
   Detach();
 }
 
+void SimulatedStream::Arrived(const Packet& packet) {
+  const bool is_part = packet.type == PacketType::kPart;
+  progress_.received += is_part ? packet.number : packet.payload.size() - packet.offset;
+  progress_.last_received = executor().Now();
+  if (packet.offset == 0) progress_.arriving_since = progress_.last_received;
+  arriving_ = is_part ? packet.payload : base::Bytes();
+  progress_.arriving_size = arriving_.size();
+  progress_.arriving_received = is_part ? packet.offset + packet.number : 0;
+  progress_.arriving_head = arriving_.view().substr(0, base::StreamProgress::kHeadBytes);
+  if (!is_part || credit_ == 0 || !inbox_.empty()) return;
+  consumed_early_ += packet.number;
+  Consumed(packet.number);
+}
+
 void SimulatedStream::Deliver(Packet packet) {
   if (over_) return;
   switch (packet.type) {
+    case PacketType::kPart:
+      return Arrived(packet);
     case PacketType::kMessage:
+      Arrived(packet);
       if (finished_) return;  // the own side has said its last word
       inbox_.push_back(std::move(packet.payload));
       Drain();
@@ -164,7 +215,7 @@ bool SimulatedStream::DeliverOne() {
   }
   --credit_;
   base::Bytes message = inbox_.take_front();
-  Consumed(message.size());
+  Consumed(message.size() - std::exchange(consumed_early_, 0));
   handler_->OnMessage(std::move(message));
   return true;
 }
@@ -199,6 +250,7 @@ void SimulatedStream::Detach() {
   departures_.clear();
   unsent_ = 0;
   inbox_.clear();
+  next_part_.Reset();
   drain_.Reset();
   deadline_.Reset();
   end_.Reset();

@@ -27,6 +27,7 @@ class SimulatedStream final : public base::Stream {
   void Finish(base::Status status) override;
   const base::PeerInfo& peer() const override { return connection_->peer(side_); }
   const base::Metadata& metadata() const override { return metadata_; }
+  base::StreamProgress progress() const override { return progress_; }
 
   // A packet of this stream has arrived. In an event of this end.
   void Deliver(Packet packet);
@@ -50,6 +51,8 @@ class SimulatedStream final : public base::Stream {
   };
 
   void Pump();
+  bool SendPart();
+  void Arrived(const Packet& packet);
   void Departed(base::SteadyTime at);
   void ReportSent();
   void Drain();
@@ -73,6 +76,13 @@ class SimulatedStream final : public base::Stream {
   bool half_closed_ = false;                  // by HalfClose
   std::optional<base::Status> finished_;      // by Finish
   bool last_packet_sent_ = false;             // the half-close or the trailers
+  std::uint64_t offset_ = 0;                  // bytes of the first message in outbox_ that have left
+  base::SteadyTime busy_until_{};             // when the last part has passed the bottleneck
+  base::Handle next_part_;
+
+  base::StreamProgress progress_;
+  base::Bytes arriving_;              // keeps progress_.arriving_head valid
+  std::uint64_t consumed_early_ = 0;  // bytes of the next message that were consumed as parts
 
   base::RingQueue<base::Bytes, 0> inbox_;
   std::size_t credit_ = 0;

@@ -9,6 +9,8 @@ using base::StatusCode;
 namespace {
 // TCP's handshake, TLS 1.3 and HTTP/2's settings.
 constexpr int kDialRoundTrips = 3;
+// Once TCP has connected, the real transport extends a dial by this many round trips.
+constexpr int kExtraDialRoundTrips = 4;
 
 // What the dialling process holds of a connection.
 class ClientConnection final : public base::Connection {
@@ -86,6 +88,7 @@ base::Handle SimulatedTransport::Start(base::Endpoint endpoint, base::Duration t
   dial.lane = host_.executor().NewLane();
   dial.backoff = network_.config_.dial_backoff;
   dial.deadline = host_.executor().After(timeout, [this, id] { GiveUp(id); });
+  dial.ends = host_.executor().Now() + timeout;
   Attempt(id);
   return base::Handle([this, id] { dials_.erase(id); });
 }
@@ -127,6 +130,10 @@ void SimulatedTransport::Attempt(std::uint64_t id) {
   for (int i = 0; i < kDialRoundTrips; ++i) {
     needed += network_.Latency(host_, *target);
     needed += network_.Latency(*target, host_);
+  }
+  const base::Duration round_trip = needed / kDialRoundTrips;
+  if (const base::Duration left = dial.ends - host_.executor().Now(); round_trip < left && needed >= left) {
+    dial.deadline = host_.executor().After(left + kExtraDialRoundTrips * round_trip, [this, id] { GiveUp(id); });
   }
   dial.attempt = network_.scheduler_.Schedule(network_.scheduler_.Now() + needed, &host_.executor(),
                                               {EventKind::kDial, id, dial.lane}, [this, id] { Connected(id); });

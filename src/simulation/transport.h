@@ -73,6 +73,7 @@ class SimulatedTransport final : public base::Transport {
     std::uint64_t lane = 0;
     base::Duration backoff{};
     std::string last_failure;
+    base::SteadyTime ends{};  // unless the other machine answers
     base::Handle deadline;
     base::Handle attempt;
   };

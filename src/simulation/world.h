@@ -34,6 +34,7 @@ class World {
   Scheduler& scheduler() { return scheduler_; }
   const Scheduler& scheduler() const { return scheduler_; }
   Network& network() { return network_; }
+  const Network& network() const { return network_; }
   // The source of randomness for decisions of the scenario itself.
   base::Random& random() { return random_; }
   std::uint64_t seed() const { return seed_; }

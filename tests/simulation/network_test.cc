@@ -371,6 +371,52 @@ TEST_F(NetworkTest, BandwidthDelaysAndReportsAsSentWhenTheBytesHaveLeft) {
   EXPECT_EQ(server.log.size(), 1U);
 }
 
+TEST_F(NetworkTest, AMessageArrivesGraduallyOverALine) {
+  world.network().AddSite({&server_host}, {.download = 100'000});
+  Connect();
+  client.stream->Send(Bytes("head" + std::string(999'996, 'm')));
+  world.scheduler().RunFor(5s);
+  const base::StreamProgress progress = server.stream->progress();
+  EXPECT_EQ(progress.arriving_size, 1'000'000U);
+  EXPECT_NEAR(static_cast<double>(progress.arriving_received), 475'000, 10'000);
+  EXPECT_TRUE(progress.arriving_head.starts_with("head"));
+  EXPECT_NEAR(static_cast<double>(client.stream->progress().sent), 495'000, 10'000);
+  world.scheduler().RunFor(6s);
+  EXPECT_EQ(server.log.size(), 1U);
+  EXPECT_EQ(server.stream->progress().received, 1'000'000U);
+  EXPECT_EQ(server.stream->progress().arriving_size, 0U);
+}
+
+TEST_F(NetworkTest, ConnectionsShareALineAndACancelledStreamFreesIt) {
+  world.network().AddSite({&server_host}, {.download = 100'000});
+  Connect();
+  const auto first_connection = std::move(connection);
+  auto first_client = std::move(client.stream);
+  const auto first_server = std::move(server.stream);
+  Connect();
+  first_client->Send(Bytes(std::string(1'000'000, 'm')));
+  client.stream->Send(Bytes(std::string(1'000'000, 'm')));
+  world.scheduler().RunFor(10s);
+  EXPECT_NEAR(static_cast<double>(first_server->progress().received), 475'000, 20'000);
+  EXPECT_NEAR(static_cast<double>(server.stream->progress().received), 475'000, 20'000);
+  first_client.reset();
+  world.scheduler().RunFor(6s);
+  EXPECT_EQ(server.stream->progress().received, 1'000'000U);
+}
+
+TEST_F(NetworkTest, AFirewallForgetsAnIdleConnectionInSilence) {
+  world.network().AddSite({&server_host}, {.idle_timeout = 5s});
+  Connect();
+  world.scheduler().RunFor(4s);
+  client.stream->Send(Bytes("passes"));
+  world.scheduler().RunFor(6s);
+  client.stream->Send(Bytes("is dropped"));
+  world.scheduler().RunFor(29s);
+  EXPECT_EQ(server.log, (Log{"passes"}));
+  world.scheduler().RunFor(1s);
+  EXPECT_EQ(client.log, (Log{"end UNAVAILABLE"}));
+}
+
 TEST_F(NetworkTest, LossCostsTimeNeverDataNorOrder) {
   LinkModel lossy;
   lossy.loss_per_million = 300'000;
