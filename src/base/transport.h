@@ -94,6 +94,8 @@ class Stream {
   virtual std::optional<SteadyTime> deadline() const { return std::nullopt; }
   // Returns how far messages have come in both directions. A stream that wraps another one passes this on.
   virtual StreamProgress progress() const { return {}; }
+  // Lets the receive window grow with bandwidth times delay. Call it only when the remote is authenticated.
+  virtual void AllowLargeWindow() {}
 };
 
 struct CallOptions {

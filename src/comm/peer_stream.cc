@@ -28,6 +28,7 @@ void PeerStream::Start(Demultiplexer<ReceivedMessagePtr>& subscribers,
   subscribers_ = &subscribers;
   responder_ = std::move(responder);
   (*stream_)->SetReceiveLimit(base::Stream::kTransportLimit);
+  (*stream_)->AllowLargeWindow();
   (*stream_)->Read(std::max<std::size_t>(context_.config.receive_buffer, 1));
 }
 

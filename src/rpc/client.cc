@@ -57,10 +57,8 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
       : shared_(std::move(shared)), id_(id), kind_(kind), endpoint_(std::move(endpoint)), done_(std::move(done)) {}
 
   void Start(Duration timeout) {
-    limit_ = shared_->loop.After(timeout, [this] {
-      const std::string last = last_error_ ? last_error_->message : "no answer";
-      Finish(base::Fail(ErrorCode::kTimeout, "dial {}: time is over; last failure: {}", endpoint_, last));
-    });
+    due_ = shared_->loop.Now() + timeout;
+    GiveUpAfter(timeout);
     step_ = shared_->loop.After(Duration::zero(), [this] { LookUp(); });
   }
   void Cancel() {
@@ -71,6 +69,23 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   }
 
  private:
+  // TLS and HTTP/2 need up to three round trips after TCP's; one more is for a lost packet.
+  static constexpr int kHandshakeRoundTrips = 4;
+
+  void GiveUpAfter(Duration timeout) {
+    limit_ = shared_->loop.After(timeout, [this] {
+      const std::string last = last_error_ ? last_error_->message : "no answer";
+      Finish(base::Fail(ErrorCode::kTimeout, "dial {}: time is over; last failure: {}", endpoint_, last));
+    });
+  }
+
+  // A host that has answered gets the time that its distance takes, once in a dial.
+  void AllowForDistance() {
+    const auto due = std::exchange(due_, std::nullopt);
+    const base::SteadyTime now = shared_->loop.Now();
+    if (due) GiveUpAfter(*due - now + kHandshakeRoundTrips * (now - attempted_));
+  }
+
   void LookUp() {
     if (const auto path = UnixPath(endpoint_)) {
       OnAddresses(UnixAddresses(*path));
@@ -115,6 +130,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   }
 
   void Attempt() {
+    attempted_ = shared_->loop.Now();
     const SocketAddress& address = addresses_[next_address_++];
     auto socket = StartConnect(address);
     if (!socket) {
@@ -178,6 +194,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   }
 
   void OpenConnection() {
+    AllowForDistance();
     std::unique_ptr<TlsConnection> tls;
     if (shared_->options.tls && !is_unix_) {
       const std::string& name = shared_->options.tls->server_name;
@@ -246,6 +263,8 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   std::unique_ptr<base::IoWatch> watch_;
   std::shared_ptr<HttpConnection> connection_;
   std::optional<Error> last_error_;
+  std::optional<base::SteadyTime> due_;  // empty once the timeout has been extended
+  base::SteadyTime attempted_;
   Handle step_;
   Handle limit_;
 };

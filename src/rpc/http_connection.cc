@@ -18,6 +18,12 @@ constexpr base::Duration kFarewell = 1s;         // a client's time to close aft
 // The time for which an answer waits to go out with other data. gRPC's libraries ping with every message that they
 // receive, to measure the connection, and need no answer to each.
 constexpr base::Duration kAnswerDelay = 10ms;
+
+Socket WithTcpOptions(Socket socket, const Keepalive& keepalive) {
+  SetKeepalive(socket, keepalive.timeout);
+  LimitUnsent(socket);
+  return socket;
+}
 }  // namespace
 
 HttpConnection::HttpConnection(base::IoLoop& loop, const ConnectionSettings& settings, Socket socket,
@@ -26,7 +32,8 @@ HttpConnection::HttpConnection(base::IoLoop& loop, const ConnectionSettings& set
     : loop_(loop),
       settings_(settings),
       metrics_(std::move(metrics)),
-      link_(loop, std::move(socket), std::move(tls), std::move(buffers), *metrics_) {}
+      link_(loop, WithTcpOptions(std::move(socket), settings.keepalive), std::move(tls), std::move(buffers),
+            *metrics_) {}
 
 HttpConnection::~HttpConnection() { Close(); }
 

@@ -36,6 +36,7 @@ class MessageReader {
   std::size_t expected() const { return in_body_ ? length_ : 0; }
   // The bytes of that message that have come.
   std::size_t received() const { return body_.size(); }
+  base::ByteView body() const { return body_; }
   bool mid_message() const { return in_body_ || header_size_ > 0; }
 
  private:

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +18,11 @@
 namespace grapevine::rpc {
 
 using namespace std::chrono_literals;  // NOLINT
+
+// The bytes by which the receive windows of several streams may still grow. Its connections share one executor.
+struct WindowBudget {
+  std::size_t free_bytes = 64UL << 20;
+};
 
 // Bounds of one HTTP/2 connection, both roles.
 struct SessionLimits {
@@ -46,6 +52,9 @@ struct SessionLimits {
   base::Duration finish_linger = 30s;
   // Server: the time from the first bytes of a message to its last; enough for 100 MB at half a megabit a second.
   base::Duration message_timeout = 30min;
+  // The largest window after base::Stream::AllowLargeWindow; enough for 100 Mbit/s with a round trip of 1.2 s.
+  std::uint32_t max_grown_window_bytes = 32U << 20;
+  std::shared_ptr<WindowBudget> window_budget = nullptr;  // null: each stream has its own
 };
 
 struct Keepalive {

@@ -286,7 +286,7 @@ void Session::Reset(StreamCore& stream, std::uint32_t http2_error) {
 }
 
 void Session::Consume(StreamCore& stream, std::size_t bytes) {
-  if (broken_ || stream.id == 0 || bytes == 0) return;
+  if (broken_ || stream.id == 0) return;
   nghttp2_session_consume_stream(native_->session, stream.id, bytes);
   if (!receiving_ && has_output()) events_.OnOutput();  // a window update
 }
@@ -295,6 +295,10 @@ void Session::GrowWindow(StreamCore& stream, std::uint32_t bytes) {
   if (broken_ || stream.id == 0) return;
   nghttp2_session_set_local_window_size(native_->session, NGHTTP2_FLAG_NONE, stream.id,
                                         static_cast<std::int32_t>(bytes));
+  if (bytes > limits().max_stream_window_bytes &&
+      std::cmp_greater(bytes, nghttp2_session_get_effective_local_window_size(native_->session))) {
+    nghttp2_session_set_local_window_size(native_->session, NGHTTP2_FLAG_NONE, 0, static_cast<std::int32_t>(bytes));
+  }
   if (!receiving_) events_.OnOutput();
 }
 

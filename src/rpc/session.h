@@ -84,10 +84,14 @@ class Session {
   const std::shared_ptr<const base::PeerInfo>& peer() const { return peer_; }
   const std::shared_ptr<RequestMemory::Account>& memory() const { return settings_.memory; }
   RpcMetrics& metrics() { return metrics_; }
+  // Returns how long the remote took to acknowledge the settings, or zero until then. Unlike TCP's estimate, this
+  // includes the way beyond a proxy.
+  base::Duration round_trip() const { return round_trip_.value_or(base::Duration::zero()); }
   void OutputReady(StreamCore& stream);
   void Reset(StreamCore& stream, std::uint32_t http2_error);
   // `bytes` of the stream have been used: the remote may send as many more.
   void Consume(StreamCore& stream, std::size_t bytes);
+  // Sets the window of the stream, and makes that of the connection at least as large.
   void GrowWindow(StreamCore& stream, std::uint32_t bytes);
   void AddHeld(std::ptrdiff_t bytes);
   // The stream has ended and HTTP/2 has closed it.
@@ -137,6 +141,9 @@ class Session {
   bool terminating_ = false;
   std::string termination_;
   bool broken_ = false;
+
+  base::SteadyTime began_ = executor_.Now();
+  std::optional<base::Duration> round_trip_;
 
   std::size_t held_ = 0;  // received, not yet read by consumers
   std::size_t owed_ = 0;  // window of the connection held back

@@ -104,6 +104,7 @@ int Session::Callbacks::FrameReceived(nghttp2_session* /*session*/, const nghttp
       }
       break;
     case NGHTTP2_SETTINGS:
+      if (answer && !self.round_trip_) self.round_trip_ = self.executor_.Now() - self.began_;
       if (answer) break;
       self.OnIdleFrame("settings");
       if (!std::exchange(self.settings_received_, true)) self.events_.OnSettings();

@@ -7,7 +7,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <memory>
 #include <optional>
@@ -181,6 +183,25 @@ Result<void> FinishConnect(const Socket& socket, const SocketAddress& address) {
 void SetNoDelay(const Socket& socket) {
   const int on = 1;
   setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+}
+
+void SetKeepalive(const Socket& socket, base::Duration timeout) {
+  constexpr int kOn = 1;
+  constexpr int kProbeSeconds = 15;  // Go's default, and so Fabric's
+  // A shorter timeout would end a far connection after a few lost packets.
+  constexpr base::Duration kShortestTimeout = std::chrono::seconds(10);
+  constexpr base::Duration kLongestTimeout = std::chrono::days(1);
+  const auto milliseconds =
+      static_cast<int>(std::clamp(timeout, kShortestTimeout, kLongestTimeout) / std::chrono::milliseconds(1));
+  setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_KEEPIDLE, &kProbeSeconds, sizeof(kProbeSeconds));
+  setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_KEEPINTVL, &kProbeSeconds, sizeof(kProbeSeconds));
+  setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_USER_TIMEOUT, &milliseconds, sizeof(milliseconds));
+  setsockopt(socket.descriptor(), SOL_SOCKET, SO_KEEPALIVE, &kOn, sizeof(kOn));
+}
+
+void LimitUnsent(const Socket& socket) {
+  constexpr int kMaxUnsentBytes = 64 << 10;
+  setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kMaxUnsentBytes, sizeof(kMaxUnsentBytes));
 }
 
 SocketAddress LocalAddress(const Socket& socket) {

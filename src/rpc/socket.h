@@ -66,6 +66,11 @@ base::Result<Socket> StartConnect(const SocketAddress& address, int type = SOCK_
 base::Result<void> FinishConnect(const Socket& socket, const SocketAddress& address);
 // Makes small writes on a connected socket leave at once.
 void SetNoDelay(const Socket& socket);
+// Turns TCP keepalive on, so that firewalls remember an idle connection, and ends a connection whose data or probes are
+// not acknowledged within `timeout`. Does nothing on a unix socket.
+void SetKeepalive(const Socket& socket, base::Duration timeout);
+// Keeps little unsent data in the kernel, where an urgent message cannot overtake it. Data in flight is not limited.
+void LimitUnsent(const Socket& socket);
 SocketAddress LocalAddress(const Socket& socket);
 SocketAddress RemoteAddress(const Socket& socket);
 

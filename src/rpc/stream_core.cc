@@ -9,6 +9,7 @@
 
 #include "rpc/session.h"
 #include "rpc/status_mapping.h"
+#include "rpc/window_growth.h"
 
 namespace grapevine::rpc {
 
@@ -38,6 +39,8 @@ class GrpcStream final : public base::Stream {
   const base::PeerInfo& peer() const override { return core_->peer(); }
   const base::Metadata& metadata() const override { return core_->metadata(); }
   std::optional<base::SteadyTime> deadline() const override { return core_->deadline(); }
+  base::StreamProgress progress() const override { return core_->progress(); }
+  void AllowLargeWindow() override { core_->AllowLargeWindow(); }
 
  private:
   std::shared_ptr<StreamCore> core_;
@@ -84,6 +87,20 @@ void StreamCore::Read(std::size_t messages) {
 
 void StreamCore::SetReceiveLimit(std::size_t bytes) {
   if (session_ != nullptr) reader_.SetLimit(std::min(bytes, session_->limits().max_receive_message_bytes));
+}
+
+void StreamCore::AllowLargeWindow() {
+  if (ended_ || session_ == nullptr || growth_ != nullptr) return;
+  growth_ = std::make_shared<WindowGrowth>(session_->executor(), session_->limits(), [this] { ResizeWindow(); });
+}
+
+base::StreamProgress StreamCore::progress() const {
+  base::StreamProgress progress = progress_;
+  progress.arriving_size = reader_.expected();
+  progress.arriving_received = reader_.received();
+  progress.arriving_head = reader_.body().substr(0, base::StreamProgress::kHeadBytes);
+  if (progress.arriving_size == 0) progress.arriving_since = {};
+  return progress;
 }
 
 void StreamCore::HalfClose() {
@@ -209,6 +226,8 @@ void StreamCore::ReceiveData(ByteView data) {
     return;
   }
   auto self = shared_from_this();
+  progress_.received += data.size();
+  if (session_ != nullptr) progress_.last_received = session_->executor().Now();
   if (held_.empty() && !delivering_) data.remove_prefix(Deliver(data));
   if (data.empty() || ended_ || session_ == nullptr) return;
   held_.append(data);
@@ -242,6 +261,7 @@ void StreamCore::Sent(std::size_t messages) {
 
 std::size_t StreamCore::Write(std::size_t bytes, std::string& out) {
   prepared_ = 0;
+  progress_.sent += bytes;
   const std::size_t completed = queue_.Write(bytes, out);
   if (dropping_) queue_.Clear();
   return completed;
@@ -262,6 +282,7 @@ void StreamCore::DropInput() {
   std::string().swap(held_);
   held_from_ = 0;
   if (reader_.mid_message()) reader_.Take();
+  growth_.reset();
   GiveBack(std::exchange(unfinished_bytes_, 0));
   message_timeout_.Reset();
 }
@@ -334,8 +355,11 @@ std::size_t StreamCore::Deliver(ByteView input) {
   delivering_ = true;
   while (!ended_ && handler_ != nullptr && credit_ > 0 && !input.empty() && !finish_) {
     const std::size_t before = input.size();
+    const bool begins = reader_.expected() == 0;
     const auto outcome = reader_.Feed(input);
-    session_->Consume(*this, before - input.size());
+    if (begins && outcome == MessageReader::Outcome::kNeedMore) progress_.arriving_since = session_->executor().Now();
+    RenewWindow(before - input.size());
+    if (growth_ != nullptr) growth_->Consumed(before - input.size(), session_->round_trip());
     if (!DeliverOne(outcome)) break;
   }
   delivering_ = false;
@@ -379,9 +403,28 @@ bool StreamCore::DeliverOne(MessageReader::Outcome outcome) {
 }
 
 void StreamCore::GrowWindow(std::uint32_t bytes) {
-  if (bytes <= window_) return;
-  window_ = bytes;
-  session_->GrowWindow(*this, bytes);
+  if (bytes <= least_window_) return;
+  least_window_ = bytes;
+  ResizeWindow();
+}
+
+void StreamCore::ResizeWindow() {
+  const std::uint32_t before = std::exchange(window_, std::max(least_window_, growth_ ? growth_->bytes() : 0));
+  if (window_ == before || session_ == nullptr) return;
+  session_->GrowWindow(*this, window_);
+  if (window_ < before) {
+    excess_window_ += before - window_;
+    return;
+  }
+  // nghttp2 announces only what exceeds the largest window so far, and expects the rest to be consumed.
+  RenewWindow(std::min(window_, largest_window_) - before);
+  largest_window_ = std::max(largest_window_, window_);
+}
+
+void StreamCore::RenewWindow(std::size_t bytes) {
+  const std::size_t withheld = std::min(bytes, excess_window_);
+  excess_window_ -= withheld;
+  session_->Consume(*this, bytes - withheld);
 }
 
 // Reports the end of the remote's direction once everything before it has been handed on.

@@ -18,6 +18,7 @@
 namespace grapevine::rpc {
 
 class Session;
+class WindowGrowth;
 
 // Shared by the session, as long as HTTP/2 knows the stream, and by the user's base::Stream. Methods of the first group
 // are called by the user and cause events later; those of the second by the session inside events, and call handlers.
@@ -35,6 +36,8 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void Send(base::Bytes message);
   void Read(std::size_t messages);
   void SetReceiveLimit(std::size_t bytes);
+  void AllowLargeWindow();
+  base::StreamProgress progress() const;
   void HalfClose();
   void Finish(base::Status status);
   // The user has destroyed its Stream.
@@ -97,6 +100,9 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool CountReceived(bool is_complete);
   void GiveBack(std::size_t bytes);
   void GrowWindow(std::uint32_t bytes);
+  void ResizeWindow();
+  // Lets the remote send `bytes` more, less what a smaller window has yet to take back.
+  void RenewWindow(std::size_t bytes);
   void ScheduleAdvance();
   void Violated(const base::Status& status);
   void MarkEnded();
@@ -124,7 +130,12 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool delivering_ = false;
   bool advance_scheduled_ = false;
   bool half_close_reported_ = false;
-  std::uint32_t window_;  // what the remote may send ahead of the consumer
+  std::uint32_t window_;                    // what the remote may send ahead of the consumer
+  std::uint32_t least_window_ = window_;    // what it is without growth_
+  std::uint32_t largest_window_ = window_;  // so far
+  std::size_t excess_window_ = 0;           // granted before the window shrank, and not to be renewed
+  std::shared_ptr<WindowGrowth> growth_;    // null: not allowed
+  base::StreamProgress progress_;           // without what the reader knows
   bool has_delivered_ = false;
   std::optional<base::Status> trailers_;
 

@@ -70,6 +70,8 @@ class CallGate::GatedStream final : public Call, public base::Stream, private ba
   const base::PeerInfo& peer() const override { return stream_->peer(); }
   const base::Metadata& metadata() const override { return stream_->metadata(); }
   std::optional<base::SteadyTime> deadline() const override { return stream_->deadline(); }
+  base::StreamProgress progress() const override { return stream_->progress(); }
+  void AllowLargeWindow() override { stream_->AllowLargeWindow(); }
 
  private:
   void OnMessage(base::Bytes /*message*/) override {}

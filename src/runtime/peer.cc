@@ -14,6 +14,7 @@
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
 #include "runtime/peer_channels.h"
+#include "runtime/platform/storage_memory.h"
 #include "runtime/token/token_work.h"
 
 namespace grapevine::runtime {
@@ -237,6 +238,10 @@ Result<void> Peer::Listen() {
     if (token_work_) options.tls->signing_workers = &token_work_->handshakes();
   }
   options.limits = LimitsOf(configuration_);
+  if (window_budget_ == nullptr) {
+    window_budget_ = std::make_shared<rpc::WindowBudget>(rpc::WindowBudget{StorageMemory::total_bytes()});
+  }
+  options.limits.window_budget = window_budget_;
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
   options.handshake_timeout = configuration_.connection_timeout;
@@ -276,6 +281,7 @@ Result<void> Peer::Start() {
     if (token_work_) client.tls->signing_workers = &token_work_->handshakes();
   }
   client.limits = LimitsOf(configuration_);
+  client.limits.window_budget = window_budget_;
   client.keepalive = {configuration_.keepalive.client_interval, configuration_.keepalive.client_timeout};
   client.proxies = ProxiesOf(configuration_);
   transport_ = std::make_unique<rpc::GrpcTransport>(host_.loop, host_.workers, std::move(client), &metrics_);
@@ -284,6 +290,7 @@ Result<void> Peer::Start() {
   if (configuration_.tls.client_auth_required) orderers.identity = tls_.client_identity();
   if (token_work_) orderers.signing_workers = &token_work_->handshakes();
   orderers.limits = OrdererLimitsOf(configuration_);
+  orderers.limits.window_budget = window_budget_;
   orderers.keepalive = {configuration_.keepalive.deliver_interval, configuration_.keepalive.deliver_timeout};
   orderers.proxies = ProxiesOf(configuration_);
   orderers_ = std::make_unique<OrdererDialer>(host_.loop, host_.workers, std::move(orderers), &metrics_);

@@ -264,6 +264,7 @@ class Peer {
   ClientJoins client_joins_{host_.loop, *this, log_};
 
   std::unique_ptr<chaincode::Chaincodes> chaincodes_;  // outlive a node that is built anew
+  std::shared_ptr<rpc::WindowBudget> window_budget_;   // shared by all connections
   std::unique_ptr<rpc::GrpcServer> server_;
   // Both stand between the server and the services for applications. The gateway's Endorse waits at the outer one.
   std::unique_ptr<CallGate> endorse_gate_;

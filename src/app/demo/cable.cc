@@ -54,6 +54,7 @@ class Cable::OrdererStream final : public base::Stream {
   }
   const base::PeerInfo& peer() const override { return peer_; }
   const base::Metadata& metadata() const override { return stream_ ? stream_->metadata() : none_; }
+  base::StreamProgress progress() const override { return stream_ ? stream_->progress() : base::StreamProgress(); }
 
  private:
   Cable& cable_;
