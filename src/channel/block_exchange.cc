@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "channel/announcements.h"
 #include "channel/refusal.h"
 #include "gossip/select_peers.h"
 #include "msp/block.h"
@@ -27,8 +28,13 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
       verified_(parts.crypto, channel, window_, config_.max_uncommitted_blocks, std::move(on_block)),
       sink_(sink == nullptr ? &verified_ : sink),
       candidates_(config),
+      transfers_(
+          std::make_shared<gossip::TransferWatch>(environment_.executor, parts.comm,
+                                                  [this, alive = watched_.Watch()](const comm::Arrival& arrival) {
+                                                    return !alive.expired() && IsAwaited(arrival);
+                                                  })),
       pull_(environment_, parts.comm, parts.rounds, *this, wire::PullType::kBlock, channel, config.pull),
-      repair_(environment_, parts, state_infos, window_, candidates_, pull_, channel, config_) {}
+      repair_(environment_, parts, state_infos, window_, candidates_, pull_, *transfers_, channel, config_) {}
 
 void BlockExchange::Refuse(const char* type, const char* reason) { CountRefusal(environment_.metrics, type, reason); }
 
@@ -56,7 +62,7 @@ void BlockExchange::Publish(std::uint64_t number, const msp::Block& block) {
   // A node that catches up with the others has old blocks for nobody: it keeps them as they are, for peers that ask.
   const HeldBlock held = DoesSomebodyLack(number) ? Pack(number, block) : HeldBlock{{}, {}, false, block};
   Hold(number, held);
-  if (held.passed_on) Emit(held, std::nullopt);
+  if (held.passed_on) Emit(number, held, std::nullopt);
   repair_.Changed();
 }
 
@@ -86,7 +92,7 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
     // It came by pull before, or nobody seemed to lack it: push goes on from here all the same, or peers that depend on
     // this node would miss it.
     if (const HeldBlock* held = window_.PassOn(number)) {
-      Emit(held->block.empty() ? *held : Pack(number, held->block), sender);
+      Emit(number, held->block.empty() ? *held : Pack(number, held->block), sender);
     }
     return;
   }
@@ -109,12 +115,14 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
       const auto number = ParseBlockId(digest->digests[i]);
       if (number && window_.WouldAccept(*number)) height = std::max(height, *number + 1);
     }
+    if (digest->nonce == kAnnouncementNonce) return repair_.Announced(message->connection().pki_id, height);
     repair_.SourceHint(message->connection().pki_id, height);
   }
   pull_.Handle(message, ticket);
 }
 
 void BlockExchange::SetLedgerHeight(std::uint64_t height) {
+  if (height > window_.height()) transfers_->Advanced();
   window_.SetHeight(height);
   beyond_.erase(beyond_.begin(), beyond_.lower_bound(std::max(height, window_.begin())));
   while (!beyond_.empty() && *beyond_.begin() < sink_->limit()) OfferAgain(beyond_.extract(beyond_.begin()).value());
@@ -162,7 +170,7 @@ void BlockExchange::Accept(const BlockCandidate& candidate) {
                          candidate.sender.Short());
   // What came by pull is not pushed on, as in Fabric: a peer that lacks it is pulling or repairing as well, and would
   // get it twice.
-  if (candidate.pushed) Emit(held, candidate.received->connection().pki_id);
+  if (candidate.pushed) Emit(candidate.number, held, candidate.received->connection().pki_id);
   if (candidate.number >= sink_->limit()) beyond_.insert(candidate.number);
   repair_.SourceHint(candidate.sender, candidate.number + 1);
 }
@@ -181,16 +189,45 @@ void BlockExchange::OfferAgain(std::uint64_t number) {
 
 void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
   window_.Add(number, block, environment_.executor.Now());
+  transfers_->Advanced();
   news_ = true;
   ArmExpiry();
 }
 
-void BlockExchange::Emit(const HeldBlock& block, std::optional<wire::PkiId> received_from) {
+// Whether the message may bring the first block that is missing, or is ahead of it in a peer's queue.
+bool BlockExchange::IsAwaited(const comm::Arrival& arrival) const {
+  if (arrival.channel != channel_ || !state_infos_.IsEligible(arrival.peer)) return false;
+  if (arrival.cargo == comm::Cargo::kStateResponse) return true;
+  if (parts_.mapper.OrganizationOf(arrival.peer) != parts_.peers.Self().organization) return false;
+  if (arrival.cargo != comm::Cargo::kPushedBlock) return arrival.cargo == comm::Cargo::kPullUpdate;
+  std::uint64_t missing = window_.next();
+  while (window_.Holds(missing) || candidates_.Contains(missing)) ++missing;
+  return arrival.block <= missing;
+}
+
+// One tree reaches every peer only if all peers follow it. Fabric's peers push at random.
+bool BlockExchange::AllTakeAnnouncements() const {
+  return config_.announces_blocks && std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
+           if (peer.organization != parts_.peers.Self().organization || !state_infos_.IsEligible(peer.pki_id))
+             return true;
+           return TakesAnnouncements(state_infos_.Find(peer.pki_id)->state_info);
+         });
+}
+
+void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from) {
+  wire::Envelope announcement;
+  if (received_from && block.envelope.encoded().size() >= comm::kLargeMessageBytes && AllTakeAnnouncements()) {
+    announcement = wire::UnsignedEnvelope(wire::NewMessage(
+        wire::PullDigest{
+            .nonce = kAnnouncementNonce, .digests = {EncodeBlockId(number)}, .type = wire::PullType::kBlock},
+        channel_));
+  }
   parts_.emitter.Add({.kind = gossip::EmissionKind::kBlock,
                       .envelope = block.envelope,
                       .channel = channel_,
                       .key = block.header_hash,
-                      .received_from = received_from});
+                      .received_from = received_from,
+                      .announcement = std::move(announcement)});
 }
 
 // One timer for all, and none while nothing is held.
@@ -216,7 +253,9 @@ std::vector<const gossip::Peer*> BlockExchange::Partners(base::Random& random, s
 
 bool BlockExchange::Wants(const base::Bytes& id) const {
   const auto number = ParseBlockId(id);
-  return number && window_.WouldAccept(*number) && !candidates_.Contains(*number) && !repair_.IsFetching(*number);
+  if (!number || !window_.WouldAccept(*number) || candidates_.Contains(*number) || repair_.IsFetching(*number))
+    return false;
+  return !transfers_->ShouldWait() && !transfers_->WantsChallenger();  // a round would ask several peers
 }
 
 void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
@@ -233,6 +272,8 @@ void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::v
     if (!data->payload.private_data.empty()) return Refuse(kPulled, "private_data");
     numbers.push_back(data->payload.number);
   }
+  transfers_->Answered(update->connection().pki_id, comm::Cargo::kPullUpdate,
+                       items.empty() ? 0 : update->envelope().encoded().size());
   for (std::size_t i = 0; i < items.size(); ++i) {
     if (!window_.WouldAccept(numbers[i])) {
       Refuse(kPulled, "out_of_window");

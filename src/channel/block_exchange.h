@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -19,6 +20,7 @@
 #include "channel/state_info_exchange.h"
 #include "channel/verified_blocks.h"
 #include "gossip/pull_engine.h"
+#include "gossip/transfer_watch.h"
 #include "ledger/block_sink.h"
 
 namespace grapevine::channel {
@@ -67,6 +69,11 @@ class BlockExchange final : public gossip::PullItems {
   void PeerHeight(const wire::PkiId& peer, std::uint64_t height);
 
   std::size_t stored() const { return window_.size(); }
+  // Returns the lowest number above `number` that gossip has brought; UINT64_MAX if there is none.
+  std::uint64_t NextHeld(std::uint64_t number) const { return window_.NextHeld(number); }
+  // Returns the watch over the channel's arriving blocks, which all that request blocks share. It may outlive this
+  // object, but not the communication layer.
+  const std::shared_ptr<gossip::TransferWatch>& transfers() const { return transfers_; }
 
   // gossip::PullItems.
   std::vector<const gossip::Peer*> Partners(base::Random& random, std::size_t count) const override;
@@ -77,6 +84,7 @@ class BlockExchange final : public gossip::PullItems {
   std::vector<base::Bytes> Digest(const comm::ConnectionInfo& requester) const override;
   std::vector<wire::Envelope> Find(const comm::ConnectionInfo& requester,
                                    const std::vector<base::Bytes>& ids) const override;
+  void Requested(const wire::PkiId& peer) override { transfers_->Requested(peer, comm::Cargo::kPullUpdate); }
 
  private:
   // What refusals are counted under: as the message types are named.
@@ -91,7 +99,9 @@ class BlockExchange final : public gossip::PullItems {
   void Hold(std::uint64_t number, const HeldBlock& block);
   HeldBlock Pack(std::uint64_t number, const msp::Block& block) const;
   bool DoesSomebodyLack(std::uint64_t number) const;
-  void Emit(const HeldBlock& block, std::optional<wire::PkiId> received_from);
+  bool IsAwaited(const comm::Arrival& arrival) const;
+  bool AllTakeAnnouncements() const;
+  void Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from);
   void ArmExpiry();
 
   base::Environment environment_;
@@ -108,6 +118,8 @@ class BlockExchange final : public gossip::PullItems {
   VerifiedBlocks verified_;  // used where nobody else takes blocks
   ledger::BlockSink* sink_;  // null once the channel is left
   BlockCandidates candidates_;
+  base::Lifetime watched_;  // ends the filter of transfers_
+  std::shared_ptr<gossip::TransferWatch> transfers_;
   gossip::PullEngine pull_;
   BlockRepair repair_;
   // Held, but further above the ledger than the sink takes: offered again when its height comes near.

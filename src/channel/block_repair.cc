@@ -7,13 +7,15 @@ namespace grapevine::channel {
 
 BlockRepair::BlockRepair(base::Environment environment, const ChannelParts& parts, const StateInfoExchange& state_infos,
                          const BlockWindow& window, const BlockCandidates& candidates, gossip::PullEngine& pull,
-                         const std::string& channel, const ChannelConfig& config)
+                         gossip::TransferWatch& transfers, const std::string& channel, const ChannelConfig& config)
     : environment_(std::move(environment)),
       peers_(parts.peers),
       state_infos_(state_infos),
       window_(window),
       candidates_(candidates),
       pull_(pull),
+      transfers_(transfers),
+      comm_(parts.comm),
       config_(config),
       fetches_(environment_.metrics.GetCounter("gossip_channel_repair_fetches",
                                                "Requests for blocks that push has missed", {{"channel", channel}})),
@@ -30,8 +32,18 @@ void BlockRepair::HeightHint(const wire::PkiId& peer, std::uint64_t height) {
   UpdateGauge();
   if (state_ != State::kIdle) return;
   state_ = State::kJitter;
-  timer_ = environment_.executor.After(
-      environment_.random.Between(config_.repair_jitter_min, config_.repair_jitter_max), [this] { Step(); });
+  const base::Duration jitter = environment_.random.Between(config_.repair_jitter_min, config_.repair_jitter_max);
+  timer_ = environment_.executor.After(std::max(jitter, comm_.RoundTrip(peer)), [this] { Step(); });
+}
+
+// On a slow line the announcement overtakes the first TLS record of the pushed copy. Several announced blocks in a row
+// show that push does not reach this node, and they must be fetched before they leave the window.
+void BlockRepair::Announced(const wire::PkiId& peer, std::uint64_t height) {
+  constexpr base::Duration kFirstRecordTime = std::chrono::milliseconds(400);
+  if (height <= first()) return;
+  if (height - first() > 1) return SourceHint(peer, height);
+  announced_ = environment_.executor.After(kFirstRecordTime + comm_.RoundTrip(peer),
+                                           [this, peer, height] { SourceHint(peer, height); });
 }
 
 void BlockRepair::SourceHint(const wire::PkiId& peer, std::uint64_t height) {
@@ -78,7 +90,7 @@ bool BlockRepair::Has(const Source& source, std::uint64_t number) const {
 }
 
 bool BlockRepair::MayAsk(const Source& source, std::uint64_t number) const {
-  if (!Has(source, number)) return false;
+  if (!Has(source, number) || transfers_.IsOccupied(source.peer->pki_id)) return false;
   const auto attempts = attempts_.find(number);
   if (attempts == attempts_.end()) return config_.repair_attempts > 0;
   return attempts->second.count < config_.repair_attempts && !attempts->second.asked.contains(source.peer->pki_id);
@@ -103,6 +115,11 @@ void BlockRepair::Step() {
     } else {
       missing.push_back(number);
     }
+  }
+  if (!missing.empty() && transfers_.ShouldWait()) {
+    state_ = State::kJitter;
+    timer_ = environment_.executor.After(gossip::TransferWatch::kLookInterval, [this] { Step(); });
+    return;
   }
   if (AskSomebody(sources, missing) || verifying) return;  // an answer, or a verdict, continues
   if (!missing.empty()) given_up_.Add();
@@ -134,9 +151,12 @@ void BlockRepair::Ask(const Source& source, const std::vector<std::uint64_t>& mi
     attempts.asked.insert(source.peer->pki_id);
   }
   fetches_.Add();
-  // Large blocks take their time on a slow line: 1, 2, 4, 4 ... An answer that comes later still is taken as well.
-  timer_ = environment_.executor.After(config_.repair_wait * (attempt < 3 ? attempt : 4), [this] { Step(); });
-  fetch_ = pull_.Fetch(source.peer->remote(), std::move(ids), [this](bool) { Step(); });
+  // The wait for a silent peer grows: 1, 2, 4, 4 ... An answer that comes later still is taken as well.
+  timer_ = transfers_.AwaitAnswer(source.peer->pki_id, config_.repair_wait * (attempt < 3 ? attempt : 4),
+                                  [this] { Step(); });
+  fetch_ = pull_.Fetch(source.peer->remote(), std::move(ids), [this](bool answered) {
+    if (answered) Step();
+  });
 }
 
 void BlockRepair::End() {
@@ -146,6 +166,7 @@ void BlockRepair::End() {
   fetching_.clear();
   attempts_.clear();
   hints_.clear();
+  announced_.Reset();
 }
 
 void BlockRepair::UpdateGauge() {

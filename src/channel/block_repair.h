@@ -16,13 +16,14 @@
 #include "channel/state_info_exchange.h"
 #include "gossip/peer_view.h"
 #include "gossip/pull_engine.h"
+#include "gossip/transfer_watch.h"
 
 namespace grapevine::channel {
 
 // Works in cycles. A hint that blocks exist which this node lacks begins one: after a random jitter, within which most
 // such blocks come by themselves, one peer that has them is asked for all of them; whatever is then still missing is
 // asked of another one, so often for each block as the configuration says. The cycle ends when nothing is missing or
-// nobody is left to ask; the next hint begins anew.
+// nobody is left to ask; the next hint begins anew. No peer is asked while blocks are arriving.
 //
 // Blocks that are missing: from the first one that has not been delivered, or from the beginning of the window if that
 // is higher, as many as the window holds. What lies outside of it is for state transfer.
@@ -33,7 +34,7 @@ class BlockRepair {
  public:
   BlockRepair(base::Environment environment, const ChannelParts& parts, const StateInfoExchange& state_infos,
               const BlockWindow& window, const BlockCandidates& candidates, gossip::PullEngine& pull,
-              const std::string& channel, const ChannelConfig& config);
+              gossip::TransferWatch& transfers, const std::string& channel, const ChannelConfig& config);
   ~BlockRepair() { beyond_window_.Set(0); }
   BlockRepair(const BlockRepair&) = delete;
   BlockRepair& operator=(const BlockRepair&) = delete;
@@ -42,6 +43,8 @@ class BlockRepair {
   void HeightHint(const wire::PkiId& peer, std::uint64_t height);
   // `peer` has shown in another way that it has blocks below `height`, at least the newest of them.
   void SourceHint(const wire::PkiId& peer, std::uint64_t height);
+  // `peer` has announced the block below `height`, which another peer is expected to push.
+  void Announced(const wire::PkiId& peer, std::uint64_t height);
   // The window or the candidates have changed: what was missing may be there, or missing again.
   void Changed();
   // Ends the cycle, if there is one.
@@ -80,6 +83,8 @@ class BlockRepair {
   const BlockWindow& window_;
   const BlockCandidates& candidates_;
   gossip::PullEngine& pull_;
+  gossip::TransferWatch& transfers_;
+  const comm::Comm& comm_;
   const ChannelConfig& config_;
   std::string organization_;
   base::Counter& fetches_;
@@ -93,6 +98,7 @@ class BlockRepair {
   std::set<std::uint64_t> fetching_;
   base::Handle timer_;  // the jitter, or how long an answer is awaited
   base::Handle fetch_;
+  base::Handle announced_;
 };
 
 }  // namespace grapevine::channel

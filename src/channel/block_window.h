@@ -38,6 +38,11 @@ class BlockWindow {
   // Null if it is not held.
   const HeldBlock* Find(std::uint64_t number) const;
   bool Holds(std::uint64_t number) const { return blocks_.contains(number); }
+  // Returns the lowest number above `number` that is held; UINT64_MAX if there is none.
+  std::uint64_t NextHeld(std::uint64_t number) const {
+    const auto found = blocks_.upper_bound(number);
+    return found == blocks_.end() ? UINT64_MAX : found->first;
+  }
   // The block if it is held and has not been passed on yet; from now on it has.
   const HeldBlock* PassOn(std::uint64_t number);
   // Forgets the block: another one of its number is missing again.

@@ -48,6 +48,10 @@ struct ChannelConfig {
   std::size_t snapshot_slice = 128;             // elements of a snapshot that are looked at in one event
   std::size_t max_snapshot_verifications = 64;  // at a time, per snapshot or configuration update
   std::size_t max_bad_signatures = 8;           // in one snapshot; then the rest of it is dropped
+
+  // Whether second copies of large blocks may be replaced by announcements. GossipService turns it off unless the node
+  // pushes along trees and repairs.
+  bool announces_blocks = true;
 };
 
 // What a channel's configuration says of membership.

@@ -50,6 +50,8 @@ GossipConfig Consistent(GossipConfig config) {
   config.router.pulls_state_infos =
       config.channel.state_info_peers > 0 && config.channel.request_state_info_interval <= kSoon;
   config.emitter.max_patient_burst = std::min(config.emitter.max_patient_burst, config.comm.send_buffer);
+  config.channel.announces_blocks = config.channel.announces_blocks && config.router.push == gossip::PushKind::kRing &&
+                                    config.emitter.propagate_iterations > 0 && config.channel.repair_attempts > 0;
   return config;
 }
 

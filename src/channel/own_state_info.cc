@@ -10,12 +10,13 @@ namespace grapevine::channel {
 
 OwnStateInfo::OwnStateInfo(base::Environment environment, msp::MessageCrypto& crypto, const wire::PkiId& self,
                            const std::string& channel, base::Duration interval, HasAudience has_audience,
-                           Publish publish)
+                           Publish publish, std::uint64_t nonce)
     : environment_(std::move(environment)),
       crypto_(crypto),
       interval_(interval),
       has_audience_(std::move(has_audience)),
       publish_(std::move(publish)),
+      nonce_(nonce),
       failures_(environment_.metrics.GetCounter("gossip_channel_signing_failures",
                                                 "Own state infos that could not be signed; tried again later")) {
   state_.pki_id = self;
@@ -91,7 +92,7 @@ void OwnStateInfo::Sign(bool publish) {
   signing_ = true;
   const bool urgent = publish && std::exchange(urgent_, false);
   if (publish) dirty_ = !has_audience_();
-  const base::Bytes payload = wire::EncodeMessage(wire::NewMessage(state_));
+  const base::Bytes payload = wire::EncodeMessage(wire::NewMessage(state_, {}, nonce_));
   signature_ = crypto_.Sign(
       payload, [this, state = state_, payload, publish, urgent](const base::Result<base::Bytes>& signature) {
         Signed(state, payload, publish, urgent, signature);

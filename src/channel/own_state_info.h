@@ -26,7 +26,8 @@ class OwnStateInfo {
   using HasAudience = std::function<bool()>;
 
   OwnStateInfo(base::Environment environment, msp::MessageCrypto& crypto, const wire::PkiId& self,
-               const std::string& channel, base::Duration interval, HasAudience has_audience, Publish publish);
+               const std::string& channel, base::Duration interval, HasAudience has_audience, Publish publish,
+               std::uint64_t nonce = 0);
   OwnStateInfo(const OwnStateInfo&) = delete;
   OwnStateInfo& operator=(const OwnStateInfo&) = delete;
 
@@ -66,6 +67,7 @@ class OwnStateInfo {
   base::Duration interval_;
   HasAudience has_audience_;
   Publish publish_;
+  std::uint64_t nonce_;  // goes into every message
   base::Counter& failures_;
 
   wire::StateInfo state_;

@@ -1,9 +1,11 @@
 #include "comm/acked_sends.h"
 
+#include "base/progress.h"
+
 namespace grapevine::comm {
 
 void AckedSends::Start(std::uint64_t nonce, base::Duration timeout, std::size_t min_ack,
-                       const std::vector<RemotePeer>& peers, Done done, base::Handle* handle) {
+                       const std::vector<RemotePeer>& peers, Moved moved, Done done, base::Handle* handle) {
   Operation& operation = operations_[nonce];
   operation.peers = peers;
   operation.outcomes.resize(peers.size());
@@ -14,15 +16,33 @@ void AckedSends::Start(std::uint64_t nonce, base::Duration timeout, std::size_t 
     Set(operation, i,
         base::Fail(base::ErrorCode::kInvalid, "'{}': an acknowledged send needs the PKI-ID", peers[i].endpoint));
   }
-  operation.timer = executor_.After(
-      timeout, [this, nonce] { FailRest(nonce, {base::ErrorCode::kTimeout, "no acknowledgement came in time"}); });
+  operation.moved = std::move(moved);
+  operation.timer = base::ProgressDeadline(executor_, timeout, operation.moved, [this, nonce] {
+    FailRest(nonce, {base::ErrorCode::kTimeout, "no acknowledgement came in time"});
+  });
   *handle = base::Handle(lifetime_.Guard([this, nonce] { operations_.erase(nonce); }));
   CompleteIfEnough(nonce);
 }
 
+void AckedSends::Defer(std::uint64_t nonce, base::Duration timeout, base::Task send_others) {
+  Operation& operation = operations_.at(nonce);
+  operation.others = base::Handle(
+      lifetime_.Guard([this, send = std::move(send_others)]() mutable { executor_.Post(std::move(send)); }));
+  // The slow line may be the receiver's, so progress extends the head start only once.
+  const base::Duration third = timeout / 3;
+  operation.head_start = executor_.After(third, [this, &operation, third] {
+    if (operation.moved() == 0) return operation.others.Reset();
+    operation.head_start = executor_.After(third, [&operation] { operation.others.Reset(); });
+  });
+}
+
 void AckedSends::Set(Operation& operation, std::size_t peer, base::Result<void> outcome) {
   if (operation.complete || operation.outcomes[peer].has_value()) return;
-  if (outcome.has_value()) ++operation.successes;
+  if (outcome.has_value()) {
+    ++operation.successes;
+  } else {
+    operation.others.Reset();
+  }
   operation.outcomes[peer] = outcome;
   operation.results.push_back({operation.peers[peer], std::move(outcome)});
 }

@@ -20,6 +20,8 @@ namespace grapevine::comm {
 class AckedSends {
  public:
   using Done = std::move_only_function<void(std::vector<AckResult>)>;
+  // Returns a count of bytes that grows while the message is leaving.
+  using Moved = std::function<std::uint64_t()>;
 
   explicit AckedSends(base::Executor& executor) : executor_(executor) {}
   AckedSends(const AckedSends&) = delete;
@@ -27,7 +29,10 @@ class AckedSends {
 
   // Expects answers to `nonce`. A peer without PKI-ID has failed already. Destroying `*handle` forgets the operation.
   void Start(std::uint64_t nonce, base::Duration timeout, std::size_t min_ack, const std::vector<RemotePeer>& peers,
-             Done done, base::Handle* handle);
+             Moved moved, Done done, base::Handle* handle);
+  // Runs `send_others` once, as an event of its own: when the operation ends or is forgotten, when a peer fails, or
+  // when the first copies have had their head start of one to two thirds of `timeout`.
+  void Defer(std::uint64_t nonce, base::Duration timeout, base::Task send_others);
   // An outcome for one peer; false if nobody waits for it.
   bool Report(std::uint64_t nonce, const wire::PkiId& from, base::Result<void> outcome);
   // Every peer without outcome has failed.
@@ -43,6 +48,9 @@ class AckedSends {
     bool complete = false;
     base::Handle timer;
     Done done;
+    Moved moved;
+    base::Handle head_start;
+    base::Handle others;  // releasing it sends the deferred copies
   };
 
   void Set(Operation& operation, std::size_t peer, base::Result<void> outcome);

@@ -15,7 +15,8 @@ PeerState StateOf(const PeerLink& link) {
           .dialling = link.dialling(),
           .outgoing = link.outgoing_open(),
           .incoming = link.incoming_open(),
-          .queued = link.queued()};
+          .queued = link.queued(),
+          .failure = link.failure()};
 }
 
 }  // namespace
@@ -68,6 +69,11 @@ void Comm::Stop() {
 PeerLink* Comm::FindLink(const wire::PkiId& pki_id) {
   const auto found = links_.find(pki_id);
   return found == links_.end() ? nullptr : found->second.get();
+}
+
+template <typename Visit>
+void Comm::ForEachStreamOf(const wire::PkiId& pki_id, Visit visit) const {
+  if (const auto found = links_.find(pki_id); found != links_.end()) found->second->ForEachOpenStream(visit);
 }
 
 PeerLink* Comm::LinkFor(const wire::PkiId& pki_id) {
@@ -131,30 +137,79 @@ void Comm::Send(const wire::Envelope& message, const wire::PkiId& pki_id, const 
   if (!stopped_) SendToPeer(pki_id, endpoint, MakeOutgoing(message, KindOf(message)));
 }
 
+// The copies of one acknowledged message.
+struct Comm::Upload {
+  struct Copy {
+    wire::PkiId peer;
+    std::weak_ptr<bool> unsent;      // expires when the copy has left
+    std::uint64_t stream_bytes = 0;  // sent to the peer at the last measurement
+  };
+  std::vector<Copy> copies;
+  std::uint64_t bytes = 0;
+};
+
+// Returns the bytes that have gone to peers while their copies were queued or leaving.
+std::uint64_t Comm::Measure(Upload& upload) const {
+  for (Upload::Copy& copy : upload.copies) {
+    if (copy.unsent.expired()) continue;
+    const std::uint64_t before = std::exchange(copy.stream_bytes, 0);
+    ForEachStreamOf(copy.peer, [&](const PeerStream& stream) { copy.stream_bytes += stream.sent_bytes(); });
+    upload.bytes += std::max(copy.stream_bytes, before) - before;
+  }
+  return upload.bytes;
+}
+
+void Comm::SendAcked(const wire::Envelope& envelope, std::uint64_t nonce, base::Duration timeout,
+                     const RemotePeer& peer, Upload& upload) {
+  if (stopped_) return;
+  OutgoingMessage outgoing = MakeOutgoing(envelope, KindOf(envelope));
+  outgoing.options = std::make_unique<SendOptions>();
+  outgoing.options->deadline = environment_.executor.Now() + timeout;
+  outgoing.options->dropped = lifetime_.Guard([this, nonce, id = *peer.pki_id](const base::Error& error) {
+    acked_sends_.Report(nonce, id, std::unexpected(error));
+  });
+  auto unsent = std::make_shared<bool>();
+  Upload::Copy& copy = upload.copies.emplace_back(Upload::Copy{.peer = *peer.pki_id, .unsent = unsent});
+  outgoing.options->on_its_way = base::Handle([unsent = std::move(unsent)] {});
+  SendTo(peer, std::move(outgoing));
+  ForEachStreamOf(copy.peer, [&](const PeerStream& stream) { copy.stream_bytes += stream.sent_bytes(); });
+}
+
 base::Handle Comm::SendWithAck(const wire::Message& message, base::Duration timeout, std::size_t min_ack,
                                const std::vector<RemotePeer>& peers, AckedSends::Done done) {
   wire::Message copy = message;
-  copy.nonce = environment_.random.Next();
+  const std::uint64_t nonce = copy.nonce = environment_.random.Next();
   const wire::Envelope envelope = wire::UnsignedEnvelope(copy);
+  const auto upload = std::make_shared<Upload>();
   base::Handle handle;
-  acked_sends_.Start(copy.nonce, timeout, min_ack, peers, std::move(done), &handle);
+  acked_sends_.Start(
+      nonce, timeout, min_ack, peers, [this, upload] { return Measure(*upload); }, std::move(done), &handle);
   if (stopped_) {
     acked_sends_.FailAll({base::ErrorCode::kCancelled, "the communication layer has stopped"});
     return handle;
   }
-  std::map<wire::PkiId, RemotePeer> targets;  // one message for peers of one PKI-ID
+  const bool in_turns = min_ack > 0 && envelope.encoded().size() >= kLargeMessageBytes;
+  // Peers of one PKI-ID get one message. A peer that must be dialled counts as the farthest.
+  std::map<std::pair<base::Duration, wire::PkiId>, RemotePeer> targets;
   for (const RemotePeer& peer : peers) {
-    if (peer.pki_id.has_value()) targets.emplace(*peer.pki_id, peer);
+    if (!peer.pki_id.has_value()) continue;
+    const base::Duration round_trip = in_turns ? RoundTrip(*peer.pki_id) : base::Duration::zero();
+    targets.emplace(std::pair(round_trip > base::Duration::zero() ? round_trip : base::Duration::max(), *peer.pki_id),
+                    peer);
   }
-  for (const auto& [pki_id, peer] : targets) {
-    OutgoingMessage outgoing = MakeOutgoing(envelope, KindOf(copy));
-    outgoing.options = std::make_unique<SendOptions>();
-    outgoing.options->deadline = environment_.executor.Now() + timeout;
-    outgoing.options->dropped = lifetime_.Guard([this, nonce = copy.nonce, id = pki_id](const base::Error& error) {
-      acked_sends_.Report(nonce, id, std::unexpected(error));
-    });
-    SendTo(peer, std::move(outgoing));
+  std::vector<RemotePeer> others;
+  for (const auto& [order, peer] : targets) {
+    if (in_turns && upload->copies.size() >= min_ack) {
+      others.push_back(peer);
+    } else {
+      SendAcked(envelope, nonce, timeout, peer, *upload);
+    }
   }
+  if (others.empty()) return handle;
+  acked_sends_.Defer(nonce, timeout,
+                     lifetime_.Guard([this, envelope, nonce, timeout, others = std::move(others), upload] {
+                       for (const RemotePeer& peer : others) SendAcked(envelope, nonce, timeout, peer, *upload);
+                     }));
   return handle;
 }
 
@@ -322,8 +377,25 @@ base::Handle Comm::Handshake(const RemotePeer& peer, Probes::Done done) {
 }
 
 bool Comm::IsArriving(const wire::PkiId& pki_id) const {
-  const auto found = links_.find(pki_id);
-  return found != links_.end() && found->second->IsArriving();
+  bool arriving = false;
+  ForEachStreamOf(pki_id, [&](const PeerStream& stream) { arriving = arriving || stream.IsArriving(); });
+  return arriving;
+}
+
+std::vector<Arrival> Comm::Arrivals() const {
+  std::vector<Arrival> arrivals;
+  for (const auto& [pki_id, link] : links_) {
+    link->ForEachOpenStream([&](const PeerStream& stream) {
+      if (auto arrival = stream.arrival()) arrivals.push_back(std::move(*arrival));
+    });
+  }
+  return arrivals;
+}
+
+base::Duration Comm::RoundTrip(const wire::PkiId& pki_id) const {
+  base::Duration round_trip{};
+  ForEachStreamOf(pki_id, [&](const PeerStream& stream) { round_trip = stream.round_trip(); });
+  return round_trip;
 }
 
 std::vector<PeerState> Comm::Peers() const {

@@ -14,6 +14,7 @@
 #include "base/transport.h"
 #include "comm/acceptor.h"
 #include "comm/acked_sends.h"
+#include "comm/arrival.h"
 #include "comm/config.h"
 #include "comm/context.h"
 #include "comm/demultiplexer.h"
@@ -40,6 +41,7 @@ struct PeerState {
   bool outgoing = false;
   std::size_t incoming = 0;
   std::size_t queued = 0;
+  std::string failure{};  // why it was last presumed dead
 };
 
 using AcceptedMessages = Subscription<ReceivedMessagePtr>;
@@ -62,9 +64,12 @@ class Comm : private PeerLinkHost {
   void Send(const wire::Envelope& message, const wire::PkiId& pki_id, const base::Endpoint& endpoint);  // to one
 
   // Sends an unsigned copy of `message` with a random nonce of its own and reports what the peers answered. `done` runs
-  // once, when `min_ack` peers have acknowledged or when all have an outcome, after `timeout` at the latest; peers that
+  // once, when `min_ack` peers have acknowledged or when all have an outcome, or after `timeout`; peers that
   // have none by then are not in the list. `min_ack` 0 waits for all. Peers need a PKI-ID. Destroying the handle
   // forgets the answers; what was queued is sent nevertheless.
+  //
+  // The timeout is extended while a large message is leaving. Such a message goes to the `min_ack` nearest peers first,
+  // so that the other copies do not share a slow line with theirs.
   base::Handle SendWithAck(const wire::Message& message, base::Duration timeout, std::size_t min_ack,
                            const std::vector<RemotePeer>& peers,
                            std::move_only_function<void(std::vector<AckResult>)> done);
@@ -101,6 +106,10 @@ class Comm : private PeerLinkHost {
   // Whether a large message of the peer is arriving at base::kLowestRate or faster, or has only just arrived. Its other
   // messages wait behind that one, so their absence says nothing. Ask when a timeout expires, and again every second.
   bool IsArriving(const wire::PkiId& pki_id) const;
+  // Returns the messages of all peers that are arriving at base::kLowestRate or faster.
+  std::vector<Arrival> Arrivals() const;
+  // Returns the round trip that the handshake with the peer measured; zero if no stream is open.
+  base::Duration RoundTrip(const wire::PkiId& pki_id) const;
 
   // Returns the state of all peers in order of PKI-ID.
   std::vector<PeerState> Peers() const;
@@ -108,6 +117,7 @@ class Comm : private PeerLinkHost {
   std::optional<PeerState> Peer(const wire::PkiId& pki_id) const;
 
  private:
+  struct Upload;
   // Messages for an endpoint whose peer is not known yet.
   struct PendingEndpoint {
     SendQueue queue;
@@ -124,6 +134,11 @@ class Comm : private PeerLinkHost {
 
   PeerLink* LinkFor(const wire::PkiId& pki_id);  // null: the bound is reached
   PeerLink* FindLink(const wire::PkiId& pki_id);
+  template <typename Visit>
+  void ForEachStreamOf(const wire::PkiId& pki_id, Visit visit) const;
+  void SendAcked(const wire::Envelope& envelope, std::uint64_t nonce, base::Duration timeout, const RemotePeer& peer,
+                 Upload& upload);
+  std::uint64_t Measure(Upload& upload) const;
   OutgoingMessage MakeOutgoing(const wire::Envelope& envelope, MessageKind kind);
   void SendTo(const RemotePeer& peer, OutgoingMessage&& message);
   void SendToPeer(const wire::PkiId& pki_id, const base::Endpoint& endpoint, OutgoingMessage&& message);

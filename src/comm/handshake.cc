@@ -81,6 +81,7 @@ void Handshake::Sign() {
 
 void Handshake::OnMessage(base::Bytes message) {
   message_received_ = true;
+  round_trip_ = context_.executor().Now() - begun_;
   // The remaining time is for verification; a Fabric responder waits for the initiator's message meanwhile (R2).
   timer_ = context_.executor().After(
       role_ == HandshakeRole::kInitiator ? context_.config.commit_limit : context_.config.conn_timeout,
@@ -144,7 +145,8 @@ void Handshake::CheckSecret() {
                                                                     .organization = organization_,
                                                                     .remote_address = (*stream_)->peer().address,
                                                                     .evidence_payload = received_.payload(),
-                                                                    .evidence_signature = received_.signature()});
+                                                                    .evidence_signature = received_.signature(),
+                                                                    .round_trip = round_trip_});
     if (!own_message_.empty()) Succeed();
   };
   const auto& secret = received_.secret();

@@ -89,6 +89,8 @@ class Handshake final : public base::StreamHandler {
   wire::ConnEstablish claim_;  // what `received_` says
   std::string organization_;
   std::shared_ptr<const ConnectionInfo> remote_;  // when every check has passed
+  const base::SteadyTime begun_ = context_.executor().Now();
+  base::Duration round_trip_{};
   bool message_received_ = false;
   base::Handle signing_;
   base::Handle checking_;

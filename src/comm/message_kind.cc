@@ -39,6 +39,14 @@ const char* TypeName(MessageKind kind) {
   return kNames.at(kind);
 }
 
+bool IsTransfer(MessageKind kind) {
+  return kind == IndexOf<wire::DataMessage>() || kind == IndexOf<wire::PullUpdate>() ||
+         kind == IndexOf<wire::StateResponse>() || kind == IndexOf<wire::PrivateDataResponse>() ||
+         kind == IndexOf<wire::PrivateDataMessage>();
+}
+
+bool OutlastsTransfers(MessageKind kind) { return IsTransfer(kind) || kind == IndexOf<wire::Acknowledgement>(); }
+
 Lane LaneOf(MessageKind kind) {
   const bool liveness = kind == IndexOf<wire::AliveMessage>() || kind == IndexOf<wire::MembershipRequest>() ||
                         kind == IndexOf<wire::MembershipResponse>();

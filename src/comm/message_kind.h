@@ -21,5 +21,9 @@ MessageKind KindOf(const wire::Envelope& envelope);
 const char* TypeName(MessageKind kind);
 // Alive messages, membership requests and responses are kLiveness.
 Lane LaneOf(MessageKind kind);
+// Whether messages of this kind carry blocks or private data. All others overtake them in a send queue.
+bool IsTransfer(MessageKind kind);
+// Whether a peer still needs such a message after it has waited behind a transfer.
+bool OutlastsTransfers(MessageKind kind);
 
 }  // namespace grapevine::comm

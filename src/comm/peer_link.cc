@@ -19,10 +19,6 @@ PeerLink::PeerLink(const Context& context, PeerLinkHost& host, const wire::PkiId
 
 bool PeerLink::idle() const { return !open() && leaving_.empty() && !dialling_ && queue_.empty(); }
 
-bool PeerLink::IsArriving() const {
-  return (out_ != nullptr && out_->IsArriving()) || std::ranges::any_of(ins_, &PeerStream::IsArriving);
-}
-
 void PeerLink::MaybeRetire() {
   if (idle()) host_.Retire(pki_id_);
 }
@@ -57,11 +53,15 @@ bool PeerLink::WriteAtOnce(OutgoingMessage& message) {
   return true;
 }
 
-void PeerLink::Enqueue(OutgoingMessage message) {
-  const auto now = context_.executor().Now();
-  for (auto& expired : queue_.Expire(now)) {
+void PeerLink::Expire() {
+  ForEachOpenStream([this](const PeerStream& stream) { queue_.Postpone(stream.SendingUntil()); });
+  for (auto& expired : queue_.Expire(context_.executor().Now())) {
     Drop(std::move(expired), "deadline", {base::ErrorCode::kExhausted, "the peer did not read in time"});
   }
+}
+
+void PeerLink::Enqueue(OutgoingMessage message) {
+  Expire();
   auto displaced = queue_.Push(std::move(message));
   if (!displaced.has_value()) return;
   if (displaced->options == nullptr) context_.metrics.overflow.Add();
@@ -111,9 +111,7 @@ void PeerLink::ExpireLater() {
   const auto next = queue_.NextDeadline();
   if (!next.has_value()) return expiry_.Reset();
   expiry_ = context_.executor().After(*next - context_.executor().Now(), [this] {
-    for (auto& expired : queue_.Expire(context_.executor().Now())) {
-      Drop(std::move(expired), "deadline", {base::ErrorCode::kExhausted, "the peer did not read in time"});
-    }
+    Expire();
     ExpireLater();
     MaybeRetire();
   });
@@ -159,6 +157,7 @@ void PeerLink::DialFailed(const base::Error& error) {
 void PeerLink::Unreachable(const char* reason, const base::Error& error) {
   quick_redials_ = 0;
   context_.log().Debug("{} at '{}' is presumed dead: {}", pki_id_.Short(), endpoint_, error.message);
+  failure_ = error.message;
   DropQueue(reason, error);
   host_.PresumeDead(pki_id_);
   MaybeRetire();
@@ -281,6 +280,9 @@ void PeerLink::PutBack(PeerStream& stream) {
     if (std::exchange(message.returned, true)) {
       Drop(std::move(message), "stream_broke_twice",
            {base::ErrorCode::kUnavailable, "two streams broke while sending"});
+    } else if (message.stream() != 0 && message.bytes.size() >= kLargeMessageBytes) {
+      // Closing the stream is the only way in which a peer can cancel a large answer.
+      Drop(std::move(message), "no_stream", {base::ErrorCode::kUnavailable, "the stream of the request has ended"});
     } else {
       again.push_back(std::move(message));
     }
@@ -351,6 +353,8 @@ void PeerLink::TrimIfBeaten() {
   const base::Duration wait = std::max(
       config.trim_after, config.dial_timeout + 2 * config.conn_timeout + base::Duration(std::chrono::seconds(3)));
   if (out_->age() < wait) return;
+  if (out_->arrival() || out_->SendingUntil() > context_.executor().Now() + config.conn_timeout)
+    return;  // a transfer would be cut
   context_.metrics.trims.Add();
   context_.metrics.StreamEnd(true, "trimmed");
   Leave(std::move(out_), config.trim_linger, {});
@@ -376,7 +380,7 @@ void PeerLink::CloseSilent() {
     const bool silent = now - ins_[i]->last_heard() >= context_.config.alive_expiration_timeout;
     const bool replaced = std::any_of(ins_.begin() + static_cast<std::ptrdiff_t>(i) + 1, ins_.end(),
                                       [](const auto& s) { return s->settled(); });
-    if (silent && replaced) {
+    if (silent && replaced && !ins_[i]->IsArriving()) {
       EndStream(*ins_[i], "silent", "");
     } else {
       ++i;

@@ -67,7 +67,13 @@ class PeerLink final : public PeerStreamOwner {
   std::size_t incoming_open() const { return ins_.size(); }
   std::size_t queued() const { return queue_.size(); }
   bool idle() const;
-  bool IsArriving() const;
+  // Why the peer was last presumed dead.
+  const std::string& failure() const { return failure_; }
+  template <typename Visit>
+  void ForEachOpenStream(Visit visit) const {
+    if (out_ != nullptr) visit(*out_);
+    for (const StreamPtr& stream : ins_) visit(*stream);
+  }
 
   void OnStreamHeard(PeerStream& stream) override;
   void OnStreamAcknowledgement(const wire::Message& message) override { host_.Acknowledged(pki_id_, message); }
@@ -95,6 +101,7 @@ class PeerLink final : public PeerStreamOwner {
   void Pump();
   PeerStream* ChooseStream();
   PeerStream* Find(std::uint64_t stream_id);
+  void Expire();
   void ExpireLater();
   void EnsureStream();
   void StartDial();
@@ -115,6 +122,7 @@ class PeerLink final : public PeerStreamOwner {
   PeerLinkHost& host_;
   const wire::PkiId pki_id_;
   base::Endpoint endpoint_;
+  std::string failure_;
   SendQueue queue_;
   std::size_t quick_redials_ = 0;
   StreamPtr out_;

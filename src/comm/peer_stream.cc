@@ -46,7 +46,19 @@ bool PeerStream::HasRoom() const {
          (unsent_.empty() || unsent_bytes_ < context_.config.stream_window_bytes);
 }
 
+void PeerStream::BeginSending() {
+  sending_since_ = context_.executor().Now();
+  sent_before_ = sent_bytes();
+}
+
+base::SteadyTime PeerStream::SendingUntil() const {
+  if (unsent_.empty()) return {};
+  const std::uint64_t sent = std::max(sent_bytes(), sent_before_) - sent_before_;
+  return sending_since_ + context_.config.conn_timeout + base::TransferTime(sent);
+}
+
 void PeerStream::Write(OutgoingMessage&& message) {
+  if (unsent_.empty()) BeginSending();
   unsent_bytes_ += message.bytes.size();
   (*stream_)->Send(message.bytes);
   unsent_.push_back(std::move(message));
@@ -76,18 +88,19 @@ void PeerStream::OnSent(std::size_t count) {
     unsent_.pop_front();
     context_.metrics.sent.Add();
   }
+  if (!unsent_.empty()) BeginSending();
   owner_.OnStreamRoom();
 }
 
 // ---- Receiving
 
-bool PeerStream::IsArriving() const {
-  constexpr base::Duration kLongestStall = 5s;
-  const base::StreamProgress progress = (*stream_)->progress();
-  const base::SteadyTime due =
-      std::min(progress.last_received, progress.arriving_since + base::TransferTime(progress.arriving_received));
-  return progress.arriving_size > 0 && context_.executor().Now() < due + kLongestStall;
+std::optional<Arrival> PeerStream::arrival() const {
+  auto found = ArrivalOf((*stream_)->progress(), context_.executor().Now());
+  if (found) found->peer = info_->pki_id;
+  return found;
 }
+
+bool PeerStream::IsArriving() const { return context_.executor().Now() < arriving_until_ || arrival().has_value(); }
 
 void PeerStream::GrantOne() { (*stream_)->Read(1); }
 
@@ -98,6 +111,8 @@ void PeerStream::OnMessage(base::Bytes encoded) {
   has_delivered_ = true;
   owner_.OnStreamHeard(*this);
   const std::size_t size = encoded.size();
+  constexpr base::Duration kGapAfterLargeMessage = 1s;
+  if (size >= kLargeMessageBytes) arriving_until_ = last_heard_ + kGapAfterLargeMessage;
   auto message = std::make_shared<ReceivedMessage>(info_, responder_);
   if (const auto decoded = message->Decode(std::move(encoded)); !decoded) return Refuse(decoded.error());
   const wire::Message& content = message->message();

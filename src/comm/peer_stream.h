@@ -5,12 +5,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/handle.h"
 #include "base/ring_queue.h"
 #include "base/transport.h"
+#include "comm/arrival.h"
 #include "comm/context.h"
 #include "comm/demultiplexer.h"
 #include "comm/depth_token.h"
@@ -74,7 +76,13 @@ class PeerStream final : public base::StreamHandler {
   base::SteadyTime last_heard() const { return last_heard_; }  // established, or the last message
   bool has_delivered() const { return has_delivered_; }        // a message after the handshake
   base::Duration age() const { return context_.executor().Now() - established_; }
+  base::Duration round_trip() const { return info_->round_trip; }
+  std::optional<Arrival> arrival() const;
+  // Whether a message is arriving, or a large one has only just arrived.
   bool IsArriving() const;
+  std::uint64_t sent_bytes() const { return (*stream_)->progress().sent; }
+  // Returns until when the message that is leaving counts as advancing; a time in the past if there is none.
+  base::SteadyTime SendingUntil() const;
   // Fit to be sent on.
   bool settled() const { return has_delivered_ || age() >= context_.config.settle_after; }
 
@@ -101,6 +109,7 @@ class PeerStream final : public base::StreamHandler {
     kOver,     // a predicate destroyed the stream
   };
 
+  void BeginSending();
   void GrantOne();
   void Refuse(wire::DecodeError error);
   void Publish(ReceivedMessagePtr message, Lane lane);
@@ -117,6 +126,7 @@ class PeerStream final : public base::StreamHandler {
   std::shared_ptr<const ConnectionInfo> info_;
   const base::SteadyTime established_;
   base::SteadyTime last_heard_;
+  base::SteadyTime arriving_until_{};  // what waited behind the last large message comes by then
   bool has_delivered_ = false;
   bool muted_ = false;
   Demultiplexer<ReceivedMessagePtr>* subscribers_ = nullptr;
@@ -127,6 +137,8 @@ class PeerStream final : public base::StreamHandler {
   std::size_t handshake_unsent_;  // the own handshake message, until the transport reports it
   base::RingQueue<OutgoingMessage, 0> unsent_;
   std::size_t unsent_bytes_ = 0;
+  base::SteadyTime sending_since_{};  // when the first of unsent_ became the first
+  std::uint64_t sent_before_ = 0;     // sent_bytes() at that time
   base::Lifetime lifetime_;
 };
 

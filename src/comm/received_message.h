@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/executor.h"
 #include "base/handle.h"
 #include "wire/decode_error.h"
 #include "wire/envelope.h"
@@ -24,6 +25,7 @@ struct ConnectionInfo {
   std::string remote_address;      // the socket's address, for logs: it may not be dialable
   base::Bytes evidence_payload;    // handshake message and
   base::Bytes evidence_signature;  // its signature: what channel policies are evaluated on later
+  base::Duration round_trip{};     // how long the peer's handshake message took to come
 };
 
 // Immutable apart from answering, once it is complete. Shared by all subscribers; belongs to comm's executor and may

@@ -13,8 +13,10 @@ bool SendQueue::Fits(const OutgoingMessage& message) const {
 
 std::optional<OutgoingMessage> SendQueue::Push(OutgoingMessage message) {
   std::optional<OutgoingMessage> displaced;
-  if (!Fits(message) && message.lane == Lane::kLiveness) {
-    auto& bulk = lanes_[static_cast<std::size_t>(Lane::kBulk)];
+  // Control messages are repeated anyway, so they make room first.
+  for (const Priority priority : {kControl, kTransfers}) {
+    if (displaced || Fits(message) || message.lane != Lane::kLiveness) break;
+    auto& bulk = lanes_[priority];
     std::size_t newest = bulk.size();
     while (newest > 0 && bulk[newest - 1].options != nullptr) --newest;
     if (newest > 0) {
@@ -50,6 +52,15 @@ std::vector<OutgoingMessage> SendQueue::Expire(base::SteadyTime now) {
     }
   }
   return expired;
+}
+
+void SendQueue::Postpone(base::SteadyTime deadline) {
+  for (auto& lane : lanes_) {
+    for (std::size_t i = 0; i < lane.size(); ++i) {
+      if (lane[i].options == nullptr || !OutlastsTransfers(lane[i].kind)) continue;
+      lane[i].options->deadline = std::max(lane[i].options->deadline, deadline);
+    }
+  }
 }
 
 std::vector<OutgoingMessage> SendQueue::TakeAll() {

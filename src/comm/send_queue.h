@@ -40,9 +40,10 @@ struct OutgoingMessage {
   std::uint64_t stream() const { return options == nullptr ? 0 : options->stream; }
 };
 
-// Liveness messages first, then in the order of Push. When `capacity` messages or `max_bytes` are queued, a liveness
-// message takes the place of the newest bulk message that has no deadline, and others are refused. Messages with a
-// deadline (SendOptions) may fill the queue to twice its capacity.
+// Liveness messages leave first, then other control messages, then transfers, each in the order of Push. When
+// `capacity` messages or `max_bytes` are queued, a liveness message takes the place of the newest other message that
+// has no deadline, and others are refused. Messages with a deadline (SendOptions) may fill the queue to twice its
+// capacity.
 class SendQueue {
  public:
   SendQueue(std::size_t capacity, std::size_t max_bytes) : capacity_(capacity), max_bytes_(max_bytes) {}
@@ -53,6 +54,8 @@ class SendQueue {
   void PutBack(std::vector<OutgoingMessage> messages);
   // Removes and returns what has waited beyond its deadline.
   std::vector<OutgoingMessage> Expire(base::SteadyTime now);
+  // Lets the messages that outlast transfers wait at least until `deadline`.
+  void Postpone(base::SteadyTime deadline);
   // Removes and returns everything.
   std::vector<OutgoingMessage> TakeAll();
   std::optional<base::SteadyTime> NextDeadline() const;
@@ -61,19 +64,22 @@ class SendQueue {
   // Offers the messages in order; `offer` moves the ones that it takes out.
   void ForEach(const std::function<Step(OutgoingMessage&)>& offer);
 
-  std::size_t size() const { return lanes_[0].size() + lanes_[1].size(); }
+  std::size_t size() const { return lanes_[kLiveness].size() + lanes_[kControl].size() + lanes_[kTransfers].size(); }
   bool empty() const { return size() == 0; }
 
  private:
+  enum Priority : std::uint8_t { kLiveness, kControl, kTransfers };
+
   base::RingQueue<OutgoingMessage>& LaneOf(const OutgoingMessage& message) {
-    return lanes_[static_cast<std::size_t>(message.lane)];
+    if (message.lane == Lane::kLiveness) return lanes_[kLiveness];
+    return lanes_[IsTransfer(message.kind) ? kTransfers : kControl];
   }
   bool Fits(const OutgoingMessage& message) const;
 
   std::size_t capacity_;
   std::size_t max_bytes_;
   std::size_t bytes_ = 0;
-  std::array<base::RingQueue<OutgoingMessage>, 2> lanes_;  // by Lane
+  std::array<base::RingQueue<OutgoingMessage>, 3> lanes_;  // by Priority
 };
 
 }  // namespace grapevine::comm

@@ -12,7 +12,7 @@
 namespace grapevine::gossip {
 namespace {
 
-// So many fetches that have timed out still accept their update. Repair begins about one fetch a second.
+// So many requests that have timed out still accept their update. Repair sends about one request a second.
 constexpr std::size_t kMaxOverdueFetches = 64;
 
 enum class Role : std::uint8_t { kInitiator, kResponder };
@@ -40,6 +40,7 @@ struct Session {
   std::size_t partner = 0;  // kDigest, kCollected: index in the round
   std::size_t asked = 0;    // kUpdate: how many ids were asked for
   std::uint64_t fetch = 0;  // kUpdate: the fetch that waits for it; 0: a round's
+  bool with_hello = false;  // kUpdate: a hello went with the request, so a digest comes too
 };
 
 }  // namespace
@@ -68,13 +69,13 @@ class PullEngine::SessionTable {
     deadlines_.clear();
     overdue_.clear();
   }
-  // Remembers a fetch that has timed out. On a slow link every update is late, and dropping them would make repair ask
-  // for the same blocks for ever.
+  // Remembers a request that has timed out. On a slow link every update is late, and dropping them would make repair
+  // ask for the same blocks for ever.
   void AddOverdue(const SessionKey& key, std::size_t asked) {
     if (overdue_.size() == kMaxOverdueFetches) overdue_.pop_front();
     overdue_.push_back({.key = key, .asked = asked});
   }
-  // Forgets an overdue fetch, and returns how many ids it asked for.
+  // Forgets an overdue request, and returns how many ids it asked for.
   std::optional<std::size_t> TakeOverdue(const SessionKey& key) {
     const auto found = std::ranges::find(overdue_, key, &Overdue::key);
     if (found == overdue_.end()) return std::nullopt;
@@ -116,6 +117,7 @@ struct PullEngine::Round {
     SessionKey session;
   };
   std::vector<Partner> partners;
+  base::SteadyTime begun;
   std::size_t unanswered = 0;
   std::map<base::Bytes, std::vector<std::size_t>> owners;  // wanted id -> partners that announced it
 };
@@ -168,17 +170,19 @@ void PullEngine::BeginRound(base::Random& random, bool quiet) {
   const bool may_lack = items_.MayLack();
   const std::size_t count = quiet && !may_lack ? std::min<std::size_t>(1, config_.peers) : config_.peers;
   Round round;
+  round.begun = environment_.executor.Now();
+  base::Duration digest_wait = config_.digest_wait;
   for (const Peer* peer : items_.Partners(random, count)) {
     round.partners.push_back({peer->remote(), {Role::kInitiator, peer->pki_id, environment_.random.Next()}});
+    digest_wait = std::max(digest_wait, 2 * comm_.RoundTrip(peer->pki_id));
   }
   if (round.partners.empty()) return;
   round.unanswered = round.partners.size();
   round_ = std::make_unique<Round>(std::move(round));
   for (std::size_t i = 0; i < round_->partners.size(); ++i) {
     const Round::Partner& partner = round_->partners[i];
-    sessions_->Put(
-        partner.session,
-        {.phase = Phase::kDigest, .deadline = environment_.executor.Now() + config_.digest_wait, .partner = i});
+    sessions_->Put(partner.session,
+                   {.phase = Phase::kDigest, .deadline = environment_.executor.Now() + digest_wait, .partner = i});
     SendHello(partner.remote, partner.session.nonce);
   }
   ArmExpiry();
@@ -187,7 +191,7 @@ void PullEngine::BeginRound(base::Random& random, bool quiet) {
 void PullEngine::HandleDigest(const comm::ReceivedMessage& message, const wire::PullDigest& digest) {
   Session* session = sessions_->Find({Role::kInitiator, message.connection().pki_id, digest.nonce});
   if (session == nullptr) return Refuse(message, "unknown_nonce");
-  if (session->fetch != 0) return;  // asked for by the hello that a fetch has to send
+  if (session->with_hello) return;
   if (session->phase != Phase::kDigest) return Refuse(message, "repeated");
   session->phase = Phase::kCollected;
   const std::size_t partner = session->partner;
@@ -217,10 +221,19 @@ void PullEngine::EndDigestWait() {
       sessions_->Erase(partner.session);
       continue;
     }
-    sessions_->Put(partner.session, {.phase = Phase::kUpdate,
-                                     .deadline = environment_.executor.Now() + config_.response_wait,
-                                     .asked = requests[i].size()});
-    SendRequest(partner.remote, partner.session.nonce, std::move(requests[i]));
+    // Far partners may have forgotten the nonce by now, so they get a new one.
+    SessionKey key = partner.session;
+    const bool is_late = environment_.executor.Now() - round.begun > config_.digest_wait;
+    if (is_late) {
+      sessions_->Erase(key);
+      key.nonce = environment_.random.Next();
+      SendHello(partner.remote, key.nonce);
+    }
+    sessions_->Put(key, {.phase = Phase::kUpdate,
+                         .deadline = environment_.executor.Now() + config_.response_wait,
+                         .asked = requests[i].size(),
+                         .with_hello = is_late});
+    SendRequest(partner.remote, key.nonce, std::move(requests[i]));
   }
   ArmExpiry();
 }
@@ -254,7 +267,8 @@ base::Handle PullEngine::Fetch(const comm::RemotePeer& peer, std::vector<base::B
   sessions_->Put(key, {.phase = Phase::kUpdate,
                        .deadline = environment_.executor.Now() + 2 * config_.response_wait,
                        .asked = ids.size(),
-                       .fetch = fetch});
+                       .fetch = fetch,
+                       .with_hello = true});
   ArmExpiry();
   SendHello(peer, key.nonce);
   SendRequest(peer, key.nonce, std::move(ids));
@@ -274,6 +288,7 @@ void PullEngine::SendHello(const comm::RemotePeer& peer, std::uint64_t nonce) {
 
 void PullEngine::SendRequest(const comm::RemotePeer& peer, std::uint64_t nonce, std::vector<base::Bytes> ids) {
   comm_.Send(Encode(wire::PullRequest{.nonce = nonce, .digests = std::move(ids), .type = type_}), {peer});
+  items_.Requested(*peer.pki_id);
 }
 
 // ---- Responder
@@ -341,10 +356,8 @@ void PullEngine::Expire() {
       EndDigestWait();
       continue;
     }
-    if (session.fetch != 0) {
-      FinishFetch(session.fetch, false);
-      sessions_->AddOverdue(key, session.asked);
-    }
+    if (session.fetch != 0) FinishFetch(session.fetch, false);
+    if (session.phase == Phase::kUpdate) sessions_->AddOverdue(key, session.asked);
     sessions_->Erase(key);
   }
   ArmExpiry();

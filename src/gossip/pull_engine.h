@@ -54,10 +54,12 @@ class PullItems {
   // Responder: what it may have of `ids`, as it came.
   virtual std::vector<wire::Envelope> Find(const comm::ConnectionInfo& requester,
                                            const std::vector<base::Bytes>& ids) const = 0;
+  // Initiator: a request of a round or of Fetch has gone to the peer.
+  virtual void Requested(const wire::PkiId& /*peer*/) {}
 };
 
 // Sessions are bound to (peer, nonce, phase, deadline) on both sides: a nonce means nothing on another peer's
-// connection, and a digest or update that nobody waits for is counted and dropped, except the late update of a Fetch.
+// connection, and a digest or update that nobody waits for is counted and dropped, except a late update.
 // One executor; destroying it ends everything.
 class PullEngine {
  public:

@@ -93,10 +93,10 @@ class RingPush final : public PushStrategy {
     return targets;
   }
 
- private:
   // Where a node stands on the ring of one message.
   static std::uint64_t PointOf(std::uint64_t seed, std::uint64_t word) { return Mix(seed ^ word); }
 
+ private:
   // Whether the node has no children in any tree, as two thirds have with one tree and a third with two: clear after a
   // few points.
   bool IsOutermost(std::uint64_t seed, std::uint64_t own, const Candidates& candidates) const {
@@ -161,6 +161,22 @@ std::uint64_t Candidates::WordOf(const wire::PkiId& pki_id) { return base::First
 
 std::unique_ptr<PushStrategy> MakeRandomPush(std::size_t fan_out, base::Random& random) {
   return std::make_unique<RandomPush>(fan_out, random);
+}
+
+std::vector<std::size_t> EssentialTargets(const wire::PkiId& self, const Candidates& candidates, base::ByteView key,
+                                          const wire::PkiId& received_from) {
+  const RingConfig ring;
+  if (candidates.size() <= ring.trees * ring.entries) return {};
+  const std::uint64_t seed = SeedOf(key);
+  std::vector<std::uint64_t> points = {RingPush::PointOf(seed, Candidates::WordOf(self))};
+  for (const std::uint64_t word : candidates.words()) points.push_back(RingPush::PointOf(seed, word));
+  std::ranges::sort(points);
+  auto targets = RingPush({.trees = 1}).Targets(self, candidates, key, received_from);
+  std::erase_if(targets, [&](std::size_t index) {
+    const std::uint64_t point = RingPush::PointOf(seed, candidates.words()[index]);
+    return point <= points[ring.entries - 1] || point >= points[points.size() - ring.entries];
+  });
+  return targets;
 }
 
 std::unique_ptr<PushStrategy> MakeRingPush(RingConfig config) { return std::make_unique<RingPush>(config); }

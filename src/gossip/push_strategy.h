@@ -66,5 +66,9 @@ struct RingConfig {
 // push_strategy.cc.
 // All nodes of a network should have the same configuration.
 std::unique_ptr<PushStrategy> MakeRingPush(RingConfig config = {});
+// Returns the targets of a forwarding node of the default ring that need its copy: its children in the first tree,
+// except those that get the message from the node where it entered.
+std::vector<std::size_t> EssentialTargets(const wire::PkiId& self, const Candidates& candidates, base::ByteView key,
+                                          const wire::PkiId& received_from);
 
 }  // namespace grapevine::gossip

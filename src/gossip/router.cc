@@ -1,5 +1,6 @@
 #include "gossip/router.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
@@ -96,9 +97,16 @@ Candidates Router::BlockPeers(const std::string& channel) {
 
 void Router::RouteBlock(const Emission& block, const Candidates& members) {
   if (!channels_.IsJoined(block.channel)) return Drop(EmissionKind::kBlock, "channel_not_joined");
+  const bool announces = block.received_from && !block.announcement.encoded().empty();
+  std::vector<std::size_t> essential;
+  if (announces) essential = EssentialTargets(peers_.Self().pki_id, members, block.key, *block.received_from);
   std::vector<const Peer*> targets;
   for (const std::size_t index : push_->Targets(peers_.Self().pki_id, members, block.key, block.received_from)) {
-    targets.push_back(&members[index]);
+    if (announces && std::ranges::find(essential, index) == essential.end()) {
+      comm_.Send(block.announcement, members[index].pki_id, members[index].endpoint);
+    } else {
+      targets.push_back(&members[index]);
+    }
   }
   Push(EmissionKind::kBlock, block.envelope, targets);
 }

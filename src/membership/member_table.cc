@@ -60,7 +60,10 @@ MemberTable::Change MemberTable::See(const Sighting& sighting, base::SteadyTime 
   const auto found = members_.find(sighting.alive.membership.pki_id);
   const bool known = found != members_.end();
   MemberRecord& record = known ? found->second : Insert(sighting, now);
-  if (sighting.direct) record.last_direct = now;
+  if (sighting.direct) {
+    record.last_direct = now;
+    record.failed_dials = 0;
+  }
   const bool moved = known && Update(record, sighting);
   if (!record.alive && sighting.doubted) {
     record.doubted = true;  // a known one keeps its old deadline
@@ -85,6 +88,7 @@ bool MemberTable::Kill(const wire::PkiId& pki_id) {
   const auto found = members_.find(pki_id);
   if (found == members_.end() || !found->second.alive) return false;
   SetAlive(found->second, false);
+  ++found->second.failed_dials;
   return true;
 }
 
@@ -116,12 +120,13 @@ MemberTable::Expired MemberTable::Expire(base::SteadyTime now, base::Duration al
     expired.next = expired.next ? std::min(*expired.next, deadline) : deadline;
   };
   for (auto& [pki_id, record] : members_) {
-    if (record.alive && now - record.last_seen >= alive_expiration) {
+    const base::SteadyTime heard = std::max(record.last_seen, record.last_arriving);
+    if (record.alive && now - heard >= alive_expiration) {
       SetAlive(record, false);
       expired.died.push_back(pki_id);
     }
     if (record.alive) {
-      consider(record.last_seen + alive_expiration);
+      consider(heard + alive_expiration);
     } else if (now - record.last_seen < forget_after) {
       consider(record.last_seen + forget_after);
     } else if (keep(record)) {

@@ -30,6 +30,8 @@ struct MemberRecord {
   gossip::Peer peer;
   std::string internal_endpoint;                // empty: unknown
   std::optional<base::SteadyTime> last_direct;  // when one came on the member's own connection
+  base::SteadyTime last_arriving{};             // when a large message of it was last seen arriving
+  std::uint64_t failed_dials = 0;               // deaths for that reason since it last spoke on its own connection
 };
 
 // A valid alive message about another peer, on its way into the table. Borrows the message for the call.
@@ -63,7 +65,10 @@ class MemberTable {
   // Dead entry of a response. Preconditions: Test accepts, no record.
   void AdoptDead(const Sighting& sighting, base::SteadyTime now);
 
-  // Alive becomes dead; false if it was not alive.
+  // Takes an arriving message as a sign of life. Precondition: there is a record.
+  void SeeArriving(const wire::PkiId& pki_id, base::SteadyTime now) { members_.at(pki_id).last_arriving = now; }
+
+  // Alive becomes dead because it cannot be reached; false if it was not alive.
   bool Kill(const wire::PkiId& pki_id);
   // Leaves a tombstone; false if there is no record.
   bool Forget(const wire::PkiId& pki_id);

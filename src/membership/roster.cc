@@ -8,6 +8,9 @@ namespace {
 // Nobody dies before the expiration time, but up to this part of it later, so that few timers serve many members and a
 // heartbeat that comes in the very moment still counts.
 constexpr int kSlackDivisor = 20;
+// A member that only others can reach dies and returns again and again. The log says so at this death, and is then
+// silent.
+constexpr std::uint64_t kLastLoggedFailure = 3;
 
 }  // namespace
 
@@ -46,9 +49,10 @@ MemberTable::Change Roster::See(const Sighting& sighting) {
                             peer.organization, peer.endpoint);
       break;
     case MemberTable::Change::kResurrected:
+      resurrections_.Add();
+      if (member.failed_dials >= kLastLoggedFailure) break;
       environment_.log.Info("Membership view has changed. peers went online: {} of {} at {}, which was dead",
                             peer.pki_id.Short(), peer.organization, peer.endpoint);
-      resurrections_.Add();
       break;
     case MemberTable::Change::kDoubted:
       environment_.log.Debug("{} at {} has to answer before it counts as alive", peer.pki_id.Short(), peer.endpoint);
@@ -67,7 +71,16 @@ void Roster::AdoptDead(const Sighting& sighting) {
 
 void Roster::PresumeDead(const wire::PkiId& pki_id) {
   if (!table_.Kill(pki_id)) return;
-  environment_.log.Info("{} cannot be reached: dead", pki_id.Short());
+  const MemberRecord& member = *table_.Find(pki_id);
+  const std::string reason = comm_.Peer(pki_id).value_or(comm::PeerState()).failure;
+  if (member.failed_dials < kLastLoggedFailure) {
+    environment_.log.Info("{} cannot be reached: dead ({})", pki_id.Short(), reason);
+  } else if (member.failed_dials == kLastLoggedFailure) {
+    environment_.log.Warn(
+        "{} of {} is alive according to other peers, but cannot be reached at {} ({}); check that endpoint and the "
+        "firewalls between the two peers",
+        pki_id.Short(), member.peer.organization, member.peer.endpoint, reason);
+  }
   deaths_.Add();
   comm_.CloseConn(pki_id);
   Changed();
@@ -89,9 +102,22 @@ void Roster::Arm(base::SteadyTime deadline) {
   timer_ = environment_.executor.After(deadline - environment_.executor.Now(), [this] { Expire(); });
 }
 
+// Alive messages wait behind a large message. Returns whether a member lives by such a message only.
+bool Roster::NoticeArrivals() {
+  const base::SteadyTime now = environment_.executor.Now();
+  bool any = false;
+  for (const auto& [pki_id, member] : table_.members()) {
+    if (!member.alive || now - member.last_seen < config_.alive_expiration) continue;
+    if (comm_.IsArriving(pki_id)) table_.SeeArriving(pki_id, now);
+    any = any || member.last_arriving > member.last_seen;
+  }
+  return any;
+}
+
 void Roster::Expire() {
   armed_.reset();
   const base::SteadyTime now = environment_.executor.Now();
+  if (NoticeArrivals()) Arm(now);
   const auto is_kept = [&](const MemberRecord& member) {
     if (!is_wanted_(member)) {
       environment_.log.Info("Removing member: Endpoint: {}, {} of {}", member.peer.endpoint, member.peer.pki_id.Short(),

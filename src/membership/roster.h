@@ -49,6 +49,7 @@ class Roster {
  private:
   void Changed();
   void Arm(base::SteadyTime deadline);
+  bool NoticeArrivals();
   void Expire();
 
   const base::Environment& environment_;

@@ -52,11 +52,13 @@ struct PrivateDataLimits {
   std::size_t good_answer_bytes = 16UL << 20;                     // after a larger answer a peer is asked for less
   std::size_t max_unjudged_bytes = 256UL << 20;                   // answers not checked yet; beyond it no peer is asked
   std::size_t max_variants = 100;                                 // per set in one answer; the first ones are looked at
-  base::Duration request_timeout = std::chrono::seconds(1);       // then others are asked
+  base::Duration request_timeout = std::chrono::seconds(1);       // of silence; then others are asked
   base::Duration late_answer_timeout = std::chrono::seconds(10);  // after that, then nothing more is expected
 
   // Uncommitted sets of this age make room for new ones of a client, organisation or sender that has its share.
   base::Duration abandoned_after = std::chrono::hours(24);
+
+  std::size_t first_sets_in_flight = 4;  // asked of all peers together while the size of sets is unknown
 };
 
 }  // namespace grapevine::privatedata

@@ -49,8 +49,8 @@ void Givers::Update(const std::vector<channel::ChannelMember>& members) {
                 [](const auto& entry) { return !entry.second.is_member && entry.second.state == State::kFree; });
 }
 
-std::optional<Givers::Choice> Givers::Choose(const MissingSet& set, const PeersAsked& asked,
-                                             base::SteadyTime now) const {
+std::optional<Givers::Choice> Givers::Choose(const MissingSet& set, const PeersAsked& asked, base::SteadyTime now,
+                                             const std::function<bool(const wire::PkiId&)>& occupied) const {
   using Rank = std::tuple<bool, bool, bool, int, bool, std::uint64_t>;
   std::optional<std::pair<Rank, Choice>> best;
   for (const auto& [peer, giver] : givers_) {
@@ -59,7 +59,7 @@ std::optional<Givers::Choice> Givers::Choose(const MissingSet& set, const PeersA
     const AskedPeer* before = asked.Find(peer);
     if (before != nullptr && before->again == 0) continue;
     const std::size_t max_sets = before == nullptr ? limits_.max_request_sets : before->again;
-    const bool busy = IsBusy(giver, max_sets);
+    const bool busy = IsBusy(giver, max_sets) || occupied(peer);
     const bool is_endorser = std::ranges::find(set.endorsers, peer) != set.endorsers.end();
     const int distance = is_endorser ? 0 : giver.height > set.place.block ? 1 : 2;
     const Rank rank(giver.wrong || giver.silences > 0, before != nullptr, busy, distance,
@@ -95,13 +95,13 @@ comm::RemotePeer Givers::Sent(const wire::PkiId& peer) {
   return giver.remote;
 }
 
-// How large the next request may be depends on how much came how fast, not on how many of the sets the peer has.
-void Givers::Answered(const wire::PkiId& peer, std::size_t sets, std::size_t bytes, base::Duration latency) {
+// How large the next request may be depends on how much came, not on how many of the sets the peer has.
+void Givers::Answered(const wire::PkiId& peer, std::size_t sets, std::size_t bytes) {
   Giver& giver = givers_.at(peer);
   Free(giver);
   if (bytes > limits_.good_answer_bytes) {
     giver.max_sets = std::max<std::size_t>(sets / 2, 1);
-  } else if (bytes <= limits_.good_answer_bytes / 2 && latency <= limits_.request_timeout / 2) {
+  } else if (bytes <= limits_.good_answer_bytes / 2) {
     giver.max_sets = std::min(std::max(giver.max_sets, 2 * sets), limits_.max_request_sets);
   }
 }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -55,8 +56,9 @@ class Givers {
 
   // The members as they are now; what is known of those that stay is kept.
   void Update(const std::vector<channel::ChannelMember>& members);
-  // Nothing if nobody is left who can have the set.
-  std::optional<Choice> Choose(const MissingSet& set, const PeersAsked& asked, base::SteadyTime now) const;
+  // Nothing if nobody is left who can have the set. Peers that are `occupied` count as busy.
+  std::optional<Choice> Choose(const MissingSet& set, const PeersAsked& asked, base::SteadyTime now,
+                               const std::function<bool(const wire::PkiId&)>& occupied) const;
   // Whether a choice can be anything but busy.
   bool HasRoom() const { return requests_ < limits_.max_asked_peers || room_ > 0; }
 
@@ -64,9 +66,11 @@ class Givers {
   void Put(const Choice& choice);
   // No more sets go into the request. Where it goes.
   comm::RemotePeer Sent(const wire::PkiId& peer);
-  void Answered(const wire::PkiId& peer, std::size_t sets, std::size_t bytes, base::Duration latency);
+  void Answered(const wire::PkiId& peer, std::size_t sets, std::size_t bytes);
   void Unanswered(const wire::PkiId& peer, std::size_t sets, base::SteadyTime now);
 
+  // Whether the last request to a known peer is unanswered.
+  bool IsSilent(const wire::PkiId& peer) const { return givers_.at(peer).silences > 0; }
   // Something came from it, late or not.
   void Lives(const wire::PkiId& peer);
   void Judged(const wire::PkiId& peer, bool right);

@@ -7,6 +7,9 @@ namespace grapevine::privatedata {
 
 namespace {
 
+// After a pause of this length, the size of sets and the rate are measured anew.
+constexpr base::Duration kBudgetLifetime = std::chrono::minutes(1);
+
 wire::PrivateDataDigest DigestOfMissing(const MissingSet& set) {
   return {.tx_id = set.tx_id,
           .chaincode = set.place.chaincode,
@@ -32,7 +35,12 @@ SetRequester::SetRequester(base::Environment environment, channel::GossipService
       durations_(environment_.metrics.GetTimeHistogram(
           "gossip_privdata_pull_duration", "Seconds to pull one element from a peer", {{"channel", channel_}})),
       log_limit_(environment_.executor, 1, std::chrono::seconds(10)),
-      givers_(environment_.random, limits_) {
+      givers_(environment_.random, limits_),
+      transfers_(environment_.executor, gossip_.comm(),
+                 [this](const comm::Arrival& arrival) {
+                   return arrival.cargo == comm::Cargo::kPrivateDataResponse && arrival.channel == channel_;
+                 }),
+      budget_(limits_.first_sets_in_flight) {
   answers_ = gossip_.dispatcher().Register<wire::PrivateDataResponse>(
       channel_, [this](const comm::ReceivedMessagePtr& message) { Received(*message); });
 }
@@ -40,6 +48,9 @@ SetRequester::SetRequester(base::Environment environment, channel::GossipService
 // ---- What is wanted
 
 void SetRequester::Ask(std::vector<MissingSet> sets) {
+  if (wanted_.empty() && environment_.executor.Now() - last_request_ > kBudgetLifetime) {
+    budget_ = gossip::RequestBudget(limits_.first_sets_in_flight);
+  }
   for (MissingSet& set : sets) {
     const auto [entry, added] = wanted_.try_emplace(set.place);
     if (!added) continue;
@@ -77,15 +88,47 @@ void SetRequester::StepSoon() {
   }));
 }
 
+// Returns whether a late answer that may have the set is waited for. The set is not given up while one is arriving.
+bool SetRequester::IsArriving(Wanted& wanted) {
+  bool waits = false;
+  for (const wire::PkiId& peer : wanted.late) {
+    if (!transfers_.IsSending(peer) || requests_.contains(peer)) continue;
+    wanted.late_until = environment_.executor.Now() + limits_.late_answer_timeout;
+    waits = waits || transfers_.IsWaitingFor(peer);
+  }
+  return waits;
+}
+
+// Returns how many more sets may be asked for.
+std::size_t SetRequester::Room() const {
+  if (transfers_.WantsChallenger()) return 1;
+  std::size_t room = budget_.items();
+  for (const auto& [peer, request] : requests_) room -= std::min(room, request.sets.size());
+  return room;
+}
+
 void SetRequester::Step() {
   if (unjudged_bytes_ >= limits_.max_unjudged_bytes) return;  // a verdict goes on
   const base::SteadyTime now = environment_.executor.Now();
   givers_.Update(gossip_.PeersOfChannel(channel_));
   base::SteadyTime late = base::SteadyTime::max();
   std::map<wire::PkiId, std::vector<WantedPtr>> requests;
-  for (auto next = waiting_.begin(); next != waiting_.end() && givers_.HasRoom();) {
+  transfers_.Look();
+  const std::function<bool(const wire::PkiId&)> is_occupied = [&](const wire::PkiId& peer) {
+    if (!transfers_.IsSending(peer) || !givers_.IsSilent(peer)) return false;
+    late = std::min(late, now + limits_.request_timeout);
+    return true;
+  };
+  std::size_t room = Room();
+  for (auto next = waiting_.begin(); next != waiting_.end() && room > 0 && givers_.HasRoom();) {
     const WantedPtr wanted = *next;
-    const auto choice = givers_.Choose(wanted->set, wanted->asked, now);
+    if (IsArriving(*wanted)) {
+      late = std::min(late, now + limits_.request_timeout);
+      --room;
+      ++next;
+      continue;
+    }
+    const auto choice = givers_.Choose(wanted->set, wanted->asked, now, is_occupied);
     if (choice ? choice->busy : now < wanted->late_until) {
       if (!choice) late = std::min(late, wanted->late_until);
       ++next;
@@ -93,6 +136,7 @@ void SetRequester::Step() {
     }
     next = waiting_.erase(next);
     if (choice) {
+      --room;
       givers_.Put(*choice);
       requests[choice->peer].push_back(wanted);
     } else {
@@ -114,11 +158,13 @@ void SetRequester::Send(const wire::PkiId& peer, std::vector<WantedPtr> sets) {
   }
   const std::uint64_t nonce = environment_.random.Next();
   environment_.log.Debug("channel {}: asking {} for {} private data sets", channel_, peer.Short(), sets.size());
+  last_request_ = environment_.executor.Now();
+  transfers_.Requested(peer, comm::Cargo::kPrivateDataResponse);
   requests_[peer] = {
       .nonce = nonce,
-      .sent = environment_.executor.Now(),
+      .mark = budget_.Sent(last_request_),
       .sets = std::move(sets),
-      .timeout = environment_.executor.After(limits_.request_timeout, [this, peer] { Unanswered(peer); })};
+      .timeout = transfers_.AwaitAnswer(peer, limits_.request_timeout, [this, peer] { Unanswered(peer); })};
   gossip_.Send(wire::NewMessage(std::move(content), channel_, nonce), {givers_.Sent(peer)});
 }
 
@@ -133,6 +179,7 @@ void SetRequester::Received(const comm::ReceivedMessage& message) {
     Take(elements[i], answer, received);
   }
   givers_.Lives(sender);
+  transfers_.Answered(sender, comm::Cargo::kPrivateDataResponse, received.empty() ? 0 : answer.bytes);
   const auto request = requests_.find(sender);
   if (request != requests_.end() && request->second.nonce == message.message().nonce) Answered(sender, answer.bytes);
   if (!received.empty()) Tell(std::move(answer), std::move(received));
@@ -161,10 +208,15 @@ void SetRequester::Take(const wire::PrivateDataElement& element, Answer& answer,
 
 void SetRequester::Answered(const wire::PkiId& peer, std::size_t bytes) {
   const Request request = std::move(requests_.extract(peer).mapped());
-  givers_.Answered(peer, request.sets.size(), bytes, environment_.executor.Now() - request.sent);
-  const bool gave_any =
-      std::ranges::any_of(request.sets, [&](const WantedPtr& wanted) { return wanted->asked.Find(peer)->gave; });
-  Release(request, peer, gave_any);
+  givers_.Answered(peer, request.sets.size(), bytes);
+  const auto given = static_cast<std::uint64_t>(
+      std::ranges::count_if(request.sets, [&](const WantedPtr& wanted) { return wanted->asked.Find(peer)->gave; }));
+  if (given > 0) {
+    budget_.Answered(request.mark, given, bytes, environment_.executor.Now(), gossip_.comm().RoundTrip(peer));
+  } else {
+    budget_.Refused(request.sets.size());
+  }
+  Release(request, peer, given > 0);
 }
 
 // Silent, or gone.
@@ -174,8 +226,10 @@ void SetRequester::Unanswered(const wire::PkiId& peer) {
   const Request& request = found.mapped();
   const base::SteadyTime now = environment_.executor.Now();
   givers_.Unanswered(peer, request.sets.size(), now);
+  if (transfers_.IsSending(peer)) budget_ = gossip::RequestBudget(1);  // the sets are far larger than expected
   for (const WantedPtr& wanted : request.sets) {
     wanted->late_until = std::max(wanted->late_until, now + limits_.late_answer_timeout);
+    wanted->late.push_back(peer);
   }
   Release(request, peer, true);
   StepSoon();

@@ -13,6 +13,8 @@
 #include "base/bytes.h"
 #include "base/environment.h"
 #include "channel/gossip_service.h"
+#include "gossip/request_budget.h"
+#include "gossip/transfer_watch.h"
 #include "privatedata/config.h"
 #include "privatedata/givers.h"
 #include "privatedata/missing_set.h"
@@ -28,9 +30,9 @@ struct ReceivedSet {
 
 // Several peers are asked at a time, those first that can have a set: its endorsers, then members of the collection
 // whose ledger has the block, then the others. A peer that does not give a set costs one round trip, a silent one a
-// second; what it gives later is taken as long as the set is wanted. Nobody is asked twice for the same set, unless the
-// answer may have been too large for it. Internal to the room. One executor; destroying it stops it, also in a
-// callback.
+// second; what it gives later is taken as long as the set is wanted. An answer that is arriving is waited for. Nobody
+// is asked twice for the same set, unless the answer may have been too large for it. Internal to the room. One
+// executor; destroying it stops it, also in a callback.
 class SetRequester {
  public:
   struct Observers {
@@ -59,10 +61,11 @@ class SetRequester {
     MissingSet set;
     base::SteadyTime since;
     PeersAsked asked{};
-    std::size_t pending = 0;        // requests and verdicts that it waits for; 0: it is in waiting_, or ends
-    base::SteadyTime late_until{};  // a silent peer may still answer
-    bool over = false;              // found or not found
-    base::Handle end{};             // the event that tells that it is not found
+    std::size_t pending = 0;          // requests and verdicts that it waits for; 0: it is in waiting_, or ends
+    base::SteadyTime late_until{};    // a silent peer may still answer
+    std::vector<wire::PkiId> late{};  // the peers that did not answer in time
+    bool over = false;                // found or not found
+    base::Handle end{};               // the event that tells that it is not found
   };
   using WantedPtr = std::shared_ptr<Wanted>;  // never null
   struct InChainOrder {
@@ -70,7 +73,7 @@ class SetRequester {
   };
   struct Request {
     std::uint64_t nonce = 0;
-    base::SteadyTime sent;
+    gossip::RequestBudget::Mark mark;
     std::vector<WantedPtr> sets;
     base::Handle timeout;
   };
@@ -83,6 +86,8 @@ class SetRequester {
 
   void StepSoon();
   void Step();
+  bool IsArriving(Wanted& wanted);
+  std::size_t Room() const;
   void Send(const wire::PkiId& peer, std::vector<WantedPtr> sets);
   void NotFound(const SetPlace& place);
   void Remove(const WantedPtr& wanted);
@@ -107,6 +112,9 @@ class SetRequester {
   base::LogLimit log_limit_;
 
   Givers givers_;
+  gossip::TransferWatch transfers_;
+  gossip::RequestBudget budget_;
+  base::SteadyTime last_request_{};
   std::map<SetPlace, WantedPtr> wanted_;
   std::set<WantedPtr, InChainOrder> waiting_;  // the sets still to be asked for
   std::map<wire::PkiId, Request> requests_;

@@ -52,6 +52,7 @@ class Swarm {
                         OneOf({"count: 200, every: 200ms, size: 1 kB", "count: 40, every: 1s, size: 20 kB",
                                "count: 13, every: 3s, size: 200 kB"}));
     text += DrawEvents();
+    if (random_.Chance(1, 3)) text += DrawLine(/*may_be_far=*/!text.contains("\nlinks:"));
     return text + "expect: {recovery: 2m}\n";
   }
 
@@ -103,7 +104,17 @@ class Swarm {
     return fmt::format("privateData: [{}]\n", fmt::join(members, ", "));
   }
 
-  // A line that stays as it is must let peers meet.
+  // Every such line can carry the channels, so all peers must catch up.
+  std::string DrawLine(bool may_be_far) {
+    const bool is_one_peer = random_.Chance(1, 2);
+    const std::string site = OneOf(is_one_peer ? peers_ : organizations_);
+    const char* bandwidth = OneOf({is_one_peer ? "2" : "10", "10", "100"});
+    const char* latency = OneOf({"5ms", "20ms", may_be_far ? "300ms" : "50ms", may_be_far ? "600ms" : "50ms"});
+    return fmt::format("lines: [{{site: {}, bandwidth: {} Mbit/s, latency: {}, idleTimeout: 30s}}]\n", site, bandwidth,
+                       latency);
+  }
+
+  // A link that stays as it is must let peers meet.
   std::string DrawLink(bool passes) {
     Words parts;
     if (random_.Chance(1, 2)) parts.push_back(fmt::format("latency: {}", OneOf({"5ms", "50ms", "300ms"})));

@@ -32,6 +32,10 @@ void BlockPlan::Take(const BlockRange& range) {
   fresh_ = std::max(fresh_, range.last + 1);
 }
 
+void BlockPlan::TakeBack(const BlockRange& range) {
+  if (range.first <= fresh_) Take(range);  // after a restart, the numbers before it may not have been handed out
+}
+
 void BlockPlan::Return(std::uint64_t number) {
   if (number >= next_ && number < fresh_) returned_.insert(number);
 }

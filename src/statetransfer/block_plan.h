@@ -28,6 +28,8 @@ class BlockPlan {
   std::optional<BlockRange> Next(std::uint64_t end, std::uint64_t max_blocks) const;
   // They are being asked for: `range` begins like what Next has said, and may be shorter.
   void Take(const BlockRange& range);
+  // Numbers that were returned need not be asked for after all.
+  void TakeBack(const BlockRange& range);
   // The number is to be asked for again.
   void Return(std::uint64_t number);
 

@@ -34,6 +34,8 @@ struct StateTransferLimits {
   std::size_t max_requests_per_peer = 8;       // requests that wait for an answer here
   base::Duration small_gap_wait = 1s;          // gossip's own repair comes first where it can:
   std::uint64_t small_gap_blocks = 10;         // when at most so many are missing (ChannelConfig::block_window)
+  std::uint64_t first_request_blocks = 1;      // asked for while the size of blocks and the rate are unknown
+  std::size_t max_late_requests = 64;          // requests that have timed out, and whose answers are still taken
 };
 
 }  // namespace grapevine::statetransfer

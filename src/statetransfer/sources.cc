@@ -35,11 +35,12 @@ base::Duration Sources::Expectation(const Record& record) const {
 }
 
 std::optional<Sources::Choice> Sources::Choose(std::uint64_t first, const std::set<wire::PkiId>& avoid,
-                                               base::SteadyTime now) const {
+                                               base::SteadyTime now,
+                                               const std::function<bool(const wire::PkiId&)>& excluded) const {
   std::vector<const Record*> best;
   std::pair<bool, base::Duration> best_rank;
   for (const auto& [pki_id, record] : records_) {
-    if (!Has(record, first, now) || now < record.alone_until) continue;
+    if (!Has(record, first, now) || now < record.alone_until || (excluded && excluded(pki_id))) continue;
     const std::pair rank(avoid.contains(pki_id), Expectation(record));
     if (best.empty() || rank < best_rank) {
       best.clear();
@@ -108,6 +109,10 @@ void Sources::GaveNothing(const wire::PkiId& peer, base::SteadyTime now) {
 
 void Sources::Proved(const wire::PkiId& peer) {
   if (const auto found = records_.find(peer); found != records_.end()) found->second.failures = 0;
+}
+
+void Sources::AnsweredLate(const wire::PkiId& peer) {
+  if (const auto found = records_.find(peer); found != records_.end()) found->second.alone_until = {};
 }
 
 void Sources::Failed(const wire::PkiId& peer, base::SteadyTime now) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -38,8 +39,9 @@ class Sources {
   bool Contains(const wire::PkiId& peer) const { return records_.contains(peer); }
 
   // Chooses the peer to ask for block `first` and those after it. Peers in `avoid` are chosen only if there is no
-  // other.
-  std::optional<Choice> Choose(std::uint64_t first, const std::set<wire::PkiId>& avoid, base::SteadyTime now) const;
+  // other, and those that are `excluded` never.
+  std::optional<Choice> Choose(std::uint64_t first, const std::set<wire::PkiId>& avoid, base::SteadyTime now,
+                               const std::function<bool(const wire::PkiId&)>& excluded = {}) const;
   // Returns when the next peer that has block `first` may be asked again; nothing if no peer has it.
   std::optional<base::SteadyTime> FreeAt(std::uint64_t first, base::SteadyTime now) const;
   // How long to wait for an answer of it.
@@ -51,6 +53,8 @@ class Sources {
   void Answered(const wire::PkiId& peer, base::Duration latency);
   // It did not answer in time when asked for so many blocks: it is asked for half of them, until it answers quickly.
   void TimedOut(const wire::PkiId& peer, std::uint64_t blocks);
+  // It was slow rather than silent, and may be asked again.
+  void AnsweredLate(const wire::PkiId& peer);
   // It has no blocks up to `number`: its chain began with a snapshot.
   void Lacks(const wire::PkiId& peer, std::uint64_t number, base::SteadyTime now);
   // It gave nothing, which is no fault of it: left alone once, so that it need not be asked for every range.

@@ -24,6 +24,9 @@ constexpr std::uint64_t kMaxRangeBlocks = 11;
 // A member counts as lacking what it said it lacks for this many check intervals.
 constexpr int kMemoryIntervals = 10;
 
+constexpr char kLeftOut[] = "the peer left it out of its answer";
+constexpr char kGaveInvalid[] = "the peer sent an invalid block";
+
 }  // namespace
 
 StateTransfer::StateTransfer(base::Environment environment, StateTransferParts parts, std::string channel,
@@ -42,16 +45,21 @@ StateTransfer::StateTransfer(base::Environment environment, StateTransferParts p
       received_bytes_(environment_.metrics.GetCounter("gossip_statetransfer_bytes_received",
                                                       "Bytes of blocks in answers", {{"channel", channel_}})),
       log_limit_(environment_.executor, 1, std::chrono::seconds(10)),
-      sources_(environment_.random, config_.response_timeout, config_.check_interval * kMemoryIntervals) {
+      sources_(environment_.random, config_.response_timeout, config_.check_interval * kMemoryIntervals),
+      budget_(limits_.first_request_blocks) {
   if (!config_.enabled) return;
   answers_ =
       parts_.gossip.dispatcher().Register<wire::StateResponse>(channel_, [this](const ReceivedMessagePtr& message) {
         if (!IsComparisonNonce(message->message().nonce)) Answered(message);
       });
   if (channel::Channel* joined = parts_.gossip.FindChannel(channel_)) {
+    transfers_ = joined->blocks().transfers();
     observers_.push_back(joined->OnPeerHeight([this](const wire::PkiId&, std::uint64_t height) {
       if (height > parts_.blocks.next()) LookSoon();
     }));
+  } else {
+    transfers_ = std::make_shared<gossip::TransferWatch>(environment_.executor, parts_.gossip.comm(),
+                                                         [](const comm::Arrival&) { return false; });
   }
   observers_.push_back(parts_.gossip.membership().OnChange([this] { LookSoon(); }));
   observers_.push_back(parts_.gossip.comm().OnPresumedDead([this](const wire::PkiId& peer) {
@@ -108,7 +116,7 @@ void StateTransfer::WaitForGossip() {
     waiting_for_gossip_ = false;
     const std::uint64_t next = parts_.blocks.next();
     if (resting_ || active() || sources_.highest() <= next) return;
-    if (next != before) return WaitForGossip();
+    if (next != before || ShouldWait()) return WaitForGossip();
     Begin();
     Step();
   });
@@ -123,6 +131,8 @@ void StateTransfer::Begin() {
     offered_.clear();
     put_off_.clear();
     troubles_.clear();
+    budget_ = gossip::RequestBudget(limits_.first_request_blocks);
+    source_ = {};
   }
   goal_ = sources_.highest();
 }
@@ -130,9 +140,10 @@ void StateTransfer::Begin() {
 // Gives up until the next regular look: asking again now would get no better answer.
 void StateTransfer::GiveUp(std::uint64_t number) {
   if (log_limit_.Allow()) {
-    environment_.log.Warn("channel {}: no valid block {} came in {} attempts; trying again within {} s", channel_,
-                          number, config_.max_retries + 1,
-                          std::chrono::duration_cast<std::chrono::seconds>(config_.check_interval).count());
+    environment_.log.Warn(
+        "channel {}: block {} did not come in {} attempts, at last because {}; trying again within {} s", channel_,
+        number, config_.max_retries + 1, troubles_[number].cause,
+        std::chrono::duration_cast<std::chrono::seconds>(config_.check_interval).count());
   }
   resting_ = true;
   goal_ = 0;
@@ -146,6 +157,7 @@ void StateTransfer::Step() {
   const std::uint64_t next = parts_.blocks.next();
   plan_.Advance(next);
   troubles_.erase(troubles_.begin(), troubles_.lower_bound(next));
+  std::erase_if(late_, [next](const auto& late) { return late.second.range.last < next; });
   if (goal_ != 0 && !active()) {
     environment_.log.Info("channel {}: at height {}, no known peer has more", channel_, next);
     goal_ = 0;
@@ -166,26 +178,51 @@ void StateTransfer::StepLater(base::Duration delay) {
 
 std::uint64_t StateTransfer::MaxRangeBlocks() const {
   const std::uint64_t most = std::min(config_.batch_blocks + 1, kMaxRangeBlocks);
-  if (block_bytes_ == 0) return most;
-  return std::clamp<std::uint64_t>(limits_.max_pending_bytes / limits_.max_requests / block_bytes_, 1, most);
+  if (budget_.item_bytes() == 0) return std::min(budget_.items(), most);
+  const std::uint64_t by_memory = limits_.max_pending_bytes / limits_.max_requests / budget_.item_bytes();
+  const std::uint64_t by_rate = (budget_.items() + limits_.max_requests - 1) / limits_.max_requests;
+  return std::clamp<std::uint64_t>(std::min(by_memory, by_rate), 1, most);
+}
+
+std::uint64_t StateTransfer::BlocksInFlight() const {
+  std::uint64_t blocks = 0;
+  for (const auto& [nonce, request] : requests_) blocks += request.range.size();
+  return blocks;
+}
+
+// Blocks that gossip has brought are not asked for.
+std::uint64_t StateTransfer::EndOfWanted() const {
+  const std::uint64_t end = std::min(goal_, parts_.blocks.limit());
+  channel::Channel* joined = parts_.gossip.FindChannel(channel_);
+  return joined == nullptr ? end : std::min(end, joined->blocks().NextHeld(parts_.blocks.next()));
+}
+
+// Whether the next blocks are arriving by gossip, from an orderer, or in a late answer.
+bool StateTransfer::ShouldWait() {
+  return transfers_->ShouldWait(comm::Cargo::kStateResponse) ||
+         std::ranges::any_of(late_, [this](const auto& late) { return transfers_->IsWaitingFor(late.second.peer); });
 }
 
 // Blocks may be larger than was expected, and what waits for the next one makes no room before it has come.
 bool StateTransfer::HasRoomFor(const BlockRange& range) const {
-  std::uint64_t blocks = range.size();
-  for (const auto& [nonce, request] : requests_) blocks += request.range.size();
+  const std::uint64_t blocks = range.size() + BlocksInFlight();
   const std::size_t pending = parts_.blocks.pending_bytes();
-  return pending + blocks * block_bytes_ <= limits_.max_pending_bytes ||
+  return pending + blocks * budget_.item_bytes() <= limits_.max_pending_bytes ||
          (requests_.empty() && (pending == 0 || range.first == parts_.blocks.next()));
 }
 
 // Sends one request, if there is something to ask for, room for the answer, and a peer to ask.
 bool StateTransfer::AskForMore() {
   // How large blocks are must be known before several answers may come at once.
-  if (requests_.size() >= (block_bytes_ == 0 ? 1 : limits_.max_requests)) return false;
-  const auto range = plan_.Next(std::min(goal_, parts_.blocks.limit()), MaxRangeBlocks());
+  if (requests_.size() >= (budget_.item_bytes() == 0 ? 1 : limits_.max_requests)) return false;
+  if (BlocksInFlight() >= budget_.items()) return false;
+  const auto range = plan_.Next(EndOfWanted(), MaxRangeBlocks());
   if (!range || !HasRoomFor(*range)) {
     if (requests_.empty() && (range || offered_.empty())) StepLater(kRoomPause);
+    return false;
+  }
+  if (ShouldWait()) {
+    StepLater(gossip::TransferWatch::kLookInterval);
     return false;
   }
   const Trouble& trouble = troubles_[range->first];
@@ -194,9 +231,12 @@ bool StateTransfer::AskForMore() {
     return false;
   }
   const base::SteadyTime now = environment_.executor.Now();
-  const auto choice = sources_.Choose(range->first, trouble.sources, now);
+  const auto choice = sources_.Choose(range->first, trouble.sources, now,
+                                      [this](const wire::PkiId& peer) { return transfers_->IsOccupied(peer); });
   if (!choice) {
-    if (const auto free = sources_.FreeAt(range->first, now)) StepLater(*free - now);
+    if (const auto free = sources_.FreeAt(range->first, now)) {
+      StepLater(*free > now ? *free - now : gossip::TransferWatch::kLookInterval);
+    }
     return false;  // else a peer that has the block must come
   }
   const std::uint64_t last = std::min({range->last, choice->height - 1, range->first + choice->max_blocks - 1});
@@ -207,11 +247,13 @@ bool StateTransfer::AskForMore() {
 void StateTransfer::Ask(const BlockRange& range, const comm::RemotePeer& peer) {
   const std::uint64_t nonce = TransferNonce(environment_.random);
   const auto [request, added] = requests_.emplace(
-      nonce, Request{.range = range, .peer = *peer.pki_id, .sent = environment_.executor.Now(), .step = {}});
+      nonce,
+      Request{.range = range, .peer = *peer.pki_id, .mark = budget_.Sent(environment_.executor.Now()), .step = {}});
   if (!added) return;
   plan_.Take(range);
   sources_.Asked(*peer.pki_id);
   sent_.Add();
+  transfers_->Requested(*peer.pki_id, comm::Cargo::kStateResponse);
   ReplaceTimeout(nonce, request->second);
   environment_.log.Debug("channel {}: asking {} for blocks {} to {}", channel_, peer.pki_id->Short(), range.first,
                          range.last);
@@ -220,20 +262,37 @@ void StateTransfer::Ask(const BlockRange& range, const comm::RemotePeer& peer) {
 }
 
 void StateTransfer::ReplaceTimeout(std::uint64_t nonce, Request& request) {
-  request.step = environment_.executor.After(sources_.Timeout(request.peer), [this, nonce] {
-    if (const auto late = requests_.find(nonce); late != requests_.end()) {
-      sources_.TimedOut(late->second.peer, late->second.range.size());
-    }
-    NoAnswer(nonce, "timeout");
-    Step();
-  });
+  request.step =
+      transfers_->AwaitAnswer(request.peer, sources_.Timeout(request.peer), [this, nonce] { TimedOut(nonce); });
+}
+
+void StateTransfer::TimedOut(std::uint64_t nonce) {
+  const Request& request = requests_.at(nonce);
+  sources_.TimedOut(request.peer, request.range.size());
+  late_.emplace(nonce, Request{.range = request.range, .peer = request.peer, .mark = request.mark, .step = {}});
+  if (late_.size() > limits_.max_late_requests) {
+    late_.erase(std::ranges::min_element(late_, {}, [](const auto& late) { return late.second.mark.sent; }));
+  }
+  NoAnswer(nonce, "timeout");
+  Step();
 }
 
 // ---- Answers
 
+// Puts a request that has timed out back in flight, because its answer has come.
+void StateTransfer::Revive(std::uint64_t nonce, const wire::PkiId& sender) {
+  const auto late = late_.find(nonce);
+  if (late == late_.end() || late->second.peer != sender) return;
+  plan_.TakeBack(late->second.range);
+  sources_.Asked(sender);
+  sources_.AnsweredLate(sender);
+  requests_.insert(late_.extract(late));
+}
+
 void StateTransfer::Answered(const ReceivedMessagePtr& message) {
   const comm::ConnectionInfo& sender = message->connection();
   const std::uint64_t nonce = message->message().nonce;
+  Revive(nonce, sender.pki_id);
   const auto found = requests_.find(nonce);
   if (found == requests_.end()) return Refuse("nonce");
   if (found->second.peer != sender.pki_id) return Refuse("sender");
@@ -266,7 +325,7 @@ void StateTransfer::Checked(std::uint64_t nonce, const ReceivedMessagePtr& messa
     for (std::uint64_t number = request.range.first; number <= request.range.last; ++number) plan_.Return(number);
     return;
   }
-  sources_.Answered(request.peer, environment_.executor.Now() - request.sent);
+  sources_.Answered(request.peer, environment_.executor.Now() - request.mark.sent);
   TakeBlocks(request, *message->message().As<wire::StateResponse>());
 }
 
@@ -288,17 +347,18 @@ void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse
       Offer(payload.number);
     }
   }
+  transfers_->Answered(request.peer, comm::Cargo::kStateResponse, bytes);
   if (response.payloads.empty()) empty_.Add();
   if (!received.empty()) {
     received_.Add(received.size());
     received_bytes_.Add(bytes);
-    // Rises at once and falls slowly.
-    const std::uint64_t average = bytes / received.size() + 1;
-    block_bytes_ = std::max(average, (3 * block_bytes_ + average) / 4);
+    source_ = request.peer;
+    budget_.Answered(request.mark, received.size(), bytes, environment_.executor.Now(),
+                     parts_.gossip.comm().RoundTrip(request.peer));
   }
   const bool useless = received.empty() && !response.payloads.empty();
   if (useless) {
-    for (std::uint64_t number = first; number <= last; ++number) AskElsewhere(number, request.peer);
+    for (std::uint64_t number = first; number <= last; ++number) AskElsewhere(number, request.peer, kLeftOut);
   } else {
     ReturnMissing(request, received);
   }
@@ -319,7 +379,7 @@ void StateTransfer::ReturnMissing(const Request& request, const std::set<std::ui
       plan_.Return(number);
     } else {
       Refuse("hole");
-      AskElsewhere(number, request.peer);
+      AskElsewhere(number, request.peer, kLeftOut);
     }
   }
 }
@@ -336,7 +396,8 @@ void StateTransfer::NoAnswer(std::uint64_t nonce, const char* reason) {
                          request.range.first, request.range.last, reason);
   sources_.Released(request.peer);
   for (std::uint64_t number = request.range.first; number <= request.range.last; ++number) {
-    AskElsewhere(number, request.peer);
+    AskElsewhere(number, request.peer,
+                 request.answered ? "the peer is not a reader of the channel" : "the peer did not answer");
   }
 }
 
@@ -349,11 +410,12 @@ void StateTransfer::Forsake(const wire::PkiId& peer) {
   for (const std::uint64_t nonce : nonces) NoAnswer(nonce, "gone");
 }
 
-void StateTransfer::AskElsewhere(std::uint64_t number, const wire::PkiId& source) {
+void StateTransfer::AskElsewhere(std::uint64_t number, const wire::PkiId& source, const char* cause) {
   sources_.Failed(source, environment_.executor.Now());
   if (number < parts_.blocks.next()) return;
   Trouble& trouble = troubles_[number];
   ++trouble.attempts;
+  trouble.cause = cause;
   trouble.sources.insert(source);
   plan_.Return(number);
 }
@@ -384,7 +446,7 @@ void StateTransfer::Judged(std::uint64_t number, const Result<void>& verdict) {
       environment_.log.Warn("channel {}: block {} from {} refused: {}", channel_, number, source.Short(),
                             verdict.error().message);
     }
-    AskElsewhere(number, source);
+    AskElsewhere(number, source, kGaveInvalid);
     Distrust(source);
   }
   Step();
@@ -397,7 +459,7 @@ void StateTransfer::Distrust(const wire::PkiId& source) {
       ++offered;
       continue;
     }
-    AskElsewhere(offered->first, source);
+    AskElsewhere(offered->first, source, kGaveInvalid);
     offered = offered_.erase(offered);
   }
 }

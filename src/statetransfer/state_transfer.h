@@ -3,12 +3,15 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "base/environment.h"
 #include "channel/gossip_service.h"
+#include "gossip/request_budget.h"
+#include "gossip/transfer_watch.h"
 #include "ledger/block_sink.h"
 #include "msp/message_crypto.h"
 #include "statetransfer/block_plan.h"
@@ -27,9 +30,11 @@ struct StateTransferParts {
 
 // Where a transfer stands, for metrics, status and tests.
 struct StateTransferProgress {
-  std::uint64_t target = 0;  // highest height that members advertise; 0: nobody
-  std::size_t requests = 0;  // in flight
-  bool active = false;       // behind, and asking
+  std::uint64_t target = 0;            // highest height that members advertise; 0: nobody
+  std::size_t requests = 0;            // in flight
+  bool active = false;                 // behind, and asking
+  wire::PkiId source{};                // the peer that last gave blocks; empty: none has in this transfer
+  std::uint64_t bytes_per_second = 0;  // the rate of all sources during that answer
 };
 
 // The requester of one channel. Beyond Fabric, without change on the wire: the first request leaves within a second of
@@ -45,7 +50,11 @@ class StateTransfer {
   StateTransfer& operator=(const StateTransfer&) = delete;
 
   StateTransferProgress progress() const {
-    return {.target = sources_.highest(), .requests = requests_.size(), .active = active()};
+    return {.target = sources_.highest(),
+            .requests = requests_.size(),
+            .active = active(),
+            .source = source_,
+            .bytes_per_second = budget_.rate()};
   }
 
  private:
@@ -53,7 +62,7 @@ class StateTransfer {
   struct Request {
     BlockRange range;
     wire::PkiId peer;
-    base::SteadyTime sent;
+    gossip::RequestBudget::Mark mark;
     bool answered = false;  // and the answerer is being checked
     base::Handle step;      // the timeout, then the check
   };
@@ -67,6 +76,7 @@ class StateTransfer {
   struct Trouble {
     std::uint64_t attempts = 0;
     std::set<wire::PkiId> sources;
+    const char* cause = "";  // why the last attempt failed
   };
 
   bool active() const { return goal_ > parts_.blocks.next(); }
@@ -79,6 +89,9 @@ class StateTransfer {
 
   void Step();
   bool AskForMore();
+  bool ShouldWait();
+  std::uint64_t EndOfWanted() const;
+  std::uint64_t BlocksInFlight() const;
   bool HasRoomFor(const BlockRange& range) const;
   std::uint64_t MaxRangeBlocks() const;
   void Ask(const BlockRange& range, const comm::RemotePeer& peer);
@@ -88,9 +101,11 @@ class StateTransfer {
   void Checked(std::uint64_t nonce, const comm::ReceivedMessagePtr& message, const base::Result<void>& verdict);
   void TakeBlocks(const Request& request, const wire::StateResponse& response);
   void ReturnMissing(const Request& request, const std::set<std::uint64_t>& received);
+  void TimedOut(std::uint64_t nonce);
+  void Revive(std::uint64_t nonce, const wire::PkiId& sender);
   void NoAnswer(std::uint64_t nonce, const char* reason);
   void Forsake(const wire::PkiId& peer);
-  void AskElsewhere(std::uint64_t number, const wire::PkiId& source);
+  void AskElsewhere(std::uint64_t number, const wire::PkiId& source, const char* cause);
   void ReplaceTimeout(std::uint64_t nonce, Request& request);
 
   void Offer(std::uint64_t number);
@@ -110,10 +125,13 @@ class StateTransfer {
   base::LogLimit log_limit_;
 
   Sources sources_;
+  std::shared_ptr<gossip::TransferWatch> transfers_;  // the channel's; null if switched off
+  gossip::RequestBudget budget_;
+  wire::PkiId source_;
   BlockPlan plan_;
-  std::uint64_t goal_ = 0;         // the height that is being fetched; 0: none
-  std::uint64_t block_bytes_ = 0;  // a block's likely size, from what has come; 0: nothing has
+  std::uint64_t goal_ = 0;  // the height that is being fetched; 0: none
   std::map<std::uint64_t, Request> requests_;
+  std::map<std::uint64_t, Request> late_;     // timed out, by nonce
   std::map<std::uint64_t, Offered> offered_;  // by number
   std::set<std::uint64_t> put_off_;           // blocks for which the sink had no room
   std::map<std::uint64_t, Trouble> troubles_;
