@@ -71,6 +71,17 @@ void PrintDelivery(const json& delivery, std::ostream& out) {
              Printable(fmt::format("{}", fmt::join(suspicion["headersFrom"].get<std::vector<std::string>>(), ", "))));
 }
 
+void PrintSupply(const json& supply, std::uint64_t height, std::ostream& out) {
+  const auto known = supply.value("knownHeight", std::uint64_t{0});
+  const std::string source = supply.value("source", "");
+  if (supply.contains("trouble")) {
+    fmt::print(out, "    {}\n", Printable(supply.value("trouble", "")));
+  } else if (known > height && !source.empty()) {
+    fmt::print(out, "    others are at height {}; {} sends {} kB/s\n", known, Printable(source),
+               supply.value("bytesPerSecond", std::uint64_t{0}) / 1000);
+  }
+}
+
 void PrintChaincode(const json& chaincode, std::ostream& out) {
   const std::string failure = chaincode.value("failure", "");
   fmt::print(out, "    executes {} {} (sequence {}){}\n", Printable(chaincode.value("name", "")),
@@ -113,6 +124,7 @@ void PrintChannel(const json& channel, std::ostream& out) {
   }
   if (channel.contains("trouble")) fmt::print(out, ", stores nothing: {}", channel.value("trouble", ""));
   fmt::print(out, "\n");
+  PrintSupply(channel.value("supply", json::object()), channel.value("height", std::uint64_t{0}), out);
   if (channel.contains("rollback")) fmt::print(out, "    {}\n", Printable(channel.value("rollback", "")));
   for (const json& warning : channel.value("warnings", json::array())) {
     fmt::print(out, "    {}\n", Printable(warning.get<std::string>()));

@@ -15,7 +15,8 @@ PeerState StateOf(const PeerLink& link) {
           .dialling = link.dialling(),
           .outgoing = link.outgoing_open(),
           .incoming = link.incoming_open(),
-          .queued = link.queued()};
+          .queued = link.queued(),
+          .received_bytes = link.ReceivedBytes()};
 }
 
 }  // namespace

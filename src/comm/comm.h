@@ -40,6 +40,7 @@ struct PeerState {
   bool outgoing = false;
   std::size_t incoming = 0;
   std::size_t queued = 0;
+  std::uint64_t received_bytes = 0;  // on its open streams, including incomplete messages
 };
 
 using AcceptedMessages = Subscription<ReceivedMessagePtr>;

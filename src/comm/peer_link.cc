@@ -143,6 +143,12 @@ void PeerLink::StartDial() {
   dial_ = host_.DialFor(pki_id_, endpoint_);
 }
 
+std::uint64_t PeerLink::ReceivedBytes() const {
+  std::uint64_t bytes = out_ != nullptr ? out_->received_bytes() : 0;
+  for (const auto& stream : ins_) bytes += stream->received_bytes();
+  return bytes;
+}
+
 void PeerLink::CancelDial() {
   dialling_ = false;
   dial_.Reset();

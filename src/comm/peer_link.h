@@ -64,6 +64,7 @@ class PeerLink final : public PeerStreamOwner {
   const base::Endpoint& endpoint() const { return endpoint_; }
   bool dialling() const { return dialling_; }
   bool outgoing_open() const { return out_ != nullptr; }
+  std::uint64_t ReceivedBytes() const;
   std::size_t incoming_open() const { return ins_.size(); }
   std::size_t queued() const { return queue_.size(); }
   bool idle() const;

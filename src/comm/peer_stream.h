@@ -77,6 +77,7 @@ class PeerStream final : public base::StreamHandler {
   bool IsArriving() const;
   // Fit to be sent on.
   bool settled() const { return has_delivered_ || age() >= context_.config.settle_after; }
+  std::uint64_t received_bytes() const { return (*stream_)->progress().received; }
 
   void OnMessage(base::Bytes encoded) override;
   void OnSent(std::size_t count) override;

@@ -37,6 +37,7 @@ class BlockReceiver final : public OrdererStreamUser {
   std::uint64_t received_up_to() const { return next_; }
   // Whether the orderer may send: not while the sink has no room.
   bool reading() const { return reading_; }
+  base::StreamProgress progress() const { return stream_->progress(); }
 
  private:
   // A block without verdict.

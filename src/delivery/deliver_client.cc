@@ -9,6 +9,7 @@
 #include "delivery/header_watch.h"
 #include "delivery/orderer_endpoints.h"
 #include "delivery/outage_log.h"
+#include "delivery/source_watch.h"
 
 namespace grapevine::delivery {
 
@@ -26,6 +27,9 @@ constexpr base::Duration kSilenceAtTheEnd = 1s;
 
 // A connection that has lasted so long was none of a row of failures, with or without a block: a channel may be quiet.
 constexpr base::Duration kLastingConnection = 1min;
+
+// The longest pause while other peers get blocks, which shows that the ordering service works.
+constexpr base::Duration kPauseWhileBehind = 10s;
 
 base::Duration Positive(base::Duration configured, base::Duration fallback) {
   return configured > base::Duration::zero() ? configured : fallback;
@@ -62,22 +66,54 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     if (differ) refresh_ = executor().After(base::Duration::zero(), [this] { Begin(); });
   }
 
+  void SetPeersHeight(std::uint64_t height) {
+    peers_height_ = height;
+    if (!pause_ || std::max(height, blocks_.next()) <= pause_->next_block) return;
+    const base::Duration lasted = executor().Now() - pause_->since;
+    if (lasted < kPauseWhileBehind) return;
+    paused_ -= pause_->length - lasted;
+    ++early_attempts_;
+    pause_.reset();
+    next_step_ = executor().After(base::Duration::zero(), [this] { Connect(); });
+  }
+
+  base::StreamProgress progress() const { return receiver_ ? receiver_->progress() : base::StreamProgress(); }
+
   DeliverState state() const {
     const bool connected = receiver_ != nullptr && receiver_->connected();
     return {.endpoint = connected ? addresses_[current_].endpoint : base::Endpoint(),
             .failures = failures_,
             .last_failure = last_failure_,
             .suspicion = SuspicionNow(),
-            .has_all = connected && receiver_->reading() && executor().Now() - heard_ >= kSilenceAtTheEnd};
+            .has_all = connected && receiver_->reading() && executor().Now() - heard_ >= kSilenceAtTheEnd &&
+                       progress().arriving_size == 0,
+            .bytes_per_second = source_ ? source_->bytes_per_second() : 0,
+            .orderers_height = OrderersHeight(),
+            .is_falling_behind = source_ && source_->is_falling_behind()};
   }
 
  private:
+  struct Pause {
+    base::SteadyTime since;
+    base::Duration length;
+    std::uint64_t next_block;  // what the sink wanted when it began
+  };
+
   base::Executor& executor() const { return context_.environment.executor; }
   bool byzantine() const { return watch_ != nullptr; }
 
+  std::uint64_t OrderersHeight() const {
+    const std::optional<Suspicion> held = byzantine() ? watch_->suspicion() : std::nullopt;
+    return held ? held->number + 1 : 0;
+  }
+
+  base::Duration CensorshipTimeout() const {
+    return Positive(options_.config.block_censorship_timeout, kFallbackCensorshipTimeout);
+  }
+
   std::optional<DeliverSuspicion> SuspicionNow() const {
     const std::optional<Suspicion> held = byzantine() ? watch_->suspicion() : std::nullopt;
-    if (!held) return std::nullopt;
+    if (!held || (IsSourceSending() && progress().arriving_size > 0)) return std::nullopt;
     return DeliverSuspicion{.block = held->number,
                             .since = executor().WallNow() - (executor().Now() - held->since),
                             .headers_from = watch_->WitnessesOf(held->number)};
@@ -87,8 +123,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   void Begin() {
     next_step_.Reset();
     refresh_.Reset();
-    lasting_.Reset();
-    receiver_.reset();
+    Disconnect();
     watch_.reset();
     failed_.reset();
     ForgetFailures();
@@ -100,20 +135,27 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
                                   options_.channel);
     if (is_byzantine) {
       context_.environment.random.Shuffle(addresses_);
-      const base::Duration timeout = Positive(options_.config.block_censorship_timeout, kFallbackCensorshipTimeout);
-      watch_ = std::make_unique<HeaderWatch>(context_, blocks_, addresses_,
-                                             HeaderWatch::Options{options_.limits, pauses_, timeout}, *this);
+      watch_ = std::make_unique<HeaderWatch>(
+          context_, blocks_, addresses_, HeaderWatch::Options{options_.limits, pauses_, CensorshipTimeout()}, *this);
     }
     Connect();
   }
 
+  void Disconnect() {
+    lasting_.Reset();
+    source_.reset();
+    receiver_.reset();
+  }
+
   void Connect() {
+    pause_.reset();
     if (addresses_.empty()) return OnFailed({"no_endpoints", "the channel's configuration names no orderer"});
-    if (byzantine()) {
-      watch_->Watch(current_);
-    } else {
-      current_ = ChooseAddress();
-    }
+    ConnectTo(byzantine() ? current_ : ChooseAddress());
+  }
+
+  void ConnectTo(std::size_t source) {
+    current_ = source;
+    if (byzantine()) watch_->Watch(current_);
     receiver_ = std::make_unique<BlockReceiver>(context_, blocks_, addresses_[current_], options_.limits, *this);
   }
 
@@ -124,9 +166,32 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     return chosen < *failed_ ? chosen : chosen + 1;
   }
 
+  void WatchSource() {
+    source_.emplace(
+        SourceWatch::Parts{
+            .context = context_,
+            .blocks = blocks_,
+            .receiver = *receiver_,
+            .addresses = addresses_,
+            .schedule = trials_,
+            .known_height = [this] { return std::max({peers_height_, blocks_.next(), OrderersHeight()}); },
+            .outrun = [this](std::size_t rival, const std::string& reason) { ChangeSource(rival, reason); }},
+        SourceWatch::Options{.source = current_,
+                             .censorship_timeout = byzantine() ? std::optional(CensorshipTimeout()) : std::nullopt,
+                             .watches_backlog = options_.gives_up});
+  }
+
+  void ChangeSource(std::size_t rival, const std::string& reason) {
+    Disconnect();
+    Record({"slow", reason});
+    context_.environment.log.Warn("channel '{}': leaving the orderer {}", options_.channel, last_failure_);
+    ConnectTo(rival);
+  }
+
   // BlockReceiverUser.
   void OnConnected() override {
     heard_ = executor().Now();
+    WatchSource();
     outages_.Opened(addresses_[current_].endpoint);
     lasting_ = executor().After(kLastingConnection, [this] { ForgetFailures(); });
   }
@@ -138,11 +203,11 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   }
 
   void OnFailed(DeliverFailure failure) override {
-    lasting_.Reset();
-    receiver_.reset();
+    Disconnect();
     if (watch_ != nullptr) watch_->Rest();
     ++failures_;
-    Report(failure);
+    Record(failure);
+    outages_.Failed(last_failure_);
     if (failure.terminal && options_.gives_up) return End({base::ErrorCode::kUnavailable, last_failure_});
     const base::Duration pause = NextPause();
     if (GivesUp(pause)) {
@@ -150,15 +215,17 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
                   fmt::format("channel '{}': gave up after {} failures to reach the ordering service, the last: {}",
                               options_.channel, failures_, last_failure_)});
     }
+    pause_ = Pause{.since = executor().Now(), .length = pause, .next_block = blocks_.next()};
     next_step_ = executor().After(pause, [this] { Connect(); });
   }
 
   void ForgetFailures() {
     failures_ = 0;
+    early_attempts_ = 0;
     paused_ = base::Duration::zero();
   }
 
-  void Report(const DeliverFailure& failure) {
+  void Record(const DeliverFailure& failure) {
     context_.environment.metrics
         .GetCounter("grapevine_deliver_failures", "Attempts to get blocks from the ordering service that failed",
                     {{"channel", options_.channel}, {"reason", failure.reason}})
@@ -167,7 +234,6 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     if (LacksCertificate(failure.message)) {
       last_failure_ += "; the orderer wants a client certificate: set peer.tls.clientAuthRequired to true";
     }
-    outages_.Failed(last_failure_);
   }
 
   // TLS 1.3 has an alert of its own for that; with 1.2 servers send one of the other two.
@@ -181,11 +247,11 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   base::Duration NextPause() {
     if (!byzantine()) {
       failed_ = current_;
-      return GrowingPause(failures_, options_.config.reconnect_backoff_threshold);
+      return GrowingPause(failures_ - early_attempts_, options_.config.reconnect_backoff_threshold);
     }
     const std::size_t sources = std::max<std::size_t>(addresses_.size(), 1);
     current_ = (current_ + 1) % sources;
-    return DoublingPause(failures_ / sources, pauses_.first, pauses_.longest);
+    return DoublingPause((failures_ - early_attempts_) / sources, pauses_.first, pauses_.longest);
   }
 
   // The Byzantine deliverer never does.
@@ -209,10 +275,13 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     return receiver_->received_up_to();
   }
 
+  bool IsSourceSending() const override { return source_ && source_->is_receiving(); }
+
   void OnCensorship(std::uint64_t number) override {
     context_.environment.log.Warn("channel '{}': Block censorship detected, block source endpoint: {}",
                                   options_.channel, addresses_[current_].endpoint);
     OnFailed({"censorship", fmt::format("it does not send block {}, which others have", number)});
+    outages_.AwaitBlock();
   }
 
   void End(base::Error reason) {
@@ -241,9 +310,14 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   base::Duration paused_{};            // in all, after these
   base::SteadyTime heard_;             // when the connection was made, or has last brought a block
   std::string last_failure_;
+  std::optional<Pause> pause_;
+  std::uint64_t early_attempts_ = 0;  // their failures do not make pauses longer
+  std::uint64_t peers_height_ = 0;
+  TrialSchedule trials_;
 
   std::unique_ptr<HeaderWatch> watch_;  // Byzantine services only
   std::unique_ptr<BlockReceiver> receiver_;
+  std::optional<SourceWatch> source_;  // while the receiver is connected
   base::Handle next_step_;
   base::Handle refresh_;
   base::Handle lasting_;  // until the connection has lasted
@@ -257,6 +331,10 @@ DeliverClient::DeliverClient(base::Environment environment, DeliverParts parts, 
 DeliverClient::~DeliverClient() = default;
 
 void DeliverClient::SetSources(OrdererSources sources) { impl_->SetSources(std::move(sources)); }
+
+void DeliverClient::SetPeersHeight(std::uint64_t height) { impl_->SetPeersHeight(height); }
+
+base::StreamProgress DeliverClient::progress() const { return impl_->progress(); }
 
 DeliverState DeliverClient::state() const { return impl_->state(); }
 

@@ -49,7 +49,10 @@ struct DeliverState {
   std::uint64_t failures = 0;  // in a row
   std::string last_failure;    // the last failed attempt's error, with its endpoint
   std::optional<DeliverSuspicion> suspicion{};
-  bool has_all = false;  // connected for a second, and without a new block since then: there are no more
+  bool has_all = false;                // connected for a second, and without a new block since then: there are no more
+  std::uint64_t bytes_per_second = 0;  // received from `endpoint`, on average over the last 20 s
+  std::uint64_t orderers_height = 0;   // BFT: what signed headers prove while a block is awaited; else 0
+  bool is_falling_behind = false;      // blocks are ordered faster than they arrive; measured only with `gives_up`
 };
 
 // Delivers from its construction to its destruction. Starts with the block that the sink wants, goes on with the one
@@ -70,7 +73,13 @@ class DeliverClient {
   // Sets the orderers of a configuration that has just been applied.
   void SetSources(OrdererSources sources);
 
+  // Sets the greatest height that other peers claim. While that is ahead, pauses are short, and a silent orderer is
+  // compared with another one. A false claim costs only connections.
+  void SetPeersHeight(std::uint64_t height);
+
   DeliverState state() const;
+  // Returns the progress of the stream of blocks; zeros without one.
+  base::StreamProgress progress() const;
 
  private:
   class Impl;

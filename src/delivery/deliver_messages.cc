@@ -47,6 +47,7 @@ base::Bytes MakeRequestPayload(const DeliverRequest& request, base::Random& rand
   signature_header.set_nonce(MakeNonce(random));
   orderer::SeekInfo seek;
   seek.mutable_start()->mutable_specified()->set_number(request.start);
+  if (request.from_newest) seek.mutable_start()->mutable_newest();
   seek.mutable_stop()->mutable_specified()->set_number(std::numeric_limits<std::uint64_t>::max());
   if (request.headers_only) seek.set_content_type(orderer::SeekInfo::HEADER_WITH_SIG_BYTES);
 

@@ -22,6 +22,7 @@ struct DeliverRequest {
   base::WallTime now{};
   std::uint64_t start = 0;
   bool headers_only = false;  // HEADER_WITH_SIG: configuration blocks still come complete
+  bool from_newest = false;   // begins with the orderer's newest block instead of `start`
 };
 
 // The common.Payload that the own signature covers, with a nonce from `random`.

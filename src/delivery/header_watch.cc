@@ -46,7 +46,9 @@ void HeaderWatch::Tick() {
     if (suspicion_ && suspicion_->number < *expected) suspicion_.reset();
     if (!suspicion_) Suspect(*expected);
   }
-  if (suspicion_ && now - suspicion_->since >= options_.timeout) return user_.OnCensorship(suspicion_->number);
+  if (suspicion_ && now - suspicion_->since >= options_.timeout && !user_.IsSourceSending()) {
+    return user_.OnCensorship(suspicion_->number);
+  }
   tick_ = context_.environment.executor.After(options_.timeout / kLooksPerTimeout, [this] { Tick(); });
 }
 

@@ -51,7 +51,8 @@ void OrdererStream::Connected(base::Result<std::unique_ptr<base::Connection>> co
                                context_.dialer.client_certificate(),
                                context_.environment.executor.WallNow(),
                                options_.start,
-                               options_.headers_only};
+                               options_.headers_only,
+                               options_.from_newest};
   base::Bytes payload = MakeRequestPayload(request, context_.environment.random);
   pending_ = context_.crypto.Sign(
       payload, [this, payload](base::Result<base::Bytes> signature) { Signed(payload, std::move(signature)); });
@@ -62,6 +63,7 @@ void OrdererStream::Signed(const base::Bytes& payload, base::Result<base::Bytes>
   stream_ = connection_->Open(kDeliverMethod, {});
   stream_->SetHandler(*this);
   stream_->SetReceiveLimit(options_.max_message_bytes);
+  if (!options_.headers_only) stream_->AllowLargeWindow();
   stream_->Send(MakeRequestEnvelope(payload, *signature));
   if (wanted_ > 0) stream_->Read(std::exchange(wanted_, 0));
   user_.OnOpened();
@@ -85,6 +87,7 @@ void OrdererStream::OnMessage(base::Bytes message) {
   msp::Block block(std::move(*response->block));
   if (!block.view()) return Fail({"malformed", block.view().error().message});
   if (!block.view()->has_header) return Fail({"malformed", "it sent a block without header"});
+  if (std::exchange(options_.from_newest, false)) next_ = block.view()->header.number;
   if (const std::uint64_t number = block.view()->header.number; number != next_) {
     return Fail({"wrong_number", fmt::format("it sent block {} instead of {}", number, next_)});
   }

@@ -35,6 +35,7 @@ struct OrdererStreamOptions {
   std::uint64_t start = 0;
   bool headers_only = false;
   std::size_t max_message_bytes = base::Stream::kTransportLimit;
+  bool from_newest = false;  // begins with the orderer's newest block instead of `start`
 };
 
 class OrdererStreamUser {
@@ -67,6 +68,7 @@ class OrdererStream final : private base::StreamHandler {
   void Read();
   // The request has been sent, and the stream has not failed.
   bool open() const { return stream_ != nullptr; }
+  base::StreamProgress progress() const { return open() ? stream_->progress() : base::StreamProgress(); }
 
  private:
   void Connected(base::Result<std::unique_ptr<base::Connection>> connection);

@@ -28,7 +28,7 @@ void OutageLog::Opened(const base::Endpoint& orderer) {
   orderer_ = orderer;
   opened_ = executor_.Now();
   if (outage_) {
-    settled_ = executor_.After(kSettlesWithin, [this] { Over(); });
+    if (!outage_->awaits_block) settled_ = executor_.After(kSettlesWithin, [this] { Over(); });
   } else if (limit_.Allow()) {
     log_.Info("channel '{}': receiving blocks from {}", channel_, orderer_);
   }
@@ -46,6 +46,10 @@ void OutageLog::Failed(const std::string& failure) {
   }
   ++outage_->failures;
   log_.Debug("channel '{}': {} (failures in a row: {})", channel_, failure, outage_->failures);
+}
+
+void OutageLog::AwaitBlock() {
+  if (outage_) outage_->awaits_block = true;
 }
 
 void OutageLog::Over() {

@@ -24,12 +24,15 @@ class OutageLog {
   void Delivered();
   // The attempt is over.
   void Failed(const std::string& failure);
+  // A block is known to be missing, so only a block ends the current outage.
+  void AwaitBlock();
 
  private:
   struct Outage {
     base::SteadyTime since;
     std::uint64_t failures = 0;
     bool told = false;  // its beginning
+    bool awaits_block = false;
   };
 
   void Over();

@@ -12,6 +12,11 @@ constexpr base::Duration kAnswerTime = 500ms;
 // The least time between two declarations, or two proposals, that other peers' messages cause.
 constexpr base::Duration kMinDeclarationGap = 100ms;
 constexpr base::Duration kMinProposalGap = 1s;
+// A declaration may wait so long behind large messages: 50 MB at 0.5 Mbit/s.
+constexpr base::Duration kLongestHoldUp = 15min;
+constexpr base::Duration kHoldUpInterval = 1s;
+// A peer that has offered its leadership lets others stand first for so long.
+constexpr base::Duration kReluctance = 10min;
 
 }  // namespace
 
@@ -53,19 +58,31 @@ void Elector::Follow(const wire::PkiId& leader) {
   yield_timer_.Reset();
   reach_.Reset();
   late_ = environment_.executor.After(config_.late_declaration(), [this] { DeclarationIsLate(); });
-  timer_ = environment_.executor.After(config_.leader_alive_threshold, [this] { LeaderIsGone(); });
+  timer_ = environment_.executor.After(config_.leader_alive_threshold, [this] { DeclarationIsOverdue(); });
 }
 
 // Late alone is no reason to doubt a leader, and neither is a connection that fails.
 void Elector::DeclarationIsLate() {
   if (!host_.IsInView(leader_)) return LeaderIsGone();
+  if (IsDeclarationHeldUp()) return;
   reach_ = host_.Reach(leader_, [this](bool reachable) {
-    if (!reachable) LeaderIsGone();
+    if (!reachable && !IsDeclarationHeldUp()) LeaderIsGone();
   });
 }
 
+void Elector::DeclarationIsOverdue() {
+  if (!IsDeclarationHeldUp()) return LeaderIsGone();
+  timer_ = environment_.executor.After(kHoldUpInterval, [this] { DeclarationIsOverdue(); });
+}
+
+// A leader that has made a proposal has stopped declaring itself.
+bool Elector::IsDeclarationHeldUp() const {
+  return host_.IsArriving(leader_) && !proposals_.contains(leader_) &&
+         environment_.executor.Now() - silent_since_ < kLongestHoldUp;
+}
+
 void Elector::LeaderIsGone() {
-  environment_.log.Info("nothing heard of the leader {} for {} ms", leader_.Short(),
+  environment_.log.Info("no declaration of the leader {} for {} ms", leader_.Short(),
                         (environment_.executor.Now() - silent_since_) / 1ms);
   gone_ = std::exchange(leader_, {});
   Stand();
@@ -79,16 +96,19 @@ void Elector::Stand() {
   timer_.Reset();
   late_.Reset();
   reach_.Reset();  // its answer would come too late
-  if (!IsFarBehindView()) return Propose();
+  const bool is_behind = IsFarBehindView();
+  if (!is_behind && Reluctance() == base::Duration::zero()) return Propose();
   // A proposal of this node could make a better one step back, so it never makes one while it is behind; but some peer
   // has to lead in the end.
   base::SteadyTime stands = silent_since_ + config_.failover_bound();
+  // Among peers that have all offered the leadership, the one that did so first goes first.
+  stands += config_.leader_election_duration / (kReluctance / 1s) * (Reluctance() / 1s);
   if (const auto proposal = LatestProposal(false)) stands = std::max(stands, *proposal + config_.proposal_lifetime());
   if (const base::Duration left = stands - environment_.executor.Now(); left > base::Duration::zero()) {
     return StandAside(left);
   }
-  environment_.log.Warn("far behind the organisation, but no other peer is a candidate");
-  stands_in_ = true;
+  if (is_behind) environment_.log.Warn("far behind the organisation, but no other peer is a candidate");
+  stands_in_ = is_behind;
   LeadNow();
 }
 
@@ -160,6 +180,7 @@ void Elector::LeadNow() {
 }
 
 void Elector::Declare() {
+  is_offering_ = false;
   if (!stands_in_ && IsFarBehindView()) {  // it led alone, and has met its organisation
     StepDown();
     return Stand();
@@ -170,6 +191,7 @@ void Elector::Declare() {
 }
 
 void Elector::DeclareSoon() {
+  if (is_offering_) return;
   const base::Duration left = declared_ + kMinDeclarationGap - environment_.executor.Now();
   if (left <= base::Duration::zero()) return Declare();
   timer_ = environment_.executor.After(left, [this] { Declare(); });
@@ -179,6 +201,7 @@ void Elector::StepDown() {
   state_ = State::kFollowing;
   leader_ = {};
   stands_in_ = false;
+  is_offering_ = false;
   silent_since_ = environment_.executor.Now();
   timer_.Reset();
   host_.Lost();
@@ -188,6 +211,23 @@ void Elector::Yield() {
   if (state_ != State::kLeading) return;
   StepDown();
   yield_timer_ = environment_.executor.After(config_.yield_period(), [this] { Stand(); });
+}
+
+bool Elector::OfferLeadership() {
+  if (state_ != State::kLeading || host_.View().empty()) return false;
+  is_offering_ = true;
+  offered_ = environment_.executor.Now();
+  // A Fabric peer forgets a proposal that comes in the same window as a declaration.
+  host_.SendDeclaration();
+  host_.SendProposal();
+  timer_ = environment_.executor.After(config_.failover_bound() + 2 * config_.leader_election_duration,
+                                       [this] { Declare(); });
+  return true;
+}
+
+void Elector::WithdrawOffer() {
+  offered_.reset();
+  if (is_offering_) Declare();
 }
 
 // --- messages --------------------------------------------------------------------------------------------------------
@@ -212,13 +252,18 @@ void Elector::HandleDeclaration(const wire::PkiId& from) {
     const auto view = host_.View();
     const auto other = std::ranges::find(view, from, &Candidate::pki_id);
     const bool is_fitter = other != view.end() && IsFarBehind(other->height);
-    if (self_ < from && !is_fitter) return DeclareSoon();
+    if (self_ < from && !is_fitter && !is_offering_) return DeclareSoon();
     StepDown();
   }
   Follow(from);
 }
 
 // --- judgement -------------------------------------------------------------------------------------------------------
+
+base::Duration Elector::Reluctance() const {
+  if (!offered_) return base::Duration::zero();
+  return std::max(*offered_ + kReluctance - environment_.executor.Now(), base::Duration::zero());
+}
 
 bool Elector::IsFarBehind(std::uint64_t height) const {
   if (config_.max_blocks_behind == 0) return false;

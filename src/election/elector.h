@@ -37,6 +37,8 @@ class ElectorHost {
   virtual std::uint64_t OwnHeight() const = 0;
   // Whether connections to the peer can be made. `done` as an event of its own.
   virtual base::Handle Reach(const wire::PkiId& peer, std::move_only_function<void(bool reachable)> done) = 0;
+  // Whether a large message of the peer is arriving, behind which its declarations wait.
+  virtual bool IsArriving(const wire::PkiId& /*peer*/) const { return false; }
 
   virtual void SendProposal() = 0;
   virtual void SendDeclaration() = 0;
@@ -60,6 +62,12 @@ class Elector {
   void HandleDeclaration(const wire::PkiId& from);
   // The leader gives up, and does not stand again for the yield period unless another peer has led meanwhile.
   void Yield();
+  // The leader stops declaring itself, so that another peer is elected, and leads until then. It declares itself again
+  // if no peer takes over. For some minutes it lets others stand first (docs/protocol/election.md#handing-over).
+  // Returns false and does nothing if this node does not lead, or is alone.
+  bool OfferLeadership();
+  // The reason for the last offer has gone.
+  void WithdrawOffer();
 
   bool is_leader() const { return state_ == State::kLeading; }
   // The peer whose declaration was heard last and is not overdue, or this node. Empty if the leader is unknown.
@@ -71,6 +79,8 @@ class Elector {
   void Sample();
   void Follow(const wire::PkiId& leader);
   void DeclarationIsLate();
+  void DeclarationIsOverdue();
+  bool IsDeclarationHeldUp() const;
   void LeaderIsGone();
   void Stand();
   void StandAside(base::Duration left);
@@ -83,6 +93,8 @@ class Elector {
   void DeclareSoon();
   void StepDown();
 
+  // Returns for how much longer this node lets others stand first after an offer.
+  base::Duration Reluctance() const;
   // More blocks than permitted are missing here of what `height` blocks are.
   bool IsFarBehind(std::uint64_t height) const;
   // ... of what at least half of the view has.
@@ -114,6 +126,8 @@ class Elector {
   bool is_new_ = false;  // in the view since less than a leader needs to be heard: asks once more before it leads
   std::map<wire::PkiId, base::SteadyTime> proposals_;  // when other peers last proposed
   bool stands_in_ = false;                             // leads although it is far behind, because nobody else did
+  bool is_offering_ = false;                           // leads without declarations
+  std::optional<base::SteadyTime> offered_;
 
   base::Handle timer_;   // what the state waits for
   base::Handle answer_;  // electing: nobody has objected at once

@@ -39,6 +39,13 @@ class LeaderElection final : private ElectorHost {
   // The delivery of this term could not start or gave up: another peer should lead. Ignored for terms that are over,
   // and for static leaders, which never give up.
   void Yield(Term term);
+  // Lets another peer take over, and leads until one has. Returns false unless this node is an elected leader with
+  // followers.
+  bool OfferLeadership() { return elector_ && elector_->OfferLeadership(); }
+  // The reason for the last offer has gone.
+  void WithdrawOffer() {
+    if (elector_) elector_->WithdrawOffer();
+  }
 
   bool is_leader() const { return leads_; }
   // PKI-ID of the leader whose declaration was heard last, or the own one; empty: unknown.
@@ -51,6 +58,7 @@ class LeaderElection final : private ElectorHost {
   bool OrganizationIsAlive() const override;
   std::uint64_t OwnHeight() const override { return own_height_(); }
   base::Handle Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) override;
+  bool IsArriving(const wire::PkiId& peer) const override { return gossip_.comm().IsArriving(peer); }
   void SendProposal() override { Send(false); }
   void SendDeclaration() override { Send(true); }
   void Gained() override;

@@ -24,6 +24,7 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 // {"channel"} -> {"channel", "height", "currentBlockHash", "previousBlockHash" (base64, as Fabric has them), "leader",
 //                 "leaderPkiId", "delivery", "stateTransfer", "trouble",
 //                 "obstacle": why no block can come, and what would help; absent if one can,
+//                 "supply": {"knownHeight", "source", "bytesPerSecond", "trouble": only while it does not advance},
 //                 "peers": how many others of the channel it sees, "warnings": [why they refuse its certificates],
 //                 "rollback": why the node endorses nothing; the last two absent if nothing is wrong,
 //                 "chaincodes": those that are executed here: [{"name", "version", "sequence", "packageId", "running",

@@ -172,6 +172,10 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   if (status.agreement) info["agreement"] = {{"block", status.agreement->block}, {"peer", status.agreement->peer}};
   if (status.trouble) info["trouble"] = status.trouble->message;
   if (!status.obstacle.empty()) info["obstacle"] = status.obstacle;
+  info["supply"] = {{"knownHeight", status.supply.known_height},
+                    {"source", status.supply.source},
+                    {"bytesPerSecond", status.supply.bytes_per_second}};
+  if (!status.supply.trouble.empty()) info["supply"]["trouble"] = status.supply.trouble;
   info["peers"] = peer.node()->gossip().PeersOfChannel(name).size();
   if (auto warnings = peer.CertificateWarnings(name); !warnings.empty()) info["warnings"] = std::move(warnings);
   if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);

@@ -8,7 +8,9 @@
 
 #include "delivery/orderer_endpoints.h"
 #include "follower/collection_lookup.h"
+#include "node/hand_over.h"
 #include "node/judged_chain.h"
+#include "node/lag_watch.h"
 
 namespace grapevine::node {
 
@@ -17,6 +19,35 @@ namespace {
 BlockCommitterConfig WithChannel(BlockCommitterConfig config, const std::string& channel) {
   config.channel = channel;
   return config;
+}
+
+// The heights that other peers advertise; 0 without such peers.
+struct ClaimedHeights {
+  std::uint64_t greatest = 0;
+  std::uint64_t own_organization = 0;  // the greatest there
+  std::uint64_t half_of_others = 0;    // what at least half of the peers of other organisations have
+};
+
+ClaimedHeights FindClaimedHeights(channel::GossipService& gossip, const std::string& name) {
+  ClaimedHeights claimed;
+  const channel::Channel* channel = gossip.FindChannel(name);
+  if (channel == nullptr) return claimed;
+  std::vector<std::uint64_t> others;
+  for (const gossip::Peer& peer : gossip.Peers()) {
+    const auto height = channel->HeightOf(peer.pki_id);
+    if (!height) continue;
+    claimed.greatest = std::max(claimed.greatest, *height);
+    if (gossip.IsInMyOrg(peer)) {
+      claimed.own_organization = std::max(claimed.own_organization, *height);
+    } else {
+      others.push_back(*height);
+    }
+  }
+  if (others.empty()) return claimed;
+  const auto middle = others.begin() + std::ssize(others) / 2;
+  std::ranges::nth_element(others, middle);
+  claimed.half_of_others = *middle;
+  return claimed;
 }
 
 }  // namespace
@@ -95,11 +126,17 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
       environment_, parts_.gossip, setup_.name, config_.election, [this] { return setup_.ledger.height(); },
       election::LeaderElection::Observers{.gained = [this](election::Term term) { StartDelivery(term); },
                                           .lost = [this](election::Term) { deliver_.reset(); }});
+  WatchSupply();
+}
+
+void ChannelPeer::WatchSupply() {
+  hand_over_ = std::make_unique<HandOver>(environment_, setup_.name, config_.supply, *election_);
+  lag_ = std::make_unique<LagWatch>(environment_, setup_.name, config_.supply, parts_.gossip);
   if (parts_.relay != nullptr && setup_.configuration.config != nullptr) {
     OfferToPeers();
   } else {
     supply_ = std::make_unique<SupplyMonitor>(
-        environment_.executor, config_.supply, [this] { return FindSupply(); }, nullptr);
+        environment_.executor, config_.supply, [this] { return LookAtSupply(); }, nullptr);
   }
 }
 
@@ -140,7 +177,7 @@ void ChannelPeer::StartDelivery(election::Term term) {
 
 void ChannelPeer::OfferToPeers() {
   ordered_ = std::make_unique<OrderedLedger>(
-      environment_, setup_.name, setup_.ledger, [this] { return FindSupply(); }, config_.supply);
+      environment_, setup_.name, setup_.ledger, [this] { return LookAtSupply(); }, config_.supply);
   ConfigureOrdered();
   relayed_ = parts_.relay->Offer(setup_.name, *ordered_);
 }
@@ -155,22 +192,20 @@ services::OrderingService ChannelPeer::FindOrderers() const {
 
 // A node that pulls from an orderer trusts only its own organisation about heights; other nodes have only their peers
 // to go by.
-Supply ChannelPeer::FindSupply() const {
-  Supply supply{.height = setup_.ledger.height()};
+Supply ChannelPeer::LookAtSupply() {
   const bool pulls = deliver_ != nullptr;
-  if (const channel::Channel* channel = parts_.gossip.FindChannel(setup_.name); channel != nullptr) {
-    for (const gossip::Peer& peer : parts_.gossip.Peers()) {
-      if (pulls && !parts_.gossip.IsInMyOrg(peer)) continue;
-      supply.known = std::max(supply.known, channel->HeightOf(peer.pki_id).value_or(0));
-    }
-  }
+  const ClaimedHeights claimed = FindClaimedHeights(parts_.gossip, setup_.name);
+  Supply supply{.height = setup_.ledger.height(), .known = pulls ? claimed.own_organization : claimed.greatest};
   supply.has_source = supply.known > 0;
   if (pulls) {
     const delivery::DeliverState state = deliver_->state();
     supply.has_source = !state.endpoint.empty();
     supply.failures = state.failures;
+    deliver_->SetPeersHeight(claimed.greatest);
   }
   if (!committer_.health()) supply.has_source = false;
+  hand_over_->Look(supply, deliver_.get());
+  lag_->Look(supply.height, std::max(claimed.own_organization, claimed.half_of_others), deliver_.get());
   return supply;
 }
 
@@ -303,6 +338,9 @@ ChannelStatus ChannelPeer::status() const {
   if (follower_) status.judgement = follower_->status();
   if (agreement_) status.agreement = agreement_->last();
   status.obstacle = FindObstacle();
+  status.supply = lag_->status();
+  status.supply.known_height = std::max(status.supply.known_height, status.height);
+  if (status.trouble || !status.obstacle.empty()) status.supply.trouble.clear();  // these name the cause
   return status;
 }
 

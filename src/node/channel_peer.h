@@ -31,6 +31,9 @@
 
 namespace grapevine::node {
 
+class HandOver;
+class LagWatch;
+
 // What an applied channel configuration means for the parts of a node.
 struct AppliedConfiguration {
   channel::JoinMessage join;
@@ -93,6 +96,14 @@ struct ChannelPeerParts {
   ArrivalLog* arrivals = nullptr;              // hears of the blocks that gossip has not brought; null: nobody does
 };
 
+// How blocks reach a channel, as measured within the last seconds.
+struct SupplyStatus {
+  std::uint64_t known_height = 0;      // the height of others, or the own one if that is greater
+  base::Endpoint source{};             // the orderer, or a faster peer that is ahead; empty: none
+  std::uint64_t bytes_per_second = 0;  // for a peer, this includes its other channels
+  std::string trouble{};               // set while the channel is behind and does not advance
+};
+
 // A channel's status, for `grapevine channel getinfo`, `node status` and tests.
 struct ChannelStatus {
   std::uint64_t height = 0;
@@ -108,6 +119,7 @@ struct ChannelStatus {
   std::optional<follower::FollowerStatus> judgement{};  // nothing: transactions are not judged here
   std::optional<Agreement> agreement{};                 // the last one with another peer about the world state
   std::string obstacle{};  // why no block can come, and what would help; empty: one can, or it is too early to say
+  SupplyStatus supply{};
 };
 
 // One executor; destroying it leaves the ledger as it is and gossip's channel to GossipService::LeaveChannel.
@@ -151,10 +163,11 @@ class ChannelPeer {
   base::Result<void> ApplyConfiguration(const base::Bytes& block);
   void StartDelivery(election::Term term);
   void OfferToApplications();
+  void WatchSupply();
   void OfferToPeers();
   void ConfigureOrdered();
   services::OrderingService FindOrderers() const;
-  Supply FindSupply() const;
+  Supply LookAtSupply();
   std::string FindObstacle() const;
 
   base::Environment environment_;
@@ -173,6 +186,8 @@ class ChannelPeer {
   std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null: switched off
   std::unique_ptr<delivery::DeliverClient> deliver_;              // while this node leads
   std::unique_ptr<election::LeaderElection> election_;
+  std::unique_ptr<HandOver> hand_over_;
+  std::unique_ptr<LagWatch> lag_;
   std::unique_ptr<OrderedLedger> ordered_;  // null: not offered
   base::Handle relayed_;
   std::unique_ptr<SupplyMonitor> supply_;  // null: ordered_ has its own

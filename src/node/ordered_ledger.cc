@@ -48,7 +48,7 @@ base::Handle OrderedLedger::ReadBlock(std::uint64_t number, services::Done<base:
 void OrderedLedger::SupplyChanged(bool is_supplied) {
   supplied_.Set(is_supplied ? 1 : 0);
   if (is_supplied) {
-    environment_.log.Info("channel {}: new blocks come again, other peers get them here", channel_);
+    environment_.log.Info("channel {}: other peers get blocks here again, at height {}", channel_, ledger_.height());
   } else {
     environment_.log.Warn("channel {}: no new blocks come, other peers are sent to another orderer", channel_);
   }

@@ -79,6 +79,27 @@ TEST_F(NoBlocksTest, StatusAndHealthTellOfIt) {
   EXPECT_EQ(failed[0].reason, "channel mychannel gets no blocks: " + obstacle);
 }
 
+TEST_F(NoBlocksTest, APeerThatIsBehindAndDoesNotAdvanceIsInTrouble) {
+  Join({.pulls = true});
+  auto options = world_.Options(0, 1, "ahead");
+  options.configuration.gossip.bootstrap = {peer_->endpoint()};
+  options.hooks.configuration = [](const std::string&, node::AppliedConfiguration& applied) {
+    applied.join.anchor_peers.clear();
+    applied.orderers = {};
+  };
+  const auto ahead = world_.Start(std::move(options));
+  ASSERT_TRUE(world_.Join(*ahead, world_.blocks.genesis()));
+  ASSERT_TRUE(world_.loop.RunUntil(
+      [&] {
+        ahead->node()->gossip().UpdateLedgerHeight("mychannel", 200);
+        return !runtime::CheckHealth(*peer_).empty();
+      },
+      test::kDeadline));
+  const std::string trouble = "is behind and does not advance: height 1 of 200";
+  EXPECT_THAT(runtime::CheckHealth(*peer_).at(0).reason, HasSubstr("channel mychannel " + trouble));
+  EXPECT_THAT(Run({"node", "status"}).out, HasSubstr(trouble));
+}
+
 // Kubernetes would restart the node for ever.
 TEST_F(NoBlocksTest, OnlyAPeerThatHasStoppedFailsTheProbe) {
   Join({});

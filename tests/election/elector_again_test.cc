@@ -86,5 +86,59 @@ TEST_F(ElectorTest, WhoTurnsOutToBeFarBehindDoesNotLead) {
   EXPECT_EQ(TakeLog(), (Log{"6000 reach", "10000 proposal"}));
 }
 
+TEST_F(ElectorTest, ALeaderInTheMiddleOfAMessageIsWaitedFor) {
+  Add(3);
+  StartFollowing(3);
+  is_arriving_ = true;
+  reachable_ = false;
+  RunTo(60500ms);
+  is_arriving_ = false;
+  RunTo(62s);
+  EXPECT_EQ(TakeLog(), (Log{"61000 proposal", "61000 gained", "61000 declaration"}));
+}
+
+TEST_F(ElectorTest, EndlessMessagesDoNotKeepTheLeadership) {
+  Add(3);
+  StartFollowing(3);
+  is_arriving_ = true;
+  RunTo(15min + 1s);
+  EXPECT_TRUE(elector_->is_leader());
+}
+
+TEST_F(ElectorTest, ALeaderThatHasOfferedIsNotWaitedFor) {
+  Add(3);
+  StartFollowing(3);
+  is_arriving_ = true;
+  Proposal(3);
+  RunTo(11s);
+  EXPECT_TRUE(elector_->is_leader());
+}
+
+TEST_F(ElectorTest, AnOfferThatNoPeerTakesLeavesNoGap) {
+  StartLeading({7});
+  ASSERT_TRUE(elector_->OfferLeadership());
+  Proposal(7);
+  RunTo(42s);
+  EXPECT_EQ(TakeLog(), (Log{"6000 declaration", "6000 proposal", "41000 declaration"}));
+}
+
+TEST_F(ElectorTest, AfterAnOfferOthersStandFirst) {
+  StartLeading({7, 8});
+  ASSERT_TRUE(elector_->OfferLeadership());
+  Declaration(7);
+  RunTo(31s);
+  EXPECT_EQ(TakeLog(), (Log{"6000 declaration", "6000 proposal", "6000 lost", "12000 reach"}));
+  RunTo(36s);
+  EXPECT_TRUE(elector_->is_leader());
+}
+
+TEST_F(ElectorTest, AnOfferCanBeWithdrawn) {
+  StartLeading({7});
+  ASSERT_TRUE(elector_->OfferLeadership());
+  elector_->WithdrawOffer();
+  Declaration(7);
+  EXPECT_TRUE(elector_->is_leader());
+}
+
 }  // namespace
 }  // namespace grapevine::election

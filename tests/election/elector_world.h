@@ -59,6 +59,7 @@ class ElectorTest : public ::testing::Test, public ElectorHost {
   bool organization_is_alive_ = false;
   std::uint64_t own_height_ = 1;
   bool reachable_ = true;
+  bool is_arriving_ = false;
   base::Duration reach_time_ = 10ms;
 
  private:
@@ -73,6 +74,7 @@ class ElectorTest : public ::testing::Test, public ElectorHost {
     Record("reach");
     return host_.executor().After(reach_time_, [this, done = std::move(done)]() mutable { done(reachable_); });
   }
+  bool IsArriving(const wire::PkiId&) const override { return is_arriving_; }
   void SendProposal() override { Record("proposal"); }
   void SendDeclaration() override { Record("declaration"); }
   void Gained() override { Record("gained"); }

@@ -82,6 +82,36 @@ TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   EXPECT_EQ(fabric.asked.size(), 3U) << "it is reached again";
 }
 
+// Returns how often the Fabric peer is asked while 300 kB go to the orderer at this rate.
+std::size_t DetoursOfAnUpload(std::uint64_t rate) {
+  EndorseWorld world;
+  world.world.network().SetLink(world.peer, world.AddOrderer().host(), {.bytes_per_second = rate});
+  const FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
+  common::Envelope transaction;
+  transaction.set_payload(std::string(300'000, 'x'));
+  const auto call = world.Call("Submit", SubmissionOf(transaction));
+  world.world.scheduler().RunFor(std::chrono::seconds(20));
+  EXPECT_EQ(call->code(), StatusCode::kOk);
+  return fabric.asked.size();
+}
+
+TEST(GatewayAlone, AnUploadThatAdvancesIsNeitherCutNorRepeated) { EXPECT_EQ(DetoursOfAnUpload(25'000), 0U); }
+
+TEST(GatewayAlone, AnOrdererThatReadsTooSlowlyIsNotWaitedFor) { EXPECT_EQ(DetoursOfAnUpload(1000), 1U); }
+
+TEST(GatewayAlone, ALateAnswerOfTheOrdererCounts) {
+  EndorseWorld world;
+  GivenOrderer& orderer = world.AddOrderer();
+  orderer.delay = std::chrono::seconds(4);
+  FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
+  fabric.answer = Failing({.code = StatusCode::kUnavailable, .message = "no orderers", .details = {}});
+  EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kOk);
+  EXPECT_EQ(fabric.asked.size(), 1U);
+  orderer.status = common::SERVICE_UNAVAILABLE;
+  EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kUnavailable);
+  EXPECT_EQ(orderer.envelopes.size(), 2U);
+}
+
 TEST(GatewayAlone, EvaluateAsksOthersIfThisPeerCannotAnswer) {
   EndorseWorld world;
   OtherEndorser& other = world.AddEndorser(1, 0);

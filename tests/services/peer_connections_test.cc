@@ -60,5 +60,13 @@ TEST(PeerConnections, EndWhenTheirPeerIsNoLongerTrusted) {
   EXPECT_EQ(world.Ask(), "answered");
 }
 
+TEST(PeerConnections, ADialOutlastsACallerThatGivesUp) {
+  ConnectedWorld world;
+  world.world.network().SetDefaultLink({.latency_min = 300ms, .latency_max = 300ms});
+  EXPECT_EQ(world.Ask(), "");
+  world.world.scheduler().RunFor(2s);
+  EXPECT_EQ(world.Ask(), "answered");
+}
+
 }  // namespace
 }  // namespace grapevine::services

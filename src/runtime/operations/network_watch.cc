@@ -222,9 +222,10 @@ class NetworkWatch::Look {
 
   void LookAtHealth() {
     std::set<std::string> troubles;
-    for (const auto& check : CheckHealth(peer_)) troubles.insert(check.component + ": " + check.reason);
-    for (const auto& trouble : troubles) {
-      if (!troubles_.contains(trouble)) Tell(trouble, view::Severity::kError, 0);
+    for (const auto& check : CheckHealth(peer_)) {
+      const std::string trouble = check.component + ": " + (check.subject.empty() ? check.reason : check.subject);
+      troubles.insert(trouble);
+      if (!troubles_.contains(trouble)) Tell(check.component + ": " + check.reason, view::Severity::kError, 0);
     }
     for (const auto& trouble : troubles_) {
       if (!troubles.contains(trouble)) Tell("is over: " + trouble, view::Severity::kInfo, 0);

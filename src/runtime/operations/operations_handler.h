@@ -21,6 +21,7 @@ namespace grapevine::runtime {
 struct FailedCheck {
   std::string component;
   std::string reason;
+  std::string subject{};  // identifies a trouble whose reason has figures that change; else empty
 };
 
 // What is shown. The references must outlive the handler; everything is used on its executor.

@@ -34,6 +34,11 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (!status.obstacle.empty()) {
       failed.push_back({.component = "delivery", .reason = "channel " + name + " gets no blocks: " + status.obstacle});
     }
+    if (!status.supply.trouble.empty()) {
+      failed.push_back({.component = "delivery",
+                        .reason = "channel " + name + " " + status.supply.trouble,
+                        .subject = "channel " + name + " does not advance"});
+    }
     if (status.judgement && status.judgement->is_trouble()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
     }

@@ -13,7 +13,8 @@ base::Handle PeerConnections::Call(const PeerAddress& address, Request request,
   asked.calls.emplace(id, Pending{.request = std::move(request), .done = std::move(done)});
   if (asked.connection != nullptr) {
     if (IsTrusted(address, asked)) Start(address, id);
-  } else if (asked.calls.size() == 1) {
+  } else if (asked.calls.size() == 1 && !asked.is_dialling) {
+    asked.is_dialling = true;
     asked.dial = transport_.Dial(address.endpoint, config_.dial_timeout,
                                  [this, address](base::Result<std::unique_ptr<base::Connection>> connection) {
                                    Dialled(address, std::move(connection));
@@ -41,6 +42,7 @@ void PeerConnections::Dialled(const PeerAddress& address, base::Result<std::uniq
   if (const auto trusted = check_(address.organization, (*connection)->peer()); !trusted)
     return Lose(address, trusted.error().message);
   Peer& peer = peers_.at(address);
+  peer.is_dialling = false;
   peer.connection = std::move(*connection);
   peer.checked_at = environment_.executor.Now();
   // The connection's calls hear of its end by themselves, and may do so later.
@@ -81,12 +83,12 @@ void PeerConnections::Complete(const PeerAddress& address, std::uint64_t id, Ans
   done(std::move(answer));
 }
 
-// Forgets a call. After the last one an open connection is kept for later calls, but one that is still being made is
-// dropped.
+// Forgets a call. After the last one the connection is kept for later calls, even one that is still being made:
+// connecting to a far peer may take longer than any client waits.
 void PeerConnections::Forget(const PeerAddress& address, std::uint64_t id) {
   const auto peer = peers_.find(address);
   if (peer == peers_.end() || peer->second.calls.erase(id) == 0 || !peer->second.calls.empty()) return;
-  if (peer->second.connection == nullptr) {
+  if (peer->second.connection == nullptr && !peer->second.is_dialling) {
     peers_.erase(peer);
     return;
   }
@@ -102,6 +104,7 @@ void PeerConnections::Lose(PeerAddress address, std::string reason) {  // NOLINT
   Peer& peer = peers_.at(address);
   for (auto& [id, call] : peer.calls) call.running.Reset();
   peer.connection.reset();
+  peer.is_dialling = false;
   if (peer.calls.empty()) {
     peers_.erase(address);
     return;

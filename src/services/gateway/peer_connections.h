@@ -69,6 +69,7 @@ class PeerConnections {
     base::SteadyTime checked_at{};
     std::map<std::uint64_t, Pending> calls{};  // destroyed before the connection
     base::Handle idle{};
+    bool is_dialling = false;
     bool is_lost = false;
   };
 

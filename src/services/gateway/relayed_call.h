@@ -103,6 +103,7 @@ class RelayedCall final : public GatewayTask {
   std::unique_ptr<EndorserQuestion> endorser_;
   std::unique_ptr<PeerQuestion> gateway_;
   std::optional<Submission> submission_;
+  bool is_racing_ = false;  // other peers are being asked while the submission goes on
   base::Handle pending_;
 };
 

@@ -33,7 +33,7 @@ class OrdererLinks::Link {
  public:
   Link(OrdererLinks& links, delivery::OrdererAddress address);
 
-  base::Handle Send(base::Bytes envelope, Done<BroadcastAnswer> done);
+  Upload Send(base::Bytes envelope, Done<BroadcastAnswer> done);
   bool IsDistrusted() const { return failed_ && executor().Now() - *failed_ < links_.config_.distrust; }
 
  private:
@@ -63,6 +63,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
       : link_(link), id_(id), envelope_(std::move(envelope)), done_(std::move(done)) {}
 
   bool is_answered() const { return done_ == nullptr; }
+  std::uint64_t sent() const { return stream_ != nullptr ? stream_->progress().sent : 0; }
 
   void Begin(base::Connection& connection) {
     stream_ = connection.Open(kOrdererBroadcast, {});
@@ -71,10 +72,12 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
     stream_->Send(std::exchange(envelope_, {}));
     stream_->HalfClose();
     stream_->Read(1);
-    deadline_ = link_.executor().After(link_.links_.config_.answer_timeout, [this] {
-      if (is_answered()) return link_.Forget(id_);
-      link_.Break({ErrorCode::kTimeout, "it does not answer"});
-    });
+    deadline_ = base::ProgressDeadline(
+        link_.executor(), link_.links_.config_.answer_timeout, [this] { return sent(); },
+        [this] {
+          if (is_answered()) return link_.Forget(id_);
+          link_.Break({ErrorCode::kTimeout, "it does not answer"});
+        });
   }
   void Complete(Result<BroadcastAnswer> answer) {
     if (auto done = std::exchange(done_, nullptr)) done(std::move(answer));
@@ -107,7 +110,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
 OrdererLinks::Link::Link(OrdererLinks& links, delivery::OrdererAddress address)
     : links_(links), address_(std::move(address)) {}
 
-base::Handle OrdererLinks::Link::Send(base::Bytes envelope, Done<BroadcastAnswer> done) {
+OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, Done<BroadcastAnswer> done) {
   idle_.Reset();
   const std::uint64_t id = next_id_++;
   Exchange& exchange =
@@ -120,10 +123,15 @@ base::Handle OrdererLinks::Link::Send(base::Bytes envelope, Done<BroadcastAnswer
         address_, links_.config_.dial_timeout,
         [this](Result<std::unique_ptr<base::Connection>> connection) { Connected(std::move(connection)); });
   }
-  return base::Handle(lifetime_.Guard([this, id] {
+  base::Handle handle(lifetime_.Guard([this, id] {
     const auto found = exchanges_.find(id);
     if (found != exchanges_.end() && !found->second->is_answered()) Forget(id);
   }));
+  const auto sent = [this, id] {
+    const auto found = exchanges_.find(id);
+    return found != exchanges_.end() ? found->second->sent() : 0;
+  };
+  return {.handle = std::move(handle), .sent = sent};
 }
 
 void OrdererLinks::Link::Connected(Result<std::unique_ptr<base::Connection>> connection) {
@@ -160,6 +168,11 @@ OrdererLinks::~OrdererLinks() = default;
 
 base::Handle OrdererLinks::Send(const delivery::OrdererAddress& address, base::Bytes envelope,
                                 Done<BroadcastAnswer> done) {
+  return StartUpload(address, std::move(envelope), std::move(done)).handle;
+}
+
+OrdererLinks::Upload OrdererLinks::StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope,
+                                               Done<BroadcastAnswer> done) {
   std::unique_ptr<Link>& link = links_[{address.endpoint, address.tls_authorities}];
   if (link == nullptr) link = std::make_unique<Link>(*this, address);
   return link->Send(std::move(envelope), std::move(done));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,7 +17,8 @@ namespace grapevine::services {
 
 struct OrdererLinksConfig {
   base::Duration dial_timeout = std::chrono::seconds(3);
-  // The longest time from sending an envelope to the orderer's answer. After that the connection counts as dead.
+  // The longest wait for the orderer's answer while the envelope's upload does not advance. After that the connection
+  // counts as dead.
   base::Duration answer_timeout = std::chrono::seconds(10);
   // A connection that no envelope has used for so long is closed.
   base::Duration idle_timeout = std::chrono::minutes(5);
@@ -43,6 +45,12 @@ class OrdererLinks {
   // not destroy this object: it gets the answer, or kUnavailable or kTimeout with the reason why there is none.
   // Destroying the handle suppresses it; the envelope may be ordered nevertheless.
   base::Handle Send(const delivery::OrdererAddress& address, base::Bytes envelope, Done<BroadcastAnswer> done);
+  struct Upload {
+    base::Handle handle;
+    std::function<std::uint64_t()> sent;  // the bytes that have left, until the answer; must not outlive the links
+  };
+  // Sends like Send, and lets the caller watch the progress.
+  Upload StartUpload(const delivery::OrdererAddress& address, base::Bytes envelope, Done<BroadcastAnswer> done);
   // Whether the last attempt has failed a short time ago.
   bool IsDistrusted(const delivery::OrdererAddress& address) const;
 

@@ -54,11 +54,23 @@ Submission::Submission(const base::Environment& environment, OrdererLinks& links
   }
 }
 
+std::uint64_t Submission::sent() const {
+  std::uint64_t bytes = 0;
+  for (const auto& upload : uploads_) bytes += upload();
+  return bytes;
+}
+
+base::Handle Submission::Send(const delivery::OrdererAddress& orderer, Done<BroadcastAnswer> done) {
+  OrdererLinks::Upload upload = links_.StartUpload(orderer, envelope_, std::move(done));
+  uploads_.push_back(std::move(upload.sent));
+  return std::move(upload.handle);
+}
+
 void Submission::SendToNext() {
   if (asked_ == orderers_.size()) return GiveUp();
   const delivery::OrdererAddress& orderer = orderers_[asked_++];
-  pending_ = links_.Send(orderer, envelope_,
-                         [this, &orderer](Result<BroadcastAnswer> answer) { TakeAnswer(orderer, std::move(answer)); });
+  pending_ =
+      Send(orderer, [this, &orderer](Result<BroadcastAnswer> answer) { TakeAnswer(orderer, std::move(answer)); });
 }
 
 void Submission::TakeAnswer(const delivery::OrdererAddress& orderer, Result<BroadcastAnswer> answer) {
@@ -70,11 +82,9 @@ void Submission::TakeAnswer(const delivery::OrdererAddress& orderer, Result<Broa
 // Sends to all orderers, even beyond the quorum: the leader may be any of them.
 void Submission::SendToAll() {
   for (const delivery::OrdererAddress& orderer : orderers_) {
-    links_
-        .Send(orderer, envelope_, lifetime_.Guard([this, &orderer](Result<BroadcastAnswer> answer) {
-          TakeVote(orderer, std::move(answer));
-        }))
-        .Detach();
+    Send(orderer, lifetime_.Guard([this, &orderer](Result<BroadcastAnswer> answer) {
+      TakeVote(orderer, std::move(answer));
+    })).Detach();
   }
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -24,7 +26,11 @@ class Submission {
   Submission(const Submission&) = delete;
   Submission& operator=(const Submission&) = delete;
 
+  // Returns the bytes that have left in the uploads that are under way.
+  std::uint64_t sent() const;
+
  private:
+  base::Handle Send(const delivery::OrdererAddress& orderer, Done<BroadcastAnswer> done);
   void SendToNext();
   void SendToAll();
   void TakeAnswer(const delivery::OrdererAddress& orderer, base::Result<BroadcastAnswer> answer);
@@ -39,6 +45,7 @@ class Submission {
   Done<BroadcastAnswer> done_;
   std::size_t asked_ = 0;
   std::string last_failure_;
+  std::vector<std::function<std::uint64_t()>> uploads_;
   base::Handle pending_;
 
   // Byzantine.

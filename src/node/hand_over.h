@@ -1,0 +1,34 @@
+// Decides when an elected leader lets another peer take over (docs/protocol/election.md#handing-over).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/environment.h"
+#include "delivery/deliver_client.h"
+#include "election/leader_election.h"
+#include "node/supply_watch.h"
+
+namespace grapevine::node {
+
+// Its owner calls Look at each interval. One executor.
+class HandOver {
+ public:
+  // `election` is borrowed and must outlive it.
+  HandOver(base::Environment environment, std::string channel, SupplyConfig config, election::LeaderElection& election);
+
+  // `deliver` is null while this peer does not lead.
+  void Look(const Supply& supply, const delivery::DeliverClient* deliver);
+
+ private:
+  base::Environment environment_;
+  std::string channel_;
+  SupplyConfig config_;
+  election::LeaderElection& election_;
+  std::optional<SupplyWatch> orderers_;  // while this peer leads
+  base::SteadyTime next_offer_{};
+  std::optional<std::uint64_t> cut_off_at_;  // the height at the last offer, if that was for lack of orderers
+};
+
+}  // namespace grapevine::node

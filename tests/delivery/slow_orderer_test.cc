@@ -1,0 +1,146 @@
+// Slow links, and orderers that trickle or stay silent (docs/protocol/ordering-service.md#slow-orderers).
+#include <gtest/gtest.h>
+
+#include "delivery/deliver_client_world.h"
+
+namespace grapevine::delivery {
+namespace {
+
+class SlowOrdererTest : public ::testing::Test, public DeliverClientWorld {
+ protected:
+  // Returns the index of the source.
+  std::size_t Connect(const char* consensus, int count) {
+    consensus_type = consensus;
+    for (int i = 0; i < count; ++i) AddOrderer();
+    Start();
+    RunFor(5s);
+    std::size_t source = 0;
+    while (hosts.at(source)->endpoint() != client->state().endpoint) ++source;
+    return source;
+  }
+  void Throttle(std::size_t orderer, std::uint64_t rate) {
+    world.network().SetLink(*hosts[orderer], host, {.bytes_per_second = rate});
+  }
+  void UseSlowLine() { world.network().AddSite({&host}, {.download = 20'000, .upload = 20'000, .latency = 20ms}); }
+  bool CompletesWithin(base::Duration limit) {
+    return RunUntil([&] { return Complete(); }, limit);
+  }
+};
+
+TEST_F(SlowOrdererTest, ASlowBlockIsNotCensorship) {
+  UseSlowLine();
+  Connect("BFT", 4);
+  chain.Order(1, 2'000'000);
+  RunFor(25s);
+  EXPECT_FALSE(client->state().suspicion);
+  EXPECT_FALSE(client->state().has_all);
+  EXPECT_EQ(client->state().orderers_height, 2U);
+  EXPECT_NEAR(static_cast<double>(client->state().bytes_per_second), 19'000, 2000);
+  EXPECT_TRUE(CompletesWithin(100s));
+  EXPECT_EQ(client->state().last_failure, "");
+}
+
+TEST_F(SlowOrdererTest, ALongBacklogIsNotCensorship) {
+  UseSlowLine();
+  Connect("BFT", 4);
+  chain.Order(40, 50'000);
+  EXPECT_TRUE(CompletesWithin(125s));
+  EXPECT_EQ(client->state().last_failure, "");
+}
+
+TEST_F(SlowOrdererTest, TricklingBelowTheLowestRateIsCensorship) {
+  Throttle(Connect("BFT", 4), base::kLowestRate / 2);
+  chain.Order(1, 1'000'000);
+  EXPECT_TRUE(CompletesWithin(32s));
+  EXPECT_EQ(Failures("censorship"), 1U);
+}
+
+TEST_F(SlowOrdererTest, AnEndlessMessageDoesNotHideCensorship) {
+  const std::size_t source = Connect("BFT", 4);
+  Throttle(source, 3 * base::kLowestRate);
+  orderers[source]->Behave({.lies = {{1, base::Bytes(std::string(2'000'000, 'x'))}}});
+  chain.Order();
+  EXPECT_TRUE(CompletesWithin(33s));
+  RunFor(8s);
+  EXPECT_EQ(Failures("slow"), 1U);
+  EXPECT_NE(client->state().endpoint, hosts[source]->endpoint());
+}
+
+TEST_F(SlowOrdererTest, AFasterOrdererWins) {
+  const std::size_t source = Connect("etcdraft", 2);
+  Throttle(source, 10'000);
+  Throttle(1 - source, 100'000);
+  chain.Order(1, 2'000'000);
+  EXPECT_TRUE(CompletesWithin(60s));
+  EXPECT_EQ(Failures("slow"), 1U);
+}
+
+TEST_F(SlowOrdererTest, AForgedBlockWinsNoTrial) {
+  const std::size_t source = Connect("etcdraft", 2);
+  Throttle(source, 10'000);
+  chain.Order(1, 600'000);
+  orderers[1 - source]->Behave({.lies = {{1, chain.ForgedBlock(1)}}});
+  EXPECT_TRUE(CompletesWithin(65s));
+  EXPECT_EQ(sink.refused, 1U);
+  EXPECT_EQ(client->state().last_failure, "");
+}
+
+TEST_F(SlowOrdererTest, ASilentOrdererIsLeftWhenPeersAreAhead) {
+  orderers[Connect("etcdraft", 3)]->Behave({.withholds_from = 1});
+  chain.Order(5, 100);
+  EXPECT_FALSE(CompletesWithin(2min));
+  client->SetPeersHeight(chain.height());
+  EXPECT_TRUE(CompletesWithin(40s));
+}
+
+TEST_F(SlowOrdererTest, AFalseHeightAccusesNoOrderer) {
+  Connect("etcdraft", 3);
+  client->SetPeersHeight(1'000'000);
+  for (int i = 0; i < 80; ++i) {
+    chain.Order();
+    RunFor(7s);
+  }
+  EXPECT_TRUE(Complete());
+  EXPECT_EQ(client->state().last_failure, "");
+  EXPECT_LE(dialer.attempts.size(), 20U);
+}
+
+TEST_F(SlowOrdererTest, PeersThatAreAheadEndALongPause) {
+  AddOrderer();
+  chain.Order();
+  options.gives_up = true;
+  dialer.refuses = true;
+  Start();
+  RunFor(30min);
+  const auto attempts_in_five_minutes = [&](std::uint64_t height) {
+    dialer.attempts.clear();
+    for (int i = 0; i < 150; ++i) {
+      client->SetPeersHeight(height);
+      RunFor(2s);
+    }
+    return dialer.attempts.size();
+  };
+  EXPECT_LE(attempts_in_five_minutes(1), 1U);
+  EXPECT_EQ(attempts_in_five_minutes(2), 30U);
+  EXPECT_TRUE(ended.empty()) << "only the time that was really paused counts";
+}
+
+TEST_F(SlowOrdererTest, CatchingUpIsNotFallingBehind) {
+  options.gives_up = true;
+  UseSlowLine();
+  Connect("etcdraft", 1);
+  chain.Order(60, 50'000);
+  const auto falls_behind = [&] { return client->state().is_falling_behind; };
+  for (int i = 0; i < 20; ++i) {
+    chain.Order(1, 50'000);
+    EXPECT_FALSE(RunUntil(falls_behind, 5s));
+  }
+  for (int i = 0; i < 50; ++i) {
+    chain.Order(1, 50'000);
+    RunFor(1s);
+  }
+  EXPECT_TRUE(falls_behind());
+}
+
+}  // namespace
+}  // namespace grapevine::delivery

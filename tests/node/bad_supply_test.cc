@@ -1,0 +1,117 @@
+// Whole peers whose supply of blocks is bad: what they do, and what they tell the operator.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <optional>
+
+#include "simulation/node_network.h"
+
+namespace grapevine::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+class BadSupplyTest : public ::testing::Test {
+ protected:
+  void Start(simulation::NodeNetworkOptions options = {}) {
+    net_.emplace(1, std::move(options));
+    net_->StartAll();
+    net_->RunFor(30s);
+  }
+  void StartStaticLeaders() {
+    ChannelPeerConfig config;
+    config.election.org_leader = true;
+    config.state.enabled = false;
+    config.deliver.block_gossip_enabled = false;
+    Start({.peers = {2}, .channel = config});
+  }
+  void SetReachesOrderer(std::size_t peer, bool reaches) {
+    net_->network().SetDialable(net_->peer(peer).host(), net_->orderer_host(0), reaches);
+    net_->network().ResetConnections(net_->peer(peer).host(), net_->orderer_host(0));
+  }
+  void Throttle(std::size_t peer) {
+    net_->network().SetLink(net_->orderer_host(0), net_->peer(peer).host(), {.bytes_per_second = 10'500});
+  }
+  bool AllCatchUpWithin(base::Duration limit) {
+    return net_->RunUntil([&] { return net_->AllHave(net_->chain_height()); }, limit);
+  }
+  SupplyStatus SupplyOf(std::size_t peer) { return net_->peer(peer).Find("mychannel")->status().supply; }
+  std::int64_t GaugeOf(std::size_t peer, const std::string& name) {
+    return net_->peer(peer).host().metrics().GetGauge(name, "", {{"channel", "mychannel"}}).value();
+  }
+
+  std::optional<simulation::NodeNetwork> net_;
+};
+
+TEST_F(BadSupplyTest, TheLeadershipGoesToTheOnlyPeerWithOrderers) {
+  for (std::size_t good = 0; good < 3; ++good) {
+    Start();
+    SetReachesOrderer((good + 1) % 3, false);
+    SetReachesOrderer((good + 2) % 3, false);
+    net_->Order();
+    EXPECT_TRUE(AllCatchUpWithin(100s));
+    EXPECT_THAT(net_->Leaders(0), ::testing::ElementsAre(good));
+  }
+}
+
+TEST_F(BadSupplyTest, AnOutageOfAllOrderersNeverLeavesThePeersWithoutALeader) {
+  Start();
+  for (std::size_t peer = 0; peer < 3; ++peer) SetReachesOrderer(peer, false);
+  net_->Order();
+  EXPECT_FALSE(net_->RunUntil([&] { return net_->Leaders(0).empty(); }, 5min));
+  SetReachesOrderer((net_->Leaders(0).at(0) + 1) % 3, true);
+  EXPECT_TRUE(AllCatchUpWithin(150s));
+}
+
+TEST_F(BadSupplyTest, ALeaderThatIsTooSlowHandsOver) {
+  Start();
+  const std::size_t slow = net_->Leaders(0).at(0);
+  Throttle(slow);
+  for (int i = 0; i < 60; ++i) {
+    net_->Order(1, 20'000);
+    net_->RunFor(1s);
+  }
+  EXPECT_TRUE(AllCatchUpWithin(10s));
+  EXPECT_THAT(net_->Leaders(0), ::testing::ElementsAre(::testing::Ne(slow)));
+}
+
+TEST_F(BadSupplyTest, APeerThatIsCutOffSaysSoAndDialsOften) {
+  StartStaticLeaders();
+  SetReachesOrderer(1, false);
+  net_->RunFor(10min);
+  EXPECT_EQ(SupplyOf(1).trouble, "") << "no block is missing";
+  net_->Order(3);
+  net_->RunFor(45s);
+  EXPECT_THAT(SupplyOf(1).trouble,
+              ::testing::ContainsRegex("height 1 of 4 for .* s; no orderer delivers.*cannot connect"));
+  EXPECT_EQ(GaugeOf(1, "grapevine_supply_stalled"), 1);
+  EXPECT_EQ(GaugeOf(1, "grapevine_supply_blocks_behind"), 3);
+  SetReachesOrderer(1, true);
+  EXPECT_TRUE(AllCatchUpWithin(15s));
+  net_->RunFor(2s);
+  EXPECT_EQ(SupplyOf(1).trouble, "");
+  EXPECT_EQ(GaugeOf(1, "grapevine_supply_stalled"), 0);
+}
+
+TEST_F(BadSupplyTest, TheTroubleNamesTheOrdererAndItsRate) {
+  StartStaticLeaders();
+  Throttle(1);
+  net_->Order(1, 600'000);
+  net_->RunFor(45s);
+  EXPECT_THAT(SupplyOf(1).trouble, ::testing::HasSubstr(net_->orderer_host(0).endpoint() + " sends 10 kB/s"));
+}
+
+TEST_F(BadSupplyTest, AFollowerNamesThePeerThatSends) {
+  Start({.peers = {2}});
+  const std::size_t leader = net_->Leaders(0).at(0);
+  net_->network().SetLink(net_->peer(leader).host(), net_->peer(1 - leader).host(), {.bytes_per_second = 20'000});
+  net_->peer(leader).gossip().UpdateLedgerHeight("mychannel", 2);
+  net_->RunFor(6s);
+  net_->Order(1, 600'000);
+  net_->RunFor(15s);
+  EXPECT_EQ(SupplyOf(1 - leader).source, net_->peer(leader).endpoint());
+  EXPECT_THAT(net_->Leaders(0), ::testing::ElementsAre(leader));
+}
+
+}  // namespace
+}  // namespace grapevine::node
