@@ -16,7 +16,8 @@ PeerState StateOf(const PeerLink& link) {
           .outgoing = link.outgoing_open(),
           .incoming = link.incoming_open(),
           .queued = link.queued(),
-          .failure = link.failure()};
+          .failure = link.failure(),
+          .received_bytes = link.ReceivedBytes()};
 }
 
 }  // namespace

@@ -41,7 +41,8 @@ struct PeerState {
   bool outgoing = false;
   std::size_t incoming = 0;
   std::size_t queued = 0;
-  std::string failure{};  // why it was last presumed dead
+  std::string failure{};             // why it was last presumed dead
+  std::uint64_t received_bytes = 0;  // on its open streams, including incomplete messages
 };
 
 using AcceptedMessages = Subscription<ReceivedMessagePtr>;
