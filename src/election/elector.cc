@@ -147,6 +147,15 @@ void Elector::DecideEarly() {
 }
 
 void Elector::Decide() {
+  // A leader that this node has not heard yet may have its declaration behind a large message.
+  const auto is_held_up = [this](const Candidate& rival) {
+    return !proposals_.contains(rival.pki_id) && host_.IsArriving(rival.pki_id);
+  };
+  if (is_new_ && environment_.executor.Now() - election_began_ < kLongestHoldUp &&
+      std::ranges::any_of(Rivals(), is_held_up)) {
+    timer_ = environment_.executor.After(kHoldUpInterval, [this] { Decide(); });
+    return;
+  }
   const auto better = LatestProposal(true);
   if (!better) {
     if (!std::exchange(is_new_, false)) return Lead();

@@ -19,12 +19,12 @@ void RequestBudget::Answered(const Mark& mark, std::uint64_t items, std::uint64_
 
   delivered_ += bytes;
   const std::uint64_t meanwhile = std::max(bytes, delivered_ - std::min(delivered_, mark.delivered));
-  rate_ = meanwhile * kMillisecondsPerSecond / in_milliseconds(now - mark.sent);
+  const std::uint64_t rate = meanwhile * kMillisecondsPerSecond / in_milliseconds(now - mark.sent);
   // The size rises at once and falls slowly.
   const std::uint64_t average = bytes / items + 1;
   item_bytes_ = std::max(average, (3 * item_bytes_ + average) / 4);
   const std::uint64_t in_flight =
-      rate_ * in_milliseconds(kTimeInFlight + kRoundTripsInFlight * round_trip) / kMillisecondsPerSecond;
+      rate * in_milliseconds(kTimeInFlight + kRoundTripsInFlight * round_trip) / kMillisecondsPerSecond;
   items_ = std::max(in_flight, kLeastBytesInFlight) / item_bytes_ + 1;
 }
 

@@ -21,8 +21,6 @@ class RequestBudget {
   explicit RequestBudget(std::uint64_t first_items) : items_(first_items) {}
 
   std::uint64_t items() const { return items_; }
-  // Returns the bytes per second of all sources during the last answer; 0 before the first one.
-  std::uint64_t rate() const { return rate_; }
   // Returns the likely size of an item; 0 before the first answer.
   std::uint64_t item_bytes() const { return item_bytes_; }
 
@@ -36,7 +34,6 @@ class RequestBudget {
  private:
   std::uint64_t items_;
   std::uint64_t delivered_ = 0;
-  std::uint64_t rate_ = 0;
   std::uint64_t item_bytes_ = 0;
 };
 

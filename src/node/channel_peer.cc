@@ -130,6 +130,10 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
 }
 
 void ChannelPeer::WatchSupply() {
+  if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name)) {
+    watched_delivery_ = joined->blocks().transfers()->WatchOrderer(
+        [this] { return deliver_ ? deliver_->progress() : base::StreamProgress(); });
+  }
   hand_over_ = std::make_unique<HandOver>(environment_, setup_.name, config_.supply, *election_);
   lag_ = std::make_unique<LagWatch>(environment_, setup_.name, config_.supply, parts_.gossip);
   if (parts_.relay != nullptr && setup_.configuration.config != nullptr) {

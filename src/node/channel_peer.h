@@ -185,6 +185,7 @@ class ChannelPeer {
   std::unique_ptr<statetransfer::StateResponder> responder_;
   std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null: switched off
   std::unique_ptr<delivery::DeliverClient> deliver_;              // while this node leads
+  base::Handle watched_delivery_;  // keeps gossip from fetching what an orderer is sending
   std::unique_ptr<election::LeaderElection> election_;
   std::unique_ptr<HandOver> hand_over_;
   std::unique_ptr<LagWatch> lag_;

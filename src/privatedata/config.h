@@ -58,7 +58,8 @@ struct PrivateDataLimits {
   // Uncommitted sets of this age make room for new ones of a client, organisation or sender that has its share.
   base::Duration abandoned_after = std::chrono::hours(24);
 
-  std::size_t first_sets_in_flight = 4;  // asked of all peers together while the size of sets is unknown
+  std::size_t first_sets_in_flight = 4;        // asked of all peers together while the size of sets is unknown
+  std::size_t max_carried_bytes = 64UL << 20;  // sets from state responses that wait for their blocks
 };
 
 }  // namespace grapevine::privatedata

@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "privatedata/carried_sets.h"
+
 namespace grapevine::privatedata {
 
 namespace {
 
 // After a pause of this length, the size of sets and the rate are measured anew.
 constexpr base::Duration kBudgetLifetime = std::chrono::minutes(1);
+// Sets from state responses wait this long for their blocks to be validated.
+constexpr base::Duration kCarriedLifetime = std::chrono::minutes(2);
 
 wire::PrivateDataDigest DigestOfMissing(const MissingSet& set) {
   return {.tx_id = set.tx_id,
@@ -40,10 +44,20 @@ SetRequester::SetRequester(base::Environment environment, channel::GossipService
                  [this](const comm::Arrival& arrival) {
                    return arrival.cargo == comm::Cargo::kPrivateDataResponse && arrival.channel == channel_;
                  }),
-      budget_(limits_.first_sets_in_flight) {
+      budget_(limits_.first_sets_in_flight),
+      carried_(std::make_unique<CarriedSets>(environment_.executor, limits_.max_carried_bytes, kCarriedLifetime)) {
   answers_ = gossip_.dispatcher().Register<wire::PrivateDataResponse>(
       channel_, [this](const comm::ReceivedMessagePtr& message) { Received(*message); });
+  state_responses_ =
+      gossip_.dispatcher().Register<wire::StateResponse>(channel_, [this](const comm::ReceivedMessagePtr& message) {
+        const wire::PkiId& sender = message->connection().pki_id;
+        const channel::Channel* joined = gossip_.FindChannel(channel_);
+        if (joined != nullptr && joined->IsEligible(sender))
+          carried_->Add(sender, *message->message().As<wire::StateResponse>());
+      });
 }
+
+SetRequester::~SetRequester() = default;
 
 // ---- What is wanted
 
@@ -51,12 +65,25 @@ void SetRequester::Ask(std::vector<MissingSet> sets) {
   if (wanted_.empty() && environment_.executor.Now() - last_request_ > kBudgetLifetime) {
     budget_ = gossip::RequestBudget(limits_.first_sets_in_flight);
   }
+  std::map<wire::PkiId, std::pair<Answer, std::vector<ReceivedSet>>> carried;
   for (MissingSet& set : sets) {
     const auto [entry, added] = wanted_.try_emplace(set.place);
     if (!added) continue;
     entry->second = std::make_shared<Wanted>(Wanted{.set = std::move(set), .since = environment_.executor.Now()});
-    waiting_.insert(entry->second);
+    const WantedPtr& wanted = entry->second;
+    const auto given = carried_->Take(entry->first);
+    if (!given) {
+      waiting_.insert(wanted);
+      continue;
+    }
+    auto& [answer, received] = carried[given->sender];
+    ++wanted->pending;
+    answer.sender = given->sender;
+    answer.bytes += given->rwset.size();
+    answer.sets.push_back(wanted);
+    received.push_back({.wanted = wanted->set, .rwset = given->rwset, .sender = given->sender});
   }
+  for (auto& [sender, given] : carried) Tell(std::move(given.first), std::move(given.second));
   StepSoon();
 }
 

@@ -21,6 +21,8 @@
 
 namespace grapevine::privatedata {
 
+class CarriedSets;
+
 // What a peer has answered; not compared with anything yet. A peer may give several for one wanted set.
 struct ReceivedSet {
   MissingSet wanted;
@@ -48,6 +50,7 @@ class SetRequester {
 
   SetRequester(base::Environment environment, channel::GossipService& gossip, std::string channel,
                PrivateDataLimits limits, Observers observers);
+  ~SetRequester();
   SetRequester(const SetRequester&) = delete;
   SetRequester& operator=(const SetRequester&) = delete;
 
@@ -124,6 +127,8 @@ class SetRequester {
   bool step_soon_ = false;
   base::Handle late_step_;
   base::Handle answers_;
+  std::unique_ptr<CarriedSets> carried_;
+  base::Handle state_responses_;
   base::Lifetime lifetime_;
 };
 

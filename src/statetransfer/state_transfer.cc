@@ -132,7 +132,6 @@ void StateTransfer::Begin() {
     put_off_.clear();
     troubles_.clear();
     budget_ = gossip::RequestBudget(limits_.first_request_blocks);
-    source_ = {};
   }
   goal_ = sources_.highest();
 }
@@ -352,7 +351,6 @@ void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse
   if (!received.empty()) {
     received_.Add(received.size());
     received_bytes_.Add(bytes);
-    source_ = request.peer;
     budget_.Answered(request.mark, received.size(), bytes, environment_.executor.Now(),
                      parts_.gossip.comm().RoundTrip(request.peer));
   }

@@ -30,11 +30,9 @@ struct StateTransferParts {
 
 // Where a transfer stands, for metrics, status and tests.
 struct StateTransferProgress {
-  std::uint64_t target = 0;            // highest height that members advertise; 0: nobody
-  std::size_t requests = 0;            // in flight
-  bool active = false;                 // behind, and asking
-  wire::PkiId source{};                // the peer that last gave blocks; empty: none has in this transfer
-  std::uint64_t bytes_per_second = 0;  // the rate of all sources during that answer
+  std::uint64_t target = 0;  // highest height that members advertise; 0: nobody
+  std::size_t requests = 0;  // in flight
+  bool active = false;       // behind, and asking
 };
 
 // The requester of one channel. Beyond Fabric, without change on the wire: the first request leaves within a second of
@@ -50,11 +48,7 @@ class StateTransfer {
   StateTransfer& operator=(const StateTransfer&) = delete;
 
   StateTransferProgress progress() const {
-    return {.target = sources_.highest(),
-            .requests = requests_.size(),
-            .active = active(),
-            .source = source_,
-            .bytes_per_second = budget_.rate()};
+    return {.target = sources_.highest(), .requests = requests_.size(), .active = active()};
   }
 
  private:
@@ -127,7 +121,6 @@ class StateTransfer {
   Sources sources_;
   std::shared_ptr<gossip::TransferWatch> transfers_;  // the channel's; null if switched off
   gossip::RequestBudget budget_;
-  wire::PkiId source_;
   BlockPlan plan_;
   std::uint64_t goal_ = 0;  // the height that is being fetched; 0: none
   std::map<std::uint64_t, Request> requests_;

@@ -7,6 +7,7 @@
 
 #include "privatedata/requester_world.h"
 #include "support/seeds.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::privatedata {
 namespace {
@@ -66,6 +67,41 @@ TEST_F(SetRequesterTest, WhatComesLateIsTaken) {
   EXPECT_EQ(AskAndWait({Missing("tx")}), 5s + kRoundTrip);
   EXPECT_EQ(found().at("tx"), Id(0));
   EXPECT_EQ(Requests(), 1U);
+}
+
+TEST_F(SetRequesterTest, AFasterPeerWinsAgainstOneThatTrickles) {
+  Build(2);
+  world_.network().SetLink(giver(0).peer.host(), node_->host(), {.bytes_per_second = 2 * base::kLowestRate});
+  giver(0).play = [](const PlayedGiver::Request& request) {
+    PlayedGiver::Give(request, [](const std::string&) { return std::string(2'000'000, 'x'); });
+  };
+  const base::Duration time = AskAndWait({Missing("a", {Id(0)}), Missing("b", {Id(0)})});
+  EXPECT_GT(time, 15s);
+  EXPECT_LT(time, 20s);
+  EXPECT_EQ(found(), (std::map<std::string, wire::PkiId>{{"a", Id(1)}, {"b", Id(1)}}));
+}
+
+TEST_F(SetRequesterTest, SetsFromAStateResponseAreNotAskedForUnlessTheyAreWrongOrOld) {
+  Build(1);
+  const std::vector<MissingSet> sets = ManyMissing(3);
+  const auto payload = [](std::uint64_t index, const std::string& rwset) {
+    const std::string collection = wire::FieldWriter().Bytes(1, testing::kCollection).Bytes(2, rwset).Take();
+    const std::string name_space = wire::FieldWriter().Bytes(1, testing::kChaincode).Bytes(2, collection).Take();
+    return base::Bytes(
+        wire::FieldWriter().Integer(1, index).Bytes(2, wire::FieldWriter().Bytes(2, name_space).Take()).Take());
+  };
+  const wire::BlockPayload block{
+      .number = 1,
+      .block = base::Bytes("block"),
+      .private_data = {payload(0, ContentOf("tx0")), payload(1, "a lie"), payload(2, ContentOf("tx2"))}};
+  giver(0).peer.gossip().Send(wire::NewMessage(wire::StateResponse{{block}}, kChannel, 1),
+                              {{.endpoint = node_->endpoint(), .pki_id = node_->pki_id()}});
+  world_.scheduler().RunFor(1s);
+  EXPECT_EQ(AskAndWait({sets[0]}), 0s);
+  EXPECT_EQ(AskAndWait({sets[1]}), kRoundTrip);
+  world_.scheduler().RunFor(4min);
+  EXPECT_EQ(AskAndWait({sets[2]}), kRoundTrip);
+  EXPECT_EQ(found().size(), 3U);
 }
 
 TEST_F(SetRequesterTest, ForWhatIsWrongOthersAreAsked) {

@@ -12,7 +12,7 @@ class StateTransferFaults : public TransferWorld {
     Build(2);
     server(0).play = std::move(play);
     Advertise({200, 200});
-    StartTransfer();
+    StartTransfer({.enabled = true}, {.first_request_blocks = 11});
     ASSERT_TRUE(RunUntilHeight(200, limit));
     ASSERT_FALSE(server(0).requests.empty());
   }
@@ -43,7 +43,7 @@ TEST_F(StateTransferFaults, AnswerFromAnotherPeerThanTheAskedOneIsNone) {
   EXPECT_TRUE(sink_->offers.empty());
   ASSERT_TRUE(asked);
   Server::Serve(*asked);  // the true answer still counts
-  ASSERT_TRUE(RunUntil([&] { return sink_->next() == 12; }, 1s));
+  ASSERT_TRUE(RunUntil([&] { return sink_->next() == 2; }, 1s));
 }
 
 TEST_F(StateTransferFaults, BlocksOutsideOfTheRangeAreDropped) {
@@ -121,17 +121,47 @@ TEST_F(StateTransferFaults, PeerThatDiesInTheMiddleIsReplaced) {
   EXPECT_LE(Unanswered("timeout"), 4U);
 }
 
-TEST_F(StateTransferFaults, ALinkTooSlowForElevenBlocksIsAskedForFewer) {  // of 8 MB each, say
+TEST_F(StateTransferFaults, LateAnswersAreUsed) {
   Build(1);
-  std::map<std::uint64_t, base::Handle> answers;
   server(0).play = [&](const Server::Request& request) {
-    answers[request.nonce()] = server(0).peer.host().executor().After(
-        base::Duration(4s) * static_cast<int>(request.range.size()), [request] { Server::Serve(request); });
+    world_.After(30s, [request] { Server::Serve(request); });  // the longest timeout is 24 s
   };
-  Advertise({40});
+  Advertise({14});
   StartTransfer();
-  ASSERT_TRUE(RunUntilHeight(40, 600s));  // eleven would take 44 s, and 24 s are the most that an answer may take
-  EXPECT_EQ(server(0).requests.front().range, (BlockRange{1, 11}));
+  ASSERT_TRUE(RunUntilHeight(14, 600s));
+  EXPECT_GE(Unanswered("timeout"), 1U);
+}
+
+// The only source at first sends 2 MB at the rate of the parameter, which takes minutes.
+class TricklingSource : public TransferWorld, public ::testing::WithParamInterface<std::uint64_t> {};
+
+TEST_P(TricklingSource, LosesToAFasterOne) {
+  Build(2);
+  world_.network().SetLink(server(0).peer.host(), node_->host(), {.bytes_per_second = GetParam()});
+  server(0).play = [](const Server::Request& request) { Server::Serve(request, 2'000'000); };
+  Advertise({40, 1});
+  StartTransfer();
+  ASSERT_TRUE(RunUntil([&] { return !server(0).requests.empty(); }, 1s));
+  server(1).peer.gossip().UpdateLedgerHeight(kChannel, 40);
+  EXPECT_TRUE(RunUntilHeight(40, 20s));
+  EXPECT_EQ(server(0).requests.size(), 1U);
+}
+
+INSTANTIATE_TEST_SUITE_P(BytesPerSecond, TricklingSource,
+                         ::testing::Values(base::kLowestRate / 4, base::kLowestRate * 4));
+
+TEST_F(StateTransferFaults, AStreamOfUselessBlocksIsNotWaitedFor) {
+  Build(2);
+  Advertise({1, 40});
+  world_.network().SetLink(server(0).peer.host(), node_->host(), {.bytes_per_second = 100'000});
+  for (int i = 0; i < 60; ++i) {
+    server(0).peer.gossip().Send(wire::NewMessage(wire::DataMessage{Server::Payload(1, BlockOf(0, 100'000))}, kChannel),
+                                 {{.endpoint = node_->endpoint(), .pki_id = node_->pki_id()}});
+  }
+  RunFor(500ms);
+  StartTransfer();
+  EXPECT_FALSE(RunUntilHeight(2, 1s));
+  EXPECT_TRUE(RunUntilHeight(40, 7s));
 }
 
 TEST_F(StateTransferFaults, PeerThatLeavesTheViewIsNotWaitedFor) {

@@ -9,13 +9,13 @@ namespace {
 
 class StateTransferTest : public TransferWorld {};
 
-TEST_F(StateTransferTest, AsksForTheRangesOfTheWorkedExample) {  // height 5, others have 40
+TEST_F(StateTransferTest, AsksForOneBlockAndThenForFullRanges) {  // height 5, others have 40
   Build(1);
   sink_->SetNext(5);
   StartTransfer();
   Advertise({40});
   ASSERT_TRUE(RunUntilHeight(40));
-  EXPECT_EQ(server(0).Ranges(), (std::vector<BlockRange>{{5, 15}, {16, 26}, {27, 37}, {38, 39}}));
+  EXPECT_EQ(server(0).Ranges(), (std::vector<BlockRange>{{5, 5}, {6, 16}, {17, 27}, {28, 38}, {39, 39}}));
   EXPECT_EQ(transfer_->progress().target, 40U);
   EXPECT_EQ(transfer_->progress().requests, 0U);
   EXPECT_FALSE(transfer_->progress().active);
@@ -94,7 +94,7 @@ TEST_F(StateTransferTest, RequestsAreInFlightAtTheSameTimeAndBounded) {
   Advertise({1000});
   ASSERT_TRUE(RunUntil([&] { return server(0).requests.size() == 5; }, 1s));
   RunFor(1s);
-  EXPECT_EQ(server(0).Ranges(), (std::vector<BlockRange>{{1, 11}, {12, 22}, {23, 33}, {34, 44}, {45, 55}}));
+  EXPECT_EQ(server(0).Ranges(), (std::vector<BlockRange>{{1, 1}, {2, 12}, {13, 23}, {24, 34}, {35, 45}}));
   EXPECT_EQ(transfer_->progress().requests, 4U);
 }
 
@@ -105,7 +105,7 @@ TEST_F(StateTransferTest, NothingAtOrAboveTheLimitOfTheSinkIsAskedFor) {
   StartTransfer();
   Advertise({1000});
   RunFor(2s);
-  EXPECT_EQ(server(0).Ranges(), (std::vector<BlockRange>{{1, 11}, {12, 15}}));
+  EXPECT_EQ(server(0).Ranges(), (std::vector<BlockRange>{{1, 1}, {2, 12}, {13, 15}}));
   sink_->held = false;
   sink_->Advance();
   ASSERT_TRUE(RunUntilHeight(1000));
@@ -119,7 +119,7 @@ TEST_F(StateTransferTest, PartialAnswersAreGoneOnFrom) {  // normal, must be acc
   StartTransfer();
   Advertise({30});
   ASSERT_TRUE(RunUntilHeight(30));
-  EXPECT_EQ(server(0).requests[0].range, (BlockRange{1, 11}));
+  EXPECT_EQ(server(0).requests[1].range, (BlockRange{2, 12}));
   EXPECT_EQ(Refused("hole"), 0U);
   EXPECT_EQ(Unanswered("timeout"), 0U);
 }
@@ -194,7 +194,7 @@ TEST_F(StateTransferTest, MoreThanItsMemoryThatWaitsForOneBlockDoesNotKeepThatBl
     Server::Serve(request, request.range.first < 12 ? 100 : 4UL << 20);
   };
   Advertise({60});
-  StartTransfer();
+  StartTransfer({.enabled = true}, {.first_request_blocks = 11});
   ASSERT_TRUE(RunUntil([&] { return sink_->pending_bytes() > 64UL << 20; }, 2s));
   EXPECT_EQ(sink_->next(), 12U);
   ASSERT_TRUE(RunUntilHeight(60, 60s));
@@ -221,10 +221,10 @@ TEST_F(StateTransferTest, WhatTheSinkDoesNotTakeIsOfferedAgainNotAskedFor) {
   StartTransfer();
   Advertise({12});
   RunFor(1s);
-  EXPECT_EQ(server(0).requests.size(), 1U);
+  EXPECT_EQ(server(0).requests.size(), 2U);
   sink_->full = false;
   ASSERT_TRUE(RunUntilHeight(12, 1s));
-  EXPECT_EQ(server(0).requests.size(), 1U);
+  EXPECT_EQ(server(0).requests.size(), 2U);
   EXPECT_EQ(Refused("invalid"), 0U);
 }
 

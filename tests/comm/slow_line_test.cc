@@ -1,0 +1,115 @@
+// Large messages on a slow line (docs/protocol/slow-links.md).
+#include <algorithm>
+
+#include "base/progress.h"
+#include "comm/ack_summary.h"
+#include "comm/harness.h"
+
+namespace grapevine::comm {
+namespace {
+
+class SlowLineTest : public CommTest {
+ protected:
+  static constexpr std::size_t kRate = 250'000;
+
+  SlowLineTest() {
+    world.network().AddSite({&sender_.host}, {.download = kRate, .upload = kRate, .latency = 20ms});
+    sender_.ReceiveAll();
+  }
+  Node& AddReceiver() {
+    Node& node = AddNode("receiver" + std::to_string(nodes.size()));
+    node.ReceiveAll();
+    sender_.comm->Send(Text("hello"), {node.remote()});
+    EXPECT_TRUE(RunUntil([&] { return node.arrivals.size() == 1; }));
+    return node;
+  }
+  static wire::Envelope Taking(std::size_t seconds) { return Text(std::string(seconds * kRate, 'x')); }
+  void SendWithAck(std::size_t bytes, const std::vector<RemotePeer>& peers) {
+    sending_ = sender_.comm->SendWithAck(*wire::DecodeMessage(Text(std::string(bytes, 'x')).payload()), 3s, 1, peers,
+                                         [this](std::vector<AckResult> results) { results_ = std::move(results); });
+  }
+  bool IsAcknowledged() {
+    return RunUntil([this] { return !results_.empty(); }) && AckSummary(results_).first == 1;
+  }
+
+  Node& sender_ = AddNode("sender");
+  std::vector<AckResult> results_;
+  base::Handle sending_;
+};
+
+TEST_F(SlowLineTest, AnArrivingMessageIsKnownByItsFirstBytesUntilItStalls) {
+  Node& receiver = AddReceiver();
+  const wire::Envelope block = Taking(10);
+  sender_.comm->Send(block, {receiver.remote()});
+  RunFor(1s);
+  const auto arrivals = receiver.comm->Arrivals();
+  ASSERT_EQ(arrivals.size(), 1U);
+  EXPECT_EQ(arrivals[0].peer, sender_.pki_id());
+  EXPECT_EQ(arrivals[0].size, block.encoded().size());
+  EXPECT_EQ(arrivals[0].cargo, Cargo::kPushedBlock);
+  EXPECT_EQ(arrivals[0].channel, "channel");
+  EXPECT_EQ(arrivals[0].block, 1U);
+  EXPECT_TRUE(receiver.comm->IsArriving(sender_.pki_id()));
+  sender_.host.executor().Pause();
+  RunFor(9s);
+  EXPECT_FALSE(receiver.comm->IsArriving(sender_.pki_id()));
+}
+
+TEST_F(SlowLineTest, ControlMessagesOvertakeQueuedBlocks) {
+  Node& receiver = AddReceiver();
+  for (int i = 0; i < 3; ++i) sender_.comm->Send(Taking(2), {receiver.remote()});
+  sender_.comm->Send(wire::UnsignedEnvelope(wire::NewMessage(wire::StateRequest{1, 2}, "channel")),
+                     {receiver.remote()});
+  ASSERT_TRUE(RunUntil([&] { return receiver.arrivals.size() == 5; }));
+  EXPECT_NE(receiver.arrivals[2]->message().As<wire::StateRequest>(), nullptr);
+}
+
+TEST_F(SlowLineTest, AnAnswerWaitsBehindATransferThatAdvances) {
+  Node& receiver = AddReceiver();
+  receiver.comm->Send(Text("request"), {sender_.remote()});
+  ASSERT_TRUE(RunUntil([&] { return !sender_.arrivals.empty(); }));
+  sender_.arrivals[0]->Respond(Taking(6));
+  sender_.arrivals[0]->Respond(Text("second"));
+  EXPECT_TRUE(RunUntil([&] { return receiver.received.back() == "second"; }));
+}
+
+TEST_F(SlowLineTest, TheRequiredCopyGoesFirstAndTheOthersFollow) {
+  const std::vector<Node*> receivers = {&AddReceiver(), &AddReceiver(), &AddReceiver()};
+  SendWithAck(400'000, {receivers[0]->remote(), receivers[1]->remote(), receivers[2]->remote()});
+  const auto has_it = [](const Node* node) { return node->arrivals.size() == 2; };
+  ASSERT_TRUE(RunUntil([&] { return std::ranges::any_of(receivers, has_it); }, 1800ms));
+  (*std::ranges::find_if(receivers, has_it))->arrivals[1]->Ack("");
+  EXPECT_TRUE(IsAcknowledged());
+  sending_.Reset();
+  EXPECT_TRUE(RunUntil([&] { return std::ranges::all_of(receivers, has_it); }));
+}
+
+TEST_F(SlowLineTest, AnAcknowledgementIsAwaitedWhileTheMessageLeaves) {
+  Node& receiver = AddReceiver();
+  SendWithAck(8 * kRate, {receiver.remote()});
+  ASSERT_TRUE(RunUntil([&] { return receiver.arrivals.size() == 2; }));
+  receiver.arrivals[1]->Ack("");
+  EXPECT_TRUE(IsAcknowledged());
+}
+
+TEST_F(SlowLineTest, ProgressExtendsADeadlineDownToTheLowestRate) {
+  // Returns when a deadline of 4 s expires if bytes move at `rate` for a minute.
+  const auto expiry = [this](std::uint64_t rate) {
+    base::Executor& executor = sender_.host.executor();
+    const base::SteadyTime begun = executor.Now();
+    bool expired = false;
+    const auto moved = [&] {
+      return rate * static_cast<std::uint64_t>(std::min<base::Duration>(executor.Now() - begun, 60s) / 1ms) / 1000;
+    };
+    const base::Handle deadline = base::ProgressDeadline(executor, 4s, moved, [&] { expired = true; });
+    EXPECT_TRUE(RunUntil([&] { return expired; }, 100s));
+    return std::chrono::round<std::chrono::seconds>(executor.Now() - begun);
+  };
+  EXPECT_EQ(expiry(0), 4s);
+  EXPECT_EQ(expiry(base::kLowestRate / 2), 8s);
+  EXPECT_EQ(expiry(base::kLowestRate), 64s);
+  EXPECT_EQ(expiry(1000 * base::kLowestRate), 64s);
+}
+
+}  // namespace
+}  // namespace grapevine::comm
