@@ -189,7 +189,7 @@ void BlockExchange::OfferAgain(std::uint64_t number) {
 
 void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
   window_.Add(number, block, environment_.executor.Now());
-  transfers_->Advanced();
+  if (number < window_.next()) transfers_->Advanced();
   news_ = true;
   ArmExpiry();
 }

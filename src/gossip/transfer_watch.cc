@@ -12,8 +12,10 @@ constexpr base::Duration kWaitBeforeTrial = 15s;
 constexpr int kMaxLostTrials = 2;
 // A challenger's rate is measured for this long, and for kAnswerRoundTrips.
 constexpr base::Duration kTrialTime = 4s;
-// An answer within this time is too short to have a rate.
+// An answer within this time is too short to have a rate, and may have other data than the slow message. The trial goes
+// on, until so many have come or nothing more is requested.
 constexpr base::Duration kQuickAnswer = 1s;
+constexpr int kQuickAnswersToWin = 3;
 // The results of trials are forgotten after this time.
 constexpr base::Duration kTrialMemory = 10min;
 // A flow goes on across a pause between two messages of at most this length.
@@ -133,12 +135,19 @@ void TransferWatch::Check(Wait& wait) {
 void TransferWatch::Answered(const wire::PkiId& peer, comm::Cargo cargo, std::uint64_t bytes) {
   expected_.erase(cargo);
   if (bytes == 0) return;
-  waiting_since_ = advanced_ = executor_.Now();
-  if (WantsChallenger()) trial_.reset();
+  advanced_ = executor_.Now();
+  if (IsSending(peer)) {
+    waiting_since_ = advanced_;
+    if (WantsChallenger()) trial_.reset();
+  }
   if (!trial_ || trial_->challenger != peer) return;
   const base::Duration time = executor_.Now() - trial_->since;
   const bool is_quick = time < kQuickAnswer + kAnswerRoundTrips * comm_.RoundTrip(peer);
-  EndTrial((is_quick && trial_->has_long_message) || IsClearlyFaster(BytesPerSecond(bytes, time), trial_->rate));
+  if (!is_quick || !trial_->has_long_message)
+    return EndTrial(IsClearlyFaster(BytesPerSecond(bytes, time), trial_->rate));
+  if (++trial_->quick_answers == kQuickAnswersToWin) return EndTrial(true);
+  trial_->challenger.reset();
+  trial_->since = executor_.Now();
 }
 
 // ---- Trials
@@ -152,6 +161,7 @@ void TransferWatch::Tick() {
   if (executor_.Now() - trial_->since < kTrialTime + kAnswerRoundTrips * round_trip) return;
   const auto flow = challenger ? flows_.find(*challenger) : flows_.end();
   if (flow == flows_.end()) {
+    if (trial_->quick_answers > 0) return EndTrial(true);
     trial_.reset();
     waiting_since_ = executor_.Now();
     return;

@@ -78,6 +78,7 @@ class TransferWatch {
     std::uint64_t rate = 0;  // of the senders together, before the trial
     bool has_long_message = false;
     std::optional<wire::PkiId> challenger{};
+    int quick_answers = 0;
   };
   struct Wait;
 

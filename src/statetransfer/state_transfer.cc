@@ -340,7 +340,9 @@ void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse
     } else if (!received.insert(payload.number).second) {
       Refuse("duplicate_block");
     } else {
+      received_bytes_.Add(payload.block.size());
       bytes += payload.block.size();
+      for (const base::Bytes& private_data : payload.private_data) bytes += private_data.size();
       if (payload.number < parts_.blocks.next()) continue;  // came by gossip meanwhile
       offered_.insert_or_assign(payload.number, Offered{.source = request.peer, .block = payload.block, .verdict = {}});
       Offer(payload.number);
@@ -350,7 +352,6 @@ void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse
   if (response.payloads.empty()) empty_.Add();
   if (!received.empty()) {
     received_.Add(received.size());
-    received_bytes_.Add(bytes);
     budget_.Answered(request.mark, received.size(), bytes, environment_.executor.Now(),
                      parts_.gossip.comm().RoundTrip(request.peer));
   }

@@ -29,7 +29,7 @@ class SlowLineTest : public CommTest {
                                          [this](std::vector<AckResult> results) { results_ = std::move(results); });
   }
   bool IsAcknowledged() {
-    return RunUntil([this] { return !results_.empty(); }) && AckSummary(results_).first == 1;
+    return RunUntil([this] { return !results_.empty(); }) && AckSummary(results_).acknowledged == 1;
   }
 
   Node& sender_ = AddNode("sender");
