@@ -117,7 +117,7 @@ OperationsResponse OperationsHandler::Health(const std::function<std::vector<Fai
   const auto failed = check ? check() : std::vector<FailedCheck>();
   Json body = {{"status", failed.empty() ? "OK" : "Service Unavailable"},
                {"time", base::FormatRfc3339Milliseconds(executor_.WallNow())}};
-  for (const auto& [component, reason] : failed) {
+  for (const auto& [component, reason, subject] : failed) {
     body["failed_checks"].push_back({{"component", component}, {"reason", shows_reasons ? reason : "failed"}});
   }
   return AsJson(failed.empty() ? 200 : 503, body);
