@@ -54,6 +54,7 @@ bool PeerLink::WriteAtOnce(OutgoingMessage& message) {
 }
 
 void PeerLink::Expire() {
+  if (queue_.NextDeadline().value_or(base::SteadyTime::max()) > context_.executor().Now()) return;
   ForEachOpenStream([this](const PeerStream& stream) { queue_.Postpone(stream.SendingUntil()); });
   for (auto& expired : queue_.Expire(context_.executor().Now())) {
     Drop(std::move(expired), "deadline", {base::ErrorCode::kExhausted, "the peer did not read in time"});

@@ -463,7 +463,18 @@ TEST_F(PullEngineTest, AnUpdateMustBeAskedForAndComesOnce) {
   EXPECT_EQ(puller.engine.sessions(), 0u);
 }
 
-TEST_F(PullEngineTest, AnUpdateIsAcceptedUntilResponseWait) {
+// The round trip is longer than both the digest wait and the partner's memory of the nonce.
+TEST_F(PullEngineTest, ARoundWorksOverAFarLink) {
+  world_->network().SetDefaultLink({.latency_min = 800ms, .latency_max = 800ms});
+  Puller& puller = AddPuller();
+  Puller& partner = AddPuller({"1"});
+  puller.shelf.partners = {partner.AsPeer()};
+  puller.engine.Start();
+  RunFor(30s);
+  EXPECT_EQ(puller.shelf.received, Ids{"1"});
+}
+
+TEST_F(PullEngineTest, AnUpdateIsAcceptedBeforeAndAfterResponseWait) {
   for (const base::Duration offset : {-1us, 1us}) {
     SCOPED_TRACE(offset.count());
     Puller& puller = AddPuller();
@@ -478,7 +489,7 @@ TEST_F(PullEngineTest, AnUpdateIsAcceptedUntilResponseWait) {
     RunFor(2s - kLatency + offset);
     SendUpdate(partner, puller, nonce, {"1"});
     RunFor(10ms);
-    EXPECT_EQ(puller.shelf.received, offset < 0s ? Ids{"1"} : Ids{});
+    EXPECT_EQ(puller.shelf.received, Ids{"1"});
     EXPECT_EQ(puller.engine.sessions(), 0u);
     puller.engine.Stop();
   }
