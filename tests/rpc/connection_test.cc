@@ -68,13 +68,13 @@ class Pourer final : public base::StreamHandler {
 
 class ConnectionTest : public RpcFixture {
  protected:
-  void Serve(std::size_t total) {
+  void Serve(std::size_t total, int receive_buffer = 0) {
     server_ = Listen(PlainServer());
     service_ = server_->ServeStream("/test/Pour", [this, total](std::unique_ptr<Stream> stream) {
       pourer_ = std::make_unique<Pourer>(std::move(stream), total, turn_);
     });
     CountTurns();
-    client_ = ConnectTo(PortOf(server_->address()));
+    client_ = ConnectTo(PortOf(server_->address()), receive_buffer);
     fcntl(client_, F_SETFL, 0);  // blocking
   }
   ~ConnectionTest() override { close(client_); }
@@ -116,8 +116,9 @@ TEST_F(ConnectionTest, EndlessOutputLeavesTurnsToOthers) {
 
 // What the client says after the server's last word must not make TCP drop that word.
 TEST_F(ConnectionTest, GracefulShutdownLosesNothingThatIsOnItsWay) {
-  constexpr std::size_t kTotal = 1UL << 20;
-  Serve(kTotal);
+  // The server's kernel takes all of this, and the client's has room for half at most.
+  constexpr std::size_t kTotal = Pourer::kMessage;
+  Serve(kTotal, /*receive_buffer=*/16 << 10);
   Say(HelloWithoutWindows() + OpenStream(1, "/test/Pour"));
   ASSERT_TRUE(Wait([&] { return pourer_ && pourer_->ended(); }, "everything to be taken by the kernel"));
   bool drained = false;

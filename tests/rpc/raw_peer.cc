@@ -24,8 +24,9 @@ sockaddr_in Loopback(int port) {
 
 }  // namespace
 
-int ConnectTo(int port) {
+int ConnectTo(int port, int receive_buffer) {
   int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (receive_buffer > 0) setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &receive_buffer, sizeof receive_buffer);
   sockaddr_in address = Loopback(port);
   // Blocking, which on loopback the listening kernel answers at once.
   if (connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) std::abort();

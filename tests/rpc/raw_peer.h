@@ -71,6 +71,7 @@ class RawListener {
 };
 
 // A connected, non-blocking descriptor to a port of 127.0.0.1.
-int ConnectTo(int port);
+// A `receive_buffer` of 0 keeps the system's.
+int ConnectTo(int port, int receive_buffer = 0);
 
 }  // namespace grapevine::rpc
