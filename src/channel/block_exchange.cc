@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "channel/announcements.h"
+#include "channel/block_announcer.h"
 #include "channel/refusal.h"
 #include "gossip/select_peers.h"
 #include "msp/block.h"
@@ -34,7 +34,8 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
                                                     return !alive.expired() && IsAwaited(arrival);
                                                   })),
       pull_(environment_, parts.comm, parts.rounds, *this, wire::PullType::kBlock, channel, config.pull),
-      repair_(environment_, parts, state_infos, window_, candidates_, pull_, *transfers_, channel, config_) {}
+      repair_(environment_, parts, state_infos, window_, candidates_, pull_, *transfers_, channel, config_),
+      announcer_(std::make_shared<BlockAnnouncer>(parts, state_infos, window_, channel, config_)) {}
 
 void BlockExchange::Refuse(const char* type, const char* reason) { CountRefusal(environment_.metrics, type, reason); }
 
@@ -49,6 +50,7 @@ void BlockExchange::Leave() {
   beyond_.clear();
   offered_again_.clear();
   repair_.End();
+  announcer_.reset();
   sink_ = nullptr;
 }
 
@@ -89,12 +91,7 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
   if (window_.Holds(number)) {
     duplicates_.Add();
     repair_.SourceHint(sender, number + 1);
-    // It came by pull before, or nobody seemed to lack it: push goes on from here all the same, or peers that depend on
-    // this node would miss it.
-    if (const HeldBlock* held = window_.PassOn(number)) {
-      Emit(number, held->block.empty() ? *held : Pack(number, held->block), sender);
-    }
-    return;
+    return PassOn(number, sender);
   }
   if (!window_.WouldAccept(number)) return Refuse(kPushed, "out_of_window");
   if (!message->envelope().signature().empty()) return Refuse(kPushed, "signed");
@@ -107,15 +104,31 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
                 .ticket = ticket});
 }
 
+// The block came by pull before, or nobody seemed to lack it. Push goes on from here all the same, or peers that depend
+// on this node would miss it.
+void BlockExchange::PassOn(std::uint64_t number, const wire::PkiId& sender) {
+  if (const HeldBlock* held = window_.PassOn(number)) {
+    Emit(number, held->block.empty() ? *held : Pack(number, held->block), sender);
+  }
+}
+
+void BlockExchange::HandleAnnouncement(const wire::PullDigest& digest, const wire::PkiId& sender) {
+  const auto number = digest.digests.size() == 1 ? ParseBlockId(digest.digests.front()) : std::nullopt;
+  if (!number) return Refuse("data_dig", "malformed");
+  if (!window_.WouldAccept(*number)) return PassOn(*number, sender);
+  announcer_->Heard(*number);
+  repair_.Announced(sender, *number + 1);
+}
+
 void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
   if (left_) return Refuse(wire::TypeName(message->message().content), "left");
   if (const auto* digest = message->message().As<wire::PullDigest>()) {
+    if (digest->nonce == kAnnouncementNonce) return HandleAnnouncement(*digest, message->connection().pki_id);
     std::uint64_t height = 0;
     for (std::size_t i = 0; i < std::min(digest->digests.size(), config_.pull.max_digest_items); ++i) {
       const auto number = ParseBlockId(digest->digests[i]);
       if (number && window_.WouldAccept(*number)) height = std::max(height, *number + 1);
     }
-    if (digest->nonce == kAnnouncementNonce) return repair_.Announced(message->connection().pki_id, height);
     repair_.SourceHint(message->connection().pki_id, height);
   }
   pull_.Handle(message, ticket);
@@ -171,6 +184,7 @@ void BlockExchange::Accept(const BlockCandidate& candidate) {
   // What came by pull is not pushed on, as in Fabric: a peer that lacks it is pulling or repairing as well, and would
   // get it twice.
   if (candidate.pushed) Emit(candidate.number, held, candidate.received->connection().pki_id);
+  if (announcer_->TakeHeard(candidate.number)) PassOn(candidate.number, candidate.sender);
   if (candidate.number >= sink_->limit()) beyond_.insert(candidate.number);
   repair_.SourceHint(candidate.sender, candidate.number + 1);
 }
@@ -190,6 +204,7 @@ void BlockExchange::OfferAgain(std::uint64_t number) {
 void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
   window_.Add(number, block, environment_.executor.Now());
   if (number < window_.next()) transfers_->Advanced();
+  if (announcer_) announcer_->WindowChanged();
   news_ = true;
   ArmExpiry();
 }
@@ -205,29 +220,19 @@ bool BlockExchange::IsAwaited(const comm::Arrival& arrival) const {
   return arrival.block <= missing;
 }
 
-// One tree reaches every peer only if all peers follow it. Fabric's peers push at random.
-bool BlockExchange::AllTakeAnnouncements() const {
-  return config_.announces_blocks && std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
-           if (peer.organization != parts_.peers.Self().organization || !state_infos_.IsEligible(peer.pki_id))
-             return true;
-           return TakesAnnouncements(state_infos_.Find(peer.pki_id)->state_info);
-         });
-}
-
 void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from) {
-  wire::Envelope announcement;
-  if (received_from && block.envelope.encoded().size() >= comm::kLargeMessageBytes && AllTakeAnnouncements()) {
-    announcement = wire::UnsignedEnvelope(wire::NewMessage(
-        wire::PullDigest{
-            .nonce = kAnnouncementNonce, .digests = {EncodeBlockId(number)}, .type = wire::PullType::kBlock},
-        channel_));
+  std::function<void(const wire::PkiId&)> announce;
+  if (received_from && announcer_ && announcer_->MayAnnounce(block.envelope)) {
+    announce = [weak = std::weak_ptr(announcer_), number, envelope = block.envelope](const wire::PkiId& peer) {
+      if (const auto announcer = weak.lock()) announcer->Announce(number, envelope, peer);
+    };
   }
   parts_.emitter.Add({.kind = gossip::EmissionKind::kBlock,
                       .envelope = block.envelope,
                       .channel = channel_,
                       .key = block.header_hash,
                       .received_from = received_from,
-                      .announcement = std::move(announcement)});
+                      .announce = std::move(announce)});
 }
 
 // One timer for all, and none while nothing is held.
@@ -237,6 +242,7 @@ void BlockExchange::ArmExpiry() {
   expiry_ = environment_.executor.After(*next - environment_.executor.Now(), [this] {
     expiry_armed_ = false;
     window_.Expire(environment_.executor.Now());
+    if (announcer_) announcer_->WindowChanged();
     ArmExpiry();
   });
 }

@@ -25,6 +25,8 @@
 
 namespace grapevine::channel {
 
+class BlockAnnouncer;
+
 // Keeps the newest blocks that were verified, passes each on once, and makes up for what push missed. One executor.
 class BlockExchange final : public gossip::PullItems {
  public:
@@ -95,12 +97,13 @@ class BlockExchange final : public gossip::PullItems {
   void Add(const char* type, BlockCandidate candidate);
   void Finish(const BlockCandidate& candidate, const base::Result<void>& verdict);
   void Accept(const BlockCandidate& candidate);
+  void PassOn(std::uint64_t number, const wire::PkiId& sender);
+  void HandleAnnouncement(const wire::PullDigest& digest, const wire::PkiId& sender);
   void OfferAgain(std::uint64_t number);
   void Hold(std::uint64_t number, const HeldBlock& block);
   HeldBlock Pack(std::uint64_t number, const msp::Block& block) const;
   bool DoesSomebodyLack(std::uint64_t number) const;
   bool IsAwaited(const comm::Arrival& arrival) const;
-  bool AllTakeAnnouncements() const;
   void Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from);
   void ArmExpiry();
 
@@ -122,6 +125,7 @@ class BlockExchange final : public gossip::PullItems {
   std::shared_ptr<gossip::TransferWatch> transfers_;
   gossip::PullEngine pull_;
   BlockRepair repair_;
+  std::shared_ptr<BlockAnnouncer> announcer_;  // null once the channel is left
   // Held, but further above the ledger than the sink takes: offered again when its height comes near.
   std::set<std::uint64_t> beyond_;
   std::map<std::uint64_t, base::Handle> offered_again_;

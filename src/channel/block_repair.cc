@@ -36,7 +36,7 @@ void BlockRepair::HeightHint(const wire::PkiId& peer, std::uint64_t height) {
   timer_ = environment_.executor.After(std::max(jitter, comm_.RoundTrip(peer)), [this] { Step(); });
 }
 
-// On a slow line the announcement overtakes the first TLS record of the pushed copy. Several announced blocks in a row
+// The announcement overtakes the first TLS record of the pushed copy on a slow line. Several announced blocks in a row
 // show that push does not reach this node, and they must be fetched before they leave the window.
 void BlockRepair::Announced(const wire::PkiId& peer, std::uint64_t height) {
   constexpr base::Duration kFirstRecordTime = std::chrono::milliseconds(400);

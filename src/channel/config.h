@@ -52,6 +52,7 @@ struct ChannelConfig {
   // Whether second copies of large blocks may be replaced by announcements. GossipService turns it off unless the node
   // pushes along trees and repairs.
   bool announces_blocks = true;
+  bool has_state_transfer = false;  // peer.gossip.state.enabled: the node can fetch blocks that have left the window
 };
 
 // What a channel's configuration says of membership.

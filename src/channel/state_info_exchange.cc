@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "channel/announcements.h"
+#include "channel/block_announcer.h"
 #include "gossip/select_peers.h"
 #include "msp/channel_mac.h"
 
@@ -47,7 +47,7 @@ StateInfoExchange::StateInfoExchange(base::Environment environment, ChannelParts
           environment_, parts_.crypto, self_, channel_, config_.publish_state_info_interval,
           [this] { return HasAudience(); },
           [this](const wire::StateInfo& info, const wire::Envelope& envelope) { Publish(info, envelope); },
-          config_.announces_blocks ? kAnnouncementNonce : 0),
+          StateInfoNonce(config_)),
       purges_(parts_.mapper.OnPurge(
           [this](const msp::IdentityMapper::Entry& entry, const std::string&) { Remove(entry.pki_id, "identity"); })) {}
 

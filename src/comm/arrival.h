@@ -11,7 +11,7 @@
 
 namespace grapevine::comm {
 
-// From this size on, a copy of a message costs more than a round trip on a slow line.
+// A copy of a message of this size costs more than a round trip on a slow line.
 inline constexpr std::size_t kLargeMessageBytes = 64 * 1024;
 
 // The kinds of messages that bring blocks or requested private data.

@@ -32,8 +32,8 @@ struct Emission {
   // for `max_burst_latency` at most.
   std::optional<base::Duration> patience{};
   std::size_t repeated = 0;  // the emitter's: batches that it was part of before
-  // A large block is forwarded on one tree only, and its other targets get this message. Empty: all get the block.
-  wire::Envelope announcement{};
+  // If set, a block is forwarded on one tree only, and this is called for each of its other targets.
+  std::function<void(const wire::PkiId& target)> announce{};
 };
 
 struct EmitterConfig {

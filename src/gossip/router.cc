@@ -97,13 +97,13 @@ Candidates Router::BlockPeers(const std::string& channel) {
 
 void Router::RouteBlock(const Emission& block, const Candidates& members) {
   if (!channels_.IsJoined(block.channel)) return Drop(EmissionKind::kBlock, "channel_not_joined");
-  const bool announces = block.received_from && !block.announcement.encoded().empty();
+  const bool announces = block.received_from && block.announce;
   std::vector<std::size_t> essential;
   if (announces) essential = EssentialTargets(peers_.Self().pki_id, members, block.key, *block.received_from);
   std::vector<const Peer*> targets;
   for (const std::size_t index : push_->Targets(peers_.Self().pki_id, members, block.key, block.received_from)) {
     if (announces && std::ranges::find(essential, index) == essential.end()) {
-      comm_.Send(block.announcement, members[index].pki_id, members[index].endpoint);
+      block.announce(members[index].pki_id);
     } else {
       targets.push_back(&members[index]);
     }

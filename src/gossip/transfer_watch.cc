@@ -65,7 +65,7 @@ void TransferWatch::Look() {
     arrival->cargo = comm::Cargo::kPushedBlock;
     See(std::move(*arrival));
   }
-  // On a fast link a message is seen once, and its flow ends with it.
+  // A message on a fast link is seen once, and its flow ends with it.
   std::erase_if(flows_, [now](const auto& entry) {
     const Flow& flow = entry.second;
     return now - flow.last_seen >

@@ -54,6 +54,7 @@ channel::GossipConfig ToGossipConfig(const Configuration& configuration) {
   config.channel.state_info_peers = keys.pull_peers;
   config.channel.tracker_interval = keys.membership_tracker_interval;
   config.channel.block_window = keys.max_blocks_stored;
+  config.channel.has_state_transfer = configuration.state.enabled;
   config.channel.leader_alive_threshold = configuration.election.leader_alive_threshold;
   return config;
 }

@@ -92,6 +92,15 @@ blocks: {count: 10, every: 200ms, size: 100 kB}
 expect: {blockSlowest: 20ms, bytes: 15 MB})");
 }
 
+// Blocks leave the window after 0.1 s, before the children of the dead peer can repair.
+TEST(SlowLines, AnAnnouncedBlockIsPushedBeforeItLeavesTheWindow) {
+  RunAsExpected(R"(
+organizations: {org1: {peers: 12, core: {peer.gossip.state.enabled: false}}}
+blocks: {count: 60, every: 10ms, size: 70 kB}
+events: [{at: 0s, powerLoss: peer5.org1}]
+expect: {catchUp: 5s})");
+}
+
 TEST(SlowLines, MissedPrivateDataComesOnce) {
   for (const std::string supply : {"orderers", "leader"}) {
     SCOPED_TRACE(supply);

@@ -1,0 +1,62 @@
+#include "channel/block_announcer.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "wire/field_reader.h"
+
+namespace grapevine::channel {
+
+std::uint64_t BlockAnnouncer::NonceOf(const wire::PkiId& peer) const {
+  const ChannelMember* member = state_infos_.Find(peer);
+  if (member == nullptr) return 0;
+  wire::FieldReader reader(member->state_info.payload_view());
+  return reader.Next() && reader.field().IsVarint(1) ? reader.field().integer : 0;
+}
+
+// One tree reaches every peer only if all peers follow it. Fabric's peers push at random.
+bool BlockAnnouncer::MayAnnounce(const wire::Envelope& block) const {
+  if (!config_.announces_blocks || block.encoded().size() < comm::kLargeMessageBytes) return false;
+  return std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
+    if (peer.organization != parts_.peers.Self().organization || !state_infos_.IsEligible(peer.pki_id)) return true;
+    const std::uint64_t nonce = NonceOf(peer.pki_id);
+    return nonce == kAnnouncementNonce || nonce == kStateTransferNonce;
+  });
+}
+
+void BlockAnnouncer::Send(const wire::Envelope& message, const wire::PkiId& peer) {
+  const auto& alive = parts_.peers.Alive();
+  const auto found = std::ranges::lower_bound(alive, peer, {}, &gossip::Peer::pki_id);
+  if (found != alive.end() && found->pki_id == peer) parts_.comm.Send(message, peer, found->endpoint);
+}
+
+void BlockAnnouncer::Announce(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer) {
+  const wire::PullDigest digest{
+      .nonce = kAnnouncementNonce, .digests = {EncodeBlockId(number)}, .type = wire::PullType::kBlock};
+  Send(wire::UnsignedEnvelope(wire::NewMessage(digest, channel_)), peer);
+  if (NonceOf(peer) == kStateTransferNonce) return;
+  Owed& owed = owed_[number];
+  owed.block = block;
+  owed.peers.insert(peer);
+  WindowChanged();
+}
+
+void BlockAnnouncer::Heard(std::uint64_t number) {
+  heard_.erase(heard_.begin(), heard_.lower_bound(window_.height()));
+  heard_.insert(number);
+  if (heard_.size() > config_.max_verifying_blocks) heard_.erase(std::prev(heard_.end()));
+}
+
+void BlockAnnouncer::WindowChanged() {
+  while (!owed_.empty()) {
+    const auto& [number, owed] = *owed_.begin();
+    if (window_.Holds(number) && window_.end() - 1 - number <= config_.block_window) return;
+    for (const wire::PkiId& peer : owed.peers) {
+      const auto height = state_infos_.HeightOf(peer);
+      if (height && *height <= number) Send(owed.block, peer);
+    }
+    owed_.erase(owed_.begin());
+  }
+}
+
+}  // namespace grapevine::channel

@@ -1,0 +1,63 @@
+// Announces large blocks instead of pushing second copies, with marks in fields that Fabric's peers ignore
+// (docs/protocol/slow-links.md#large-blocks).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "channel/block_window.h"
+#include "channel/config.h"
+#include "channel/state_info_exchange.h"
+
+namespace grapevine::channel {
+
+// The nonce of a digest that announces a block, and of a state info whose author pushes along trees.
+inline constexpr std::uint64_t kAnnouncementNonce = 0x4756;
+// The nonce of such a state info if its author also uses state transfer.
+inline constexpr std::uint64_t kStateTransferNonce = 0x4757;
+
+inline std::uint64_t StateInfoNonce(const ChannelConfig& config) {
+  if (!config.announces_blocks) return 0;
+  return config.has_state_transfer ? kStateTransferNonce : kAnnouncementNonce;
+}
+
+// A peer without state transfer can never fetch a block that has left the window. So it gets the second copy at that
+// moment after all, unless its state info shows that it has the block. One executor; everything is borrowed.
+class BlockAnnouncer {
+ public:
+  BlockAnnouncer(const ChannelParts& parts, const StateInfoExchange& state_infos, const BlockWindow& window,
+                 std::string channel, const ChannelConfig& config)
+      : parts_(parts), state_infos_(state_infos), window_(window), channel_(std::move(channel)), config_(config) {}
+
+  // Whether second copies of this data message may be announced.
+  bool MayAnnounce(const wire::Envelope& block) const;
+  void Announce(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer);
+  // Call this after the window has moved, or has dropped blocks.
+  void WindowChanged();
+
+  // Notes another peer's announcement. The block is forwarded even if it comes by pull, as its second copy would be.
+  void Heard(std::uint64_t number);
+  bool TakeHeard(std::uint64_t number) { return heard_.erase(number) > 0; }
+
+ private:
+  struct Owed {
+    wire::Envelope block;
+    std::set<wire::PkiId> peers;
+  };
+
+  std::uint64_t NonceOf(const wire::PkiId& peer) const;
+  void Send(const wire::Envelope& message, const wire::PkiId& peer);
+
+  ChannelParts parts_;
+  const StateInfoExchange& state_infos_;
+  const BlockWindow& window_;
+  std::string channel_;
+  const ChannelConfig& config_;
+  std::map<std::uint64_t, Owed> owed_;  // by block number
+  std::set<std::uint64_t> heard_;
+};
+
+}  // namespace grapevine::channel
