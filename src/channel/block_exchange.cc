@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "channel/block_announcer.h"
 #include "channel/refusal.h"
 #include "gossip/select_peers.h"
 #include "msp/block.h"
@@ -27,8 +28,14 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
       verified_(parts.crypto, channel, window_, config_.max_uncommitted_blocks, std::move(on_block)),
       sink_(sink == nullptr ? &verified_ : sink),
       candidates_(config),
+      transfers_(
+          std::make_shared<gossip::TransferWatch>(environment_.executor, parts.comm,
+                                                  [this, alive = watched_.Watch()](const comm::Arrival& arrival) {
+                                                    return !alive.expired() && IsAwaited(arrival);
+                                                  })),
       pull_(environment_, parts.comm, parts.rounds, *this, wire::PullType::kBlock, channel, config.pull),
-      repair_(environment_, parts, state_infos, window_, candidates_, pull_, channel, config_) {}
+      repair_(environment_, parts, state_infos, window_, candidates_, pull_, *transfers_, channel, config_),
+      announcer_(std::make_shared<BlockAnnouncer>(parts, state_infos, window_, channel, config_)) {}
 
 void BlockExchange::Refuse(const char* type, const char* reason) { CountRefusal(environment_.metrics, type, reason); }
 
@@ -43,6 +50,7 @@ void BlockExchange::Leave() {
   beyond_.clear();
   offered_again_.clear();
   repair_.End();
+  announcer_.reset();
   sink_ = nullptr;
 }
 
@@ -56,7 +64,7 @@ void BlockExchange::Publish(std::uint64_t number, const msp::Block& block) {
   // A node that catches up with the others has old blocks for nobody: it keeps them as they are, for peers that ask.
   const HeldBlock held = DoesSomebodyLack(number) ? Pack(number, block) : HeldBlock{{}, {}, false, block};
   Hold(number, held);
-  if (held.passed_on) Emit(held, std::nullopt);
+  if (held.passed_on) Emit(number, held, std::nullopt);
   repair_.Changed();
 }
 
@@ -83,12 +91,7 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
   if (window_.Holds(number)) {
     duplicates_.Add();
     repair_.SourceHint(sender, number + 1);
-    // It came by pull before, or nobody seemed to lack it: push goes on from here all the same, or peers that depend on
-    // this node would miss it.
-    if (const HeldBlock* held = window_.PassOn(number)) {
-      Emit(held->block.empty() ? *held : Pack(number, held->block), sender);
-    }
-    return;
+    return PassOn(number, sender);
   }
   if (!window_.WouldAccept(number)) return Refuse(kPushed, "out_of_window");
   if (!message->envelope().signature().empty()) return Refuse(kPushed, "signed");
@@ -101,9 +104,26 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
                 .ticket = ticket});
 }
 
+// The block came by pull before, or nobody seemed to lack it. Push goes on from here all the same, or peers that depend
+// on this node would miss it.
+void BlockExchange::PassOn(std::uint64_t number, const wire::PkiId& sender) {
+  if (const HeldBlock* held = window_.PassOn(number)) {
+    Emit(number, held->block.empty() ? *held : Pack(number, held->block), sender);
+  }
+}
+
+void BlockExchange::HandleAnnouncement(const wire::PullDigest& digest, const wire::PkiId& sender) {
+  const auto number = digest.digests.size() == 1 ? ParseBlockId(digest.digests.front()) : std::nullopt;
+  if (!number) return Refuse("data_dig", "malformed");
+  if (!window_.WouldAccept(*number)) return PassOn(*number, sender);
+  announcer_->Heard(*number);
+  repair_.Announced(sender, *number + 1);
+}
+
 void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
   if (left_) return Refuse(wire::TypeName(message->message().content), "left");
   if (const auto* digest = message->message().As<wire::PullDigest>()) {
+    if (digest->nonce == kAnnouncementNonce) return HandleAnnouncement(*digest, message->connection().pki_id);
     std::uint64_t height = 0;
     for (std::size_t i = 0; i < std::min(digest->digests.size(), config_.pull.max_digest_items); ++i) {
       const auto number = ParseBlockId(digest->digests[i]);
@@ -115,6 +135,7 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
 }
 
 void BlockExchange::SetLedgerHeight(std::uint64_t height) {
+  if (height > window_.height()) transfers_->Advanced();
   window_.SetHeight(height);
   beyond_.erase(beyond_.begin(), beyond_.lower_bound(std::max(height, window_.begin())));
   while (!beyond_.empty() && *beyond_.begin() < sink_->limit()) OfferAgain(beyond_.extract(beyond_.begin()).value());
@@ -162,7 +183,8 @@ void BlockExchange::Accept(const BlockCandidate& candidate) {
                          candidate.sender.Short());
   // What came by pull is not pushed on, as in Fabric: a peer that lacks it is pulling or repairing as well, and would
   // get it twice.
-  if (candidate.pushed) Emit(held, candidate.received->connection().pki_id);
+  if (candidate.pushed) Emit(candidate.number, held, candidate.received->connection().pki_id);
+  if (announcer_->TakeHeard(candidate.number)) PassOn(candidate.number, candidate.sender);
   if (candidate.number >= sink_->limit()) beyond_.insert(candidate.number);
   repair_.SourceHint(candidate.sender, candidate.number + 1);
 }
@@ -181,16 +203,36 @@ void BlockExchange::OfferAgain(std::uint64_t number) {
 
 void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
   window_.Add(number, block, environment_.executor.Now());
+  if (number < window_.next()) transfers_->Advanced();
+  if (announcer_) announcer_->WindowChanged();
   news_ = true;
   ArmExpiry();
 }
 
-void BlockExchange::Emit(const HeldBlock& block, std::optional<wire::PkiId> received_from) {
+// Whether the message may bring the first block that is missing, or is ahead of it in a peer's queue.
+bool BlockExchange::IsAwaited(const comm::Arrival& arrival) const {
+  if (arrival.channel != channel_ || !state_infos_.IsEligible(arrival.peer)) return false;
+  if (arrival.cargo == comm::Cargo::kStateResponse) return true;
+  if (parts_.mapper.OrganizationOf(arrival.peer) != parts_.peers.Self().organization) return false;
+  if (arrival.cargo != comm::Cargo::kPushedBlock) return arrival.cargo == comm::Cargo::kPullUpdate;
+  std::uint64_t missing = window_.next();
+  while (window_.Holds(missing) || candidates_.Contains(missing)) ++missing;
+  return arrival.block <= missing;
+}
+
+void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from) {
+  std::function<void(const wire::PkiId&)> announce;
+  if (received_from && announcer_ && announcer_->MayAnnounce(block.envelope)) {
+    announce = [weak = std::weak_ptr(announcer_), number, envelope = block.envelope](const wire::PkiId& peer) {
+      if (const auto announcer = weak.lock()) announcer->Announce(number, envelope, peer);
+    };
+  }
   parts_.emitter.Add({.kind = gossip::EmissionKind::kBlock,
                       .envelope = block.envelope,
                       .channel = channel_,
                       .key = block.header_hash,
-                      .received_from = received_from});
+                      .received_from = received_from,
+                      .announce = std::move(announce)});
 }
 
 // One timer for all, and none while nothing is held.
@@ -200,6 +242,7 @@ void BlockExchange::ArmExpiry() {
   expiry_ = environment_.executor.After(*next - environment_.executor.Now(), [this] {
     expiry_armed_ = false;
     window_.Expire(environment_.executor.Now());
+    if (announcer_) announcer_->WindowChanged();
     ArmExpiry();
   });
 }
@@ -216,7 +259,9 @@ std::vector<const gossip::Peer*> BlockExchange::Partners(base::Random& random, s
 
 bool BlockExchange::Wants(const base::Bytes& id) const {
   const auto number = ParseBlockId(id);
-  return number && window_.WouldAccept(*number) && !candidates_.Contains(*number) && !repair_.IsFetching(*number);
+  if (!number || !window_.WouldAccept(*number) || candidates_.Contains(*number) || repair_.IsFetching(*number))
+    return false;
+  return !transfers_->ShouldWait() && !transfers_->WantsChallenger();  // a round would ask several peers
 }
 
 void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
@@ -233,6 +278,8 @@ void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::v
     if (!data->payload.private_data.empty()) return Refuse(kPulled, "private_data");
     numbers.push_back(data->payload.number);
   }
+  transfers_->Answered(update->connection().pki_id, comm::Cargo::kPullUpdate,
+                       items.empty() ? 0 : update->envelope().encoded().size());
   for (std::size_t i = 0; i < items.size(); ++i) {
     if (!window_.WouldAccept(numbers[i])) {
       Refuse(kPulled, "out_of_window");
