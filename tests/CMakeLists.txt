@@ -64,7 +64,7 @@ grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 2)
 grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LABELS unit)
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback SHARDS 2)
-grapevine_test(runtime DEPENDS runtime simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc LIBRARIES yaml-cpp PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback)
+grapevine_test(runtime DEPENDS runtime simulation testnet SOURCES msp/certificate_maker.cc rpc/stream_probe.cc LIBRARIES yaml-cpp leveldb::leveldb PkgConfig::ARCHIVE OpenSSL::Crypto LABELS loopback)
 set_tests_properties(runtime PROPERTIES COST 20)  # The longest test starts first.
 grapevine_test(token DEPENDS runtime testnet LABELS loopback)
 if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TESTS_FROM)  # It reads the sources, so one build is enough.

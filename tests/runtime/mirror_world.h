@@ -140,6 +140,7 @@ class MirrorWorld {
                               .stop_asked = stop_asked};
     const auto erase = [this](const privatedata::KeyRange& keys) {
       erased.push_back(keys);
+      if (during_next_erasure) std::exchange(during_next_erasure, nullptr)();
       return base::Result<void>();
     };
     mirror.emplace(*transient, erase, "mychannel", log.logger());
@@ -210,6 +211,7 @@ class MirrorWorld {
   std::optional<std::uint64_t> ledger_height;  // If set, the mirror cannot read the blocks from here on.
   std::size_t blocks_read = 0;
   std::vector<privatedata::KeyRange> erased;
+  std::function<void()> during_next_erasure;
   testing::KeptLog log;
   std::unique_ptr<base::KeyValueIndex> own;
   std::unique_ptr<base::KeyValueIndex> transient;

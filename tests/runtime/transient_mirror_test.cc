@@ -38,6 +38,10 @@ class TransientMirrorTest : public ::testing::Test {
     world_.End(simulation::Unsynced::kKept, random_);
     ASSERT_TRUE(world_.Start(target));
   }
+  base::Result<void> Compact() {
+    const auto [first, end] = privatedata::ContentKeys("mychannel", {});
+    return world_.mirrored->Compact(first, end);
+  }
 
   base::Random random_{1};
   MirrorWorld world_;
@@ -163,17 +167,17 @@ TEST_F(TransientMirrorTest, APurgeErasesEntriesThatTheFabricPeerHasTakenOrThatAr
   const MirroredTransaction& taken = Submit({{"key", "value"}});
   world_.fabric().Purge(taken.id, 0);
   Restart({.first_block = 2});
-  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  ASSERT_TRUE(Compact());
   EXPECT_EQ(world_.erased.size(), 1U);
 
   MirroredTransaction late{"late", "own", {{"late", "value"}}};
   world_.Order({&late});
   Purge("late");
-  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  ASSERT_TRUE(Compact());
   world_.erased.clear();
   ASSERT_TRUE(world_.Endorse(late));
   ASSERT_TRUE(world_.CommitLatePush(late));
-  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  ASSERT_TRUE(Compact());
   EXPECT_EQ(world_.erased.size(), 1U);
   EXPECT_EQ(world_.fabric().Content(), "");
 }
@@ -204,12 +208,43 @@ TEST_F(TransientMirrorTest, EntriesOfTheLastReleaseAreReplaced) {
 TEST_F(TransientMirrorTest, ACompactionErasesWhatWasRemovedOnceEvenAfterARestart) {
   Restart();
   Submit({{"key", "value"}});
-  ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  ASSERT_TRUE(Compact());
   EXPECT_THAT(world_.erased, IsEmpty());
   Purge("key");
   Restart();
-  for (int i = 0; i < 2; ++i) ASSERT_TRUE(world_.mirrored->Compact("a", "b"));
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(Compact());
+  EXPECT_THAT(world_.erased, ElementsAre(privatedata::KeyRange(TransientContentKeys("mychannel", "tx0").first,
+                                                               TransientContentKeys("mychannel", "tx1").second)));
+}
+
+TEST_F(TransientMirrorTest, ADroppedSetIsErasedAloneAndARequestDuringItsErasureIsKept) {
+  Restart();
+  MirroredTransaction transaction{"abcdef", "own", {{"key", "value"}}};
+  world_.Submit(transaction);
+  const auto push_and_drop = [&] { EXPECT_TRUE(world_.Endorse(transaction) && world_.CommitLatePush(transaction)); };
+  push_and_drop();
+  world_.during_next_erasure = push_and_drop;
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(Compact());
+  const privatedata::KeyRange keys = TransientContentKeys("mychannel", "abcd");
+  EXPECT_THAT(world_.erased, ElementsAre(keys, keys));
+}
+
+TEST_F(TransientMirrorTest, ACopyOfFormat2IsCompletedAndErasedOnce) {
+  Restart();
+  for (int i = 0; i < 3; ++i) Submit({{"key", "value"}});
+  world_.fabric().Purge(transactions_[1].id, 0);  // The Fabric peer has skipped this batch.
+  base::IndexBatch batch;
+  batch.Put(MirrorKey("mychannel", MirrorRecord::kRange), privatedata::VersionKey(1, UINT64_MAX));
+  ASSERT_TRUE(world_.transient->Write(batch, true));
+  for (int start = 0; start < 2; ++start) {
+    Restart();
+    EXPECT_TRUE(world_.fabric().Has(transactions_[1]));
+    ASSERT_TRUE(Compact());
+  }
   EXPECT_THAT(world_.erased, ElementsAre(TransientContentKeys("mychannel", "")));
+  privatedata::CommittedStore store(*world_.own, "mychannel");
+  ASSERT_TRUE(store.Load());
+  EXPECT_TRUE(store.TakeGarbage()) << "the node compacts without waiting for a purge";
 }
 
 TEST(LevelDbErase, DeletedValuesLeaveTheFiles) {

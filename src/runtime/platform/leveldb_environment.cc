@@ -7,11 +7,13 @@
 #include <atomic>
 #include <cerrno>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "runtime/platform/goleveldb_files.h"
 #include "runtime/platform/leveldb_write_buffer.h"
 #include "runtime/platform/throwaway_data.h"
 
@@ -175,6 +177,9 @@ leveldb::Status LevelDbEnvironment::NewRandomAccessFile(const std::string& name,
 leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
   leveldb::Status status = target()->NewWritableFile(name, file);
   if (!status.ok()) return status;
+  if (std::filesystem::path(name).filename().string().starts_with("MANIFEST-")) {
+    *file = WrapManifest(std::unique_ptr<leveldb::WritableFile>(*file), name).release();
+  }
   if (name.ends_with(".ldb")) *file = new TableFile(*file);
   if (name.ends_with(".log")) {
     *file = new LogFile(*file, log_is_unsynced_);
@@ -210,7 +215,10 @@ leveldb::Status LevelDbEnvironment::UnlockFile(leveldb::FileLock* lock) {
 // Opening a database writes what its logs hold into a table, and syncs that.
 leveldb::Status LevelDbEnvironment::LockFile(const std::string& name, leveldb::FileLock** lock) {
   log_is_unsynced_ = false;
-  return target()->LockFile(name, lock);
+  if (auto locked = target()->LockFile(name, lock); !locked.ok()) return locked;
+  leveldb::Status removed = RemoveUnfinishedCurrent(std::filesystem::path(name).parent_path());
+  if (!removed.ok()) target()->UnlockFile(std::exchange(*lock, nullptr));
+  return removed;
 }
 
 // Necessary work is scheduled by a write or by the previous job, never by a read.

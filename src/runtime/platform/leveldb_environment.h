@@ -13,8 +13,9 @@
 namespace grapevine::runtime {
 
 // Differs from LevelDB's default environment in that tables are read with pread instead of being mapped and are written
-// through a buffer, a log is synced before the next one is used, and compactions that only reads have asked for are
-// postponed. Any thread. It must outlive its database, which must be closed within an Unhindered.
+// through a buffer, a log is synced before the next one is used, goleveldb can read the manifest, and compactions that
+// only reads have asked for are postponed. Any thread. It must outlive its database, which must be closed within an
+// Unhindered.
 class LevelDbEnvironment final : public leveldb::EnvWrapper {
  public:
   // Reads get one compaction for each such time that they have taken, which bounds what they cost beyond themselves.

@@ -116,7 +116,7 @@ Result<void> MirrorBatch::EraseCommitted(const SetPlace& place) {
   if (!*entry) return {};
   DeleteTransientEntry(changes_, channel_, **entry);
   DeleteRecord(MirrorRecord::kCommitted, rest);
-  PutRecord(MirrorRecord::kErase, (*entry)->tx_id, "");
+  PutRecord(MirrorRecord::kErase, (*entry)->tx_id.substr(0, kErasedIdDigits), "");
   needs_sync_ = true;
   return {};
 }
@@ -132,8 +132,8 @@ Result<void> MirrorBatch::Remove(MirrorRecord kind, ByteView rest) {
 
 void MirrorBatch::Remove(const TransientEntry& entry) {
   DeleteTransientEntry(changes_, channel_, entry);
-  if (committed_ids_.contains(entry.tx_id) || std::exchange(has_asked_for_erasure_, true)) return;
-  PutRecord(MirrorRecord::kErase, {}, "");
+  if (committed_ids_.contains(entry.tx_id)) return;
+  PutRecord(MirrorRecord::kErase, entry.tx_id.substr(0, kErasedIdDigits), "");
 }
 
 void MirrorBatch::PutRecord(MirrorRecord kind, ByteView rest, std::string value) {

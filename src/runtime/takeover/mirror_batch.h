@@ -27,8 +27,11 @@ enum class MirrorRecord : char {
   kTrimmed = 't',    // The key is the collection and version of a set that has lost some of its keys to a purge.
   kUse = 'u',        // It is a copy of the use of a collection, which changes with every committed set.
   kRange = 'r',      // The value has two blocks; all committed sets from the first up to the second have entries.
-  kErase = 'x',      // The key is a transaction whose removed data may still be in the files, or empty for all.
+  kErase = 'x',      // The files may still have removed data of the transactions whose ids begin with the key.
 };
+
+// A kErase record has at most so many characters of an id, which bounds the number of these records.
+inline constexpr std::size_t kErasedIdDigits = 4;
 
 // The names of a mirror's entries begin with this. Release 873c6478 wrote a number after kOwnTransientEntry.
 inline constexpr base::ByteView kMirrorEntry = "grapevine-m";
@@ -58,7 +61,7 @@ class MirrorBatch {
   // Removes an entry and its record of kind kCommitted or kPending, if they exist.
   base::Result<void> Remove(MirrorRecord kind, base::ByteView rest);
   // Removes an entry. The files keep its value, which a later purge may concern. So unless the batch adds the committed
-  // entry of that transaction, it asks the next erasure to include all transactions.
+  // entry of that transaction, it asks the next erasure to include it.
   void Remove(const TransientEntry& entry);
   // Returns the content of the entry that a record names, or nothing if either is missing.
   base::Result<std::optional<std::string>> Read(MirrorRecord kind, base::ByteView rest) const;
@@ -87,7 +90,6 @@ class MirrorBatch {
   base::IndexBatch changes_;
   std::size_t bytes_ = 0;
   bool needs_sync_ = false;
-  bool has_asked_for_erasure_ = false;
   std::set<std::string> committed_ids_;  // AddCommitted has added entries for these transactions since the last Write.
   std::optional<std::uint64_t> block_;   // It is the block that block_sets_ describes.
   std::map<privatedata::SetPlace, BlockSet> block_sets_;

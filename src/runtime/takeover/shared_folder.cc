@@ -56,9 +56,11 @@ Result<void> SharedFolder::Lock() {
   if (auto made = files_.MakeFolder(place); !made) return made;
   against_fabric_ = open((place + "/LOCK").c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, DEFFILEMODE);
   if (against_fabric_ < 0) return Fail(ErrorCode::kIo, "cannot open '{}/LOCK': {}", place, std::strerror(errno));
-  if (flock(against_fabric_, LOCK_SH | LOCK_NB) != 0) {
+  const auto lock_out_fabric = [&]() -> Result<void> {
+    if (flock(against_fabric_, LOCK_SH | LOCK_NB) == 0) return {};
     return Fail(ErrorCode::kUnavailable, "a Fabric peer runs there: stop it first");
-  }
+  };
+  if (auto locked = lock_out_fabric(); !locked) return locked;
   auto lock = files_.LockFolder(place);
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
     return Fail(ErrorCode::kUnavailable, "another Grapevine peer runs there: stop it first");
@@ -68,8 +70,10 @@ Result<void> SharedFolder::Lock() {
   // A Fabric peer takes its lock by opening this folder as a database, which must be whole unless the folder is empty.
   std::error_code error;
   if (fs::exists(place + "/CURRENT", error)) return {};
-  const auto database = LevelDbIndex::Open(place);
-  return database ? Result<void>() : std::unexpected(database.error());
+  // LevelDB locks the same file with fcntl, which conflicts with flock on NFS and SMB.
+  flock(against_fabric_, LOCK_UN);
+  if (const auto database = LevelDbIndex::Open(place); !database) return std::unexpected(database.error());
+  return lock_out_fabric();
 }
 
 Result<void> SharedFolder::ShareChaincodes() {

@@ -23,6 +23,8 @@ namespace {
 // The copy is erased in slices of about this size at most, so that a stop never waits long for one.
 constexpr std::uint64_t kEraseSliceBytes = std::uint64_t{64} << 20;
 constexpr std::size_t kBitsPerDigit = 4;  // Transaction ids are hexadecimal.
+// A kErase record has this value while its range is erased. A new request replaces it, and so outlives that erasure.
+constexpr const char* kErasureBegun = "begun";
 
 }  // namespace
 
@@ -52,6 +54,7 @@ class TransientMirror::Index final : public base::KeyValueIndex {
 
   Result<void> Compact(ByteView first, ByteView end) override {
     if (auto compacted = source_.private_data.Compact(first, end); !compacted) return compacted;
+    if (!first.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
     // The number of digits by which the slices differ follows from the amount of committed data.
     privatedata::CommittedStore committed(source_.private_data, mirror_.channel_);
     if (auto loaded = committed.Load(); !loaded) return loaded;
@@ -59,7 +62,7 @@ class TransientMirror::Index final : public base::KeyValueIndex {
     for (const auto& [collection, use] : committed.uses()) bytes += use.bytes;
     std::size_t digits = 0;
     for (; bytes > kEraseSliceBytes; bytes >>= kBitsPerDigit) ++digits;
-    return mirror_.EraseRemoved(digits, source_.stop_asked);
+    return mirror_.EraseRemoved(std::min(digits, kErasedIdDigits), source_.stop_asked);
   }
 
  private:
@@ -143,24 +146,54 @@ Result<void> TransientMirror::FollowCommitted(MirrorBatch& batch, const SetPlace
 }
 
 Result<void> TransientMirror::EraseRemoved(std::size_t digits, const std::function<bool()>& stop_asked) {
-  std::map<std::string, base::IndexBatch> slices;  // Each batch deletes the records that erasing its slice settles.
+  const std::scoped_lock erasing(erasing_);
+  if (auto split = SplitErasureOfAll(digits); !split) return split;
+  std::map<std::string, std::vector<std::string>> slices;
   const std::string prefix = MirrorKey(channel_, MirrorRecord::kErase);
   auto scanned = store_.Scan(prefix, [&](ByteView key, ByteView) {
-    slices[std::string(key.substr(prefix.size(), digits))].Delete(std::string(key));
+    key.remove_prefix(prefix.size());
+    slices[std::string(key.substr(0, digits))].emplace_back(key);
     return true;
   });
   if (!scanned) return scanned;
-  // A record without a transaction stands for all of them, and is settled by the last slice.
-  if (auto all = digits > 0 ? slices.extract("") : decltype(slices)::node_type()) {
-    for (std::uint64_t i = 0; i >> (kBitsPerDigit * digits) == 0; ++i) slices[fmt::format("{:0{}x}", i, digits)];
-    std::ranges::move(all.mapped().changes, std::back_inserter(slices.rbegin()->second.changes));
-  }
-  for (const auto& [tx_id_start, settled] : slices) {
+  for (const auto& [slice, id_starts] : slices) {
     if (stop_asked && stop_asked()) return base::Fail(ErrorCode::kCancelled, "the peer is stopping");
-    if (auto erased = erase_(TransientContentKeys(channel_, tx_id_start)); !erased) return erased;
-    if (auto written = store_.Write(settled, false); !written) return written;
+    if (auto erased = EraseSlice(id_starts); !erased) return erased;
   }
   return {};
+}
+
+// Replaces a request to erase everything by one for each slice, so that the work can be stopped and resumed.
+Result<void> TransientMirror::SplitErasureOfAll(std::size_t digits) {
+  const std::string all = MirrorKey(channel_, MirrorRecord::kErase);
+  const auto request = store_.Get(all);
+  if (!request) return std::unexpected(request.error());
+  if (!*request || digits == 0) return {};
+  base::IndexBatch batch;
+  batch.Delete(all);
+  for (std::uint64_t i = 0; i >> (kBitsPerDigit * digits) == 0; ++i)
+    batch.Put(all + fmt::format("{:0{}x}", i, digits), "");
+  return store_.Write(batch, false);
+}
+
+// Erases the narrowest range that covers these requests, which are in ascending order.
+Result<void> TransientMirror::EraseSlice(const std::vector<std::string>& id_starts) {
+  privatedata::KeyRange keys = TransientContentKeys(channel_, id_starts.front());
+  base::IndexBatch begun;
+  for (const std::string& id_start : id_starts) {
+    keys.second = std::max(keys.second, TransientContentKeys(channel_, id_start).second);
+    begun.Put(MirrorKey(channel_, MirrorRecord::kErase, id_start), kErasureBegun);
+  }
+  if (auto written = store_.Write(begun, false); !written) return written;
+  if (auto erased = erase_(keys); !erased) return erased;
+  const std::scoped_lock lock(mutex_);
+  base::IndexBatch settled;
+  for (const auto& [key, value] : begun.changes) {
+    const auto request = store_.Get(key);
+    if (!request) return std::unexpected(request.error());
+    if (*request == value) settled.Delete(key);
+  }
+  return store_.Write(settled, false);
 }
 
 Result<void> TransientMirror::Clear() {

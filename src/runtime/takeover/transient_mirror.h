@@ -52,7 +52,8 @@ class TransientMirror {
   // committed sets only if the node's store or the copy was changed without the other, and continues an interrupted
   // call. A stop is kCancelled if the copy was complete, and kUnavailable if not.
   base::Result<void> Update(const MirrorSource& source, const MirrorTarget& target);
-  // Returns the node's index with writes and compactions that include the copy. The mirror must outlive it.
+  // Returns the node's index with writes, and compactions of committed sets, that include the copy. The mirror must
+  // outlive it.
   std::unique_ptr<base::KeyValueIndex> Wrap(MirrorSource source);
   // Describes private data that the node has and the Fabric peer will not find, each time with the remedy. Its time
   // does not depend on the amount of data.
@@ -69,6 +70,8 @@ class TransientMirror {
   base::Result<void> FollowCommitted(MirrorBatch& batch, const privatedata::SetPlace& place, base::ByteView rwset);
   void NoteUnreadable(const privatedata::SetPlace& place, const base::Error& error);
   base::Result<void> EraseRemoved(std::size_t digits, const std::function<bool()>& stop_asked);
+  base::Result<void> SplitErasureOfAll(std::size_t digits);
+  base::Result<void> EraseSlice(const std::vector<std::string>& id_starts);
   base::Result<std::optional<std::uint64_t>> FindTrimmed(const privatedata::CollectionName& collection) const;
   static std::string DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block);
   static std::string DescribePassed(const privatedata::CollectionName& collection, std::uint64_t block);
@@ -78,6 +81,7 @@ class TransientMirror {
   const std::string channel_;
   const base::Logger log_;
 
+  std::mutex erasing_;        // It lets one erasure run at a time, and is locked before mutex_.
   mutable std::mutex mutex_;  // It guards the members below.
   std::uint64_t first_block_ = 1;
   std::string unreadable_;                           // It says why Update could not copy everything, if so.

@@ -20,6 +20,8 @@ using privatedata::SetPlace;
 namespace {
 
 constexpr std::uint64_t kAllBlocks = std::numeric_limits<std::uint64_t>::max();
+// The value of a kRange record ends with this. Release 1eee782d wrote only the two blocks.
+constexpr const char* kMirrorFormat = "3";
 
 // Returns the records below a prefix, by the rest of their keys.
 Result<std::map<std::string, std::string>> RecordsBelow(const base::KeyValueIndex& index, const std::string& prefix) {
@@ -97,7 +99,7 @@ class TransientMirror::Updater {
   }
 
   void SetCopiedTo(std::uint64_t block) {
-    batch_.PutRecord(MirrorRecord::kRange, {}, privatedata::VersionKey(target_.first_block, block));
+    batch_.PutRecord(MirrorRecord::kRange, {}, privatedata::VersionKey(target_.first_block, block) + kMirrorFormat);
   }
 
   // The range must not claim the blocks whose records RemoveTaken is about to remove.
@@ -106,9 +108,24 @@ class TransientMirror::Updater {
     if (!record) return std::unexpected(record.error());
     ByteView value = *record ? ByteView(**record) : ByteView();
     const auto range = privatedata::TakeVersion(value);
+    if (range && value != kMirrorFormat) return DistrustEarlierCopy();
     if (!range || range->first > target_.first_block) return {};
     copied_to_ = std::max(range->second, target_.first_block);
     SetCopiedTo(*copied_to_);
+    return batch_.Write();
+  }
+
+  // A Fabric peer may have skipped any batches of release 1eee782d, which could also forget an erasure. So all sets are
+  // compared, and the node's first compaction erases the whole copy.
+  Result<void> DistrustEarlierCopy() {
+    if (!committed_.uses().empty()) {
+      mirror_.log_.Info("channel {}: checking the private data that an earlier release has copied for the Fabric peer",
+                        channel_);
+      committed_.LeaveGarbage(0);
+      if (auto synced = committed_.Sync(); !synced) return synced;
+    }
+    batch_.PutRecord(MirrorRecord::kErase, {}, "");
+    batch_.DeleteRecord(MirrorRecord::kRange, {});
     return batch_.Write();
   }
 
