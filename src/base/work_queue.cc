@@ -24,6 +24,8 @@ WorkQueue::LaneIndex WorkQueue::LaneOf(WorkKind kind) {
       return kNames;
     case WorkKind::kHandshake:
       return kHandshakes;
+    case WorkKind::kQuery:
+      return kQueries;
   }
   return kDisk;
 }
@@ -53,7 +55,7 @@ std::optional<WorkQueue::Job> WorkQueue::Cancel(std::uint64_t id) {
 bool WorkQueue::HasRoom(LaneIndex index) const {
   const std::size_t running = lanes_[index].running;
   if (running == 0) return true;
-  if (index == kDisk) return running < kMaxDiskJobs;
+  if (index == kDisk || index == kQueries) return running < kMaxDiskJobs;
   if (index == kNames) return running < kMaxLookUps;
   if (index == kHandshakes) return running < cores_;
   if (index == kJudging) return running <= cores_;

@@ -12,7 +12,7 @@
 namespace grapevine::base {
 
 // Every kind of work belongs to a lane: own signatures; verification of messages and identities; blocks; judging them;
-// disk; names; TLS handshakes.
+// disk; names; TLS handshakes; queries.
 // A lane in which nothing runs may always begin a job, whatever the others do: no hanging disk, silent name server or
 // long queue delays another lane. Beyond that the first three, which need processors, share `cores` jobs. Judging takes
 // no room from them: its threads give way to the others, unless many blocks wait (WorkKind). It has one job more than
@@ -27,7 +27,8 @@ class WorkQueue {
     Task run;
   };
 
-  // Jobs that use the disk at a time: each channel writes one, and readers should not wait for them.
+  // Jobs that use the disk at a time: each channel writes one, and readers should not wait for them. Queries have
+  // as many again.
   static constexpr std::size_t kMaxDiskJobs = 8;
   // Names looked up at a time. Beyond it the ones that can be found wait for those that a silent name server withholds.
   static constexpr std::size_t kMaxLookUps = 64;
@@ -60,7 +61,17 @@ class WorkQueue {
     RingQueue<Waiting, 64> waiting;  // in order of id; the first one is not cancelled
     std::size_t running = 0;
   };
-  enum LaneIndex : std::uint8_t { kSigning, kVerifying, kBlocks, kJudging, kDisk, kNames, kHandshakes, kLanes };
+  enum LaneIndex : std::uint8_t {
+    kSigning,
+    kVerifying,
+    kBlocks,
+    kJudging,
+    kDisk,
+    kNames,
+    kHandshakes,
+    kQueries,
+    kLanes
+  };
 
   static LaneIndex LaneOf(WorkKind kind);
   bool HasRoom(LaneIndex index) const;

@@ -15,15 +15,16 @@ namespace grapevine::base {
 // What a job is for. Decides which others it can have to wait for (base/work_queue.h), what it costs in the simulated
 // world, and how benchmarks count it.
 enum class WorkKind {
-  kSign,      // own signatures: other peers presume a node dead if these are late
-  kVerify,    // signatures of others
-  kIdentity,  // certificates of others
-  kBlock,     // blocks and what is in them: may take long
-  kDisk,      // reading and writing
-  kResolve,   // names: may take for ever
-  kJudge,     // what blocks mean: others wait for the blocks, but hardly for this
-  kCatchUp,   // kJudge's work while many blocks wait for it, and applications with them
-  kHandshake  // a step of a TLS handshake: any client can cause one, and open connections do not wait for it
+  kSign,       // own signatures: other peers presume a node dead if these are late
+  kVerify,     // signatures of others
+  kIdentity,   // certificates of others
+  kBlock,      // blocks and what is in them: may take long
+  kDisk,       // reading and writing
+  kResolve,    // names: may take for ever
+  kJudge,      // what blocks mean: others wait for the blocks, but hardly for this
+  kCatchUp,    // kJudge's work while many blocks wait for it, and applications with them
+  kHandshake,  // a step of a TLS handshake: any client can cause one, and open connections do not wait for it
+  kQuery       // reading for chaincodes and clients: blocks are written and validated without waiting for it
 };
 
 // A bounded set of threads, or its simulation. Submit is called on the executor.

@@ -71,7 +71,7 @@ struct EndorserContext {
 // What a transaction does in one channel. Chaincodes that call each other share it.
 struct Scope {
   Scope(base::Workers& workers, msp::ChannelConfigPtr of, std::shared_ptr<Simulation> in)
-      : config(std::move(of)), simulation(std::move(in)), jobs(workers, base::WorkKind::kDisk) {}
+      : config(std::move(of)), simulation(std::move(in)), jobs(workers, base::WorkKind::kQuery) {}
 
   const msp::ChannelConfigPtr config;
   std::vector<msp::IdentityPtr> signers;  // the proposal's signers under this configuration

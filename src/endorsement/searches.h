@@ -1,4 +1,4 @@
-// Lets the rich queries of all transactions take turns, so that they leave room in the disk lane for blocks and for
+// Lets the rich queries of all transactions take turns, so that they leave room in the lane of queries for
 // other proposals however many there are. Internal to the room.
 #pragma once
 

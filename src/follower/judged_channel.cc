@@ -51,13 +51,13 @@ base::Handle JudgedChannel::ReadBlockByTransactionId(std::string id, BlockDone d
 base::Handle JudgedChannel::ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
                                     BlockDone done) const {
   return workers_->Run(
-      base::WorkKind::kDisk, [state = state_(), read = std::move(read)]() mutable { return read(*state); },
+      base::WorkKind::kQuery, [state = state_(), read = std::move(read)]() mutable { return read(*state); },
       std::move(done));
 }
 
 base::Handle JudgedChannel::RunJob(StateTask job, base::Task done) const {
   return workers_->Run(
-      base::WorkKind::kDisk,
+      base::WorkKind::kQuery,
       [state = state_(), job = std::move(job)]() mutable {
         job(*state);
         return true;

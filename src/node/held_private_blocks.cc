@@ -68,7 +68,7 @@ void HeldPrivateBlocks::Look(std::uint64_t id) {
   reading.busy = true;
   reading.changed = false;
   reading.job = environment_.workers.Run(
-      base::WorkKind::kDisk,
+      base::WorkKind::kQuery,
       [request = reading.request, config = follower_.config(), reader = data_.reader(), chain = chain_(),
        block = reading.block]() -> Result<VisibleSets> {
         if (config == nullptr || chain == nullptr) {

@@ -19,6 +19,7 @@ base::Duration WorkCosts::Of(base::WorkKind kind) const {
     case base::WorkKind::kCatchUp:
       return block;
     case base::WorkKind::kDisk:
+    case base::WorkKind::kQuery:
       return disk;
     case base::WorkKind::kResolve:
       return resolve;
@@ -60,9 +61,10 @@ void SimulatedWorkers::BeginJobs() {
     busy_ += cost;
     // Jobs that take time may end in any order.
     const std::uint64_t lane = cost > base::Duration::zero() ? executor_.NewLane() : 0;
-    executor_.scheduler().ScheduleDetached(std::max(executor_.Now(), stalled_until_[kind]) + cost, &executor_,
-                                           {EventKind::kWork, static_cast<std::uint64_t>(kind), lane},
-                                           std::move(begun->job.run));
+    const base::WorkKind device = kind == base::WorkKind::kQuery ? base::WorkKind::kDisk : kind;
+    executor_.scheduler().ScheduleDetached(
+        std::max({executor_.Now(), stalled_until_[kind], stalled_until_[device]}) + cost, &executor_,
+        {EventKind::kWork, static_cast<std::uint64_t>(kind), lane}, std::move(begun->job.run));
   }
 }
 

@@ -61,6 +61,13 @@ TEST_F(WorkQueueTest, HandshakesAndOtherJobsDoNotWaitForEachOther) {
   EXPECT_EQ(Begin(), Ids{3});
 }
 
+TEST_F(WorkQueueTest, NoNumberOfQueriesTakesThePlaceOfAWrite) {
+  Add(std::vector(100, WorkKind::kQuery));
+  EXPECT_EQ(Begin().size(), WorkQueue::kMaxDiskJobs);
+  Add({WorkKind::kDisk, WorkKind::kDisk, WorkKind::kJudge});
+  EXPECT_EQ(Begin(), (Ids{101, 102, 103}));
+}
+
 TEST_F(WorkQueueTest, DiskAndNamesHaveBoundsOfTheirOwn) {
   Add(std::vector(WorkQueue::kMaxDiskJobs + 1, WorkKind::kDisk));
   EXPECT_EQ(Begin().size(), WorkQueue::kMaxDiskJobs);

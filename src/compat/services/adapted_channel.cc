@@ -49,7 +49,7 @@ class AdaptedJob {
 
   void RunWithoutState(std::optional<base::Error> error) {
     pending_ = workers_.Run(
-        base::WorkKind::kDisk,
+        base::WorkKind::kQuery,
         [work = work_, error = std::move(error)] {
           work->job(error ? AdaptedState(work->blocks, *error) : AdaptedState(work->blocks));
           return true;
