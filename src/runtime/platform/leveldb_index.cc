@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "runtime/platform/leveldb_environment.h"
+#include "runtime/platform/leveldb_scan.h"
 #include "runtime/platform/leveldb_write_buffer.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/platform/throwaway_data.h"
@@ -86,6 +87,7 @@ Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& fold
 LevelDbIndex::LevelDbIndex(std::string folder, Damage damage)
     : folder_(std::move(folder)),
       damage_(damage),
+      empty_ranges_(std::make_unique<EmptyRanges>()),
       environment_(std::make_unique<LevelDbEnvironment>([this] { write_buffer_->Clear(); })),
       write_buffer_(std::make_unique<LevelDbWriteBuffer>([this] { return FlushWriteBuffer(); })) {}
 
@@ -105,11 +107,13 @@ Result<void> LevelDbIndex::OpenDatabase() {
   for (const leveldb::Snapshot* snapshot : snapshots_) database_->ReleaseSnapshot(snapshot);
   snapshots_.clear();
   ++openings_;
+  empty_ranges_->Clear();
   CloseDatabase();
   leveldb::Options options;
   options.create_if_missing = true;
   // A damaged index must be noticed: silently skipping entries would make blocks disappear.
   options.paranoid_checks = damage_ != Damage::kAsFabric;
+  options.comparator = CountingComparator();
   options.filter_policy = Filter();
   options.env = environment_.get();
   options.block_cache = SharedCache();
@@ -143,22 +147,19 @@ Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key, const l
 Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                     const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
   const std::shared_lock lock(mutex_);
-  return ScanFrom(prefix, start, visit, nullptr);
+  return ScanFrom(prefix, start, visit, nullptr, empty_ranges_->finished_writes());
 }
 
 Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
                                     const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
-                                    const leveldb::Snapshot* snapshot) const {
+                                    const leveldb::Snapshot* snapshot, std::uint64_t view) const {
   if (database_ == nullptr) return Closed(folder_);
   leveldb::ReadOptions options;
   options.verify_checksums = true;
   options.snapshot = snapshot;
   const LevelDbEnvironment::Reading reading(*environment_);
   const std::unique_ptr<leveldb::Iterator> iterator(database_->NewIterator(options));
-  for (iterator->Seek(ToSlice(std::max(prefix, start))); iterator->Valid(); iterator->Next()) {
-    const base::ByteView key = ToView(iterator->key());
-    if (!key.starts_with(prefix) || !visit(key, ToView(iterator->value()))) break;
-  }
+  ScanPastEmptyRanges(*iterator, *empty_ranges_, view, prefix, start, visit);
   if (!iterator->status().ok()) return Refused("scan", iterator->status());
   return {};
 }
@@ -189,7 +190,9 @@ Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
     lock.lock();
     if (database_ == nullptr) return Closed(folder_);
   }
+  empty_ranges_->BeginWrite(batch);
   const leveldb::Status status = database_->Write(options, &writes);
+  empty_ranges_->EndWrite();
   write_buffer_->Add(writes.ApproximateSize() + kBufferBytesPerEntry * batch.changes.size());
   lock.unlock();
   if (status.ok()) {
@@ -230,8 +233,8 @@ Result<void> LevelDbIndex::Erase(base::ByteView first, base::ByteView end) {
 class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
  public:
   // The caller holds the index's lock.
-  SnapshotIndex(const LevelDbIndex& index, const leveldb::Snapshot* snapshot)
-      : index_(index), snapshot_(snapshot), opening_(index.openings_) {}
+  SnapshotIndex(const LevelDbIndex& index, const leveldb::Snapshot* snapshot, std::uint64_t view)
+      : index_(index), snapshot_(snapshot), view_(view), opening_(index.openings_) {}
   ~SnapshotIndex() override {
     const std::shared_lock lock(index_.mutex_);
     if (!IsCurrent()) return;
@@ -255,7 +258,7 @@ class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
                         const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
     const std::shared_lock lock(index_.mutex_);
     if (!IsCurrent()) return Lost();
-    return index_.ScanFrom(prefix, start, visit, snapshot_);
+    return index_.ScanFrom(prefix, start, visit, snapshot_, view_);
   }
   Result<void> ScanBackward(base::ByteView first, base::ByteView end,
                             const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
@@ -288,16 +291,18 @@ class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
 
   const LevelDbIndex& index_;
   const leveldb::Snapshot* const snapshot_;
+  const std::uint64_t view_;
   const std::uint64_t opening_;
 };
 
 Result<std::unique_ptr<base::KeyValueIndex>> LevelDbIndex::TakeSnapshot() const {
   const std::shared_lock lock(mutex_);
   if (database_ == nullptr) return Closed(folder_);
+  const std::uint64_t view = empty_ranges_->finished_writes();
   const leveldb::Snapshot* const snapshot = database_->GetSnapshot();
   const std::scoped_lock snapshots_lock(snapshots_mutex_);
   snapshots_.insert(snapshot);
-  return std::make_unique<SnapshotIndex>(*this, snapshot);
+  return std::make_unique<SnapshotIndex>(*this, snapshot, view);
 }
 
 }  // namespace grapevine::runtime

@@ -20,6 +20,7 @@ class Status;
 
 namespace grapevine::runtime {
 
+class EmptyRanges;
 class LevelDbEnvironment;
 class LevelDbWriteBuffer;
 
@@ -61,11 +62,11 @@ class LevelDbIndex final : public base::KeyValueIndex {
   class SnapshotIndex;
 
   LevelDbIndex(std::string folder, Damage damage);
-  // These need mutex_. A null snapshot means the current content.
+  // These need mutex_. A null snapshot means the current content, and `view` is as EmptyRanges takes it.
   base::Result<std::optional<std::string>> Get(base::ByteView key, const leveldb::Snapshot* snapshot) const;
   base::Result<void> ScanFrom(base::ByteView prefix, base::ByteView start,
                               const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
-                              const leveldb::Snapshot* snapshot) const;
+                              const leveldb::Snapshot* snapshot, std::uint64_t view) const;
   base::Result<void> OpenDatabase();
   void CloseDatabase();
   // These lock mutex_.
@@ -85,6 +86,7 @@ class LevelDbIndex final : public base::KeyValueIndex {
   mutable std::mutex snapshots_mutex_;     // locked after mutex_
   // The open snapshots of database_; guarded by snapshots_mutex_.
   mutable std::set<const leveldb::Snapshot*> snapshots_;
+  const std::unique_ptr<EmptyRanges> empty_ranges_;
   const std::unique_ptr<LevelDbEnvironment> environment_;
   const std::unique_ptr<LevelDbWriteBuffer> write_buffer_;  // is destroyed first, because it calls this object
 };
