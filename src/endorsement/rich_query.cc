@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "follower/index_cursor.h"
+#include "follower/private_cursor.h"
 #include "query/find.h"
 #include "wire/field_writer.h"
 
@@ -56,11 +57,30 @@ class RichRows final : public RowSource {
     is_scanned_ = find_.keys().is_empty || (!end_.empty() && end_ <= next_);
   }
 
+  // Makes a query of a collection read the index of its fields, or else that of its keys, if the peer has one.
+  Result<void> OpenCollection(std::size_t max) {
+    const auto open = [&](const query::IndexRange& range) {
+      return simulation_.state().OpenPrivate(query_.chaincode, query_.collection, range);
+    };
+    auto opened = find_.index_range() ? open(*find_.index_range()) : nullptr;
+    reads_fields_ = opened && *opened != nullptr;
+    if (opened && !reads_fields_) opened = open({.columns = {}, .first = next_, .end = end_});
+    if (!opened) return std::unexpected(opened.error());
+    collection_ = std::move(*opened);
+    if (reads_fields_) {
+      is_ranked_ = false;
+      rows_ahead_ = std::clamp<std::size_t>(max, 1, kRowsAhead);
+    }
+    return {};
+  }
+
   Result<bool> Prepare() override {
     // A page is one answer, whose rows may take many parts.
     while (rows_.empty() && !is_over() && !part_.is_exhausted()) {
       Result<void> done;
-      if (!is_scanned_) {
+      if (!is_scanned_ && collection_ != nullptr) {
+        done = ReadCollectionPart();
+      } else if (!is_scanned_) {
         done = index_ ? ReadIndexPart() : ScanPart();
       } else if (in_heap_ > 0) {
         SortPart();
@@ -158,6 +178,21 @@ class RichRows final : public RowSource {
     return {};
   }
 
+  // An index of fields is read as in ReadIndexPart.
+  Result<void> ReadCollectionPart() {
+    while (has_room()) {
+      const auto row = collection_->Next(part_);
+      if (!row) return std::unexpected(row.error());
+      is_scanned_ = *row ? reads_fields_ && ranked_.size() == max_ranked_ && !(*row)->is_cut : collection_->is_over();
+      if (is_scanned_ || !*row) break;
+      if ((*row)->is_cut && !find_.is_by_key()) is_ranked_ = true;
+      Document document((*row)->key, (*row)->value);
+      if (find_.needs_version()) document.AddVersion({}, {});
+      if (auto taken = Take((*row)->key, (*row)->value, {}, document); !taken) return taken;
+    }
+    return {};
+  }
+
   Result<void> Take(ByteView key, ByteView value, const state::Version& version, const Document& document) {
     query::Effort effort(kMaxStepsOfDocument);
     const auto matches = find_.Matches(document, effort);
@@ -250,8 +285,10 @@ class RichRows final : public RowSource {
   Simulation& simulation_;
   const RichQuery query_;
   const query::Find find_;
-  std::optional<follower::IndexCursor> index_;  // nothing: the keys are scanned
-  const std::size_t rows_ahead_;
+  std::optional<follower::IndexCursor> index_;           // nothing: the keys are scanned
+  std::shared_ptr<follower::PrivateCursor> collection_;  // null: the query is public, or the collection is scanned
+  bool reads_fields_ = false;                            // collection_ is an index of fields
+  std::size_t rows_ahead_;
   bool is_ranked_;                // rows come in another order than they are read
   const std::size_t max_ranked_;  // places that are remembered
   std::string next_;              // to be looked at
@@ -283,7 +320,11 @@ Result<std::unique_ptr<RowSource>> RichQueryOf(Simulation& simulation, const Ric
     index = follower::IndexCursor::Open(simulation.state(), query.chaincode, *find->index_range());
     if (!index) return std::unexpected(index.error());
   }
-  return std::make_unique<RichRows>(simulation, query, std::move(*find), std::move(*index), max);
+  auto rows = std::make_unique<RichRows>(simulation, query, std::move(*find), std::move(*index), max);
+  if (!query.collection.empty()) {
+    if (auto opened = rows->OpenCollection(max); !opened) return std::unexpected(opened.error());
+  }
+  return rows;
 }
 
 }  // namespace grapevine::endorsement

@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "follower/private_cursor.h"
 #include "ledger/varint.h"
+#include "query/find.h"
 #include "query/value.h"
 #include "wire/field_writer.h"
 
@@ -27,10 +29,12 @@ constexpr std::size_t kRowsReadAtOnce = 101;
 // and a seek in every level of the database.
 constexpr std::size_t kMaxRowsReadAhead = 400;
 constexpr std::size_t kMaxBytesReadAhead = std::size_t{256} << 10;
-// Fewer rows are read once they have so many bytes. Each reading of a collection looks at all of its keys, so it takes
-// more.
+// Fewer rows are read once they have so many bytes. Each reading of a collection without an index looks at all of its
+// keys, so it takes more.
 constexpr std::size_t kBytesReadAtOnce = std::size_t{4} << 20;
 constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{64} << 20;
+// A range of a collection lets other jobs begin, and can be cancelled, after so many steps: some milliseconds.
+constexpr std::uint64_t kStepsOfRangePart = 500'000;
 // The most that an open query sets aside for its next answer.
 constexpr std::size_t kMaxReservedBytes = std::size_t{64} << 10;
 
@@ -145,14 +149,27 @@ class PrivateRange final : public RowSource {
         end_(std::move(end)),
         max_(max) {}
 
+  Result<bool> Prepare() override {
+    if (!std::exchange(is_opened_, true)) {
+      auto opened = state_.OpenPrivate(chaincode_, collection_, {.columns = {}, .first = next_, .end = end_});
+      if (!opened) return std::unexpected(opened.error());
+      index_ = std::move(*opened);
+    }
+    if (index_ == nullptr || !rows_.empty()) return true;
+    const auto row = index_->Next(part_);
+    if (!row) return std::unexpected(row.error());
+    if (*row) Add((*row)->key, (*row)->value);
+    if (*row || index_->is_over()) return true;
+    part_ = query::Effort(kStepsOfRangePart);
+    return false;
+  }
+
   Result<std::optional<ByteView>> Next() override {
-    if (rows_.empty() && !is_over_) {
+    if (index_ == nullptr && rows_.empty() && !is_over_) {
       std::size_t bytes = 0;
       std::string last;
       const auto scanned = state_.ScanPrivate(chaincode_, collection_, next_, end_, [&](ByteView key, ByteView value) {
-        FieldWriter row;
-        AppendRow(row, database_, chaincode_, key, value);
-        bytes += rows_.emplace_back(row.Take()).size();
+        bytes += Add(key, value);
         last = key;
         return rows_.size() < max_ && bytes < kPrivateBytesReadAtOnce;
       });
@@ -167,6 +184,13 @@ class PrivateRange final : public RowSource {
   }
 
  private:
+  // Returns the size of the row.
+  std::size_t Add(ByteView key, ByteView value) {
+    FieldWriter row;
+    AppendRow(row, database_, chaincode_, key, value);
+    return rows_.emplace_back(row.Take()).size();
+  }
+
   const StateSnapshot& state_;
   const StateDatabase database_;
   const std::string chaincode_;
@@ -174,6 +198,9 @@ class PrivateRange final : public RowSource {
   std::string next_;
   const std::string end_;
   const std::size_t max_;
+  bool is_opened_ = false;
+  std::shared_ptr<follower::PrivateCursor> index_;  // null: the collection is scanned
+  query::Effort part_{kStepsOfRangePart};
   bool is_over_ = false;
   std::deque<std::string> rows_;
   std::string given_;  // the row that Next has returned
@@ -185,14 +212,15 @@ class History final : public RowSource {
       : state_(state), chaincode_(std::move(chaincode)), key_(std::move(key)), max_(max) {}
 
   Result<std::optional<ByteView>> Next() override {
-    if (!versions_) {
-      auto versions = state_.VersionsOf(chaincode_, key_, max_);
+    if (rows_.empty() && read_ == listed_ && listed_ < max_) {
+      // Each list begins at the newest version, so doubling it keeps the work in proportion to the rows.
+      listed_ = std::min(max_, std::max(kRowsReadAtOnce, 2 * listed_));
+      auto versions = state_.VersionsOf(chaincode_, key_, listed_);
       if (!versions) return std::unexpected(versions.error());
       versions_ = std::move(*versions);
     }
     if (rows_.empty()) {
-      const auto some =
-          std::span(*versions_).subspan(read_).first(std::min(versions_->size() - read_, kRowsReadAtOnce));
+      const auto some = std::span(versions_).subspan(read_).first(std::min(versions_.size() - read_, kRowsReadAtOnce));
       const auto changes = state_.ReadChanges(chaincode_, key_, some, kBytesReadAtOnce);
       if (!changes) return std::unexpected(changes.error());
       for (const validation::KeyChange& change : *changes) rows_.push_back(Describe(change));
@@ -222,7 +250,8 @@ class History final : public RowSource {
   const std::string chaincode_;
   const std::string key_;
   const std::size_t max_;
-  std::optional<std::vector<state::Version>> versions_;
+  std::size_t listed_ = 0;  // how many versions were asked for
+  std::vector<state::Version> versions_;
   std::size_t read_ = 0;  // how many of them were read
   std::deque<std::string> rows_;
   std::string given_;  // the row that Next has returned

@@ -17,8 +17,13 @@
 #include "state/state_reader.h"
 #include "validation/key_change.h"
 
+namespace grapevine::query {
+struct IndexRange;
+}  // namespace grapevine::query
+
 namespace grapevine::follower {
 
+class PrivateCursor;
 struct OpenState;
 
 // A value of a collection that this peer holds.
@@ -129,6 +134,13 @@ class JudgedState : public state::StateReader {
   // Returns the database of a state that Freeze has made, in which rich queries find their indexes; null if there is
   // none. It lives as long as this object.
   virtual const OpenState* frozen_state() const { return nullptr; }
+  // Opens a range of an index of a collection. A range without columns is a range of keys, as ScanPrivate takes it.
+  // Returns null if there is no such index, or it is not complete. This object must outlive the cursor.
+  virtual base::Result<std::shared_ptr<PrivateCursor>> OpenPrivate(base::ByteView /*chaincode*/,
+                                                                   base::ByteView /*collection*/,
+                                                                   const query::IndexRange& /*range*/) const {
+    return nullptr;
+  }
 };
 
 #pragma GCC diagnostic pop

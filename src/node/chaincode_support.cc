@@ -71,7 +71,7 @@ void ChaincodeSupport::AddChannel(const std::string& name, follower::Follower& f
                                     .advertise = std::move(parts.advertise)})
           .first->second;
   if (follower.database() == state::StateDatabase::kCouchDb) {
-    served.indexes = std::make_shared<ChannelIndexes>(environment_, packages_, follower);
+    served.indexes = std::make_shared<ChannelIndexes>(environment_, packages_, follower, parts.private_data);
   }
   endorser_.AddChannel(name, *served.channel);
   served.growth = follower.OnGrowth([this, name] { Look(name); });

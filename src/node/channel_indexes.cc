@@ -24,6 +24,7 @@ void ChannelIndexes::SetPackages(std::map<std::string, std::string> package_ids)
 
 void ChannelIndexes::Continue() {
   std::vector<follower::IndexedFields> wanted;
+  std::vector<privatedata::IndexedCollection> wanted_private;
   for (const auto& [chaincode, package_id] : package_ids_) {
     const auto known = columns_.find(package_id);
     if (known == columns_.end()) {
@@ -31,9 +32,16 @@ void ChannelIndexes::Continue() {
           package_id, [this, id = package_id](base::Result<std::string> package) { Parse(id, std::move(package)); });
       return;
     }
-    for (const auto& columns : known->second) wanted.push_back({.chaincode = chaincode, .columns = columns});
+    for (const auto& [collection, columns] : known->second) {
+      if (collection.empty()) {
+        wanted.push_back({.chaincode = chaincode, .columns = columns});
+      } else {
+        wanted_private.push_back({.collection = {chaincode, collection}, .columns = columns});
+      }
+    }
   }
   follower_.KeepIndexes(std::move(wanted));
+  if (private_data_ != nullptr) private_data_->KeepIndexes(std::move(wanted_private));
   if (damaged_.empty()) return;
   pending_ = environment_.executor.After(kPauseAfterUnreadPackage, [this] {
     for (const std::string& package_id : std::exchange(damaged_, {})) columns_.erase(package_id);
@@ -56,7 +64,9 @@ void ChannelIndexes::Parse(const std::string& package_id, base::Result<std::stri
         endorsement::PackageIndexes indexes;
         if (package) indexes = endorsement::ReadPackageIndexes(*package);
         Columns columns;
-        for (query::Index& index : indexes[""]) columns.push_back(std::move(index.columns));
+        for (auto& [collection, own] : indexes) {
+          for (query::Index& index : own) columns.emplace_back(collection, std::move(index.columns));
+        }
         return columns;
       },
       [this, package_id](Columns columns) {

@@ -1,4 +1,5 @@
-// Tells the follower of a channel which indexes to keep: those of the packages that are executed there.
+// Tells the follower and the private data of a channel which indexes to keep: those of the packages that are executed
+// there.
 #pragma once
 
 #include <map>
@@ -9,21 +10,24 @@
 #include "base/environment.h"
 #include "chaincode/installed_packages.h"
 #include "follower/follower.h"
+#include "privatedata/private_data.h"
 
 namespace grapevine::node {
 
-// One executor. The packages and the follower must outlive it. A package that cannot be read is logged, and tried
-// again.
+// One executor. The packages, the follower and the private data, which may be null, must outlive it. A package that
+// cannot be read is logged, and tried again.
 class ChannelIndexes {
  public:
-  ChannelIndexes(base::Environment environment, chaincode::InstalledPackages& packages, follower::Follower& follower)
-      : environment_(std::move(environment)), packages_(packages), follower_(follower) {}
+  ChannelIndexes(base::Environment environment, chaincode::InstalledPackages& packages, follower::Follower& follower,
+                 privatedata::PrivateData* private_data)
+      : environment_(std::move(environment)), packages_(packages), follower_(follower), private_data_(private_data) {}
 
   // Takes the package id of each chaincode that is executed in the channel from now on.
   void SetPackages(std::map<std::string, std::string> package_ids);
 
  private:
-  using Columns = std::vector<std::vector<std::string>>;  // It has one element for each index of the public state.
+  // It has the collection and the columns of each index. The empty name stands for the public state.
+  using Columns = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
   // Reads the next package that is not known, or tells the follower if all are.
   void Continue();
@@ -32,6 +36,7 @@ class ChannelIndexes {
   const base::Environment environment_;
   chaincode::InstalledPackages& packages_;
   follower::Follower& follower_;
+  privatedata::PrivateData* const private_data_;
   std::map<std::string, std::string> package_ids_;  // by chaincode
   std::map<std::string, Columns> columns_;          // by package id
   std::vector<std::string> damaged_;  // These packages are read again, because they may be installed again.

@@ -21,7 +21,8 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
       : JudgedChannel(
             follower.environment(),
             [&follower, sets = private_data] {
-              return std::make_unique<privatedata::HeldState>(follower.blocks(), sets);
+              return std::make_unique<privatedata::HeldState>(
+                  follower.blocks(), sets ? std::optional(sets->PinnedAt(follower.height())) : std::nullopt);
             },
             [this] { return CurrentHeight(); }),
         ChannelState(static_cast<const JudgedChannel&>(*this)),

@@ -44,6 +44,8 @@ Result<std::string> CommittedStore::DamageMark() const {
 Result<void> CommittedStore::Mend(const FindEnd& find_end, const GatherProgress& progress) {
   progress_ = progress;  // IsOver needs it
   expired_to_ = 0;
+  indexes_.Rebuild();
+  indexes_.PutCatalog(batch_);
   for (auto& [name, use] : uses_) use = {.expired = use.expired};
   const auto purges = WalkKeys(*index_, Key(kPurgedKind, {}), [&](ByteView rest) -> Result<void> {
     if (const auto name = TakeCollection(rest)) ++uses_[*name].purged;

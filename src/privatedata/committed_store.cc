@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "ledger/varint.h"
+#include "privatedata/value_entries.h"
 #include "state/state_keys.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
@@ -60,6 +62,7 @@ std::string EncodeUse(const CollectionUse& use) {
       .Integer(3, use.missing)
       .Integer(4, use.expired)
       .Integer(5, use.purged)
+      .Integer(kIndexedUseField, 1)
       .Take();
 }
 
@@ -91,6 +94,12 @@ KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks) {
 }
 
 // ---- Reading
+
+CommittedReader CommittedReader::PinnedAt(std::uint64_t height) const {
+  CommittedReader pinned = *this;
+  if (heights_ != nullptr) pinned.pin_ = heights_->Pin(height);
+  return pinned;
+}
 
 std::string CommittedReader::Key(char kind, ByteView rest) const {
   std::string key = prefix_ + kind;
@@ -220,13 +229,39 @@ Result<void> CommittedStore::Load() {
   const auto scanned = index_->Scan(prefix, [&](ByteView key, ByteView value) {
     auto name = TakeCollection(key.substr(prefix.size()));
     good = name.has_value();
+    if (good && ledger::VarintField(value, kIndexedUseField) == 0) changed_uses_.insert(*name);
     if (good) uses_[std::move(*name)] = DecodeUse(value);
     return good;
   });
   if (!scanned) return scanned;
   if (!good) return Undecodable("the use of a collection");
+  if (auto loaded = indexes_.Load(!uses_.empty()); !loaded) return loaded;
+  if (!changed_uses_.empty()) indexes_.Rebuild();  // An earlier release has written sets.
+  if (garbage_) indexes_.NoteGarbageEverywhere();
   loaded_ = true;
   return {};
+}
+
+Result<IndexWork> CommittedStore::UpdateIndexes(const follower::JudgedState& chain,
+                                                const std::vector<IndexedCollection>* wanted,
+                                                std::uint64_t oldest_reader) {
+  IndexWork work;
+  Result<void> done = Write();
+  if (done && wanted != nullptr)
+    indexes_.Plan(*wanted, [&](const CollectionName& name) { return uses_.contains(name); }, work);
+  if (done) done = indexes_.Continue(batch_, work);
+  if (work.has_removed) LeaveGarbage(0);  // A crash must not make the compaction forgotten.
+  if (done) done = Write();
+  if (done) done = indexes_.Prune(chain, oldest_reader, batch_, work);
+  if (done) done = Write();
+  if (!done) return std::unexpected(done.error());
+  return work;
+}
+
+IndexGarbage CommittedStore::TakeIndexGarbage() {
+  std::uint64_t bytes = 0;
+  for (const auto& [name, use] : uses_) bytes += use.bytes;
+  return indexes_.TakeGarbage(bytes);
 }
 
 void CommittedStore::LeaveGarbage(std::uint64_t block) {
@@ -259,6 +294,7 @@ Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const S
   } else {
     Describe(place, facts);
   }
+  indexes_.Add(place, content, batch_);
   batch_.Put(Key(kHeldKind, PlaceKey(place)), std::move(content));
   return {};
 }
@@ -327,6 +363,7 @@ Result<void> CommittedStore::Write(bool sync) {
   for (const CollectionName& name : std::exchange(changed_uses_, {})) {
     batch_.Put(Key(kUseKind, CollectionKey(name)), EncodeUse(uses_.at(name)));
   }
+  if (!uses_.empty()) indexes_.PutCatalog(batch_);  // A channel without private data needs no store.
   if (batch_.changes.empty() && !MustWriteProgress()) return {};
   PutProgress();
   const base::IndexBatch batch = std::exchange(batch_, {});
@@ -387,6 +424,7 @@ Result<void> CommittedStore::Remove(const SetPlace& place, ByteView key_hashes) 
   if (*held) {
     --use.held;
     use.bytes -= (*held)->size();
+    indexes_.Remove(place, **held, {}, batch_);
     batch_.Delete(Key(kHeldKind, PlaceKey(place)));
     LeaveGarbage(place.block);
     ++use.expired;
@@ -447,8 +485,13 @@ Result<void> CommittedStore::Trim(const SetPlace& place) {
   const auto held = Read(place);
   if (!held) return std::unexpected(held.error());
   if (*held) {
-    std::string rest = WithoutKeys(**held, is_purged);
+    std::set<std::string, std::less<>> gone;
+    std::string rest = WithoutKeys(**held, [&](ByteView key_hash) {
+      if (is_purged(key_hash)) gone.emplace(key_hash);
+      return gone.contains(key_hash);
+    });
     if (rest.size() == (*held)->size()) return looked_up;
+    indexes_.Remove(place, **held, [&](ByteView key_hash) { return gone.contains(key_hash); }, batch_);
     UseOf(place).bytes -= (*held)->size() - rest.size();
     batch_.Put(Key(kHeldKind, PlaceKey(place)), std::move(rest));
     LeaveGarbage(place.block);

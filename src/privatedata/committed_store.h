@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,7 +16,9 @@
 #include "base/files.h"
 #include "base/result.h"
 #include "privatedata/private_set.h"
+#include "privatedata/reader_heights.h"
 #include "privatedata/set_keys.h"
+#include "privatedata/value_indexes.h"
 #include "state/state_reader.h"
 
 namespace grapevine::privatedata {
@@ -98,6 +101,13 @@ KeyRange ContentKeys(const std::string& channel, const BlockRange& blocks);
 class CommittedReader {
  public:
   CommittedReader(base::KeyValueIndex& index, const std::string& channel) : index_(&index), prefix_(channel + '\0') {}
+  // The store's writer looks at `heights` before it prunes the indexes.
+  CommittedReader(base::KeyValueIndex& index, const std::string& channel, std::shared_ptr<ReaderHeights> heights)
+      : index_(&index), prefix_(channel + '\0'), heights_(std::move(heights)) {}
+
+  // Returns a copy for whose lifetime the indexes serve world states from this height on. Call it on the writer's
+  // executor.
+  CommittedReader PinnedAt(std::uint64_t height) const;
 
   // False: what follows waits until the index is open.
   bool IsOpen() const { return index_->IsOpen(); }
@@ -124,6 +134,12 @@ class CommittedReader {
 
   base::KeyValueIndex* index_;
   std::string prefix_;
+
+ private:
+  friend class ValueCursor;
+
+  std::shared_ptr<ReaderHeights> heights_;
+  std::shared_ptr<const void> pin_;
 };
 
 // The only writer. One thread at a time; every method may block on the disk. Changes are collected until Write; a crash
@@ -182,6 +198,13 @@ class CommittedStore : public CommittedReader {
   // All that TakeGarbage has told of has left the disk.
   void GarbageIsGone();
 
+  // Does and writes the next part of the work on the indexes. `wanted` has the indexes of fields, or is null if they
+  // are not known. No query reads a world state below the height `oldest_reader`.
+  base::Result<IndexWork> UpdateIndexes(const follower::JudgedState& chain,
+                                        const std::vector<IndexedCollection>* wanted, std::uint64_t oldest_reader);
+  // Returns the ranges of the indexes that must be compacted, as TakeGarbage does for sets.
+  IndexGarbage TakeIndexGarbage();
+
   // Removes all that the index has of the channel, also what was pushed: only the progress is there until the end, and
   // after a crash or an error it is done again.
   base::Result<void> Clear();
@@ -217,6 +240,7 @@ class CommittedStore : public CommittedReader {
   std::optional<BlockRange> garbage_;  // the range that the index records
   std::optional<BlockRange> new_garbage_;
   std::vector<PurgedValue> purged_values_;
+  ValueIndexes indexes_{*index_, prefix_};
 };
 
 }  // namespace grapevine::privatedata

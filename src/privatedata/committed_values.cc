@@ -6,6 +6,7 @@
 
 #include "crypto/hash.h"
 #include "ledger/rwset/kvrwset/kv_rwset.pb.h"
+#include "privatedata/value_cursor.h"
 
 namespace grapevine::privatedata {
 
@@ -127,8 +128,26 @@ Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteV
 Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
                                     const VisitPrivate& visit) const {
   if (!sets_) return {};
-  return sets_->IsOpen() ? CommittedValues(*sets_, *this).Scan(chaincode, collection, start, end, visit)
-                         : StoreIsOpening();
+  const auto cursor =
+      OpenPrivate(chaincode, collection, {.columns = {}, .first = std::string(start), .end = std::string(end)});
+  if (!cursor) return std::unexpected(cursor.error());
+  if (*cursor == nullptr) return CommittedValues(*sets_, *this).Scan(chaincode, collection, start, end, visit);
+  for (query::Effort unbounded;;) {
+    const auto row = (*cursor)->Next(unbounded);
+    if (!row) return std::unexpected(row.error());
+    if (!*row || !visit((*row)->key, (*row)->value)) return {};
+  }
+}
+
+Result<std::shared_ptr<follower::PrivateCursor>> HeldState::OpenPrivate(ByteView chaincode, ByteView collection,
+                                                                        const query::IndexRange& range) const {
+  if (!sets_) return nullptr;
+  if (!sets_->IsOpen()) return StoreIsOpening();
+  auto cursor = std::make_shared<ValueCursor>(*sets_, *this, CollectionName(chaincode, collection), range);
+  const auto is_usable = cursor->Open();
+  if (!is_usable) return std::unexpected(is_usable.error());
+  if (!*is_usable) return nullptr;
+  return cursor;
 }
 
 }  // namespace grapevine::privatedata

@@ -27,7 +27,8 @@ class CommittedValues {
   base::Result<std::optional<KeyValue>> Find(base::ByteView chaincode, base::ByteView collection,
                                              base::ByteView key) const;
   // Visits start <= key < end in bytewise order until `visit` returns false, as far as values are here and up to date;
-  // an empty `end` means the end of the collection. Looks at all of its keys, which are in no order on the disk.
+  // an empty `end` means the end of the collection. It reads the whole collection, so HeldState calls it only while
+  // there is no index.
   base::Result<void> Scan(base::ByteView chaincode, base::ByteView collection, base::ByteView start, base::ByteView end,
                           const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const;
 
@@ -50,6 +51,9 @@ class HeldState : public follower::JudgedBlocks {
                                                     base::ByteView key) const override;
   base::Result<void> ScanPrivate(base::ByteView chaincode, base::ByteView collection, base::ByteView start,
                                  base::ByteView end, const VisitPrivate& visit) const override;
+  base::Result<std::shared_ptr<follower::PrivateCursor>> OpenPrivate(base::ByteView chaincode,
+                                                                     base::ByteView collection,
+                                                                     const query::IndexRange& range) const override;
 
  private:
   std::optional<CommittedReader> sets_;

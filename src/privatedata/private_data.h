@@ -49,7 +49,7 @@ class PrivateData {
   PrivateData(const base::Environment& environment, PrivateDataParts parts, const std::string& channel,
               StoreConfig config, PrivateDataLimits limits = {})
       : ledger_(parts.ledger),
-        reader_(parts.index, channel),
+        reader_(parts.index, channel, readers_),
         workers_(environment, parts.index),
         environment_{.executor = environment.executor,
                      .workers = workers_,
@@ -62,7 +62,8 @@ class PrivateData {
                  .height = parts.ledger.height(),
                  .organization = parts.gossip.organization(),
                  .chain = parts.chain,
-                 .previous_store = parts.previous_store},
+                 .previous_store = parts.previous_store,
+                 .readers = readers_},
                 channel, config, limits, [this](std::vector<MissingSet> sets) { collector_->Ask(std::move(sets)); }),
         receiver_(environment_, parts.gossip, parts.crypto, parts.ledger, writer_, std::move(parts.is_undefined),
                   channel, config, limits),
@@ -91,6 +92,9 @@ class PrivateData {
 
   // The ledger has grown, or more of its blocks are judged.
   void HeightChanged() { writer_.SetHeight(ledger_.height()); }
+  // Builds these indexes of rich queries in the background, and removes all others. Until the first call the stored
+  // ones are kept.
+  void KeepIndexes(std::vector<IndexedCollection> indexes) { writer_.KeepIndexes(std::move(indexes)); }
 
   // Gives others what an endorsed transaction writes, and keeps it until the transaction is committed: see
   // SetDistributor. `height`: of the chain by which it was simulated.
@@ -144,6 +148,7 @@ class PrivateData {
 
  private:
   const ledger::Ledger& ledger_;
+  std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
   CommittedReader reader_;
   StoreWorkers workers_;
   const base::Environment environment_;

@@ -17,14 +17,17 @@ namespace grapevine::privatedata {
 using KeyRange = std::pair<std::string, std::string>;        // the first one, and the first one behind the last
 using CollectionName = std::pair<std::string, std::string>;  // chaincode, collection
 
-inline constexpr char kHeldKind = 's';      // place -> private read-write set
-inline constexpr char kMissingKind = 'm';   // place, newest block first -> what is known of the set
-inline constexpr char kKeyKind = 'k';       // collection, hash of a key, version -> nothing: a set that names the key
-inline constexpr char kPurgedKind = 'p';    // collection, hash of a key -> version of its last purge
-inline constexpr char kExpiryKind = 'x';    // block, place -> hashes of the set's keys: it goes with this block
-inline constexpr char kUseKind = 'u';       // collection -> CollectionUse
-inline constexpr char kProgressKind = 'g';  // -> GatherProgress
-inline constexpr char kGarbageKind = 'r';   // -> blocks of which removed content may still be on the disk
+inline constexpr char kHeldKind = 's';       // place -> private read-write set
+inline constexpr char kMissingKind = 'm';    // place, newest block first -> what is known of the set
+inline constexpr char kKeyKind = 'k';        // collection, hash of a key, version -> nothing: a set that names the key
+inline constexpr char kPurgedKind = 'p';     // collection, hash of a key -> version of its last purge
+inline constexpr char kExpiryKind = 'x';     // block, place -> hashes of the set's keys: it goes with this block
+inline constexpr char kUseKind = 'u';        // collection -> CollectionUse
+inline constexpr char kProgressKind = 'g';   // -> GatherProgress
+inline constexpr char kGarbageKind = 'r';    // -> blocks of which removed content may still be on the disk
+inline constexpr char kCatalogKind = 'n';    // -> ValueCatalog
+inline constexpr char kEntryKind = 'o';      // collection, columns, sort key and key, version -> length of the sort key
+inline constexpr char kUncheckedKind = 'q';  // place -> nothing: the set may have made entries outdated
 
 std::string PlaceKey(const SetPlace& place);
 std::optional<SetPlace> TakePlace(base::ByteView& in);

@@ -93,6 +93,12 @@ void SetWriter::SetHeight(std::uint64_t height) {
   WorkIfNeeded();
 }
 
+void SetWriter::KeepIndexes(std::vector<IndexedCollection> indexes) {
+  indexes_ = std::make_shared<const std::vector<IndexedCollection>>(std::move(indexes));
+  more_to_gather_ = static_cast<bool>(parts_.chain);
+  WorkIfNeeded();
+}
+
 void SetWriter::GiveUpLoss() {
   loss_is_final_ = true;
   Suspect();
@@ -128,6 +134,8 @@ void SetWriter::Work() {
     std::ranges::move(comparison.sets, std::back_inserter(work->received));
   }
   if (parts_.chain) work->chain = parts_.chain();
+  if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
+  work->indexes = indexes_;
   more_to_gather_ = false;
   work->loss_is_final = std::exchange(loss_is_final_, false) || !config_.reconciles;
   work->garbage_is_gone = compaction_.is_done();
@@ -198,7 +206,10 @@ void SetWriter::Worked(StoreOutcome outcome) {
     });
   }
   more_to_purge_ = outcome.more_to_purge;
-  more_to_gather_ = more_to_gather_ || outcome.gathered.more || (!outcome.health && parts_.chain);
+  more_to_gather_ =
+      more_to_gather_ || outcome.gathered.more || outcome.indexing.has_more || (!outcome.health && parts_.chain);
+  for (const std::string& news : outcome.indexing.news) environment_.log.Info("channel {}: {}", channel_, news);
+  compaction_.RemovedEntries(outcome.index_garbage);
   if (outcome.garbage) compaction_.Removed(*outcome.garbage);
   WorkIfNeeded();  // first: what waits has waited long enough
   const auto alive = lifetime_.Watch();

@@ -32,6 +32,7 @@ struct SetWriterParts {
   GetCommittedChain chain;   // empty: nothing is judged here, and sets are kept as they were pushed
   // The store of the channel's previous writer, whose last job the new one waits for. Null: there was none.
   std::weak_ptr<const void>* previous_store = nullptr;
+  std::shared_ptr<ReaderHeights> readers = std::make_shared<ReaderHeights>();
 };
 
 // What arrives while a job runs is done together by the next one. One executor. Destroying it suppresses what is
@@ -60,6 +61,8 @@ class SetWriter {
   void Complete(std::vector<ReceivedSet> sets, Compared done);
   // The ledger has grown, or more of its blocks are judged.
   void SetHeight(std::uint64_t height);
+  // Builds these indexes of rich queries, and removes all others.
+  void KeepIndexes(std::vector<IndexedCollection> indexes);
 
   // The store's use as of the last job; empty until the store was read.
   const StoreUse& use() const { return use_; }
@@ -135,6 +138,7 @@ class SetWriter {
   StoreUse use_;
   CollectionUses uses_;
   std::uint64_t gathered_to_ = 0;
+  std::shared_ptr<const std::vector<IndexedCollection>> indexes_;  // null: they are not known
   base::Handle retry_;
   bool pauses_ = false;  // before the first job, and after an error
   base::Lifetime lifetime_;

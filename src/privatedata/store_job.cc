@@ -104,6 +104,10 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   if (auto marked = mark_.Set(store, work.chain->first_block()); !marked) return marked;
   std::ranges::move(late.missing, std::back_inserter(outcome.gathered.missing));
   outcome.gathered.wrong += late.wrong;
+  auto indexing = store.UpdateIndexes(*work.chain, work.indexes.get(), work.oldest_reader);
+  if (!indexing) return std::unexpected(indexing.error());
+  outcome.indexing = std::move(*indexing);
+  outcome.index_garbage = store.TakeIndexGarbage();
   outcome.uses = store.uses();
   outcome.garbage = store.TakeGarbage();
   outcome.purged_values = store.TakePurged();

@@ -32,8 +32,10 @@ struct StoreWork {
   // The blocks of the ledger that may show pushed sets to be wrong. They are used if there is no chain.
   std::uint64_t first_block = 0;
   std::uint64_t end_block = 0;
-  bool garbage_is_gone = false;  // nothing that was removed earlier is on the disk
-  bool loss_is_final = false;    // nobody has what is missing
+  bool garbage_is_gone = false;                                     // nothing that was removed earlier is on the disk
+  bool loss_is_final = false;                                       // nobody has what is missing
+  std::shared_ptr<const std::vector<IndexedCollection>> indexes{};  // null: the indexes of fields are not known
+  std::uint64_t oldest_reader = 0;                                  // No query reads a world state below this height.
 };
 
 // Private data that was here and is being looked for.
@@ -57,6 +59,8 @@ struct StoreOutcome {
   std::optional<StoreLoss> loss;
   std::vector<PurgedValue> purged_values{};
   bool was_foreign = false;  // what was kept was that of another chain, and is gone
+  IndexWork indexing{};
+  IndexGarbage index_garbage{};
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

@@ -102,5 +102,34 @@ TEST_F(RangeQueryTest, RecordsOnlyTheRowsOfItsAnswersAndTheNextOne) {
   EXPECT_FALSE(range.exhausted);
 }
 
+// Its key has 1000 versions.
+struct LongHistoryState final : follower::testing::EmptyState {
+  base::Result<std::vector<state::Version>> VersionsOf(base::ByteView, base::ByteView, std::size_t max) const override {
+    std::vector<state::Version> versions;
+    for (std::uint64_t block = 1000; block > 0 && versions.size() < max; --block) versions.push_back({block, 0});
+    listed += versions.size();
+    return versions;
+  }
+  base::Result<std::vector<validation::KeyChange>> ReadChanges(
+      base::ByteView, base::ByteView, std::span<const state::Version> versions) const override {
+    std::vector<validation::KeyChange> changes;
+    for (const state::Version& version : versions)
+      changes.emplace_back().transaction_id = std::to_string(version.block);
+    return changes;
+  }
+
+  mutable std::size_t listed = 0;
+};
+
+TEST(HistoryQuery, ListsVersionsInProportionToItsRows) {
+  const LongHistoryState state;
+  const auto rows = HistoryOf(state, "cc", "key", 100'000);
+  for (std::size_t row = 0; row < 1000; ++row) {
+    ASSERT_EQ(ledger::BytesField(rows->Next().value().value(), 1), std::to_string(1000 - row));
+    ASSERT_LE(state.listed, 101 + 4 * row);
+  }
+  EXPECT_FALSE(rows->Next().value());
+}
+
 }  // namespace
 }  // namespace grapevine::endorsement::testing

@@ -78,6 +78,15 @@ Result<void> OnDemandIndex::ScanFrom(base::ByteView prefix, base::ByteView start
   return (*index)->ScanFrom(prefix, start, visit);
 }
 
+Result<void> OnDemandIndex::ScanBackward(
+    base::ByteView first, base::ByteView end,
+    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  const auto index = Open(false);
+  if (!index) return std::unexpected(index.error());
+  if (*index == nullptr) return {};
+  return (*index)->ScanBackward(first, end, visit);
+}
+
 Result<void> OnDemandIndex::Compact(base::ByteView first, base::ByteView end) {
   const auto index = Open(false);
   if (!index) return std::unexpected(index.error());

@@ -41,6 +41,9 @@ class OnDemandIndex final : public base::KeyValueIndex {
   base::Result<void> ScanFrom(
       base::ByteView prefix, base::ByteView start,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
+  base::Result<void> ScanBackward(
+      base::ByteView first, base::ByteView end,
+      const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
   base::Result<void> Compact(base::ByteView first, base::ByteView end) override;
 
  private:

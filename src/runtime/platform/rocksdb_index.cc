@@ -68,6 +68,13 @@ rocksdb::BlockBasedTableOptions MakeTableOptions() {
   return table;
 }
 
+// A manifest names the first and last key of each table that it has ever listed, and keys can be private data. So each
+// change begins a new manifest. Only newer releases of RocksDB have the second option.
+void KeepNoManifestHistory(auto& options) {
+  options.max_manifest_file_size = 1;
+  if constexpr (requires { options.max_manifest_space_amp_pct; }) options.max_manifest_space_amp_pct = 0;
+}
+
 rocksdb::Options MakeOptions(rocksdb::Env& environment) {
   rocksdb::Options options;
   options.env = &environment;
@@ -80,6 +87,7 @@ rocksdb::Options MakeOptions(rocksdb::Env& environment) {
   options.target_file_size_base = options.write_buffer_size;
   options.target_file_size_multiplier = 2;
   options.max_open_files = 256;
+  KeepNoManifestHistory(options);
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeTableOptions()));
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.02;
@@ -289,6 +297,25 @@ Result<void> RocksDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
     const base::ByteView key = ToView(iterator->key());
     if (!key.starts_with(prefix) || !visit(key, ToView(iterator->value()))) break;
   }
+  if (!iterator->status().ok()) return Refused("scan", WithDamage(iterator->status()));
+  return {};
+}
+
+Result<void> RocksDbIndex::ScanBackward(
+    base::ByteView first, base::ByteView end,
+    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  if (first >= end) return {};
+  const auto lock = Use(Access::kRead);
+  if (!lock) return std::unexpected(lock.error());
+  const base::Handle scanning([outer = std::exchange(scanned_index, this)] { scanned_index = outer; });
+  const rocksdb::Slice from = AsSlice(first);
+  const rocksdb::Slice to = AsSlice(end);
+  rocksdb::ReadOptions options;
+  options.iterate_lower_bound = &from;
+  options.iterate_upper_bound = &to;
+  const std::unique_ptr<rocksdb::Iterator> iterator(database_->NewIterator(options));
+  iterator->SeekToLast();
+  while (iterator->Valid() && visit(ToView(iterator->key()), ToView(iterator->value()))) iterator->Prev();
   if (!iterator->status().ok()) return Refused("scan", WithDamage(iterator->status()));
   return {};
 }

@@ -46,6 +46,9 @@ class RocksDbIndex final : public base::KeyValueIndex {
       base::ByteView prefix, base::ByteView start,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
   base::Result<void> Write(const base::IndexBatch& batch, bool sync) override;
+  base::Result<void> ScanBackward(
+      base::ByteView first, base::ByteView end,
+      const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
   base::Result<void> Compact(base::ByteView first, base::ByteView end) override;
 
  private:

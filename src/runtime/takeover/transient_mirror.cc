@@ -42,6 +42,9 @@ class TransientMirror::Index final : public base::KeyValueIndex {
   Result<void> ScanFrom(ByteView prefix, ByteView start, const Visit& visit) const override {
     return source_.private_data.ScanFrom(prefix, start, visit);
   }
+  Result<void> ScanBackward(ByteView first, ByteView end, const Visit& visit) const override {
+    return source_.private_data.ScanBackward(first, end, visit);
+  }
 
   Result<void> Write(const base::IndexBatch& batch, bool sync) override {
     if (auto followed = mirror_.Follow(batch, source_.read_block); !followed) {

@@ -1,0 +1,31 @@
+// Reads the values of a collection that this peer holds and that are up to date, in the order of an index.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "query/effort.h"
+
+namespace grapevine::follower {
+
+// One thread at a time; calls block on the disk.
+class PrivateCursor {
+ public:
+  struct Row {
+    std::string key;
+    std::string value;
+    // True if the sort key is cut. The documents with that sort key then come by their keys, not by their values.
+    bool is_cut = false;
+  };
+
+  virtual ~PrivateCursor() = default;
+
+  // Returns the next row, and adds its work to `part`. Returns nothing after the last row, and if `part` is used up
+  // first. kUnavailable if the index was removed meanwhile.
+  virtual base::Result<std::optional<Row>> Next(query::Effort& part) = 0;
+  // Returns whether Next has reached the end of the range.
+  virtual bool is_over() const = 0;
+};
+
+}  // namespace grapevine::follower

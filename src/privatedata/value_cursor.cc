@@ -1,0 +1,147 @@
+#include "privatedata/value_cursor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "crypto/hash.h"
+#include "ledger/varint.h"
+#include "query/sort_key.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+// Looking up a record takes about so many steps, and a set one more for so many of its bytes.
+constexpr std::uint64_t kStepsOfPrivateRecord = 300;
+constexpr std::uint64_t kSetBytesPerStep = 8;
+
+}  // namespace
+
+ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedState& state, CollectionName collection,
+                         const query::IndexRange& range)
+    : sets_(sets),
+      state_(state),
+      index_{std::move(collection), range.columns},
+      hashed_namespace_(state::HashedNamespace(index_.collection.first, index_.collection.second)),
+      prefix_(ValueEntryPrefix(sets.prefix_, index_)),
+      is_descending_(range.is_descending),
+      fields_(query::FieldsOfStoredIndex(range.columns)),
+      first_(ValueEntryStart(prefix_, range.first)),
+      end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)) {
+  if (fields_) collator_.emplace();
+}
+
+Result<bool> ValueCursor::Open() {
+  const auto use = sets_.index_->Get(sets_.Key(kUseKind, CollectionKey(index_.collection)));
+  if (!use) return std::unexpected(use.error());
+  if (!*use) first_ = end_;  // The store has nothing of the collection.
+  if (is_over()) return true;
+  if (ledger::VarintField(**use, kIndexedUseField) == 0) return false;
+  const auto is_usable = IsIndexUsable();
+  return is_usable.value_or(false) ? ReadEntries() : is_usable;
+}
+
+Result<bool> ValueCursor::IsIndexUsable() const {
+  const auto catalog = ReadValueCatalog(*sets_.index_, sets_.prefix_);
+  if (!catalog) return std::unexpected(catalog.error());
+  if (!*catalog || (*catalog)->min_height > state_.height()) return false;
+  const auto& indexes = (*catalog)->indexes;
+  const auto found =
+      index_.is_by_key() ? indexes.begin() : std::ranges::find(indexes, index_, &ValueCatalog::Index::name);
+  return found != indexes.end() && found->phase == ValueCatalog::Phase::kComplete &&
+         (!collator_ || found->sort_version == query::SortKeyVersion(*collator_));
+}
+
+// The store has no snapshots, so this returns whether the index was still usable after the entries were read.
+Result<bool> ValueCursor::ReadEntries() {
+  std::size_t left = std::exchange(entries_at_once_, kMaxEntriesAtOnce);
+  bool is_damaged = false;
+  const auto take = [&](ByteView entry, ByteView value) {
+    if (entry >= end_) return false;
+    const auto text = TextOfValueEntry(entry.substr(prefix_.size()));
+    const auto length = ledger::ByteReader(value).Varint();
+    is_damaged = !text || !length || *length > text->size();
+    if (is_damaged) return false;
+    Candidate candidate{.sort_key = text->substr(0, *length), .key = text->substr(*length)};
+    if (candidates_.empty() || candidates_.back() != candidate) candidates_.push_back(std::move(candidate));
+    return --left > 0;
+  };
+  const ByteView common(first_.begin(), std::ranges::mismatch(first_, end_).in1);
+  const auto read =
+      is_descending_ ? sets_.index_->ScanBackward(first_, end_, take) : sets_.index_->ScanFrom(common, first_, take);
+  if (!read) return std::unexpected(read.error());
+  if (is_damaged) return false;
+  if (left > 0) {
+    first_ = end_;
+  } else if (const std::string last = candidates_.back().sort_key + candidates_.back().key; is_descending_) {
+    end_ = ValueEntryStart(prefix_, last);
+  } else {
+    first_ = ValueEntryStart(prefix_, last + '\0');
+  }
+  return IsIndexUsable();
+}
+
+Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
+  while (!is_over() && !part.is_exhausted()) {
+    if (candidates_.empty()) {
+      const auto is_usable = ReadEntries();
+      if (!is_usable) return std::unexpected(is_usable.error());
+      if (*is_usable) continue;
+      return base::Fail(base::ErrorCode::kUnavailable,
+                        "an index of collection '{}' has changed during the query: try again",
+                        index_.collection.second);
+    }
+    Candidate candidate = std::move(candidates_.front());
+    candidates_.pop_front();
+    auto value = ValueOf(candidate.key, part);
+    if (!value) return std::unexpected(value.error());
+    if (!*value) continue;
+    if (fields_) {
+      part.Spend((*value)->size());
+      if (query::SortKeyOf(query::Document(candidate.key, **value), *fields_, *collator_) != candidate.sort_key)
+        continue;
+    }
+    return Row{
+        .key = std::move(candidate.key), .value = std::move(**value), .is_cut = query::IsCut(candidate.sort_key)};
+  }
+  return std::nullopt;
+}
+
+Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, query::Effort& part) {
+  part.Spend(kStepsOfPrivateRecord);
+  const auto key_hash = crypto::Sha256(key);
+  const auto known = state_.Get(hashed_namespace_, key_hash.view());
+  if (!known) return std::unexpected(known.error());
+  if (!*known) return std::nullopt;
+  auto value = FindInSet((*known)->version, key, (*known)->value, part);
+  if (!value || *value) return value;
+  // The last transaction wrote only metadata, or its set is missing.
+  const auto transactions = sets_.TransactionsWith(index_.collection, key_hash.view());
+  if (!transactions) return std::unexpected(transactions.error());
+  for (auto one = transactions->rbegin(); one != transactions->rend() && value && !*value; ++one) {
+    value = FindInSet({one->first, one->second}, key, (*known)->value, part);
+  }
+  return value;
+}
+
+Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& version, const std::string& key,
+                                                          ByteView value_hash, query::Effort& part) {
+  if (set_version_ != version) {
+    auto set = sets_.Read({version.block, version.transaction, index_.collection.first, index_.collection.second});
+    if (!set) return set;
+    set_version_ = version;
+    set_ = std::move(*set).value_or("");
+    set_writes_ = WrittenValuesOf(set_);
+    part.Spend(kStepsOfPrivateRecord + set_.size() / kSetBytesPerStep);
+  }
+  part.Spend(set_writes_.size());
+  for (const WrittenValue& write : set_writes_) {
+    if (write.key == key && crypto::Sha256(write.value).view() == value_hash) return std::string(write.value);
+  }
+  return std::nullopt;
+}
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,70 @@
+// Reads private values in the order of an index.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "follower/judged_state.h"
+#include "follower/private_cursor.h"
+#include "privatedata/committed_store.h"
+#include "privatedata/value_entries.h"
+#include "query/find.h"
+
+namespace grapevine::privatedata {
+
+// An entry only names a candidate: the world state decides whether its key exists, and with which value. So the rows
+// are those of CommittedValues::Scan. One thread at a time; calls block on the disk.
+class ValueCursor final : public follower::PrivateCursor {
+ public:
+  // `sets` and `state` must outlive it. A range without columns is one of keys, and may have an empty end.
+  ValueCursor(const CommittedReader& sets, const follower::JudgedState& state, CollectionName collection,
+              const query::IndexRange& range);
+  ValueCursor(const ValueCursor&) = delete;
+  ValueCursor& operator=(const ValueCursor&) = delete;
+
+  // Call this first. Returns false if the index cannot answer for this state.
+  base::Result<bool> Open();
+
+  base::Result<std::optional<Row>> Next(query::Effort& part) override;
+  bool is_over() const override { return candidates_.empty() && first_ >= end_; }
+
+ private:
+  static constexpr std::size_t kFirstEntries = 16;
+  static constexpr std::size_t kMaxEntriesAtOnce = 128;
+
+  struct Candidate {
+    std::string sort_key;
+    std::string key;
+
+    friend bool operator==(const Candidate&, const Candidate&) = default;
+  };
+
+  base::Result<bool> ReadEntries();
+  base::Result<bool> IsIndexUsable() const;
+  base::Result<std::optional<std::string>> ValueOf(const std::string& key, query::Effort& part);
+  base::Result<std::optional<std::string>> FindInSet(const state::Version& version, const std::string& key,
+                                                     base::ByteView value_hash, query::Effort& part);
+
+  const CommittedReader& sets_;
+  const follower::JudgedState& state_;
+  const IndexedCollection index_;
+  const std::string hashed_namespace_;
+  const std::string prefix_;
+  const bool is_descending_;
+  const std::optional<std::vector<query::FieldPath>> fields_;
+  std::optional<query::Collator> collator_;  // It is set if there are fields.
+  std::string first_;                        // The entries from here up to end_ are not read yet.
+  std::string end_;
+  std::size_t entries_at_once_ = kFirstEntries;
+  std::deque<Candidate> candidates_;
+  // Neighbouring keys often come from one transaction, so the last set is kept.
+  std::optional<state::Version> set_version_;
+  std::string set_;
+  std::vector<WrittenValue> set_writes_;
+};
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,56 @@
+// The records of the indexes of private data. Any thread; functions that take a store block on the disk. `channel` is
+// the prefix of the channel's keys.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/files.h"
+#include "base/result.h"
+#include "privatedata/value_indexes.h"
+
+namespace grapevine::privatedata {
+
+// A collection's record of kUseKind has this field if the indexes follow its sets. Earlier releases drop it whenever
+// they change a set.
+inline constexpr std::uint32_t kIndexedUseField = 6;
+
+// One part of the work on an index handles about so many bytes, which takes some milliseconds. A record counts as so
+// many more.
+inline constexpr std::size_t kBytesOfValuePart = std::size_t{256} << 10;
+inline constexpr std::size_t kBytesOfValueRecord = 200;
+
+// Returns nothing if the catalog is missing or does not decode.
+base::Result<std::optional<ValueCatalog>> ReadValueCatalog(const base::KeyValueIndex& store,
+                                                           const std::string& channel);
+std::string EncodeValueCatalog(const ValueCatalog& catalog);
+
+struct WrittenValue {
+  base::ByteView key;
+  base::ByteView value;  // It is empty if the key is deleted.
+};
+// Returns views of the writes of a serialised kvrwset.KVRWSet.
+std::vector<WrittenValue> WrittenValuesOf(base::ByteView rwset);
+
+// Returns the bytes with which the entries of a collection in an index begin.
+std::string ValueEntryPrefix(const std::string& channel, const IndexedCollection& index);
+// Returns the bytes with which all entries of a text begin: that is a sort key and a key. They keep the order of texts.
+std::string ValueEntryStart(const std::string& prefix, base::ByteView text);
+// Returns the text of an entry, from what follows the prefix.
+std::optional<std::string> TextOfValueEntry(base::ByteView rest);
+
+struct ValueEntry {
+  std::string prefix;
+  std::string key;  // It begins with the prefix.
+  std::string value;
+};
+// Returns the entries of a set's writes in the indexes with these columns.
+std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlace& place,
+                                       std::span<const WrittenValue> writes,
+                                       std::span<const std::vector<std::string>> indexes);
+
+}  // namespace grapevine::privatedata

@@ -1,0 +1,208 @@
+// This file builds, updates and removes the indexes. value_pruning.cc deletes their outdated entries.
+#include "privatedata/value_indexes.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "crypto/hash.h"
+#include "privatedata/value_entries.h"
+#include "query/effort.h"
+#include "query/sort_key.h"
+
+namespace grapevine::privatedata {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr std::uint64_t kValuePartsPerReport = 1000;
+
+std::string DescribeValueIndex(const IndexedCollection& name, ByteView what) {
+  if (name.is_by_key()) return fmt::format("the index of private keys {}", what);
+  return fmt::format("the index of collection '{}' of chaincode '{}' on {:.200?} {}", name.collection.second,
+                     name.collection.first, fmt::to_string(fmt::join(name.columns, ", ")), what);
+}
+
+}  // namespace
+
+void IndexGarbage::Add(const std::string& prefix, const KeyRange& keys) {
+  KeyRange& range = ranges.try_emplace(prefix, keys).first->second;
+  if (keys.first < range.first) range.first = keys.first;
+  if (keys.second > range.second) range.second = keys.second;
+}
+
+void IndexGarbage::Add(const IndexGarbage& other) {
+  for (const auto& [prefix, keys] : other.ranges) Add(prefix, keys);
+}
+
+Result<void> ValueIndexes::Load(bool has_sets) {
+  *this = ValueIndexes(*store_, prefix_);
+  const auto stored = ReadValueCatalog(*store_, prefix_);
+  if (!stored) return std::unexpected(stored.error());
+  catalog_ = stored->value_or(ValueCatalog{.indexes = {{.phase = Phase::kComplete}}});
+  is_catalog_changed_ = !*stored;
+  if (!*stored && has_sets) Rebuild();
+  if (!has_sets) unchecked_from_.reset();
+  for (ValueCatalog::Index& index : catalog_.indexes) {
+    if (index.name.is_by_key() || index.sort_version == query::SortKeyVersion(query::Collator())) continue;
+    index.phase = Phase::kRemoving;
+    is_catalog_changed_ = true;
+  }
+  return {};
+}
+
+// The old entries go first, because they may name keys that were purged without the indexes.
+void ValueIndexes::Rebuild() {
+  catalog_ = {.indexes = {{.phase = Phase::kRemoving}}};
+  is_catalog_changed_ = true;
+  removed_to_.clear();
+  outdated_.clear();
+  unchecked_from_ = "";
+}
+
+void ValueIndexes::PutCatalog(base::IndexBatch& batch) {
+  if (std::exchange(is_catalog_changed_, false)) batch.Put(prefix_ + kCatalogKind, EncodeValueCatalog(catalog_));
+}
+
+void ValueIndexes::NoteGarbageEverywhere() {
+  const std::string prefix = prefix_ + kEntryKind;
+  garbage_.Add(prefix, {prefix, prefix + '\xff'});
+}
+
+std::vector<std::vector<std::string>> ValueIndexes::ColumnsOf(const SetPlace& place) const {
+  std::vector<std::vector<std::string>> columns;
+  for (const ValueCatalog::Index& index : catalog_.indexes) {
+    const bool covers =
+        index.name.is_by_key() || index.name.collection == CollectionName(place.chaincode, place.collection);
+    if (covers && index.phase != Phase::kRemoving) columns.push_back(index.name.columns);
+  }
+  return columns;
+}
+
+void ValueIndexes::Add(const SetPlace& place, ByteView rwset, base::IndexBatch& batch) {
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, WrittenValuesOf(rwset), ColumnsOf(place))) {
+    batch.Put(std::move(entry.key), std::move(entry.value));
+  }
+  NoteUnchecked(place, batch);
+}
+
+void ValueIndexes::Remove(const SetPlace& place, ByteView rwset, const KeyTest& goes, base::IndexBatch& batch) {
+  std::vector<WrittenValue> writes = WrittenValuesOf(rwset);
+  std::erase_if(writes, [&](const WrittenValue& write) { return goes && !goes(crypto::Sha256(write.key).view()); });
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place))) {
+    garbage_.Add(entry.prefix, {entry.key, entry.key + '\0'});
+    batch.Delete(std::move(entry.key));
+  }
+  if (!goes) batch.Delete(prefix_ + kUncheckedKind + PlaceKey(place));
+}
+
+void ValueIndexes::Plan(const std::vector<IndexedCollection>& wanted,
+                        const std::function<bool(const CollectionName&)>& has_sets, IndexWork& work) {
+  std::vector<ValueCatalog::Index>& indexes = catalog_.indexes;
+  if (indexes.front().phase != Phase::kComplete) return;
+  for (ValueCatalog::Index& index : std::span(indexes).subspan(1)) {
+    if (index.phase == Phase::kRemoving || std::ranges::find(wanted, index.name) != wanted.end()) continue;
+    index.phase = Phase::kRemoving;
+    is_catalog_changed_ = true;
+    removed_to_.clear();
+    work.news.push_back(DescribeValueIndex(index.name, "is removed"));
+  }
+  for (const IndexedCollection& name : wanted) {
+    const bool is_known = std::ranges::find(indexes, name, &ValueCatalog::Index::name) != indexes.end();
+    if (is_known || !query::FieldsOfStoredIndex(name.columns)) continue;
+    indexes.push_back({.name = name,
+                       .phase = has_sets(name.collection) ? Phase::kBuilding : Phase::kComplete,
+                       .sort_version = query::SortKeyVersion(query::Collator())});
+    is_catalog_changed_ = true;
+  }
+}
+
+Result<void> ValueIndexes::Continue(base::IndexBatch& batch, IndexWork& work) {
+  std::vector<ValueCatalog::Index>& indexes = catalog_.indexes;
+  auto index = std::ranges::find(indexes, Phase::kRemoving, &ValueCatalog::Index::phase);
+  if (index == indexes.end()) index = std::ranges::find(indexes, Phase::kBuilding, &ValueCatalog::Index::phase);
+  if (index == indexes.end()) return {};
+  work.has_more = true;
+  is_catalog_changed_ = true;
+  if (index->phase == Phase::kBuilding) return BuildPart(*index, batch, work);
+  const auto is_removed = RemovePart(index->name, batch, work);
+  if (!is_removed) return std::unexpected(is_removed.error());
+  if (*is_removed) indexes.erase(index);
+  if (indexes.empty()) indexes.emplace_back();
+  return {};
+}
+
+// Returns whether that was the last part.
+Result<bool> ValueIndexes::RemovePart(const IndexedCollection& name, base::IndexBatch& batch, IndexWork& work) {
+  const std::string prefix = name.is_by_key() ? prefix_ + kEntryKind : ValueEntryPrefix(prefix_, name);
+  query::Effort part(kBytesOfValuePart);
+  const auto scanned = store_->ScanFrom(prefix, std::exchange(removed_to_, {}), [&](ByteView entry, ByteView) {
+    batch.Delete(std::string(entry));
+    if (!part.Spend(kBytesOfValueRecord + entry.size())) removed_to_ = entry;
+    return removed_to_.empty();
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  if (!removed_to_.empty()) return false;
+  garbage_.Add(prefix, {prefix, prefix + '\xff'});
+  work.has_removed = true;
+  return true;
+}
+
+Result<void> ValueIndexes::BuildPart(ValueCatalog::Index& index, base::IndexBatch& batch, IndexWork& work) {
+  const std::string prefix = prefix_ + kHeldKind;
+  std::vector<std::pair<SetPlace, std::string>> sets;
+  query::Effort part(kBytesOfValuePart);
+  bool reports = parts_built_++ % kValuePartsPerReport == 0;
+  auto scanned = store_->ScanFrom(prefix, prefix + std::exchange(index.next, {}), [&](ByteView key, ByteView rwset) {
+    key.remove_prefix(prefix.size());
+    if (!part.Spend(kBytesOfValueRecord + rwset.size())) index.next = std::string(key) + '\0';
+    auto place = TakePlace(key);
+    if (place && std::exchange(reports, false)) {
+      work.news.push_back(DescribeValueIndex(index.name, fmt::format("is being built, now at block {}", place->block)));
+    }
+    if (place &&
+        (index.name.is_by_key() || index.name.collection == CollectionName(place->chaincode, place->collection))) {
+      sets.emplace_back(std::move(*place), rwset);
+    }
+    return index.next.empty();
+  });
+  if (!scanned) return scanned;
+  for (const auto& [place, rwset] : sets) {
+    if (auto indexed = IndexSet(index.name, place, rwset, batch); !indexed) return indexed;
+  }
+  if (!index.next.empty()) return {};
+  index.phase = Phase::kComplete;
+  parts_built_ = 0;
+  work.news.push_back(DescribeValueIndex(index.name, "is complete"));
+  return {};
+}
+
+// An index of fields leaves out the values that were pruned from the index by key.
+Result<void> ValueIndexes::IndexSet(const IndexedCollection& name, const SetPlace& place, ByteView rwset,
+                                    base::IndexBatch& batch) {
+  if (name.is_by_key()) {
+    Add(place, rwset, batch);
+    return {};
+  }
+  std::vector<WrittenValue> writes;
+  for (const WrittenValue& write : WrittenValuesOf(rwset)) {
+    const auto is_kept = HasEntry(place, write.key);
+    if (!is_kept) return std::unexpected(is_kept.error());
+    if (*is_kept) writes.push_back(write);
+  }
+  for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, {&name.columns, 1})) {
+    batch.Put(std::move(entry.key), std::move(entry.value));
+  }
+  return {};
+}
+
+Result<bool> ValueIndexes::HasEntry(const SetPlace& place, ByteView key) const {
+  const std::string prefix = ValueEntryPrefix(prefix_, {.collection = {place.chaincode, place.collection}});
+  const auto entry = store_->Get(ValueEntryStart(prefix, key) + VersionKey(place.block, place.transaction));
+  if (!entry) return std::unexpected(entry.error());
+  return entry->has_value();
+}
+
+}  // namespace grapevine::privatedata
