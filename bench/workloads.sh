@@ -4,6 +4,8 @@
 #   bench/workloads.sh GRAPEVINE [KEYS...]        (100000 1000000; some 15 minutes on a quiet machine)
 # $PEER_KINDS is "fabric grapevine indexed". The last are Grapevine peers that answer as with CouchDB, and measure only
 # writes and a rich query with an index. A further word there is the path of another Grapevine program to compare.
+# ROWS=aged measures a used ledger instead: KEYS private keys, as many deleted entries of a queue, and a key with a tenth
+# as many versions. KEYS must be 10000 or more.
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
 # workload of bench/go, which use the same Go packages as labcc and labload.
 set -uo pipefail
@@ -109,6 +111,21 @@ measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all ro
   until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
 }
 
+measure_aged() { # measure_aged KEYS_BEFORE
+  local more=$(((keys - $1) / 100)) fill=(-submit -orgs Org1MSP -limit 20m -first "$1")
+  row "submit, 100 private keys" "${fill[@]}" -f privates -each 100 -n $more -c 20
+  row "submit, 100 entries of a queue" "${fill[@]}" -f enqueue -each 100 -n $((more + 1)) -c 20
+  row "submit, 100 deletions" "${fill[@]}" -f dequeue -each 100 -n $more -c 20
+  row "submit, a version of one key" "${fill[@]}" -f hot -n $((more * 10)) -c 400
+  row "evaluate, a private read" -f privateread -first "$purged" -among $((keys - purged)) -n 3000
+  row "evaluate, a range of 10 private keys" -f privaterange -each 10 -first "$purged" -among $((keys - purged - 10)) -n 1000 -c 4 -limit 10s
+  row "evaluate, the head of the queue" -f head -n 1000 -c 4 -limit 10s
+  row "submit, after reading that head" -submit -f headwrite -n 400 -c 40 -limit 10s
+  row "evaluate, the 10 last versions" -f hothistory -each 10 -n 500 -c 4 -limit 10s
+  row "submit, a purge" -submit -f purge -first "$purged" -n 300 -c 10 -limit 10s
+  purged=$((purged + 300))
+}
+
 mkdir -p "$WORK/META-INF/statedb/couchdb/indexes"
 echo '{"index":{"fields":["owner"]},"ddoc":"owner","name":"owner","type":"json"}' > "$WORK/META-INF/statedb/couchdb/indexes/owner.json"
 for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
@@ -119,10 +136,14 @@ for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
   "$ROOM/network/config-update.sh" orderer \
     '.channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = 100 | .BatchTimeout.value.timeout = "100ms")' > "$WORK/update.log" 2>&1 ||
     fail "the configuration update has failed"
+  if [ "${ROWS:-}" = aged ]; then
+    "$ROOM/network/config-update.sh" org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}' > "$WORK/update.log" 2>&1 ||
+      fail "purges cannot be enabled"
+  fi
   until_true 120 commits > /dev/null || fail "the network commits nothing"
-  filled=0 next=1000000000
+  filled=0 purged=0 next=1000000000
   for keys in "$@"; do
-    measure "$filled"
+    if [ "${ROWS:-}" = aged ]; then measure_aged "$filled"; else measure "$filled"; fi
     filled=$keys
   done
 done

@@ -21,6 +21,19 @@ func number(text string) int { n, _ := strconv.Atoi(text); return n }
 // Keys are spread like hashes, as the ids of applications are.
 func key(i int) string { return fmt.Sprintf("a%08x", uint32(i)*2654435761) }
 
+// Entries follow one another, as those of a queue do.
+func entry(i int) string { return fmt.Sprintf("q%09d", i) }
+
+// forEach calls do for COUNT numbers from FIRST on.
+func forEach(a []string, do func(int) error) (string, error) {
+	for i := number(a[0]); i < number(a[0])+number(a[1]); i++ {
+		if err := do(i); err != nil {
+			return "", err
+		}
+	}
+	return "", nil
+}
+
 func document(i, size int) []byte {
 	pad := make([]byte, size/2)
 	x := uint64(i)*0x9E3779B97F4A7C15 + 1
@@ -98,6 +111,43 @@ func run(s shim.ChaincodeStubInterface, function string, a []string) (string, er
 		return strconv.Itoa(n), nil
 	case "private": // FIRST COUNT BYTES
 		return "", s.PutPrivateData("colpush", key(number(a[0])), document(number(a[0]), number(a[2])))
+	case "privates": // FIRST COUNT BYTES
+		return forEach(a, func(i int) error { return s.PutPrivateData("colpush", entry(i), document(i, number(a[2]))) })
+	case "privateread": // FIRST
+		value, err := s.GetPrivateData("colpush", entry(number(a[0])))
+		if err == nil && value == nil {
+			err = fmt.Errorf("no entry %s", a[0])
+		}
+		return "", err
+	case "privaterange": // FIRST COUNT
+		it, err := s.GetPrivateDataByRange("colpush", entry(number(a[0])), entry(number(a[0])+number(a[1])))
+		found, err := count(it, err, 1<<30)
+		if err == nil && found != a[1] {
+			err = fmt.Errorf("%s entries, not %s", found, a[1])
+		}
+		return found, err
+	case "purge": // FIRST COUNT
+		return forEach(a, func(i int) error { return s.PurgePrivateData("colpush", entry(i)) })
+	case "enqueue": // FIRST COUNT BYTES
+		return forEach(a, func(i int) error { return s.PutState(entry(i), document(i, number(a[2]))) })
+	case "dequeue": // FIRST COUNT
+		return forEach(a, func(i int) error { return s.DelState(entry(i)) })
+	case "head", "headwrite": // the first entry of the queue; headwrite also writes, so that validation repeats the range
+		it, err := s.GetStateByRange("q", "r")
+		found, err := count(it, err, 1)
+		if err == nil && function == "headwrite" {
+			err = s.PutState("seen"+s.GetTxID(), []byte(found))
+		}
+		return found, err
+	case "hot": // FIRST COUNT BYTES: one more version of one key
+		return "", s.PutState("hot", document(number(a[0]), number(a[2])))
+	case "hothistory": // FIRST COUNT: its newest versions
+		it, err := s.GetHistoryForKey("hot")
+		if err != nil {
+			return "", err
+		}
+		defer it.Close()
+		return forEach(a, func(int) error { _, err := it.Next(); return err })
 	}
 	return "", fmt.Errorf("unknown function %q", function)
 }
