@@ -5,7 +5,7 @@
 # $PEER_KINDS is "fabric grapevine indexed". The last are Grapevine peers that answer as with CouchDB, and measure only
 # writes and a rich query with an index. A further word there is the path of another Grapevine program to compare.
 # ROWS=aged measures a used ledger instead: KEYS private keys, as many deleted entries of a queue, and a key with a tenth
-# as many versions. KEYS must be 10000 or more.
+# as many versions. Each size purges 300 of the private keys.
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
 # workload of bench/go, which use the same Go packages as labcc and labload.
 set -uo pipefail

@@ -59,12 +59,12 @@ class RichRows final : public RowSource {
 
   // Makes a query of a collection read the index of its fields, or else that of its keys, if the peer has one.
   Result<void> OpenCollection(std::size_t max) {
-    const auto open = [&](const query::IndexRange& range) {
+    const auto open_index = [&](const query::IndexRange& range) {
       return simulation_.state().OpenPrivate(query_.chaincode, query_.collection, range);
     };
-    auto opened = find_.index_range() ? open(*find_.index_range()) : nullptr;
+    auto opened = find_.index_range() ? open_index(*find_.index_range()) : nullptr;
     reads_fields_ = opened && *opened != nullptr;
-    if (opened && !reads_fields_) opened = open({.columns = {}, .first = next_, .end = end_});
+    if (opened && !reads_fields_) opened = open_index({.columns = {}, .first = next_, .end = end_});
     if (!opened) return std::unexpected(opened.error());
     collection_ = std::move(*opened);
     if (reads_fields_) {

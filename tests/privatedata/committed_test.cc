@@ -2,6 +2,7 @@
 // that knows what its blocks mean.
 #include "ledger/rwset/rwset.pb.h"
 #include "privatedata/private_data_world.h"
+#include "privatedata/value_cursor.h"
 #include "privatedata/visible_sets.h"
 #include "wire/field_reader.h"
 
@@ -43,6 +44,26 @@ class CommittedTest : public PrivateDataWorld {
     return RunUntil([&] { return node_->Find(kChannel)->private_data()->gathered_to() == height; });
   }
 };
+
+TEST_F(CommittedTest, IndexesAreBuiltWithoutFurtherBlocks) {
+  const std::string value = R"({"owner":"ann","size":1})";
+  ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", value)));
+  meaning_->SetKey(testing::kChaincode, testing::kCollection,
+                   {crypto::Sha256("key").ToString(), crypto::Sha256(value).ToString(), 1, 0});
+  Commit({TransactionWith("tx", value)});
+  ASSERT_TRUE(Gathered(2));
+  PrivateData& data = *node_->Find(kChannel)->private_data();
+  const CollectionName collection{testing::kChaincode, testing::kCollection};
+  data.KeepIndexes({{collection, {"owner"}}, {collection, {"size"}}});
+  const CommittedReader reader = data.reader();
+  const auto state = meaning_->View(2);
+  const auto has_entry = [&] {
+    ValueCursor cursor(reader, *state, collection, {.columns = {"size"}, .first = "", .end = "\xff"});
+    return cursor.Open().value() && !cursor.is_over();
+  };
+  EXPECT_FALSE(has_entry());
+  EXPECT_TRUE(RunUntil(has_entry));
+}
 
 TEST_F(CommittedTest, GoesWithItsBlockToMembersOnly) {
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
