@@ -23,7 +23,7 @@ class ChannelIndexesTest : public ::testing::Test {
     world_.Run();
     packages_ = std::make_unique<chaincode::InstalledPackages>(world_.environment(), world_.disk, "packages",
                                                                chaincode::PackageList(), nullptr);
-    indexes_ = std::make_unique<ChannelIndexes>(world_.environment(), *packages_, *world_.follower);
+    indexes_ = std::make_unique<ChannelIndexes>(world_.environment(), *packages_, *world_.follower, nullptr);
   }
 
   // Installs a package with an index on `owner`, and returns its id.

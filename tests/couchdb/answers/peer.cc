@@ -322,7 +322,7 @@ class Peer::Impl {
                                    .value();
   simulation::SimulatedDisk disk_;
   chaincode::InstalledPackages packages_{environment_, disk_, "packages", {}, {}};
-  node::ChannelIndexes indexes_{environment_, packages_, channel_.follower()};
+  node::ChannelIndexes indexes_{environment_, packages_, channel_.follower(), nullptr};
   ChaincodeLink link_{world_.executor};
   chaincode::Chaincodes chaincodes_{environment_, link_};
   KeptSets sets_{world_.executor};
