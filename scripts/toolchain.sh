@@ -90,6 +90,7 @@ install_conda_packages() {
 use_conda() {
   [ "$(cat scripts/conda-packages.txt)" = "$(cat "$conda_prefix/conda-packages.txt" 2>/dev/null)" ] || install_conda_packages
   export PATH=$conda_prefix/bin:$PATH CMAKE_PREFIX_PATH=$conda_prefix CXX=${CXX:-$conda_prefix/bin/clang++}
+  export LIBRARY_PATH=$conda_prefix/lib # LevelDB's package links snappy by its name alone.
   export PKG_CONFIG_PATH=$conda_prefix/lib/pkgconfig:$conda_prefix/share/pkgconfig
   # shellcheck disable=SC2034
   builds=build/conda toolchain_options=("-DCMAKE_BUILD_RPATH=$conda_prefix/lib" "-DCMAKE_INSTALL_RPATH=$conda_prefix/lib")
