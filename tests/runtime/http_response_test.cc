@@ -35,7 +35,7 @@ TEST(HttpResponseReaderTest, ReadsEachFramingInPiecesOfEverySize) {
 }
 
 TEST(HttpResponseReaderTest, LimitsEverythingButTheBody) {
-  const std::string large(9'000'000, 'a');
+  const std::string large(9'000'000, 'a');  // NOLINT(bugprone-string-constructor): Beast's own limit is 8 MiB.
   EXPECT_TRUE(ReadResponseInPieces("HTTP/1.1 200 OK\r\nContent-Length: 9000000\r\n\r\n" + large, 100'000) ==
               "200 " + large);
   for (const char* start :
