@@ -28,7 +28,7 @@ inline bool IsNetworksOwn(const std::string& element) {
 template <typename Message>
 Message Parsed(const std::string& bytes) {
   Message message;
-  if (!message.ParseFromString(bytes)) throw std::runtime_error("malformed " + message.GetTypeName());
+  if (!message.ParseFromString(bytes)) throw std::runtime_error("malformed " + std::string(message.GetTypeName()));
   return message;
 }
 

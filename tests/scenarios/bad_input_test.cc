@@ -259,7 +259,7 @@ class Mutator {
       const auto* field = at.GetDescriptor()->field(i);
       const auto change = [&](const std::string& what, const auto& apply) {
         apply();
-        emit_(path + field->name() + " " + what);
+        emit_(path + std::string(field->name()) + " " + what);
         at.CopyFrom(*saved);
       };
       if (field->is_repeated()) {
@@ -281,7 +281,7 @@ class Mutator {
       change("twice",
              [&] { reflection->AddMessage(&at, &field)->CopyFrom(reflection->GetRepeatedMessage(at, &field, 0)); });
       change("with an empty element", [&] { reflection->AddMessage(&at, &field); });
-      Mutate(*reflection->MutableRepeatedMessage(&at, &field, 0), path + field.name() + "[0].");
+      Mutate(*reflection->MutableRepeatedMessage(&at, &field, 0), path + std::string(field.name()) + "[0].");
     } else {
       change("twice", [&] { reflection->AddString(&at, &field, reflection->GetRepeatedString(at, &field, 0)); });
       change("with an empty element", [&] { reflection->AddString(&at, &field, ""); });
@@ -296,7 +296,7 @@ class Mutator {
         if (!reflection->HasField(at, &field)) return;
         change("absent", [&] { reflection->ClearField(&at, &field); });
         change("empty", [&] { reflection->MutableMessage(&at, &field)->Clear(); });
-        return Mutate(*reflection->MutableMessage(&at, &field), path + field.name() + ".");
+        return Mutate(*reflection->MutableMessage(&at, &field), path + std::string(field.name()) + ".");
       case Field::TYPE_ENUM:
         for (const int value : {0, 1, 2, 3, 4, 5, 99}) {
           if (value == reflection->GetEnumValue(at, &field)) continue;
