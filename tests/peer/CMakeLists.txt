@@ -8,3 +8,4 @@ foreach(program app_test all_tests)  # Their development networks run this chain
     add_dependencies(${program} store_chaincode)
   endif()
 endforeach()
+grapevine_extended(peer)  # It packages Go chaincodes.

@@ -1,5 +1,6 @@
 #include "runtime/docker/http_response.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace grapevine::runtime {
@@ -40,8 +41,9 @@ TEST(HttpResponseReaderTest, LimitsEverythingButTheBody) {
               "200 " + large);
   for (const char* start :
        {"Name: ", "Transfer-Encoding: chunked\r\n\r\n1;", "Transfer-Encoding: chunked\r\n\r\n0\r\nName: "}) {
-    EXPECT_EQ(ReadResponseInPieces(std::string("HTTP/1.1 200 OK\r\n") + start + large, 100'000),
-              "the answer is not HTTP/1.1: header limit exceeded");
+    // Recent versions of Beast have a lower limit of their own for a chunk's extension.
+    EXPECT_THAT(ReadResponseInPieces(std::string("HTTP/1.1 200 OK\r\n") + start + large, 100'000),
+                ::testing::MatchesRegex("the answer is not HTTP/1.1: (header limit exceeded|bad chunk extension)"));
   }
 }
 
