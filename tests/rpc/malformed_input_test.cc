@@ -1,6 +1,7 @@
 // What a hostile or broken other end sends: its connection or stream ends and is counted, others go on, and nothing
 // grows.
 #include <gmock/gmock.h>
+#include <nghttp2/nghttp2.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -145,6 +146,10 @@ TEST_F(MalformedInput, WindowOverflow) {
 TEST_F(MalformedInput, WindowOverflowOfAStream) {
   auto peer = ConnectPolitely();
   peer->Send(OpenStream(1, "/oracle.Test/Wait") + Encode({kWindowUpdate, kNoFlags, 1, Number(0x7FFFFFFF)}));
+  // Recent versions of nghttp2 treat this as an error of the connection, which RFC 9113, 5.4.1, allows.
+  constexpr int kVersion165 = 0x014100;
+  ASSERT_TRUE(Wait([&] { return peer->closed() || peer->Find(kRstStream, 1) != nullptr; }, "the refusal"));
+  if (nghttp2_version(kVersion165) != nullptr && peer->closed()) return ExpectConnectionEnds(*peer);
   ExpectStreamEnds(*peer, 1);
 }
 
