@@ -14,12 +14,14 @@
 #               and development, which needs the ports of Fabric's test network, and a checkout of fabric-samples in FABRIC_SAMPLES;
 #               and authorities, which needs the same, and fabric-ca-client in FABRIC_BIN or on the PATH;
 #               and docker, which needs root, podman and Fabric's images (cases/docker.sh)
+#               and wan, alone, which needs OWN_NETWORK=1
 #   --soak      instead: load for that many minutes, every process restarted in turn
 #   --keep      keep logs and ledgers of a run that passed, too
 #   BLOCKS      environment: blocks of 1 kB that a latecomer finds (300; time limits grow with it)
 #   KILLS       environment: kills of the node under load (10)
 #   LISTEN      environment: minutes that the application of the case checkpoints listens (3)
 #   PLAIN       environment: 1: the case endorsing has a Fabric peer in the place of the node
+#   OWN_NETWORK environment: 1: runs in a new network namespace, where cases can have slow lines; needs root
 #   PORTS       environment: base of the ports on 127.0.0.1 (21000)
 #   FABRIC_NEXT_BIN, FABRIC_NEXT_CFG
 #               environment: programs and sample configuration of a later release (2.5 or newer), for the case upgrade, which
@@ -27,6 +29,7 @@
 #
 # Everything lies in a temporary folder, which stays on failure. Exit status 1: an item failed.
 set -uo pipefail
+[ "${OWN_NETWORK:-}" != 1 ] || OWN_NETWORK=entered exec unshare --net sh -c 'ip link set lo up && exec bash "$@"' - "$0" "$@"
 ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 ALL="join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade"
 GRAPEVINE='' CASES=$ALL SOAK='' KEEP=''
@@ -35,7 +38,7 @@ while [ $# -gt 0 ]; do
     --cases) CASES=$2; shift ;;
     --soak) SOAK=$2 CASES=soak; shift ;;
     --keep) KEEP=1 ;;
-    -*) sed -n '2,28s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+    -*) sed -n '2,/^set /s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
     *) GRAPEVINE=$(realpath "$1") ;;
   esac
   shift
@@ -54,6 +57,7 @@ done
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=6 FABRIC_NET_PEERS="peer0.org1 peer1.org1 peer0.org2"
 . "$ROOM/network/common.sh"
+. "$ROOM/network/line.sh"
 . "$ROOM/checks.sh"
 for name in $CASES; do . "$ROOM/cases/$name.sh" || exit 2; done
 
