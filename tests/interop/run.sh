@@ -15,7 +15,7 @@
 #               and authorities, which needs the same, and fabric-ca-client in FABRIC_BIN or on the PATH;
 #               and docker, which needs root, podman and Fabric's images (cases/docker.sh)
 #               and wan, alone, which needs OWN_NETWORK=1
-#   --soak      instead: load for that many minutes, every process restarted in turn
+#   --soak      instead: load and faults for that many minutes; soak.sh adds slow lines and keeps the plots
 #   --keep      keep logs and ledgers of a run that passed, too
 #   BLOCKS      environment: blocks of 1 kB that a latecomer finds (300; time limits grow with it)
 #   KILLS       environment: kills of the node under load (10)
@@ -25,7 +25,9 @@
 #   PORTS       environment: base of the ports on 127.0.0.1 (21000)
 #   FABRIC_NEXT_BIN, FABRIC_NEXT_CFG
 #               environment: programs and sample configuration of a later release (2.5 or newer), for the case upgrade, which
-#               is "not checked" without them
+#               is "not checked" without them, and needs Go
+#   GRAPEVINE_PREVIOUS
+#               environment: an earlier Grapevine, from which the case upgrade starts
 #
 # Everything lies in a temporary folder, which stays on failure. Exit status 1: an item failed.
 set -uo pipefail
@@ -77,7 +79,10 @@ echo "Fabric ${fabric_version:-of unknown version}, $("$GRAPEVINE" version | hea
 echo
 echo "| item | what | result | evidence |"
 echo "|---|---|---|---|"
-fresh_network || exit 1
+case $CASES in
+  soak | upgrade) ;; # These start a network of their own.
+  *) fresh_network || exit 1 ;;
+esac
 for name in $CASES; do
   case_$name
   stop_nodes

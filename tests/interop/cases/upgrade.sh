@@ -1,61 +1,76 @@
-# Rolling upgrade: the orderer and each Fabric peer go over to the programs of $FABRIC_NEXT_BIN in turn, on the same
-# data and under load; the nodes run on.
+# shellcheck shell=bash
+# A rolling upgrade under load. The orderer and the Fabric peers change to $FABRIC_NEXT_BIN, and Grapevine peers from
+# $GRAPEVINE_PREVIOUS to $GRAPEVINE, one at a time and on the same data. Then the channel takes the new capabilities.
+# shellcheck source=tests/interop/bank/bank.sh
+. "$ROOM/bank/bank.sh"
 
 case_upgrade() {
-  local nodes="peer2.org1 peer2.org2" name version next what
-  what="rolling upgrade of the Fabric programs"
-  [ -x "${FABRIC_NEXT_BIN:-}/peer" ] && [ -x "$FABRIC_NEXT_BIN/orderer" ] && [ -f "${FABRIC_NEXT_CFG:-}/core.yaml" ] ||
-    { row 74 "$what" "not checked" "FABRIC_NEXT_BIN and FABRIC_NEXT_CFG name no later release"; return 0; }
-  # After other cases a peer may be missing, or an organisation.
-  [ "$CASES" = upgrade ] || fresh_network || return
+  local previous=${GRAPEVINE_PREVIOUS:-$GRAPEVINE} ours=(peer1.org1 peer2.org1 peer1.org2) version next purges=true
+  if [ ! -x "${FABRIC_NEXT_BIN:-}/peer" ] || [ ! -x "$FABRIC_NEXT_BIN/orderer" ] || [ ! -f "${FABRIC_NEXT_CFG:-}/core.yaml" ]; then
+    row 74 "a rolling upgrade" "not checked" "FABRIC_NEXT_BIN and FABRIC_NEXT_CFG name no later release"
+    return
+  fi
+  [ "$previous" != "$GRAPEVINE" ] || row 74 "an upgrade of Grapevine" "not checked" "GRAPEVINE_PREVIOUS names no earlier program"
+  bank_network || { echo network >> "$WORK/failed"; return; }
   version=$(version_at "$ORDERER_OPS")
   next=$("$FABRIC_NEXT_BIN/peer" version 2> /dev/null | sed -n 's/^ *Version: //p')
-  mark
-  for name in $nodes; do start_node "$name"; note_identity "$name"; done
-  report "74, 51" "$what: before it, $version" both load 50 -- same_chains 60 $nodes $PEERS
-  for name in $nodes; do cat "$PIDS/$name"; done > "$WORK/processes"
+  [[ ${version#v} != 2.4.* ]] || purges=false
+  bank_settings peer1.org2 CORE_GRAPEVINE_SHAREDDATAFOLDER=true
+  report 74 "Fabric $version and $("$previous" version | head -n 1) form a network" prepare_upgrade "$previous" $purges "${ours[@]}"
+  start_application "$PEERS ${ours[*]}" -item 74 -purges=$purges
+  report 74 "load before the upgrade" advances 120 "${ours[@]}"
 
   BIN=${FABRIC_NEXT_BIN%/}
   export FABRIC_BIN=$BIN FABRIC_CFG=$FABRIC_NEXT_CFG
   sample_config
-  for name in orderer $PEERS; do
-    report "74, 51" "$name: $version -> $next" upgraded "$name" "$next" $nodes $PEERS
-  done
-  # Peers of 2.4 would end at it.
-  report "74, 51" "the channel takes the capability V2_5" both new_capability -- same_chains 60 $nodes $PEERS
-  for name in $nodes; do
-    report "74, 20" "discovery shows the height of $name" discovered_by_all "$name" "127.0.0.1:$(port_of "$name")" $PEERS
-    report 74 "$name sees every Fabric peer" until_true 60 sees_alive "$name" $PEERS
-  done
-  report 74 "no node was restarted" same_processes $nodes
-  report 74 "the Fabric peers' gossip logs are quiet" complaints
+  under_load 74 "the orderer becomes $next" upgrade_orderer "$next" "${ours[@]}"
+  under_load 74 "peer1.org1 becomes today's Grapevine" upgrade_peer peer1.org1 "$GRAPEVINE"
+  under_load 74 "peer0.org2 becomes Fabric $next" upgrade_peer peer0.org2 "$BIN/peer"
+  under_load 74 "peer1.org2, on a shared folder, becomes today's Grapevine" upgrade_peer peer1.org2 "$GRAPEVINE"
+  under_load 74 "peer0.org1 becomes Fabric $next" upgrade_peer peer0.org1 "$BIN/peer"
+  $purges || under_load 74 "the channel takes the capability V2_5" both allow_purges -- advances 40 "${ours[@]}"
+  if [[ ${next#v} == 3.* ]]; then
+    under_load 74 "the channel takes the capability V3_0, with an old and two new Grapevine peers" \
+      both require_fabric_3 -- advances 40 "${ours[@]}"
+  fi
+  under_load 74 "peer2.org1 becomes today's Grapevine" upgrade_peer peer2.org1 "$GRAPEVINE"
+  under_load 74 "Fabric $next takes over the shared folder" upgrade_peer peer1.org2 "$BIN/peer"
+  under_load 74 "Grapevine takes it back" upgrade_peer peer1.org2 "$GRAPEVINE"
+  report "74, 20" "Fabric's discovery lists all five peers with the chaincode" until_true 60 discovers_all peer0.org2 5
+  finish_application
 }
 
-version_at() { http_get "$1" /version | sed -n 's/.*"Version":"\([^"]*\)".*/\1/p'; } # version_at HOST:PORT
-# upgraded NAME VERSION MEMBER... : stopped and started as VERSION while transactions run; then load until its minute is over.
-upgraded() {
-  local name=$1 version=$2 endorser=peer0.org1 operations=$ORDERER_OPS loader=''
-  shift 2
-  [ "$name" != peer0.org1 ] || endorser=peer1.org1
-  if [ "$name" != orderer ]; then
-    operations=$(ops "$name")
-    load 200 -rate 10 -peers "127.0.0.1:$(port_of $endorser)" &
-    loader=$!
-    pause 3
-  fi
-  disturb; stop_one "$name"
-  pause 5
-  restart "$name" || return 1
-  [ -z "$loader" ] || wait "$loader" || return 1
-  load 600 -rate 10 -peers "127.0.0.1:$(port_of $endorser)" || return 1
-  [ "$(version_at "$operations")" = "$version" ] || { echo "$name is $(version_at "$operations")"; return 1; }
-  same_chains 60 "$@"
-}
-new_capability() {
-  update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {"V2_5": {}}' && load 20
-}
-same_processes() {
+version_at() { http_get "$1" /version | sed -n 's/.*"Version":"\([^"]*\)".*/\1/p'; }
+discovers_all() { discover "$1" peers | jq -e --argjson count "$2" 'map(select(.Chaincodes | index("bank"))) | length == $count'; }
+
+# Usage: prepare_upgrade PROGRAM PURGES PEER...
+prepare_upgrade() {
   local name
-  for name in "$@"; do alive "$name" || { echo "$name does not run"; return 1; }; cat "$PIDS/$name"; done | cmp - "$WORK/processes" &&
-    echo "the processes of before the upgrade: $*"
+  for name in "${@:3}"; do start_as "$name" "$1" && join "$name" || return; done
+  if $2; then allow_purges || return; fi
+  deploy_bank peer0.org1 peer0.org2 "${@:3}"
+}
+
+# Usage: advances BLOCKS PEER... They all get that many blocks beyond the height of now.
+advances() {
+  local name target=$(($(height peer0.org1) + $1))
+  for name in $PEERS "${@:2}"; do quietly until_true 300 has_height "$name" $target || return; done
+  echo "height $target"
+}
+
+# Usage: upgrade_orderer VERSION PEER...
+upgrade_orderer() {
+  stop_one orderer
+  start orderer && [ "$(version_at "$ORDERER_OPS")" = "$1" ] && advances 40 "${@:2}"
+}
+
+# Usage: upgrade_peer PEER PROGRAM
+upgrade_peer() {
+  stop_one "$1"
+  start_as "$1" "$2" && [ "/proc/$(pid_of "$1")/exe" -ef "$2" ] && advances 40 "$1"
+}
+
+# With V3_0, only organisations may name the orderers' addresses.
+require_fabric_3() {
+  update org1,org2,orderer '.channel_group.values |= (del(.OrdererAddresses) | .Capabilities.value.capabilities = {V3_0: {}})'
 }

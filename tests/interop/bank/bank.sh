@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# Sourced by the cases soak and upgrade: deploys the chaincode of this folder, and runs its application.
+
+# Starts a new network with one Fabric peer in each organisation. Org1 elects a leader, and in Org2 each peer pulls
+# its own blocks.
+bank_network() {
+  local name
+  BANK=${BANK:-$WORK/bank}
+  [ -x "$BANK" ] || go build -C "$ROOM/bank" -trimpath -buildvcs=false -o "$BANK" . || return
+  PEERS="peer0.org1 peer0.org2"
+  for name in peer{0..3}.org{1,2}; do bank_settings "$name"; done
+  FABRIC_NET_PEERS=$PEERS FABRIC_NET_CC=0 fresh_network || return
+  export FABRIC_NET_PEERS=peer0.org1 # Configuration updates wait for this peer alone.
+  mkdir -p "$STATE/roles" "$STATE/first-blocks"
+  : > "$WORK/faults"
+}
+
+# Usage: bank_settings PEER [VARIABLE=VALUE...]
+bank_settings() {
+  local supply=(CORE_PEER_DELIVERYCLIENT_BLOCKGOSSIPENABLED=true)
+  [[ $1 == *.org1 ]] || read -ra supply <<< "$STATIC"
+  # A Fabric peer that catches up would wait a minute at each block whose private data was purged or has expired.
+  set_up "$@" "${supply[@]}" CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=1s
+}
+
+# Usage: start_as PEER PROGRAM. Both programs take the same environment and the same commands.
+start_as() {
+  start_peer "$1" "$2" node start
+  until_true 120 as_admin "$1" channel list > /dev/null || { tail -n 3 "$LOGS/$1.log"; return 1; }
+}
+
+quietly() { "$@" >> "$LOGS/cli.log" 2>&1 || { tail -n 1 "$LOGS/cli.log"; return 1; }; }
+has_height() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -ge "$2" ]; }
+catches_up() { until_true 300 has_height "$1" "$(metric "$(ops peer0.org1)" ledger_blockchain_height)"; }
+install_bank() { quietly as_admin "$1" lifecycle chaincode install "$ART/bank.tgz"; }
+allow_purges() { update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}'; }
+
+# Usage: deploy_bank PEER... Each call makes a new package and a new definition. Two servers take turns.
+deploy_bank() {
+  local sequence address id name definition orderer endorsers
+  echo >> "$STATE/deployments"
+  sequence=$(wc -l < "$STATE/deployments")
+  address=127.0.0.1:$((${CC_ADDR##*:} - 1 + sequence % 2))
+  jq -n --arg address "$address" '{$address, dial_timeout: "10s"}' > "$ART/connection.json"
+  jq -n --arg name "bank_$sequence" '{type: "ccaas", "label": $name}' > "$ART/metadata.json"
+  tar -C "$ART" -czf "$ART/code.tar.gz" connection.json && tar -C "$ART" -czf "$ART/bank.tgz" code.tar.gz metadata.json
+  id=bank_$sequence:$(sha256sum "$ART/bank.tgz" | cut -d ' ' -f 1)
+  stop_one "bank$((sequence % 2))"
+  (launch "bank$((sequence % 2))" "$BANK" chaincode "$id" "$address")
+  wait_port "$address" 30 || return
+  for name in "$@"; do install_bank "$name" || return; done
+  definition=(-C "$CHANNEL" -n bank -v "$sequence" --sequence "$sequence" --waitForEventTimeout 2m
+    --collections-config "$ROOM/bank/collections.json" --signature-policy "OR('Org1MSP.peer','Org2MSP.peer')")
+  for name in peer0.org2 peer0.org1; do
+    read -rd "" -a orderer <<< "$(ord_flags "${name#*.}")"
+    quietly as_admin $name lifecycle chaincode approveformyorg "${orderer[@]}" "${definition[@]}" --package-id "$id" || return
+  done
+  read -ra endorsers <<< "$(both_peers)"
+  quietly catches_up peer0.org2 &&
+    quietly as_admin peer0.org1 lifecycle chaincode commit "${orderer[@]}" "${definition[@]}" "${endorsers[@]}" &&
+    echo "sequence $sequence"
+}
+
+# Usage: start_application "PEER..." OPTION...
+start_application() {
+  local name peers=()
+  for name in $1; do peers+=("$name=$(port_of "$name")"); done
+  "$BANK" application -network "$WORK" -rate "${RATE:-10}" "${@:2}" "${peers[@]}" > "$WORK/audit" 2> "$LOGS/application.log" &
+  echo "$! $(starttime $!)" > "$PIDS/application"
+  report bank "the application opens the accounts" until_true 120 grep -q "accounts are open" "$LOGS/application.log"
+}
+
+# Usage: under_load ITEM WHAT COMMAND... It is like `report`, and marks the time in the plots.
+under_load() {
+  local start=$EPOCHSECONDS
+  report "$@"
+  printf '%s %s\t%s\n' "$start" "$EPOCHSECONDS" "$2" >> "$WORK/faults"
+}
+
+# Ends the load, and prints the application's checks.
+finish_application() {
+  kill "$(pid_of application)"
+  wait "$(pid_of application)" || { echo application >> "$WORK/failed"; tail -n 1 "$LOGS/application.log" >&2; }
+  cat "$WORK/audit"
+  [ -z "${PAGE:-}" ] || cp "$WORK/report.html" "$PAGE" || echo page >> "$WORK/failed"
+}
