@@ -29,7 +29,8 @@
 #
 # Everything lies in a temporary folder, which stays on failure. Exit status 1: an item failed.
 set -uo pipefail
-[ "${OWN_NETWORK:-}" != 1 ] || OWN_NETWORK=entered exec unshare --net sh -c 'ip link set lo up && exec bash "$@"' - "$0" "$@"
+# Fabric's peer refuses to start on a host that has only loopback addresses.
+[ "${OWN_NETWORK:-}" != 1 ] || OWN_NETWORK=entered exec unshare --net sh -c 'ip link set lo up && ip address add 192.0.2.1 dev lo && exec bash "$@"' - "$0" "$@"
 ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 ALL="join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade"
 GRAPEVINE='' CASES=$ALL SOAK='' KEEP=''

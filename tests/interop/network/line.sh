@@ -52,6 +52,7 @@ new_site() { # new_site SITE PEER... : SITE is 1 to 8; these peers run there fro
   done
   prepare_routing "32768 60999" && prepare_routing "${ranges[0]/-/ }" at_site "$site" && ip link set uplink netns "$pid" || return 1
   {
+    echo "address add 192.0.2.1 dev lo"
     echo "link set uplink up txqueuelen 10000"
     echo "route add default dev uplink src 127.0.0.1 congctl cubic table 1"
     for range in "${ranges[@]}"; do echo "rule add pref 1 dport $range lookup local"; done
