@@ -35,18 +35,18 @@ catches_up() { until_true 300 has_height "$1" "$(metric "$(ops peer0.org1)" ledg
 install_bank() { quietly as_admin "$1" lifecycle chaincode install "$ART/bank.tgz"; }
 allow_purges() { update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}'; }
 
-# Usage: deploy_bank PEER... Each call makes a new package and a new definition. Two servers take turns.
+# Usage: deploy_bank PEER... Each call makes a new package, server and definition. Earlier servers keep running
+# for peers that are behind.
 deploy_bank() {
   local sequence address id name definition orderer endorsers
   echo >> "$STATE/deployments"
   sequence=$(wc -l < "$STATE/deployments")
-  address=127.0.0.1:$((${CC_ADDR##*:} - 1 + sequence % 2))
+  address=127.0.0.1:$((${CC_ADDR##*:} + 1 - sequence))
   jq -n --arg address "$address" '{$address, dial_timeout: "10s"}' > "$ART/connection.json"
   jq -n --arg name "bank_$sequence" '{type: "ccaas", "label": $name}' > "$ART/metadata.json"
   tar -C "$ART" -czf "$ART/code.tar.gz" connection.json && tar -C "$ART" -czf "$ART/bank.tgz" code.tar.gz metadata.json
   id=bank_$sequence:$(sha256sum "$ART/bank.tgz" | cut -d ' ' -f 1)
-  stop_one "bank$((sequence % 2))"
-  (launch "bank$((sequence % 2))" "$BANK" chaincode "$id" "$address")
+  (launch "bank$sequence" "$BANK" chaincode "$id" "$address")
   wait_port "$address" 30 || return
   for name in "$@"; do install_bank "$name" || return; done
   definition=(-C "$CHANNEL" -n bank -v "$sequence" --sequence "$sequence" --waitForEventTimeout 2m
