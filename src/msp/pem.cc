@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/base64.h"
+#include "crypto/x509_writer.h"
 
 namespace grapevine::msp {
 namespace {
@@ -11,7 +12,6 @@ namespace {
 constexpr base::ByteView kBegin = "-----BEGIN ";
 constexpr base::ByteView kEnd = "\n-----END ";
 constexpr base::ByteView kDashes = "-----";
-constexpr std::size_t kColumns = 64;
 
 // Takes a line off `text`, without its line break and the blanks at its end.
 base::ByteView TakeLine(base::ByteView& text) {
@@ -82,11 +82,6 @@ std::optional<PemBlock> DecodePem(base::ByteView text) {
   return std::nullopt;
 }
 
-std::string EncodePem(base::ByteView type, base::ByteView content) {
-  const std::string encoded = base::EncodePaddedBase64(content);
-  std::string pem = std::string(kBegin).append(type).append(kDashes) + "\n";
-  for (std::size_t i = 0; i < encoded.size(); i += kColumns) pem += encoded.substr(i, kColumns) + "\n";
-  return pem.append(kEnd.substr(1)).append(type).append(kDashes) + "\n";
-}
+std::string EncodePem(base::ByteView type, base::ByteView content) { return crypto::x509::Pem(type, content); }
 
 }  // namespace grapevine::msp
