@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 project(PrintBlocks LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 23)
-find_package(Grapevine REQUIRED)
+find_package(Grapevine 0.1 REQUIRED)
 add_executable(print_blocks main.cc)
 target_link_libraries(print_blocks PRIVATE Grapevine::runtime)
