@@ -25,6 +25,7 @@ class RegistrationsTest : public ::testing::Test {
     });
   }
   void Connect(const std::string& package_id) {
+    chaincode_.refusal.clear();
     server_.Connect(chaincode_);
     chaincode_.Register(package_id);
     world_.Run();
@@ -55,9 +56,11 @@ TEST_F(RegistrationsTest, WhoIsExpectedIsTakenOnce) {
 
 TEST_F(RegistrationsTest, OthersAreRefusedAndHearWhy) {
   Expect("");
-  Connect("other:1");
-  EXPECT_THAT(chaincode_.refusal, HasSubstr("has not started 'other:1'"));
-  EXPECT_FALSE(chaincode_.is_open());
+  for (int round = 0; round < 2; ++round) {
+    Connect("other:1");
+    EXPECT_THAT(chaincode_.refusal, HasSubstr("has not started 'other:1'"));
+    EXPECT_FALSE(chaincode_.is_open());
+  }
   expected_.Reset();
   Connect("basic:1");
   EXPECT_THAT(chaincode_.refusal, HasSubstr("has not started 'basic:1'"));
@@ -66,8 +69,10 @@ TEST_F(RegistrationsTest, OthersAreRefusedAndHearWhy) {
 TEST_F(RegistrationsTest, ACertificateIsForOneChaincode) {
   Expect("of basic");
   chaincode_.info.certificate = base::Bytes("of another");
-  Connect("basic:1");
-  EXPECT_THAT(chaincode_.refusal, HasSubstr("certificate of another chaincode"));
+  for (int round = 0; round < 2; ++round) {
+    Connect("basic:1");
+    EXPECT_THAT(chaincode_.refusal, HasSubstr("certificate of another chaincode"));
+  }
   chaincode_.info.certificate = base::Bytes("of basic");
   Connect("basic:1");
   EXPECT_TRUE(is_ready_);

@@ -137,6 +137,8 @@ TEST_F(ChannelTest, BlockPullIsForEligiblePeersOfTheOwnOrganisation) {
   HandleAndWait(alice, LeftStateInfoOf(alice, {7, 2}));
   Handle(alice, Hello());
   EXPECT_EQ(node_.Refused("hello", "not_eligible"), 2U);
+  Handle(bob, Hello());
+  EXPECT_EQ(node_.Refused("hello", "foreign_organization"), 2U);
 }
 
 TEST_F(ChannelTest, OtherContentsAreRefused) {
@@ -202,6 +204,10 @@ TEST_F(ChannelTest, LeadershipStaysWithinTheOrganisation) {
   EXPECT_TRUE(delivered_.empty());
   HandleAndWait(alice, Leadership(alice, {7, 1}));  // the forgery has not taken its place
   EXPECT_EQ(delivered_.size(), 1U);
+  Handle(bob, Leadership(alice, {7, 2}));
+  EXPECT_EQ(node_.Refused("leadership_msg", "foreign_organization"), 2U);
+  HandleAndWait(alice, Forge(Leadership(alice, {7, 2})));
+  EXPECT_EQ(node_.Refused("leadership_msg", "signature"), 2U);
 }
 
 // Older sequences and configurations without organisations are ignored, equal ones are not.

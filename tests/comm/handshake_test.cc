@@ -69,15 +69,17 @@ TEST_F(HandshakeTest, ResponderRefusesEveryRowOfTheTable) {
     SCOPED_TRACE(row.name);
     Node& node = AddNode("responder" + std::to_string(nodes.size()));
     PlayedPeer& peer = AddPlayed("peer" + std::to_string(played.size()));
-    auto stream = peer.Open(node.host, /*authenticate=*/false);
-    if (row.message) stream->stream->Send(row.message(*this, peer, *stream->stream));
+    for (const unsigned round : {1U, 2U}) {
+      auto stream = peer.Open(node.host, /*authenticate=*/false);
+      if (row.message) stream->stream->Send(row.message(*this, peer, *stream->stream));
 
-    ASSERT_TRUE(RunUntil([&] { return stream->ended.has_value(); }));
-    EXPECT_EQ(stream->ended->code, base::StatusCode::kUnknown);
-    EXPECT_FALSE(stream->ended->message.empty());
-    EXPECT_EQ(node.Handshakes("responder", row.result), 1u);
-    EXPECT_EQ(node.Handshakes("responder", "ok"), 0u);
-    EXPECT_TRUE(node.comm->Peers().empty()) << "nothing is registered";
+      ASSERT_TRUE(RunUntil([&] { return stream->ended.has_value(); }));
+      EXPECT_EQ(stream->ended->code, base::StatusCode::kUnknown);
+      EXPECT_FALSE(stream->ended->message.empty());
+      EXPECT_EQ(node.Handshakes("responder", row.result), round);
+      EXPECT_EQ(node.Handshakes("responder", "ok"), 0u);
+      EXPECT_TRUE(node.comm->Peers().empty()) << "nothing is registered";
+    }
   }
 }
 

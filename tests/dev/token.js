@@ -1,4 +1,5 @@
-// What docs/hsm.md promises, with a node of a development network as a process of its own, and SoftHSM as its token.
+// Runs a peer of a development network as a process of its own, to check its evaluations, and with SoftHSM as its token
+// what docs/hsm.md promises.
 'use strict';
 const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');
@@ -9,6 +10,7 @@ const path = require('node:path');
 const { test } = require('node:test');
 const grpc = require('@grpc/grpc-js');
 const { gateway, msp, peer } = require('@hyperledger/fabric-protos');
+const connect = require('./connect');
 const { Network, example, grapevine, newFolder } = require('./network');
 
 const pin = 'right-71811222';
@@ -65,7 +67,20 @@ function withoutSignature(response) {
   return response.toObject();
 }
 
-test('a node endorses the same with a token as with files, and again after the token was away', async (t) => {
+// A peer of `node start` neither records the reads of an evaluation nor signs it. The peers of `grapevine dev` do both.
+// Returns a function that evaluates on the same connection.
+async function checkEvaluations(node, variables) {
+  const client = connect({ ...variables, PEER_ENDPOINT: `localhost:${node.port}` });
+  node.clients.push(client);
+  const evaluate = async (...args) => Buffer.from(await client.contract.evaluateTransaction(...args)).toString();
+  assert.equal(await evaluate('Transfer', 'a', 'Eve'), 'Tom');
+  assert.equal(await evaluate('Read', 'a'), '{"id":"a","owner":"Tom"}');
+  assert.equal(await evaluate('ReadPrice', 'a'), '7');
+  await assert.rejects(evaluate('Read', 'b'), /chaincode response 500, there is no asset b/);
+  return evaluate;
+}
+
+test('a node evaluates, endorses the same with a token as with files, and again after the token was away', async (t) => {
   const folder = newFolder();
   const network = await Network.start(t, ['--chaincode', `assets=${example}`, '--folder', path.join(folder, 'net')]);
   const { contract } = network.connect();
@@ -77,7 +92,8 @@ test('a node endorses the same with a token as with files, and again after the t
     await proposal.evaluate(); // signs it
     proposals.push(gateway.ProposedTransaction.deserializeBinary(proposal.getBytes()).getProposal());
   }
-  const tlsRoot = fs.readFileSync(network.variables().TLS_CERT_PATH);
+  const user = network.variables();
+  const tlsRoot = fs.readFileSync(user.TLS_CERT_PATH);
   assert.equal(await network.stop(), 0);
 
   const config = path.join(folder, 'net/grapevine-dev/nodes/peer0.org1.example.com');
@@ -99,6 +115,7 @@ test('a node endorses the same with a token as with files, and again after the t
   const withToken = new Node(t, config, variables);
   await withToken.connect(tlsRoot);
   assert.deepEqual(await endorseAll(withToken), expected);
+  const evaluate = await checkEvaluations(withToken, user);
 
   // Both command lines sign with the token too, and show a TLS certificate whose key is in it.
   const asPeer = (more) => grapevine(['channel', 'getinfo', '-c', 'mychannel'], { argv0: 'peer',
@@ -116,6 +133,7 @@ test('a node endorses the same with a token as with files, and again after the t
   fs.mkdirSync(path.join(folder, 'tokens'));
   assert.match((await withToken.endorse(proposals[0])).getResponse().getMessage(), /endorsing with plugin failed: .*token.*'ForFabric'/);
   await withToken.says(/the peer cannot sign: no token with the label 'ForFabric'/);
+  assert.equal(await evaluate('ReadPrice', 'a'), '7', 'an evaluation needs no signature');
   fs.renameSync(path.join(folder, 'away'), path.join(folder, 'tokens'));
   await withToken.says(/the token signs again/);
   assert.deepEqual(await endorseAll(withToken), expected);

@@ -20,6 +20,13 @@ const RecordedFamily& Family(const std::string& name) {
   return families.emplace(name, grapevine::testing::TestData() / "endorsement" / name).first->second;
 }
 
+// Caches must not change the answer to a refused client, so these cases are replayed twice.
+bool IsAccessRefusal(const RecordedCase& recorded) {
+  const std::string message = recorded.newer.answer.value("message", "");
+  return recorded.newer.answer.contains("grpc_code") || message.contains("ACL") ||
+         message.contains("access permission");
+}
+
 class ReplayTest : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(ReplayTest, AnswersAsRecorded) {
@@ -28,6 +35,9 @@ TEST_P(ReplayTest, AnswersAsRecorded) {
   RecordedNetwork network(family);
   for (const RecordedCase& recorded : family.cases) {
     EXPECT_EQ(network.Replay(recorded), "") << "in the case " << recorded.name;
+    if (IsAccessRefusal(recorded)) {
+      EXPECT_EQ(network.Replay(recorded), "") << "the second time in the case " << recorded.name;
+    }
   }
 }
 
@@ -39,6 +49,9 @@ TEST_P(ReplayTest, AnEvaluationGetsTheRecordedResponseWithoutAnEndorsement) {
   for (const RecordedCase& recorded : family.cases) {
     const std::uint64_t before = network.world().metrics.CounterValue("endorser_successful_proposals");
     EXPECT_EQ(network.Replay(recorded), "") << "in the case " << recorded.name;
+    if (IsAccessRefusal(recorded)) {
+      EXPECT_EQ(network.Replay(recorded), "") << "the second time in the case " << recorded.name;
+    }
     if (recorded.older || recorded.newer.answer.value("status", 0) != 200) continue;
     ++successes;
     EXPECT_EQ(network.world().metrics.CounterValue("endorser_successful_proposals"), before + 1) << recorded.name;

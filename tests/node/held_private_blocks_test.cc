@@ -1,4 +1,4 @@
-// How long the events of a block wait for private data that this peer lacks.
+// Which clients get private data with the events of a block, and how long these wait for data that this peer lacks.
 #include "node/held_private_blocks.h"
 
 #include <gtest/gtest.h>
@@ -64,9 +64,9 @@ class HeldPrivateBlocksTest : public ::testing::Test {
                      })
         .Detach();
   }
-  void Read(std::uint64_t block) {
+  void Read(std::uint64_t block, const msp::SignedData& request = {}) {
     answer_.reset();
-    reading_ = held_->Read(block, {}, [this](base::Result<Sets> sets) { answer_ = std::move(sets); });
+    reading_ = held_->Read(block, request, [this](base::Result<Sets> sets) { answer_ = std::move(sets); });
     EXPECT_FALSE(answer_) << "never within the call";
   }
   // When the answer comes, and the value in it; nothing if there is none.
@@ -133,6 +133,22 @@ TEST_F(HeldPrivateBlocksTest, WhatComesLateIsWaitedFor) {
   world_.scheduler().RunFor(1s);
   Add("tx2");
   EXPECT_EQ(Answer().second, testing::PrivateSet("42"));
+}
+
+TEST_F(HeldPrivateBlocksTest, OnlyMembersGetACollectionWithMemberOnlyRead) {
+  meaning_.Define(testing::kChaincode, 0, testing::ConfigsFor({testing::kOrg1}, testing::kCollection, 0, true));
+  Add("tx1");
+  Push("tx1");
+  const auto read_as = [&](const testnet::Member& client) {
+    Read(1, {.data = base::Bytes("data"),
+             .identity = client.SerializedIdentity(),
+             .signature = base::Bytes(client.key.Sign("data"))});
+    return Answer().second;
+  };
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(read_as(network_.organizations()[0].users[1]), testing::PrivateSet("42"));
+    EXPECT_EQ(read_as(network_.organizations()[1].users[1]), "");
+  }
 }
 
 TEST_F(HeldPrivateBlocksTest, WhatDoesNotComeHoldsEventsUpForAWhileOnly) {

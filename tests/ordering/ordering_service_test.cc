@@ -142,6 +142,25 @@ TEST_F(Ordering, ARefusedClientGetsAccessWithTheUpdateThatIncludesIt) {
   EXPECT_EQ(send(), Status::kSuccess);
 }
 
+TEST_F(Ordering, ARefusedClientIsRefusedAgainAfterAnotherWasAdmitted) {
+  Begin();
+  const testnet::Network other{{.seed = 2, .organizations = 1, .peers = 1}};
+  testnet::Member forged = TestChannel::user();
+  forged.key = TestChannel::orderer().key;
+  const testnet::Member& only_reads = TestChannel::network().peer(0, 0);
+  for (int round = 0; round < 2; ++round) {
+    for (const testnet::Member& refused : {forged, other.organizations().front().users.back()}) {
+      const auto reader = Send(kDeliverMethod, {channel.Seek(0, TestChannel::now(), refused)});
+      EXPECT_EQ(Broadcast(channel.TransactionOf(refused)).status, Status::kForbidden);
+      EXPECT_THAT(reader->received, ElementsAre(delivery::StatusResponse(Status::kForbidden)));
+    }
+    const auto reader = Send(kDeliverMethod, {channel.Seek(0, TestChannel::now(), only_reads)});
+    EXPECT_EQ(Broadcast(channel.TransactionOf(only_reads)).status, Status::kForbidden);
+    EXPECT_EQ(Broadcast(channel.Transaction()), Answer{});
+    EXPECT_EQ(reader->received.size(), height());
+  }
+}
+
 TEST_F(Ordering, ChannelsWithSimilarNamesAreConfiguredAndRemovedSeparately) {
   Begin();
   for (const std::string name : {"my", "mychannel2", "mychannel.remove"}) {

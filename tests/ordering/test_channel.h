@@ -38,11 +38,11 @@ class TestChannel {
     return Envelope(::common::ENDORSER_TRANSACTION, "x", now(), sender);
   }
   // Returns a request for all blocks from `first` on.
-  std::string Seek(std::uint64_t first, base::WallTime time = now()) {
+  std::string Seek(std::uint64_t first, base::WallTime time = now(), const testnet::Member& reader = user()) {
     ::orderer::SeekInfo seek;
     seek.mutable_start()->mutable_specified()->set_number(first);
     seek.mutable_stop()->mutable_specified()->set_number(~std::uint64_t{0});
-    return Envelope(::common::DELIVER_SEEK_INFO, seek.SerializeAsString(), time, user());
+    return Envelope(::common::DELIVER_SEEK_INFO, seek.SerializeAsString(), time, reader);
   }
   // Returns an update that follows the previous one and lets blocks hold so many messages.
   std::string BatchSizeUpdate(std::uint32_t messages) {

@@ -69,8 +69,10 @@ TEST_F(CommittedTest, GoesWithItsBlockToMembersOnly) {
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   Commit({"something else", TransactionWith("tx", "42")});
   ASSERT_TRUE(Gathered(2));
-  EXPECT_EQ(TransferTo(*member_, 1), (std::map<std::uint64_t, std::string>{{1, PrivateSet("42")}}));
-  EXPECT_TRUE(TransferTo(*stranger_, 1).empty());
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(TransferTo(*member_, 1), (std::map<std::uint64_t, std::string>{{1, PrivateSet("42")}}));
+    EXPECT_TRUE(TransferTo(*stranger_, 1).empty());
+  }
   EXPECT_TRUE(TransferTo(*member_, 0).empty());
 }
 
@@ -79,8 +81,10 @@ TEST_F(CommittedTest, IsHandedOutLongAfterItsCommit) {
   Commit({TransactionWith("tx", "42")});
   for (int i = 0; i < 10; ++i) Commit({"something else"});
   ASSERT_TRUE(Gathered(12));
-  EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)), Sets{PrivateSet("42")});
-  EXPECT_EQ(AskFor(*stranger_, DigestOf("", 1, 0)), Sets());
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)), Sets{PrivateSet("42")});
+    EXPECT_EQ(AskFor(*stranger_, DigestOf("", 1, 0)), Sets());
+  }
 }
 
 TEST_F(CommittedTest, WhoIsAdmittedLaterMayHaveIt) {

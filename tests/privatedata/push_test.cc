@@ -116,6 +116,9 @@ TEST_F(PushTest, OnlyReadersOfTheChannelPush) {
   ASSERT_FALSE(outcome);
   EXPECT_NE(outcome.error().message.find("not among the readers"), std::string::npos) << outcome.error().message;
   EXPECT_EQ(Refused("not_reader"), 1U);
+  EXPECT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
+  EXPECT_FALSE(PushAndWait(*stranger_, PushOf("tx", "42")));
+  EXPECT_EQ(Refused("not_reader"), 2U);
 }
 
 TEST_F(PushTest, AChannelThatIsNotJoinedIsNamedAtOnce) {

@@ -14,10 +14,12 @@ TEST_F(SetRequestTest, OnlyWhomTheCollectionAdmitsGetsIt) {
   const std::vector<wire::PrivateDataDigest> all = {DigestOf("ours"), DigestOf("theirs"), DigestOf("common"),
                                                     DigestOf("unknown")};
   using Answer = std::map<wire::PrivateDataDigest, Sets>;
-  EXPECT_EQ(Ask(*member_, all),
-            (Answer{{DigestOf("ours"), {PrivateSet("1")}}, {DigestOf("common"), {PrivateSet("3")}}}));
-  EXPECT_EQ(Ask(*stranger_, all),
-            (Answer{{DigestOf("theirs"), {PrivateSet("2")}}, {DigestOf("common"), {PrivateSet("3")}}}));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(Ask(*member_, all),
+              (Answer{{DigestOf("ours"), {PrivateSet("1")}}, {DigestOf("common"), {PrivateSet("3")}}}));
+    EXPECT_EQ(Ask(*stranger_, all),
+              (Answer{{DigestOf("theirs"), {PrivateSet("2")}}, {DigestOf("common"), {PrivateSet("3")}}}));
+  }
 }
 
 TEST_F(SetRequestTest, ThereIsAlwaysAnAnswer) {

@@ -100,7 +100,9 @@ TEST_F(Tls, ServerRefusesAClientWithoutCertificate) {
   Serve();
   ClientOptions options = SecureClient();
   options.tls->identity = [] { return nullptr; };
-  EXPECT_EQ(RefusedDial(options).code, ErrorCode::kDenied);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(RefusedDial(options).code, ErrorCode::kDenied);
+  }
   EXPECT_GE(ServerCount("rpc_failed_handshakes"), 1U);
 }
 
@@ -108,7 +110,9 @@ TEST_F(Tls, ServerRefusesAClientOfAnotherCa) {
   Serve();
   ClientOptions options = SecureClient();
   options.tls->identity = PeerIdentity(2, 0).source();
-  EXPECT_EQ(RefusedDial(options).code, ErrorCode::kDenied);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(RefusedDial(options).code, ErrorCode::kDenied);
+  }
   EXPECT_GE(ServerCount("rpc_failed_handshakes"), 1U);
 }
 

@@ -185,17 +185,19 @@ TEST_F(UnixSocketTest, ProgramOfAnotherUserIsClosedAndCounted) {
   std::filesystem::permissions(folder_, std::filesystem::perms::all);
   std::filesystem::permissions(folder_ + "/node", std::filesystem::perms::all);
   std::filesystem::permissions(path_, std::filesystem::perms::all);
-  ASSERT_EQ(seteuid(kNobody), 0);
-  const auto socket = StartConnect(UnixAddress(path_).value());
-  ASSERT_EQ(seteuid(0), 0);
-  ASSERT_TRUE(socket.has_value()) << socket.error().message;
+  for (const unsigned round : {1U, 2U}) {
+    ASSERT_EQ(seteuid(kNobody), 0);
+    const auto socket = StartConnect(UnixAddress(path_).value());
+    ASSERT_EQ(seteuid(0), 0);
+    ASSERT_TRUE(socket.has_value()) << socket.error().message;
 
-  // Then it is closed without a byte.
-  ASSERT_TRUE(Wait([&] { return ServerCount("rpc_refused") == 1; }, "the refusal"));
-  EXPECT_EQ(server_metrics_.CounterValue("rpc_refused", {{"reason", "other_user"}}), 1U);
-  char byte = 0;
-  EXPECT_EQ(recv(socket->descriptor(), &byte, 1, 0), 0);
-  EXPECT_EQ(server->connections() + server->unauthenticated(), 0U);
+    // Then it is closed without a byte.
+    ASSERT_TRUE(Wait([&] { return ServerCount("rpc_refused") == round; }, "the refusal"));
+    EXPECT_EQ(server_metrics_.CounterValue("rpc_refused", {{"reason", "other_user"}}), round);
+    char byte = 0;
+    EXPECT_EQ(recv(socket->descriptor(), &byte, 1, 0), 0);
+    EXPECT_EQ(server->connections() + server->unauthenticated(), 0U);
+  }
 }
 
 // Whose files root could read anyway.

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "chaincode/archives.h"
+#include "runtime/curl.h"
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/worker_pool.h"
@@ -155,6 +156,15 @@ TEST_F(ChaincodeHostTest, APortThatOtherMachinesReachWithoutTlsIsWarnedOf) {
   configuration_.chaincode.listen_address = "0.0.0.0:0";
   Start();
   EXPECT_THAT(log_.With("WARN"), ::testing::ElementsAre(HasSubstr("without peer.tls")));
+}
+
+TEST_F(ChaincodeHostTest, WithTlsThePortRefusesAClientWithoutACertificate) {
+  AddBuilder("");
+  configuration_.tls.enabled = true;
+  Start();
+  const std::string line = log_.With("connect to 127.0.0.1:").at(0);
+  const std::string request = "--insecure https://127.0.0.1" + line.substr(line.rfind(':'));
+  for (int round = 0; round < 2; ++round) EXPECT_EQ(test::RunCurl(loop_, request), " 000");
 }
 
 TEST_F(ChaincodeHostTest, DevelopmentModeListensOnThisMachineUnlessTheConfigurationSaysOtherwise) {

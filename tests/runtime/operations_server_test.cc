@@ -5,11 +5,11 @@
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
-#include <cstdio>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
 #include "rpc/socket.h"
+#include "runtime/curl.h"
 #include "runtime/platform/event_loop.h"
 #include "support/fixtures.h"
 #include "support/manual_time_loop.h"
@@ -101,30 +101,10 @@ class OperationsServerTest : public ::testing::Test {
     return nlohmann::json::parse(answer.substr(answer.find("\r\n\r\n") + 4), nullptr, false);
   }
 
-  // What curl prints, then a space and the status code; 000 without an answer.
   std::string Curl(const std::string& arguments, const std::string& path) {
     const std::string port = server_->address().substr(server_->address().rfind(':') + 1);
-    const std::string command = fmt::format(
-        "curl --silent --max-time 50 --write-out ' %{{http_code}}' "
-        "--resolve peer0.org1.example.com:{0}:127.0.0.1 {1} https://peer0.org1.example.com:{0}{2}",
-        port, arguments, path);
-    std::FILE* pipe = popen(command.c_str(), "r");  // NOLINT: no input of others
-    std::string output;
-    bool ended = false;
-    auto watch = loop_.Watch(fileno(pipe), [&](base::IoReady) {
-      char buffer[4096];
-      const auto size = read(fileno(pipe), buffer, sizeof(buffer));
-      if (size > 0) output.append(buffer, static_cast<std::size_t>(size));
-      if (size <= 0) {
-        ended = true;
-        loop_.Post([] {});
-      }
-    });
-    watch->SetInterest(true, false);
-    EXPECT_TRUE(Until([&] { return ended; }));
-    watch.reset();
-    pclose(pipe);
-    return output;
+    return test::RunCurl(loop_, fmt::format("--resolve {0}:{1}:127.0.0.1 {2} https://{0}:{1}{3}",
+                                            "peer0.org1.example.com", port, arguments, path));
   }
   static OperationsOptions SecureOptions(bool require) {
     OperationsOptions options;
@@ -356,7 +336,7 @@ TEST_F(OperationsServerTest, WithoutTlsOtherHostsGetNeitherLogLevelsNorThePage) 
   network_ = [](std::string_view) { return "{}"; };
   client_host_ = "127.0.0.2";
   Start();
-  for (const char* path : {"/logspec", "/", "/network.json"})
+  for (const char* path : {"/logspec", "/", "/network.json", "/transactions.json"})
     EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 401")) << path;
   for (const char* path : {"/healthz", "/version", "/metrics"})
     EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 200")) << path;
@@ -425,6 +405,10 @@ TEST_F(OperationsServerTest, TlsProtectsMetricsLogLevelsAndTheNetwork) {
   EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/metrics"), EndsWith(" 200"));
   EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/logspec"), StartsWith(R"({"spec":"info"} 200)"));
   EXPECT_THAT(Curl(CurlTls(kTlsFolder) + R"( -X PUT -d '{"spec":"debug"}')", "/logspec"), EndsWith(" 204"));
+  for (const std::string& refused : {CurlTls(), CurlTls(kOtherTlsFolder)}) {
+    EXPECT_THAT(Curl(refused, "/transactions.json"), EndsWith(" 401"));
+    EXPECT_THAT(Curl(refused + R"( -X PUT -d '{"spec":"fatal"}')", "/logspec"), EndsWith(" 401"));
+  }
   EXPECT_EQ(log_.spec().ToString(), "debug");
 }
 

@@ -2,10 +2,13 @@
 
 #include <gmock/gmock.h>
 
+#include <fstream>
+
 #include "orderer/ab.pb.h"
 #include "ordering/test_channel.h"
 #include "rpc/client.h"
 #include "rpc/stream_probe.h"
+#include "runtime/curl.h"
 #include "runtime/peer_world.h"
 #include "runtime/platform/throwaway_data.h"
 
@@ -85,6 +88,21 @@ TEST_F(RealOrderer, OrdersAndDeliversAndIsOpenedAgainAtOnceAtTheSameAddresses) {
     EXPECT_EQ(response.status(), ::common::SUCCESS) << response.info();
     EXPECT_EQ(orderer->height("mychannel"), before + 1);
     EXPECT_TRUE(loop.RunUntil([&] { return reader->received() == 2; }, test::kDeadline));
+  }
+}
+
+TEST_F(RealOrderer, TheAdminPortServesOnlyClientsOfItsAuthorities) {
+  const auto orderer = OpenOrderer(Usual()).value();
+  const std::string list = "--insecure https://" + orderer->admin_endpoint() + "/participation/v1/channels";
+  const auto list_as = [&](const testnet::Member& client) {
+    const std::string file = (folder / "client.pem").string();
+    std::ofstream(file) << client.tls_certificate << client.tls_key.PrivatePem();
+    return test::RunCurl(loop, list + " --cert '" + file + "'");
+  };
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(test::RunCurl(loop, list), " 000");
+    EXPECT_EQ(list_as(TestChannel::network().peer(0, 0)), " 000");
+    EXPECT_THAT(list_as(TestChannel::orderer()), ::testing::EndsWith(" 200"));
   }
 }
 

@@ -96,11 +96,13 @@ TEST_F(PrivateDataTest, OfACollectionThatDoesNotExistIsRefused) {
   for (Peer* peer : {keeper.get(), member.get()}) ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
   node::ChannelPeer* channel = keeper->node()->FindChannel("mychannel");
   ASSERT_TRUE(world_.loop.RunUntil([&] { return channel->follower()->height() == 1; }, kDeadline));
-  const auto stored = Push(*member, *keeper, PushOf("tx", "42", {keeper->configuration().organization}));
-  ASSERT_FALSE(stored);
-  EXPECT_THAT(stored.error().message,
-              ::testing::HasSubstr("channel mychannel has no collection 'prices' of chaincode 'marbles'"));
-  EXPECT_TRUE(Push(*member, *keeper, NewestPush(*keeper)));
+  for (int round = 0; round < 2; ++round) {
+    const auto stored = Push(*member, *keeper, PushOf("tx", "42", {keeper->configuration().organization}));
+    ASSERT_FALSE(stored);
+    EXPECT_THAT(stored.error().message,
+                ::testing::HasSubstr("channel mychannel has no collection 'prices' of chaincode 'marbles'"));
+    EXPECT_TRUE(Push(*member, *keeper, NewestPush(*keeper)));
+  }
 }
 
 // With its names and configuration it fills what Fabric's peers send at most.

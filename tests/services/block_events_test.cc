@@ -89,14 +89,16 @@ TEST(BlockEvents, WhoIsNoReaderOfTheChannelIsRefused) {
   testnet::NetworkConfig elsewhere;
   elsewhere.seed = 2;
   const testnet::Network others(elsewhere);  // the same names, other authorities
-  EXPECT_THAT(world.Answer(kBlocks, world.Request(ask, others.organizations()[0].users[1])),
-              ElementsAre("FORBIDDEN", "end OK"));
-  EXPECT_THAT(world.Answer(kBlocks, world.Request(ask, world.network.organizations()[1].users[1])),
-              ElementsAre("block 3", "SUCCESS"));
-  // Signed by somebody else than it says.
-  const auto payload = delivery::SeekPayload(ask, world.user.SerializedIdentity(), world.peer.executor().WallNow(),
-                                             world.connection->peer().local_certificate);
-  EXPECT_THAT(world.Answer(kBlocks, SignedRequest(payload, world.admin)), ElementsAre("FORBIDDEN", "end OK"));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_THAT(world.Answer(kBlocks, world.Request(ask, others.organizations()[0].users[1])),
+                ElementsAre("FORBIDDEN", "end OK"));
+    EXPECT_THAT(world.Answer(kBlocks, world.Request(ask, world.network.organizations()[1].users[1])),
+                ElementsAre("block 3", "SUCCESS"));
+    // Signed by somebody else than it says.
+    const auto payload = delivery::SeekPayload(ask, world.user.SerializedIdentity(), world.peer.executor().WallNow(),
+                                               world.connection->peer().local_certificate);
+    EXPECT_THAT(world.Answer(kBlocks, SignedRequest(payload, world.admin)), ElementsAre("FORBIDDEN", "end OK"));
+  }
 }
 
 TEST(BlockEvents, TheChannelsAclsSayWhoMayRead) {

@@ -89,12 +89,14 @@ TEST(Endorser, ChannelsAreForTheOwnOrganization) {
   EXPECT_FALSE(answer.has_endorsement());
 
   const testnet::Member& other = world.network.organizations()[1].users[1];
-  const base::UnaryResult refused = world.Send(world.ProposalOf(question, other), other);
-  EXPECT_EQ(refused.status.code, base::StatusCode::kUnknown);
-  EXPECT_THAT(refused.status.message, HasSubstr("access denied: channel []"));
-  const protos::ProposalResponse with_channel = world.Ask({.chaincode = "cscc", .arguments = {"GetChannels"}}, other);
-  EXPECT_EQ(with_channel.response().status(), 500);
-  EXPECT_THAT(with_channel.response().message(), HasSubstr("access denied for [GetChannels]"));
+  for (int round = 0; round < 2; ++round) {
+    const base::UnaryResult refused = world.Send(world.ProposalOf(question, other), other);
+    EXPECT_EQ(refused.status.code, base::StatusCode::kUnknown);
+    EXPECT_THAT(refused.status.message, HasSubstr("access denied: channel []"));
+    const protos::ProposalResponse with_channel = world.Ask({.chaincode = "cscc", .arguments = {"GetChannels"}}, other);
+    EXPECT_EQ(with_channel.response().status(), 500);
+    EXPECT_THAT(with_channel.response().message(), HasSubstr("access denied for [GetChannels]"));
+  }
 }
 
 TEST(Endorser, WhatCannotBeAnswered) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "peer/configuration.pb.h"
 #include "services/events/block_events.h"
 #include "services/judged_chain.h"
 #include "services/listener.h"
@@ -40,6 +41,12 @@ struct EventWorld {
   void AddBlock(const testnet::BlockShape& shape = {}) { chain.Add(Judged(blocks.Next(shape))); }
   void Configure(const std::vector<std::string>& group, const std::string& key, const std::string& value) {
     chain.Add(Judged(blocks.NextConfig({{.group = group, .key = key, .value = value}})));
+  }
+  // Lets only administrators of the first organisation use `resource`. All other ACLs get their defaults.
+  void Restrict(const std::string& resource) {
+    protos::ACLs acls;
+    (*acls.mutable_acls())[resource].set_policy_ref("Org1MSP/Admins");
+    Configure({"Application"}, "ACLs", acls.SerializeAsString());
   }
 
   std::unique_ptr<base::Connection> Dial(simulation::Host& host) {

@@ -6,6 +6,11 @@
 #include <cstdint>
 
 #include "chaincode/launcher.h"
+#include "endorsement/chaincode_call.h"
+#include "endorsement/state_requests.h"
+#include "peer/chaincode_shim.pb.h"
+#include "peer/collection.pb.h"
+#include "services/defined_chaincodes.h"
 #include "services/given_control.h"
 #include "services/query_world.h"
 #include "simulation/simulated_disk.h"
@@ -172,6 +177,153 @@ TEST(ExecutedChaincodes, GiveUpWithTheService) {
   world.world.scheduler().RunFor(std::chrono::milliseconds(1));
   world.endorser.reset();
   world.world.scheduler().RunFor(std::chrono::seconds(1));
+}
+
+class ProposalAccess : public ::testing::Test, public ExecutingWorld {
+ protected:
+  // Sends a request as this client, and returns the error, if any.
+  using Attempt = std::function<std::string(const testnet::Member&)>;
+
+  ProposalAccess() { executor.AddChannel("mychannel", chain); }
+
+  // A refusal must be repeated, also after the administrator was admitted.
+  void ExpectRefused(const testnet::Member& client, const Attempt& attempt, const std::string& refusal) {
+    for (const testnet::Member* caller : {&client, &client, &admin, &client}) {
+      const std::string error = attempt(*caller);
+      EXPECT_EQ(error.contains(refusal), caller == &client) << caller->name << ": " << error;
+    }
+  }
+  Attempt Proposing(const Question& question) {
+    return [this, question](const testnet::Member& client) {
+      const base::UnaryResult result = Send(ProposalOf(question, client), client);
+      protos::ProposalResponse answer;
+      EXPECT_TRUE(answer.ParseFromString(result.response.ToString()));
+      return result.status.message + answer.response().message();
+    };
+  }
+  std::shared_ptr<endorsement::Scope> ScopeOf(const testnet::Member& client, const msp::ChannelConfigPtr& config) {
+    std::shared_ptr<endorsement::Simulation> simulation;
+    const base::Handle opening = chain.OpenState(
+        [&](const auto& state) { simulation = std::make_shared<endorsement::Simulation>(state.value(), "tx"); }, [] {});
+    Settle();
+    auto scope = std::make_shared<endorsement::Scope>(peer.environment().workers, config, simulation);
+    scope->signers = {config->msp_manager().Deserialize(client.SerializedIdentity()).value()};
+    return scope;
+  }
+  // A chaincode that runs under `config` calls `target`. The channel "other" has the newest configuration.
+  Attempt Calling(const std::string& target, const msp::ChannelConfigPtr& config) {
+    return [this, target, config](const testnet::Member& client) {
+      const endorsement::EndorserContext context{.environment = peer.environment(),
+                                                 .parts = {.msp = local->msp, .identity = {}},
+                                                 .config = {},
+                                                 .channels = {{"other", &chain}}};
+      const auto proposal = std::make_shared<endorsement::Proposal>();
+      proposal->request = {.data = base::Bytes("data"),
+                           .identity = client.SerializedIdentity(),
+                           .signature = base::Bytes(client.key.Sign("data"))};
+      protos::ChaincodeSpec spec;
+      spec.mutable_chaincode_id()->set_name(target);
+      for (const char* argument : {"QueryApprovedChaincodeDefinitions", ""}) spec.mutable_input()->add_args(argument);
+      std::optional<std::string> text;
+      endorsement::ChaincodeCall call(context, proposal, ScopeOf(client, config),
+                                      [&](const auto& answer) { text = answer ? *answer : answer.error().message; });
+      call.Start(spec.SerializeAsString());
+      Settle();
+      return text.value();
+    };
+  }
+
+  const testnet::Member& reader_ = network.peer(0, 0);  // Peers are not among the writers.
+  const testnet::Member& foreign_admin_ = network.organizations()[1].admin();
+};
+
+TEST_F(ProposalAccess, ACachedClientGainsNoRights) {
+  const Attempt invoke = Proposing({.chaincode = "basic", .arguments = {"put"}});
+  EXPECT_EQ(Proposing({.arguments = {"GetChainInfo", "mychannel"}})(reader_), "");
+  ExpectRefused(reader_, invoke, "/Channel/Application/Writers");
+  testnet::Member forged = admin;
+  forged.key = user.key;
+  ExpectRefused(forged, invoke, "access denied");
+}
+
+TEST_F(ProposalAccess, EachFunctionChecksItsAclEveryTime) {
+  const auto check = [&](const std::string& resource, const Question& question) {
+    SCOPED_TRACE(resource + " for " + question.arguments[0]);
+    Restrict("another/Resource");
+    EXPECT_THAT(Proposing(question)(user), ::testing::Not(::testing::HasSubstr("policy")));
+    Restrict(resource);
+    ExpectRefused(user, Proposing(question), "policy [Org1MSP/Admins]");
+  };
+  check("peer/Propose", {.chaincode = "basic", .arguments = {"put"}});
+  for (const std::string name :
+       {"GetChainInfo", "GetBlockByNumber", "GetBlockByHash", "GetBlockByTxID", "GetTransactionByID"}) {
+    check("qscc/" + name, {.arguments = {name, "mychannel", "1"}});
+  }
+  for (const std::string name : {"GetConfigBlock", "GetChannelConfig"}) {
+    check("cscc/" + name, {.channel = "", .chaincode = "cscc", .arguments = {name, "mychannel"}});
+  }
+  for (const std::string name :
+       {"CommitChaincodeDefinition", "CheckCommitReadiness", "QueryChaincodeDefinition", "QueryChaincodeDefinitions"}) {
+    check("_lifecycle/" + name, {.chaincode = "_lifecycle", .arguments = {name, ""}});
+  }
+  for (const char* name : {"getchaincodes", "GetChaincodes"}) {
+    check("lscc/GetInstantiatedChaincodes", {.chaincode = "lscc", .arguments = {name}});
+  }
+  check("event/Block", {.chaincode = "_state", .arguments = {"Get", "basic", "a"}});
+  check("event/Block", {.chaincode = "_state", .arguments = {"GetHistory", "basic", "a"}});
+  check("event/Block", {.chaincode = "_state", .arguments = {"GetRange", "basic", "a", "z"}});
+}
+
+TEST_F(ProposalAccess, PackagesAndApprovalsAreForAdministratorsOfThePeer) {
+  for (const char* name : {"InstallChaincode", "GetInstalledChaincodePackage", "QueryInstalledChaincode",
+                           "QueryInstalledChaincodes", "ApproveChaincodeDefinitionForMyOrg",
+                           "QueryApprovedChaincodeDefinition", "QueryApprovedChaincodeDefinitions"}) {
+    SCOPED_TRACE(name);
+    const Attempt call = Proposing({.chaincode = "_lifecycle", .arguments = {name, ""}});
+    ExpectRefused(user, call, "failed ACL check");
+    ExpectRefused(foreign_admin_, call, "failed ACL check");
+  }
+}
+
+TEST_F(ProposalAccess, AChaincodeCallsOthersWithTheRightsOfItsClient) {
+  const msp::ChannelConfigPtr unrestricted = chain.config();
+  ExpectRefused(user, Calling("_lifecycle", unrestricted), "failed ACL check");
+  ExpectRefused(reader_, Calling("basic/other", unrestricted), "/Channel/Application/Writers");
+  Restrict("peer/ChaincodeToChaincode");
+  ExpectRefused(user, Calling("basic", chain.config()), "policy [Org1MSP/Admins]");
+  ExpectRefused(user, Calling("basic/other", unrestricted), "policy [Org1MSP/Admins]");
+}
+
+// The recorded endorsements cover the other requests about collections.
+TEST_F(ProposalAccess, RichQueriesAndBatchesCheckTheMembersOfACollection) {
+  protos::CollectionConfigPackage collections;
+  auto& prices = *collections.add_config()->mutable_static_collection_config();
+  prices.set_name("prices");
+  prices.set_member_only_read(true);
+  prices.set_member_only_write(true);
+  *prices.mutable_member_orgs_policy()->mutable_signature_policy() = MembersOf({"Org1MSP"});
+  DefineChaincode(chain, "basic", 1, SignedByMembersOf({"Org1MSP"}), collections.SerializeAsString());
+  const auto check = [&](protos::ChaincodeMessage::Type type, const std::string& payload, const char* refusal) {
+    const Attempt request = [&](const testnet::Member& client) {
+      const auto scope = ScopeOf(client, chain.config());
+      const endorsement::EndorserConfig config;
+      endorsement::StateRequests requests(
+          scope->simulation, {.chaincode = "basic", .indexes = {}, .config = scope->config, .signers = scope->signers},
+          config);
+      const auto answer = requests.Answer({.type = type, .message = {}, .payload = payload});
+      return answer ? "" : answer.error().message;
+    };
+    ExpectRefused(foreign_admin_, request, refusal);
+  };
+  const std::string read = wire::FieldWriter().Bytes(1, "key or query").Bytes(2, "prices").Take();
+  check(protos::ChaincodeMessage::GET_QUERY_RESULT, read, "read access");
+  check(protos::ChaincodeMessage::GET_STATE_MULTIPLE, read, "read access");
+  protos::WriteBatchState batch;
+  auto& write = *batch.add_rec();
+  write.set_type(protos::ChaincodeMessage::PUT_STATE);
+  write.set_collection("prices");
+  write.set_key("key");
+  check(protos::ChaincodeMessage::WRITE_BATCH_STATE, batch.SerializeAsString(), "write access");
 }
 
 }  // namespace

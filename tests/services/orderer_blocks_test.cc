@@ -81,11 +81,13 @@ TEST(OrdererBlocks, ReadersOfTheChannelGetThem) {
   testnet::NetworkConfig elsewhere;
   elsewhere.seed = 2;
   const testnet::Network others(elsewhere);  // the same names, other authorities
-  const auto stranger = world.Listen(Following(3), others.peer(0, 0));
-  const auto reader = world.Listen(Following(3), world.network.peer(1, 0));
-  world.Run();
-  EXPECT_THAT(stranger->heard(), ElementsAre("FORBIDDEN", "end OK"));
-  EXPECT_THAT(reader->heard(), ElementsAre("block 3"));
+  for (int round = 0; round < 2; ++round) {
+    const auto stranger = world.Listen(Following(3), others.peer(0, 0));
+    const auto reader = world.Listen(Following(3), world.network.peer(1, 0));
+    world.Run();
+    EXPECT_THAT(stranger->heard(), ElementsAre("FORBIDDEN", "end OK"));
+    EXPECT_THAT(reader->heard(), ElementsAre("block 3"));
+  }
 }
 
 TEST(OrdererBlocks, DuringMaintenanceOnlyOrderersGetThem) {

@@ -50,6 +50,23 @@ TEST(PrivateEvents, EverybodySeesHisOwn) {
   EXPECT_THAT(other->heard(), ElementsAre("private 3", "private 4", "NOT_FOUND", "end OK"));
 }
 
+TEST(PrivateEvents, EachKindOfEventsChecksItsAclEveryTime) {
+  EventWorld world;
+  GivenPrivateBlocks data(world.peer.executor(), world.user.SerializedIdentity());
+  world.service->RemoveChannel("mychannel");
+  world.service->AddChannel("mychannel", world.chain, &data);
+  const Ask ask = From(Newest(), Newest());
+  for (const auto& [method, resource] :
+       {std::pair{kBlocks, "event/Block"}, {kFilteredBlocks, "event/FilteredBlock"}, {kPrivateBlocks, "event/Block"}}) {
+    world.Restrict(resource);
+    for (int round = 0; round < 2; ++round) {
+      EXPECT_THAT(world.Answer(method, ask), ElementsAre("FORBIDDEN", "end OK")) << method;
+      EXPECT_EQ(world.Answer(method, world.Request(ask, world.admin)).back(), "SUCCESS") << method;
+    }
+  }
+  world.service->RemoveChannel("mychannel");
+}
+
 // Clients ask another peer then.
 TEST(PrivateEvents, APeerWithoutPrivateData) {
   EventWorld world;
