@@ -36,22 +36,11 @@ func Now() Time {
 	return t
 }
 GO
-  printf '{"Replace": {"%s": "%s"}}\n' "$(json_text "$original")" "$(json_text "$output/time.go.txt")" >"$output/overlay.json"
+  overlay "$original" "$output/time.go.txt"
 }
 
-json_text() { printf '%s' "$1" | sed 's/[\\"]/\\&/g'; }
-
-build_with_overlay() {
-  root=$(command go env GOROOT) || return
-  # Go refuses an overlay of a file in its module cache, where it keeps the toolchains that it has downloaded.
-  case $root in "$(command go env GOMODCACHE)"/*) ln -sfn "$root" "$output/goroot" && root=$output/goroot ;; esac
-  write_go_overlay "$root" && GOROOT=$root GOTOOLCHAIN=local "$root/bin/go" build -overlay "$output/overlay.json" "$@"
-}
-
-if [ "${0##*/}" = compile ] && command -v go >/dev/null; then
-  # shellcheck disable=SC2317 # the builder calls it
-  go() { if [ "$1" = build ]; then shift; (build_with_overlay "$@"); else command go "$@"; fi; }
-fi
+# shellcheck disable=SC2034 # The builder reads it.
+go_overlays=write_go_overlay
 
 # The builder does its work here if the name of this script is `compile`; else it only defines its functions.
 # shellcheck source=/dev/null
