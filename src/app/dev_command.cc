@@ -8,6 +8,7 @@
 #include "app/subcommands.h"
 #include "base/duration.h"
 #include "client/printable.h"
+#include "dev/coverage.h"
 #include "dev/dev_protocol.h"
 #include "dev/dev_run.h"
 
@@ -19,7 +20,7 @@ namespace {
 
 struct DevArguments {
   DevNetworkOptions options;
-  std::optional<std::string> command;
+  DevRunOptions run;
   std::string block_time;
   std::string organization;  // of env
   bool json = false;
@@ -67,7 +68,18 @@ Result<int> StartDevNetwork(DevArguments& arguments, const CommandContext& conte
   }
   options.program = {.version = context.version, .commit = context.commit};
   // The standard output is the command's, if there is one.
-  return RunDev(options, arguments.command, arguments.command ? context.err : context.out);
+  return RunDev(options, arguments.run, arguments.run.command ? context.err : context.out);
+}
+
+void AddRunOptions(CLI::App& dev, DevRunOptions& run) {
+  CLI::Option* const command =
+      dev.add_option("--run", run.command, "Run this in a shell, and end with its status")->type_name("COMMAND");
+  dev.add_flag("--no-variables", run.omits_variables,
+               "Give that command none of the variables of `dev env` but GRAPEVINE_DEV")
+      ->needs(command);
+  dev.add_option("--coverage", run.coverage, "Write the coverage of chaincodes in Go and for Node.js to FOLDER/NAME")
+      ->envname(kCoverageVariable)
+      ->type_name("FOLDER");
 }
 
 void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
@@ -87,7 +99,7 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
   dev.add_option("--debug-port", options.debug_port, "First port for debuggers; 0: any that are free")
       ->capture_default_str()
       ->type_name("PORT");
-  dev.add_option("--run", arguments.command, "Run this in a shell, and end with its status")->type_name("COMMAND");
+  AddRunOptions(dev, arguments.run);
   dev.add_flag("--check", options.is_checked,
                "Execute each transaction again, in a new process and under another clock, and report what differs");
   dev.add_option("--file", options.wishes.file,

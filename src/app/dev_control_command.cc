@@ -96,8 +96,8 @@ Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out
 }
 
 Result<std::vector<RunningNetwork>> ChooseDevNetworks(const DevControlOptions& options) {
-  if (options.is_for_all) return ListRunningNetworks();
-  const auto network = FindRunningNetwork(options.folder);
+  if (options.is_for_all) return ListRunningNetworks(NetworkStage::kStartingOrReady);
+  const auto network = FindRunningNetwork(options.folder, NetworkStage::kStartingOrReady);
   if (!network) return std::unexpected(network.error());
   return std::vector<RunningNetwork>{*network};
 }
@@ -153,7 +153,8 @@ void AddDevControlCommands(CLI::App& dev, CommandContext& context) {
   CLI::App& stop = *dev.add_subcommand("stop", "End a running network, and wait until its ports are free");
   DevControlOptions& options = context.OnRun(stop, &StopDevNetworks);
   CLI::Option* const folder = AddDevFolderOption(stop, options.folder);
-  stop.add_flag("--all", options.is_for_all, "End all networks that `list` shows")->excludes(folder);
+  stop.add_flag("--all", options.is_for_all, "End all networks of this user, also those that are starting")
+      ->excludes(folder);
   stop.footer("Example:\n  grapevine dev stop --folder ./test-network");
 }
 

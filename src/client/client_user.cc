@@ -3,7 +3,6 @@
 #include <chrono>
 #include <random>
 
-#include "msp/signer.h"
 #include "peer/proposal.pb.h"
 #include "testnet/transactions.h"
 
@@ -11,11 +10,7 @@ namespace grapevine::app {
 
 using base::Result;
 
-Result<std::string> ClientUser::Sign(const std::string& message) const {
-  const auto signature = msp::SignerOf(local_)(message);
-  if (!signature) return std::unexpected(signature.error());
-  return signature->ToString();
-}
+Result<std::string> ClientUser::Sign(const std::string& message) const { return key_.Sign(message, hash_); }
 
 common::SignatureHeader ClientUser::MakeSignatureHeader() const {
   constexpr std::size_t kNonceBytes = 24;

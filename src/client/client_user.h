@@ -33,10 +33,13 @@ struct ChaincodeRequest {
 // those of the key.
 class ClientUser {
  public:
-  explicit ClientUser(msp::LocalMsp local) : local_(std::move(local)) {}
+  explicit ClientUser(msp::LocalMsp local)
+      : identity_(local.serialized_identity.ToString()), key_(std::move(local.key)), hash_(local.identity->hash()) {}
+  // `identity` is serialised.
+  ClientUser(std::string identity, crypto::PrivateKey key) : identity_(std::move(identity)), key_(std::move(key)) {}
 
   // Returns the serialised identity.
-  std::string identity() const { return local_.serialized_identity.ToString(); }
+  std::string identity() const { return identity_; }
   base::Result<std::string> Sign(const std::string& message) const;
   // Returns the identity with a new nonce.
   common::SignatureHeader MakeSignatureHeader() const;
@@ -49,7 +52,9 @@ class ClientUser {
                                          const std::string& certificate_hash) const;
 
  private:
-  msp::LocalMsp local_;
+  std::string identity_;
+  crypto::PrivateKey key_;
+  crypto::HashAlgorithm hash_ = crypto::HashAlgorithm::kSha256;
 };
 
 }  // namespace grapevine::app

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "client/bare_identity.h"
 #include "client/unknown_outcome.h"
 #include "common/common.pb.h"
 #include "gateway/gateway.pb.h"
@@ -69,13 +70,18 @@ config::Configuration TokenSettingsOf(const ClientProfile& profile) {
 }
 
 // A key in a file goes first, because the token may be that of a node whose core.yaml was only named for its address.
-Result<msp::LocalMsp> LoadUserOf(const ClientProfile& profile, base::WallTime now) {
+Result<ClientUser> LoadUserOf(const ClientProfile& profile, base::WallTime now) {
   const auto folder = runtime::ReadMspFolder(profile.msp_folder);
   if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
+  if (IsBareIdentity(*folder)) {
+    auto bare = LoadBareIdentity(*folder, profile.msp_id);
+    if (bare) return bare;
+    if (!profile.token) return base::Wrap(bare.error(), "the user's MSP folder '{}'", profile.msp_folder);
+  }
   auto user = msp::LoadLocalMsp(*folder, profile.msp_id, runtime::kLocalMspVersion, now);
   if (!user && profile.token) user = runtime::LoadLocalMsp(TokenSettingsOf(profile), now);
   if (!user) return base::Wrap(user.error(), "the user's MSP folder '{}'", profile.msp_folder);
-  return user;
+  return ClientUser(std::move(*user));
 }
 
 Result<DialSettings> DialSettingsOf(const ClientProfile& profile) {
@@ -122,7 +128,7 @@ Result<std::unique_ptr<PeerClient>> PeerClient::Connect(Waiter& waiter, base::Wo
     return base::Wrap(connection.error(), "cannot reach the peer at {} {} TLS", profile.address,
                       profile.tls_root_file.empty() ? "without" : "with");
   }
-  return std::unique_ptr<PeerClient>(new PeerClient(profile, ClientUser(std::move(*user)), std::move(*connection)));
+  return std::unique_ptr<PeerClient>(new PeerClient(profile, std::move(*user), std::move(*connection)));
 }
 
 template <typename Response, typename Request>

@@ -100,9 +100,8 @@ std::vector<std::string> DevChaincode::Describe() const {
   } else if (!is_running_) {
     lines.emplace_back("DOES NOT RUN: see the error above. It is tried again when one of its files changes");
   } else if (is_debugged() && debug_port_ != 0) {
-    lines.push_back(
-        fmt::format("debuggers of Node.js and Java attach to 127.0.0.1:{} for {}, to the next ports for the others",
-                    debug_port_, world_.plan.peers.front().name));
+    lines.push_back(fmt::format("debuggers attach to 127.0.0.1:{} for {}, to the next ports for the others",
+                                debug_port_, world_.plan.peers.front().name));
   }
   if (world_.plan.channels.size() == 1) return lines;
   lines.emplace_back("in channel " + first().channel);

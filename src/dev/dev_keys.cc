@@ -43,7 +43,10 @@ Result<KeySeed> KeepSeed(const DevLayout& layout) {
 
 // Adds the names under which Fabric CA's client stores the same certificates. Applications open one name or the other.
 void AddEnrolledNames(const DevOrganization& planned, const testnet::Organization& made, DevFiles& files) {
-  files["msp/tlscacerts/ca.crt"] = made.tls_ca.certificate;
+  // The test network's ordering organisation has its TLS root only once, so replacing that file replaces the root.
+  const bool only_orders =
+      !made.nodes.empty() && std::ranges::count(made.nodes, testnet::Role::kPeer, &testnet::Member::role) == 0;
+  if (!only_orders) files["msp/tlscacerts/ca.crt"] = made.tls_ca.certificate;
   for (const testnet::Member& user : made.users) {
     files["users/" + user.name + "/msp/signcerts/cert.pem"] = user.certificate;
   }

@@ -22,6 +22,15 @@ std::string VariableOfPeer(const DevNode& peer, const DevOrganization& organizat
   return std::isdigit(static_cast<unsigned char>(name.front())) != 0 ? "PEER" + name : name;
 }
 
+// Returns the first chaincode of the first channel that has one and a peer of the organisation, or null.
+const DevDefinition* FirstChaincodeOf(const DevPlan& plan, const std::string& msp_id) {
+  for (const DevChannel& channel : plan.channels) {
+    const auto chaincode = std::ranges::find(plan.chaincodes, channel.name, &DevDefinition::channel);
+    if (chaincode != plan.chaincodes.end() && plan.PeerFor(msp_id, channel).msp_id == msp_id) return &*chaincode;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::string OrderersFolder(const DevOrganization& organization) {
@@ -38,7 +47,9 @@ ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const Dev
 }
 
 DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const DevOrganization& organization) {
-  const DevChannel& channel = plan.ChannelFor(organization.msp_id);
+  const DevDefinition* const chaincode = FirstChaincodeOf(plan, organization.msp_id);
+  const DevChannel& channel =
+      chaincode != nullptr ? plan.channel(chaincode->channel) : plan.ChannelFor(organization.msp_id);
   // An organisation that is to join a channel later needs its own peer for that.
   const DevNode& in_channel = plan.PeerFor(organization.msp_id, channel);
   const auto own = std::ranges::find(plan.peers, organization.msp_id, &DevNode::msp_id);
@@ -73,6 +84,17 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
     variables.emplace_back(VariableOfPeer(other, owner) + "_ADDRESS", DevAddress(other.port));
     variables.emplace_back(VariableOfPeer(other, owner) + "_CA", layout.TlsRoot(owner));
   }
+  return variables;
+}
+
+DevVariables RunVariables(const DevLayout& layout, const DevPlan& plan) {
+  std::string msp_id = plan.PeerFor("", plan.channels.front()).msp_id;
+  if (!plan.chaincodes.empty() && FirstChaincodeOf(plan, msp_id) == nullptr) {
+    msp_id = plan.PeerFor("", plan.channel(plan.chaincodes.front().channel)).msp_id;
+  }
+  DevVariables variables = VariablesOf(layout, plan, plan.organization(msp_id));
+  if (const DevDefinition* chaincode = FirstChaincodeOf(plan, msp_id))
+    variables.emplace_back("CHAINCODE_NAME", chaincode->name);
   return variables;
 }
 

@@ -58,5 +58,8 @@ ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const Dev
 // organisation (docs/development.md#variables). A FABRIC_CFG_PATH that the user has set for this process stays.
 using DevVariables = std::vector<std::pair<std::string, std::string>>;
 DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const DevOrganization& organization);
+// Returns the variables of --run, which name a chaincode, too. They are those of the first organisation, unless that
+// has no peer in any chaincode's channel.
+DevVariables RunVariables(const DevLayout& layout, const DevPlan& plan);
 
 }  // namespace grapevine::app

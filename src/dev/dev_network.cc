@@ -27,18 +27,28 @@ DevNetwork::DevNetwork(Waiter& waiter, DevNetworkOptions options, std::ostream& 
 
 Result<std::unique_ptr<DevNetwork>> DevNetwork::Start(Waiter& waiter, DevNetworkOptions options,
                                                       std::ostream& terminal) {
+  auto network = Prepare(waiter, std::move(options), terminal);
+  if (!network) return network;
+  if (auto launched = (*network)->Launch(); !launched) return std::unexpected(launched.error());
+  return network;
+}
+
+Result<std::unique_ptr<DevNetwork>> DevNetwork::Prepare(Waiter& waiter, DevNetworkOptions options,
+                                                        std::ostream& terminal) {
   std::unique_ptr<DevNetwork> network(new DevNetwork(waiter, std::move(options), terminal));
   auto setup = SetUp(network->files_, network->options_.wishes);
   if (!setup) return std::unexpected(setup.error());
   network->setup_ = std::move(*setup);
-  Result<void> done = network->WriteFiles();
-  if (done && network->options_.is_checked) done = check::WriteClockScript(network->setup_.layout);
-  if (done) network->BeginBuilds();
-  if (done) done = network->StartNodes();
-  if (done) done = network->authorities_.Start();
-  if (done) done = network->StartChaincodes();
-  if (!done) return std::unexpected(done.error());
   return network;
+}
+
+Result<void> DevNetwork::Launch() {
+  Result<void> done = WriteFiles();
+  if (done && options_.is_checked) done = check::WriteClockScript(setup_.layout);
+  if (done) BeginBuilds();
+  if (done) done = StartNodes();
+  if (done) done = authorities_.Start();
+  return done ? StartChaincodes() : done;
 }
 
 // An earlier chain is removed only when the project's files have turned out to be right.

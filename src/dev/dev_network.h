@@ -42,6 +42,11 @@ class DevNetwork {
   // each transaction. It and `waiter` must outlive the network.
   static base::Result<std::unique_ptr<DevNetwork>> Start(Waiter& waiter, DevNetworkOptions options,
                                                          std::ostream& terminal);
+  // These are the two halves of Start. Between them the network has its setup and its world, but no nodes. After an
+  // error of Launch it can only be destroyed.
+  static base::Result<std::unique_ptr<DevNetwork>> Prepare(Waiter& waiter, DevNetworkOptions options,
+                                                           std::ostream& terminal);
+  base::Result<void> Launch();
 
   const DevSetup& setup() const { return setup_; }
   const DevWorld& world() const { return world_; }

@@ -8,6 +8,7 @@
 
 #include "client/printable.h"
 #include "dev/control/cut_blocks.h"
+#include "dev/control/install_guard.h"
 #include "dev/page/ledger_page.h"
 #include "dev/running_networks.h"
 #include "node/channel_peer.h"
@@ -148,16 +149,20 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
   runtime::PeerHooks hooks;
   node.tap.emplace(calls_, planned.name, !options_.is_debugging).Attach(hooks);
   hooks.node_config = [this](node::NodeConfig& config) {
-    config.channel.follower.ordered_height = [this](const std::string& channel) { return height(channel); };
+    config.channel.follower.ordered_height = [this](const std::string& channel) {
+      return IsInMaintenance(channel) ? 0 : height(channel);
+    };
   };
   hooks.configuration = [this, index](const std::string&, node::AppliedConfiguration& applied) {
     DropLaterAnchors(world_.plan, index, applied.join.anchor_peers);
   };
-  hooks.application_server = [this, &node](base::Server& server) {
+  hooks.application_server = [this, &node, &planned](base::Server& server) {
     auto streams = std::make_unique<KeptStreams>(world_.waiter.loop(), server,
                                                  [this](const std::string& channel) { return height(channel); });
     node.streams = streams.get();
-    return streams;
+    return std::make_unique<InstallGuard>(std::move(streams),
+                                          world_.keys.organizations.at(planned.msp_id).admin().SerializedIdentity(),
+                                          [this](const std::string& line) { world_.Say("Warning: " + line); });
   };
   auto hosted = HostedPeer::Open(
       HostOf(*node.log),
@@ -227,6 +232,11 @@ follower::Follower* DevNodes::FindFollower(std::size_t index, const std::string&
   return joined == nullptr ? nullptr : joined->follower();
 }
 
+bool DevNodes::IsInMaintenance(const std::string& channel) const {
+  const ordering::Chain* const chain = orderer_ ? orderer_->FindChain(channel) : nullptr;
+  return chain != nullptr && chain->in_maintenance();
+}
+
 // The peers of a removed organisation may never get the block that removes it, so the others' configuration counts.
 std::string DevNodes::FindAbsence(std::size_t index, const std::string& channel) const {
   msp::ChannelConfigPtr newest = peer(index).FindConfig(channel);
@@ -256,7 +266,7 @@ std::string DevNodes::FindTrouble(std::size_t index, const std::string& channel)
 std::string DevNodes::FindOwnObstacle(std::size_t index, const std::string& channel, bool has_chaincodes) const {
   const follower::Follower* const follower = FindFollower(index, channel);
   if (follower == nullptr) return "has not opened the ledger";
-  if (follower->height() < height(channel) || follower->height() == 0) {
+  if ((follower->height() < height(channel) && !IsInMaintenance(channel)) || follower->height() == 0) {
     return fmt::format("has committed {} of {} blocks", follower->height(), height(channel));
   }
   const auto* const invocable = peer(index).chaincodes()->Find(channel);
@@ -322,6 +332,13 @@ Result<void> DevNodes::AwaitBlocks(const std::string& channel, bool has_chaincod
   auto ready = AwaitEach(
       channel, [&](std::size_t i) { return FindOwnObstacle(i, channel, has_chaincodes); },
       world_.plan.snapshot_hash.empty() ? kReadyTimeout : Waiter::kForever);
+  if (IsInMaintenance(channel)) {
+    const std::string line = fmt::format(
+        "Warning: channel {} is in maintenance, so the orderer refuses transactions and gives peers no blocks: "
+        "set the state of ConsensusType to STATE_NORMAL by a configuration update, or begin a new chain with --fresh",
+        channel);
+    if (told_absences_.insert(line).second) world_.Say(line);
+  }
   for (const std::size_t i : planned_.at(channel)) {
     const std::string absence = FindAbsence(i, channel);
     const std::string line = fmt::format("Warning: {} takes no part in channel {}: {}; --fresh begins a new chain",

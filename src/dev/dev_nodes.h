@@ -74,6 +74,8 @@ class DevNodes {
   // Returns null while the peer is not in the channel.
   follower::Follower* FindFollower(std::size_t index, const std::string& channel) const;
   std::uint64_t height(const std::string& channel) const { return orderer_ ? orderer_->height(channel) : 0; }
+  // During maintenance the orderer gives peers no blocks, so nothing may wait for them to catch up.
+  bool IsInMaintenance(const std::string& channel) const;
 
  private:
   struct DevPeer {

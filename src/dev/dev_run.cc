@@ -10,6 +10,7 @@
 
 #include "client/printable.h"
 #include "dev/control/control_socket.h"
+#include "dev/coverage.h"
 #include "dev/user_command.h"
 #include "runtime/platform/signal_watch.h"
 
@@ -70,18 +71,20 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
 // Its members are in the order in which they are made, and end in the opposite one.
 class DevProcess {
  public:
-  DevProcess(const std::optional<std::string>& command, std::ostream& terminal)
-      : command_line_(command), terminal_(terminal) {}
+  DevProcess(const DevRunOptions& run, std::ostream& terminal)
+      : command_line_(run.command), omits_variables_(run.omits_variables), terminal_(terminal) {}
 
   Result<int> Run(DevNetworkOptions options) {
-    auto network = DevNetwork::Start(waiter_, std::move(options), terminal_);
-    if (network) network_ = std::move(*network);
-    Result<void> done = network ? Announce() : std::unexpected(network.error());
+    Result<void> done = Start(std::move(options));
+    if (done) done = Announce();
     while (done && !(command_ && command_->status())) done = ServeNext();
     const std::optional<int> status = command_ ? command_->status() : std::nullopt;
     // What the command has left running must not submit while the checks are awaited.
     if (done) command_.reset();
     const int checked = network_ && (done || signal_ != 0) && !network_->is_broken() ? network_->FinishChecks() : 0;
+    if (const auto collected = network_ ? CollectCoverage(network_->setup().layout) : Result<void>(); !collected) {
+      network_->world().Say("Warning: " + collected.error().message);
+    }
     if (signal_ != 0) return command_line_ ? kSignalStatus + signal_ : 0;
     if (!done) return std::unexpected(WithDiskRemedy(done.error()));
     return *status != 0 ? *status : checked;
@@ -101,21 +104,31 @@ class DevProcess {
     return watches;
   }
 
+  // The control socket listens from the beginning, so that `dev stop` can end a long build.
+  Result<void> Start(DevNetworkOptions options) {
+    auto network = DevNetwork::Prepare(waiter_, std::move(options), terminal_);
+    if (!network) return std::unexpected(network.error());
+    auto control =
+        ControlSocket::Listen(**network, {.is_quiet = command_line_.has_value(), .stop = [this] { EndBy(SIGTERM); }});
+    if (!control) return std::unexpected(control.error());
+    const DevSetup& setup = (*network)->setup();
+    if (auto published = setup.entry->PublishStart(setup.layout.root); !published) return published;
+    if (auto launched = (*network)->Launch(); !launched) return launched;
+    network_ = std::move(*network);
+    control_ = std::move(*control);
+    return {};
+  }
+
   Result<void> Announce() {
     const DevSetup& setup = network_->setup();
-    auto control =
-        ControlSocket::Listen(*network_, {.is_quiet = command_line_.has_value(), .stop = [this] { EndBy(SIGTERM); }});
-    if (!control) return std::unexpected(control.error());
-    control_ = std::move(*control);
     if (auto published = setup.entry->Publish(setup.layout.root); !published) return published;
     if (!command_line_) {
       PrintGreeting(*network_, terminal_);
       return {};
     }
-    DevVariables variables = VariablesOf(setup.layout, setup.plan, **FindDevOrganization(setup.plan, ""));
-    const auto chaincode =
-        std::ranges::find(setup.plan.chaincodes, setup.plan.channels.front().name, &DevDefinition::channel);
-    if (chaincode != setup.plan.chaincodes.end()) variables.emplace_back("CHAINCODE_NAME", chaincode->name);
+    DevVariables variables = RunVariables(setup.layout, setup.plan);
+    if (omits_variables_)
+      std::erase_if(variables, [](const auto& variable) { return variable.first != "GRAPEVINE_DEV"; });
     auto command = UserCommand::Start(loop_, *command_line_, variables, *setup.entry);
     if (!command) return std::unexpected(command.error());
     command_ = std::move(*command);
@@ -134,6 +147,7 @@ class DevProcess {
   }
 
   const std::optional<std::string>& command_line_;
+  const bool omits_variables_;
   std::ostream& terminal_;
   runtime::EventLoop loop_;
   Waiter waiter_{loop_};
@@ -146,16 +160,18 @@ class DevProcess {
 
 }  // namespace
 
-Result<int> RunDev(DevNetworkOptions options, const std::optional<std::string>& command, std::ostream& terminal) {
+Result<int> RunDev(DevNetworkOptions options, const DevRunOptions& run, std::ostream& terminal) {
+  if (auto asked = run.coverage ? RequestCoverage(*run.coverage) : Result<void>(); !asked)
+    return std::unexpected(asked.error());
   std::signal(SIGPIPE, SIG_IGN);  // the reader of the terminal's lines may go first
   // Each peer has a connection to every other one, and databases: many of them pass the usual 1,024 files.
   if (rlimit limit{}; getrlimit(RLIMIT_NOFILE, &limit) == 0) {
     limit.rlim_cur = limit.rlim_max;
     setrlimit(RLIMIT_NOFILE, &limit);
   }
-  if (command) options.shown = TransactionTicker::Shown::kInvalid;
-  options.needs_all_chaincodes = command.has_value();
-  return DevProcess(command, terminal).Run(std::move(options));
+  if (run.command) options.shown = TransactionTicker::Shown::kInvalid;
+  options.needs_all_chaincodes = run.command.has_value();
+  return DevProcess(run, terminal).Run(std::move(options));
 }
 
 }  // namespace grapevine::app

@@ -9,9 +9,15 @@
 
 namespace grapevine::app {
 
-// Returns the exit status: that of `command`, which is for the shell; without one 0 after SIGINT, SIGTERM or SIGHUP.
+struct DevRunOptions {
+  std::optional<std::string> command{};   // for the shell
+  bool omits_variables = false;           // of the network's variables the command gets only GRAPEVINE_DEV
+  std::optional<std::string> coverage{};  // a folder
+};
+
+// Returns the exit status: that of the command; without one 0 after SIGINT, SIGTERM or SIGHUP.
 // `dev stop` counts as SIGTERM. `terminal` gets what an application needs to know, the output of chaincodes, and a line
 // for each transaction. Nothing runs afterwards.
-base::Result<int> RunDev(DevNetworkOptions options, const std::optional<std::string>& command, std::ostream& terminal);
+base::Result<int> RunDev(DevNetworkOptions options, const DevRunOptions& run, std::ostream& terminal);
 
 }  // namespace grapevine::app

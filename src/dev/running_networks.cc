@@ -36,6 +36,7 @@ namespace {
 
 constexpr char kControlSocket[] = "/control.sock";
 constexpr char kFolderFile[] = "/folder";
+constexpr char kStartingFile[] = "/starting";  // It names the folder, too, but from the beginning.
 constexpr char kProcessFile[] = "/process";
 constexpr int kMaxEntriesOfPort = 1000;  // networks in namespaces of their own can have equal ports
 constexpr base::Duration kStopTimeout = std::chrono::minutes(1);
@@ -72,21 +73,26 @@ int LockEntry(const std::string& path, int kind) {
   return -1;
 }
 
-std::vector<RunningNetwork> ListRunning(const std::string& entries) {
+std::vector<RunningNetwork> ListRunning(const std::string& entries, NetworkStage stage) {
   std::vector<RunningNetwork> running;
   for (const std::string& entry : runtime::ListFolder(entries).value_or(std::vector<std::string>())) {
-    const auto folder = runtime::ReadFile(entry + kFolderFile, "an entry");
+    auto folder = runtime::ReadFile(entry + kFolderFile, "an entry");
+    const bool is_ready = folder.has_value();
+    if (!is_ready && stage != NetworkStage::kReady) folder = runtime::ReadFile(entry + kStartingFile, "an entry");
     if (!folder) continue;
     if (const int unused = LockEntry(entry, LOCK_SH); unused >= 0) {  // a reset of the machine has left it
       close(unused);
       continue;
     }
     const DevLayout layout{.root = *folder};
-    const auto plan = ParsePlan(runtime::ReadFile(layout.plan_file(), "the plan").value_or(""));
+    const auto plan = is_ready ? ParsePlan(runtime::ReadFile(layout.plan_file(), "the plan").value_or("")) : DevPlan();
     if (!plan) continue;
     const auto process = base::ParseNumber<pid_t>(runtime::ReadFile(entry + kProcessFile, "an entry").value_or(""));
-    running.push_back(
-        {.layout = layout, .plan = *plan, .socket = entry + kControlSocket, .process = process.value_or(0)});
+    running.push_back({.layout = layout,
+                       .plan = *plan,
+                       .socket = entry + kControlSocket,
+                       .process = process.value_or(0),
+                       .is_ready = is_ready});
   }
   std::ranges::sort(running, {}, [](const RunningNetwork& network) { return network.layout.root; });
   return running;
@@ -163,6 +169,10 @@ NetworkEntry::~NetworkEntry() {
 
 std::string NetworkEntry::socket() const { return path_ + kControlSocket; }
 
+Result<void> NetworkEntry::PublishStart(const std::string& folder) const {
+  return PutFile(path_ + kStartingFile, folder);
+}
+
 Result<void> NetworkEntry::Publish(const std::string& folder) const {
   const auto put = PutFile(path_ + kProcessFile, std::to_string(getpid()));
   return put ? PutFile(path_ + kFolderFile, folder) : put;
@@ -184,22 +194,27 @@ std::string FindAdminSocket(const RunningNetwork& network, const std::string& pe
   return access(fallback.c_str(), F_OK) == 0 ? fallback : network.layout.Node(peer) + "/data/grapevine/admin.sock";
 }
 
-Result<std::vector<RunningNetwork>> ListRunningNetworks() {
+Result<std::vector<RunningNetwork>> ListRunningNetworks(NetworkStage stage) {
   const auto entries = EntriesFolder();
   if (!entries) return std::unexpected(entries.error());
-  return ListRunning(*entries);
+  return ListRunning(*entries, stage);
 }
 
-Result<RunningNetwork> FindRunningNetwork(std::string folder) {
+Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage) {
   const auto entries = EntriesFolder();
   if (!entries) return std::unexpected(entries.error());
   if (const char* const named = std::getenv("GRAPEVINE_DEV"); folder.empty() && named != nullptr) folder = named;
   const std::string wanted = FullPath(folder.empty() ? "." : folder);
-  const std::vector<RunningNetwork> running = ListRunning(*entries);
+  const std::vector<RunningNetwork> running = ListRunning(*entries, stage);
   std::vector<std::string> folders;
   for (const RunningNetwork& network : running) {
     if (network.layout.root == wanted || (folder.empty() && running.size() == 1)) return network;
     folders.push_back(network.layout.root);
+  }
+  for (const RunningNetwork& network : ListRunning(*entries, NetworkStage::kStartingOrReady)) {
+    if (network.is_ready || (folder.empty() ? !running.empty() : network.layout.root != wanted)) continue;
+    return Fail(ErrorCode::kNotFound, "the development network in '{}' is still starting: wait until it is ready",
+                network.layout.root);
   }
   if (!folder.empty()) {
     return Fail(ErrorCode::kNotFound, "no development network runs in '{}': start one with `grapevine dev`", wanted);

@@ -25,7 +25,9 @@ class NetworkEntry {
 
   const std::string& path() const { return path_; }
   std::string socket() const;
-  // Lets commands find the network, whose files are in `folder`.
+  // Lets `dev stop` find the network before it is ready.
+  base::Result<void> PublishStart(const std::string& folder) const;
+  // Lets all commands find the network, whose files are in `folder`.
   base::Result<void> Publish(const std::string& folder) const;
   // Has this group of processes ended, too, if this process is killed. A child may call it between fork and exec.
   void EndAfterKill(pid_t group) const;
@@ -43,21 +45,24 @@ class NetworkEntry {
 struct RunningNetwork {
   DevLayout layout;
   DevPlan plan;
-  std::string socket;  // takes the calls of dev_protocol.h
-  pid_t process = 0;   // a network of an earlier release does not tell it
+  std::string socket;    // takes the calls of dev_protocol.h
+  pid_t process = 0;     // a network of an earlier release does not tell it
+  bool is_ready = true;  // if not, the plan is empty, and the network can only be stopped
 };
+
+enum class NetworkStage { kReady, kStartingOrReady };
 
 // Returns the admin socket of the plan's peer with this index, for a network whose folder cannot hold Unix sockets.
 std::string FallbackAdminSocket(const std::string& control_socket, std::size_t peer);
 // Returns the admin socket on which this peer of the network listens.
 std::string FindAdminSocket(const RunningNetwork& network, const std::string& peer);
 
-// Returns the networks that are ready, in the order of their folders.
-base::Result<std::vector<RunningNetwork>> ListRunningNetworks();
+// Returns the networks in the order of their folders.
+base::Result<std::vector<RunningNetwork>> ListRunningNetworks(NetworkStage stage = NetworkStage::kReady);
 
 // Returns the network in `folder`; if that is empty, the one that GRAPEVINE_DEV names, else that of the working folder,
 // else the only one. kNotFound if there is none, kInvalid if there are several to choose from.
-base::Result<RunningNetwork> FindRunningNetwork(std::string folder);
+base::Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage = NetworkStage::kReady);
 
 // Makes a call of dev_protocol.h at the network that FindRunningNetwork finds, and returns the answer.
 base::Result<std::string> CallRunningNetwork(const std::string& folder, const char* method, const std::string& request);

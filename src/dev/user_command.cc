@@ -10,8 +10,11 @@
 #include <csignal>
 #include <cstring>
 #include <filesystem>
+#include <sstream>
+#include <string_view>
 #include <vector>
 
+#include "dev/dev_files.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {
@@ -25,9 +28,28 @@ namespace {
 constexpr int kGraceMilliseconds = 5000;
 constexpr int kShellNotStarted = 127;
 
+// Returns Go's default flags. The variable hides what `go env -w` has written to Go's own file.
+std::string ReadGoFlags(const runtime::ProcessEnvironment& environment) {
+  const auto variable = [&](const char* name, const std::string& fallback) {
+    const std::string value = runtime::ReadVariable(environment, name);
+    return value.empty() ? fallback : value;
+  };
+  const std::string file =
+      variable("GOENV", variable("XDG_CONFIG_HOME", variable("HOME", "") + "/.config") + "/go/env");
+  std::istringstream lines(file == "off" ? "" : ReadPlainFile(file, "Go's settings").value_or(""));
+  constexpr std::string_view kKey = "GOFLAGS=";
+  std::string stored;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(kKey)) stored = line.substr(kKey.size());
+  }
+  return variable("GOFLAGS", stored);
+}
+
 std::vector<std::string> CommandEnvironment(const DevVariables& variables) {
   runtime::ProcessEnvironment environment = runtime::ReadProcessEnvironment();
   for (const auto& [name, value] : variables) environment[name] = value;
+  // Go's test cache knows nothing of chaincodes, and any -count turns it off. A later one of the user's wins.
+  environment["GOFLAGS"] = "-count=1 " + ReadGoFlags(environment);
   std::error_code error;
   const auto program = std::filesystem::read_symlink("/proc/self/exe", error);
   std::string& path = environment.try_emplace("PATH", "/usr/local/bin:/usr/bin:/bin").first->second;

@@ -62,6 +62,8 @@ class Chain final : public delivery::BlockChain {
   // Returns the height at which all blocks that are cut will have been written.
   std::uint64_t cut_height() const { return height() + batches_.size(); }
 
+  // Says whether the channel is in maintenance, in which peers get no blocks.
+  bool in_maintenance() const { return rules_->config->in_maintenance(); }
   // Returns the number of the newest configuration block.
   std::uint64_t last_config() const { return ledger_.config_block()->number; }
 

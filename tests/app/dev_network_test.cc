@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/fsuid.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <memory>
@@ -15,9 +17,13 @@
 #include "client/policy_text.h"
 #include "common/configtx.pb.h"
 #include "dev/dev_files.h"
+#include "dev/dev_package.h"
 #include "dev/plan_file.h"
+#include "orderer/configuration.pb.h"
+#include "ordering/channel_rules.h"
 #include "support/paths.h"
 #include "testnet/transactions.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::app {
 namespace {
@@ -59,9 +65,7 @@ class DevNetworkTest : public ::testing::Test {
 
   // Removes Org2MSP from mychannel by an update that both administrators sign.
   void RemoveSecondOrganization() {
-    const DevWorld& world = network_->world();
     common::ConfigUpdate update;
-    update.set_channel_id("mychannel");
     common::ConfigGroup& group = (*update.mutable_read_set()->mutable_groups())["Application"];
     (*group.mutable_groups())["Org1MSP"];
     (*group.mutable_values())["Capabilities"];
@@ -71,11 +75,40 @@ class DevNetworkTest : public ::testing::Test {
     common::ConfigGroup& written = (*update.mutable_write_set()->mutable_groups())["Application"] = group;
     written.set_version(1);
     written.set_mod_policy("Admins");
+    Update(update, {"Org2MSP", "Org1MSP"});
+    ASSERT_TRUE(
+        waiter_.Until([&] { return network_->nodes().PeersIn("mychannel").size() == 1; }, kLimit, "the update"));
+  }
+
+  // `version` counts the changes of the state.
+  void SetConsensusState(::orderer::ConsensusType::State state, std::uint64_t version) {
+    const auto first =
+        ordering::RulesOfBlock(
+            base::Bytes(ReadPlainFile(network_->setup().layout.FirstBlock("mychannel"), "a block").value()))
+            .value();
+    common::ConfigValue value = first->tree.channel_group().groups().at("Orderer").values().at("ConsensusType");
+    ::orderer::ConsensusType type;
+    ASSERT_TRUE(type.ParseFromString(value.value()));
+    type.set_state(state);
+    value.set_value(type.SerializeAsString());
+    value.set_version(version);
+    common::ConfigUpdate update;
+    (*update.mutable_read_set()->mutable_groups())["Orderer"];
+    (*(*update.mutable_write_set()->mutable_groups())["Orderer"].mutable_values())["ConsensusType"] = value;
+    const std::uint64_t before = network_->nodes().height("mychannel");
+    Update(update, {"OrdererMSP"});
+    ASSERT_TRUE(waiter_.Until([&] { return network_->nodes().height("mychannel") > before; }, kLimit, "the update"));
+  }
+
+  // Sends an update of mychannel that the administrators of these organisations sign.
+  void Update(common::ConfigUpdate update, const std::vector<std::string>& signers) {
+    const DevWorld& world = network_->world();
+    update.set_channel_id("mychannel");
     common::ConfigUpdateEnvelope envelope;
     envelope.set_config_update(update.SerializeAsString());
     common::SignatureHeader header;
     const testnet::Member* admin = nullptr;
-    for (const char* id : {"Org2MSP", "Org1MSP"}) {
+    for (const std::string& id : signers) {
       admin = &world.keys.organizations.at(id).admin();
       header.set_creator(admin->SerializedIdentity().ToString());
       header.set_nonce(id);
@@ -92,8 +125,24 @@ class DevNetworkTest : public ::testing::Test {
         testnet::MakeEnvelope(testnet::MakeChannelHeader(common::CONFIG_UPDATE, "mychannel", loop_.WallNow()), header,
                               envelope.SerializeAsString(), admin),
         kLimit));
-    ASSERT_TRUE(
-        waiter_.Until([&] { return network_->nodes().PeersIn("mychannel").size() == 1; }, kLimit, "the update"));
+  }
+
+  // Connects a user of the first organisation from a socket that `owner` owns, with only a certificate and a key.
+  std::unique_ptr<PeerClient> ConnectAs(uid_t owner, const std::string& user) {
+    const DevWorld& world = network_->world();
+    ClientProfile profile =
+        DevProfile(world.layout, world.plan, world.plan.peers.front(), world.plan.organizations.front(), user);
+    const auto wallet = TemporaryFolder::Make("wallet").value();
+    for (const char* part : {"/signcerts", "/keystore"})
+      std::filesystem::copy(profile.msp_folder + part, wallet->path() + part);
+    profile.msp_folder = wallet->path();
+    EXPECT_EQ(chown(profile.msp_folder.c_str(), owner, getegid()), 0);
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(profile.msp_folder)) {
+      EXPECT_EQ(chown(entry.path().c_str(), owner, getegid()), 0);
+    }
+    setfsuid(owner);
+    const base::Handle back([] { setfsuid(geteuid()); });
+    return PeerClient::Connect(waiter_, world.workers, profile).value();
   }
 
   static constexpr base::Duration kLimit = std::chrono::minutes(1);
@@ -168,6 +217,63 @@ channels: [{name: bread, profile: Bread}]
   EXPECT_THAT(Start({.is_fresh = true}), ::testing::HasSubstr("configtx.yaml:7: Readers"));
   ASSERT_EQ(Start(), "");
   EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("configtx.yaml has changed since this chain began"));
+}
+
+TEST_F(DevNetworkTest, AnotherUserOfTheMachineCallsChaincodesButInstallsNone) {
+  constexpr uid_t kOtherUser = 65534;
+  Put(kPlanFileName, "{tls: false, organizations: [{msp_id: InnMSP, peers: [peer0.inn.test]}]}");
+  ASSERT_EQ(Start({.chaincodes = {.chaincodes = {"store=" + store_}}}), "");
+  DevUserRequest enrolled;
+  enrolled.name = "enrolled";
+  enrolled.type = "admin";
+  ASSERT_TRUE(network_->AddUser(enrolled));
+  const auto install = [&](const std::string& channel, const std::string& label) {
+    const std::string package = MakeDevPackage(label, store_, folder_->path()).value();
+    return ChaincodeRequest{channel, "_lifecycle", {"InstallChaincode", wire::FieldWriter().Bytes(1, package).Take()}};
+  };
+  const auto owner = ConnectAs(geteuid(), "enrolled");
+  EXPECT_TRUE(owner->Propose(install("", "own")));
+  if (geteuid() != 0) GTEST_SKIP() << "only root can act as another user";
+
+  const auto other = ConnectAs(kOtherUser, "enrolled");
+  const auto error_of = [](const auto& result) { return result ? "" : result.error().message; };
+  const auto is_refusal = ::testing::HasSubstr("refused to install a chaincode for user 65534");
+  EXPECT_THAT(error_of(other->Propose(install("", "foreign"))), is_refusal);
+  EXPECT_THAT(error_of(other->Evaluate(install("mychannel", "foreign"))), is_refusal);
+  EXPECT_THAT(error_of(other->Submit(install("mychannel", "foreign"))), is_refusal);
+  EXPECT_THAT(terminal_.str(), is_refusal);
+  EXPECT_THAT(LifecycleClient(*owner, "mychannel").Installed().value(), ::testing::SizeIs(2));
+  EXPECT_EQ(error_of(other->Submit({"mychannel", "store", {"put", "a", "InstallChaincode"}})), "");
+  EXPECT_EQ(error_of(ConnectAs(kOtherUser, kDevAdmin)->Propose(install("", "entrusted"))), "");
+}
+
+TEST_F(DevNetworkTest, AChannelThatWasLeftInMaintenanceStartsSoThatAnUpdateCanEndIt) {
+  const DevWishes wishes{.organizations = 1, .chaincodes = {.chaincodes = {"store=" + store_}}};
+  ASSERT_EQ(Start(wishes), "");
+  ASSERT_EQ(Submit("", {"mychannel", "store", {"put", "a", "b"}}), "code 0");
+  ASSERT_NO_FATAL_FAILURE(SetConsensusState(::orderer::ConsensusType::STATE_MAINTENANCE, 1));
+  ASSERT_EQ(Start(wishes), "");
+  EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("mychannel is in maintenance"));
+  EXPECT_EQ(Query("", {"mychannel", "store", {"get", "a"}}), "b");
+  EXPECT_TRUE(network_->Save("during"));
+  ASSERT_NO_FATAL_FAILURE(SetConsensusState(::orderer::ConsensusType::STATE_NORMAL, 2));
+  EXPECT_EQ(Submit("", {"mychannel", "store", {"put", "a", "c"}}), "code 0");
+}
+
+TEST(RunVariablesTest, ChaincodeChannelAndOrganisationFitEachOther) {
+  DevPlan plan = TestNetworkPlan({"InnMSP", "SpaMSP"}, {"spare", "rooms"});
+  const auto named = [&] {
+    const DevVariables list = RunVariables({.root = "/network"}, plan);
+    std::map<std::string, std::string> all(list.begin(), list.end());
+    return fmt::format("{}@{} {} {}", all["CHAINCODE_NAME"], all["CHANNEL_NAME"], all["MSP_ID"],
+                       all["PEER_HOST_ALIAS"]);
+  };
+  for (DevChannel& channel : plan.channels) channel.peers = {plan.peers[0].name, plan.peers[1].name};
+  EXPECT_EQ(named(), "@spare InnMSP peer0.org1.example.com");
+  plan.chaincodes = {{.name = "beds", .channel = "rooms"}};
+  EXPECT_EQ(named(), "beds@rooms InnMSP peer0.org1.example.com");
+  plan.channels[1].peers = {plan.peers[1].name};
+  EXPECT_EQ(named(), "beds@rooms SpaMSP peer0.org2.example.com");
 }
 
 TEST_F(DevNetworkTest, APolicyThatAnOptionImposedEndsWithThatOption) {

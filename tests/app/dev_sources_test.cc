@@ -13,6 +13,8 @@
 #include "dev/chaincode_choice.h"
 #include "dev/dev_files.h"
 #include "dev/sources/source_changes.h"
+#include "dev/sources/source_watch.h"
+#include "runtime/platform/event_loop.h"
 
 namespace grapevine::app {
 namespace {
@@ -116,6 +118,18 @@ TEST_F(SourceFilesTest, LinksAreFollowedOnce) {
   Put("shared/b.js", "other");
   Put("beside.js");
   EXPECT_THAT(Changed(), ElementsAre("shared/b.js"));
+}
+
+TEST_F(SourceFilesTest, OldOutputThatTheFirstBuildRemovesIsNoEdit) {
+  for (const char* path : {"cc/target/old.jar", "cc/targets.txt", "out/other"}) Put(path);
+  runtime::EventLoop loop;
+  SourceWatch watch(loop, root_ + "/cc", root_ + "/out", "");
+  watch.BeginBuild();
+  Put("out/sources", fmt::format("below * {0}/cc\nskip {0}/cc/target\n", root_));
+  std::filesystem::remove(root_ + "/cc/target/old.jar");
+  Put("cc/targets.txt", "edited");
+  watch.EndBuild();
+  EXPECT_THAT(watch.BeginBuild(), ElementsAre(root_ + "/cc/targets.txt"));
 }
 
 TEST(SourceChangesTest, WhatABuildWritesNeedsNoBuildButAnEditDuringItDoes) {

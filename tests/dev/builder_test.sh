@@ -28,6 +28,8 @@ run_package() {
 go_program() { put "$1" 'package main' "func main() { println(\"$2\") }"; }
 
 echo "Go: main in a subfolder, a replaced module with an embedded file, and a go.work that does not list the module"
+go_program loose/main.go loose
+expect 'go mod init' compile loose
 put go.work 'go 1.19'
 put module/go.mod 'module example.test/cc' 'go 1.19' 'require example.test/words v0.0.0' 'replace example.test/words => ../words'
 put module/cmd/cc/main.go 'package main' 'import "example.test/words"' 'func main() { println(words.Word) }'
@@ -42,6 +44,20 @@ expect 'several programs.*cmd/cc .*cmd/tool' compile module
 expect '^embedded' run_folder module/cmd/cc
 expect 'has no package main' compile words
 
+echo "Go: a package.json for tests, a debugger, and a project that was moved"
+put module/cmd/cc/package.json '{"devDependencies": {"grapevine-fabric": "1"}}'
+expect '^embedded' run_folder module/cmd/cc
+put tools/dlv '#!/bin/sh' 'echo "dlv $*"'
+chmod +x tools/dlv
+put out/debug '1 9230'
+expect 'dlv exec --headless --listen 127.0.0.1:9230 .*/chaincode -- --peer.address' builder/bin/run "$work/out" "$work"
+rm out/debug
+put old/location /gone/cc /gone/grapevine-dev/chaincodes/cc
+expect "'/gone/cc' is gone" "$work/builder/bin/run" old "$work"
+mkdir chaincodes
+cp -R out chaincodes/cc
+expect '^embedded' "$work/builder/bin/run" old "$work"
+
 echo "Go: packages with the module at their path, and without a module"
 put nested/src/a/cc/go.mod 'module cc'
 go_program nested/src/a/cc/main.go nested
@@ -54,6 +70,9 @@ rm -r out
 put library/package.json '{"name": "library", "version": "1.0.0"}'
 put node/package.json '{"dependencies": {"library": "file:../library"}}'
 put node/package-lock.json '{"lockfileVersion": 3}'
+put node/yarn.lock
+put tools/yarn '#!/bin/sh' 'exit 1'
+chmod +x tools/yarn
 expect 'Installing the libraries: npm' compile node
 expect "^below \* $work/library$" cat out/sources
 expect '^\{"lockfileVersion": 3\}$' cat node/package-lock.json
@@ -64,13 +83,24 @@ expect '^$' compile node
 put node/package.json '{"packageManager": "pnpm@9.0.0", "dependencies": {"library": "workspace:*"}}'
 expect 'pnpm was called' compile node
 
+echo "Node.js: a package has the language of its type, and npm installs it without devDependencies"
+put packed/src/package.json '{"packageManager": "yarn@1.0.0", "scripts": {"start": "echo has node_modules/*"},' \
+  '"dependencies": {"needed": "file:needed"}, "devDependencies": {"tool": "file:tool"}}'
+for name in needed tool; do put "packed/src/$name/package.json" '{"version": "1.0.0"}'; done
+put packed/src/go.mod
+expect '^has node_modules/needed --peer' run_package packed node ''
+
 echo "Java, with scripts in the place of its tools: a package of jars, and a smaller jar of a new version"
 put tools/java '#!/bin/sh' 'echo "java $*"'
 put tools/mvn '#!/bin/sh' 'echo new > target/cc-2.jar'
 chmod +x tools/java tools/mvn
 put jars/src/cc.jar
 put jars/src/lib/shim.jar
-expect 'java -cp .*/cc.jar:.*/shim.jar org.hyperledger.fabric.contract.ContractRouter --peer.address' run_package jars java jars
+expect 'java .*-cp .*/cc.jar:.*/shim.jar org.hyperledger.fabric.contract.ContractRouter --peer.address' run_package jars java jars
 put maven/pom.xml
 put maven/target/cc-1.jar 'old and large'
-expect 'java -jar .*/cc-2.jar' run_folder maven
+expect 'java .*-jar .*/cc-2.jar' run_folder maven
+put tools/gradle '#!/bin/sh' 'echo "gradle was called"'
+chmod +x tools/gradle
+put maven/build.gradle
+expect 'gradle was called' compile maven

@@ -35,7 +35,19 @@ test('a command submits with the variables that it gets, and nothing is left', (
 test('the status and the standard output are those of the command', () => {
   const result = dev('--channel', 'other', '-c', 'more', '--org', 'hosp1MSP', '--run', 'echo $CHANNEL_NAME $MSP_ID; exit 7');
   assert.deepEqual([result.status, result.stdout, result.stderr.replace(/^Waiting.*\n/gm, '')], [7, 'other hosp1MSP\n', '']);
-  assert.equal(dev('--orgs', '1', '--run', 'kill -s KILL $$').status, 137);
+  const bare = dev('--orgs', '1', '--no-variables', '--run', 'echo "$CRYPTO_PATH$CHANNEL_NAME${GRAPEVINE_DEV:+found}"; kill -s KILL $$');
+  assert.deepEqual([bare.status, bare.stdout], [137, 'found\n']);
+});
+
+test('a network is stopped while it waits for a build', async (t) => {
+  const [source, folder] = [newFolder(), newFolder()];
+  fs.writeFileSync(`${source}/package.json`, JSON.stringify({ scripts: { build: 'echo endless && tail -f /dev/null' } }));
+  const network = new Network(t, ['--orgs', '1', '--folder', folder, '--chaincode', `slow=${source}`]);
+  await network.says(/endless/);
+  assertFails(grapevine(['dev', 'env', '--folder', folder]), /is still starting/);
+  assert.match(succeed(['dev', 'stop', '--folder', folder]), /Stopped/);
+  assert.equal((await network.closed)[0], 0);
+  assert.deepEqual(entries(), []);
 });
 
 test('what one organisation has committed, the other one reads at once', async (t) => {
@@ -229,6 +241,7 @@ test('bad input is told with its remedy, and the next start works', async (t) =>
   t.after(() => server.close());
   await once(server, 'listening');
   assertFails(grapevine(['dev', '--port', `${server.address().port}`]), /port \d+ is taken: .*--port 0/);
+  assertFails(dev('--coverage', __filename), /--coverage: cannot write in/);
 
   const folder = newFolder();
   const source = newFolder();

@@ -16,6 +16,7 @@ constexpr base::Duration kCommitTimeout = std::chrono::seconds(60);
 // An administrator may have added channels that the plan does not have.
 bool IsPeerBehind(const DevWorld& world, const DevNodes& nodes, std::size_t index, const std::string& channel,
                   std::uint64_t height) {
+  if (nodes.IsInMaintenance(channel)) return false;
   const follower::Follower* const follower = nodes.FindFollower(index, channel);
   if (follower == nullptr || follower->height() >= height || follower->status().is_trouble()) return false;
   return std::ranges::count(world.plan.channels, channel, &DevChannel::name) == 0 ||

@@ -33,6 +33,17 @@ void SourceChanges::Written(const SourceWrite& write) {
   }
 }
 
+void SourceChanges::ForgetSkipped(const SourceList& list) {
+  const auto is_skipped = [&](const Originals::value_type& change) {
+    const std::string path = change.first + "/";
+    const auto has_it = [&](const std::string& skipped) { return path.starts_with(skipped + "/"); };
+    return !list.files.contains(change.first) && !list.used.contains(change.first) &&
+           std::ranges::any_of(list.skipped, has_it);
+  };
+  std::erase_if(edited_, is_skipped);
+  std::erase_if(changed_, is_skipped);
+}
+
 std::set<std::string> SourceChanges::BeginBuild() {
   is_building_ = true;
   std::set<std::string> paths;

@@ -17,6 +17,8 @@ inline constexpr int kBuildsUntilOutput = 3;
 class SourceChanges {
  public:
   void Written(const SourceWrite& write);
+  // Forgets the changes in the folders that the list skips. A first build may write there before its list is read.
+  void ForgetSkipped(const SourceList& list);
 
   // Says whether a file differs from what the last build has begun with.
   bool needs_build() const { return !edited_.empty(); }

@@ -92,7 +92,9 @@ void SourceWatch::Look(std::size_t further_files) {
   listed_ = std::move(listed);
   SourceList list;
   list.Add(listed_);
+  const bool skips_others = list.skipped != files_.list().skipped;
   files_.Follow(std::move(list));
+  if (skips_others) changes_.ForgetSkipped(files_.list());
 }
 
 void SourceWatch::LookLater() {

@@ -1,0 +1,58 @@
+#include "dev/control/socket_owner.h"
+
+#include <arpa/inet.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <cstdint>
+#include <utility>
+
+#include "base/ascii.h"
+#include "rpc/socket.h"
+
+namespace grapevine::app {
+
+namespace {
+
+template <typename Body>
+struct NetlinkMessage {
+  nlmsghdr header;
+  Body body;
+};
+
+// Sets the address and the port in network byte order.
+bool ReadSocketEnd(const base::Endpoint& endpoint, std::uint32_t& address, std::uint16_t& port) {
+  const auto parts = rpc::SplitEndpoint(endpoint);
+  if (!parts) return false;
+  port = htons(base::ParseNumber<std::uint16_t>(parts->port).value_or(0));
+  return inet_pton(AF_INET, parts->host.c_str(), &address) == 1;
+}
+
+}  // namespace
+
+std::optional<uid_t> FindSocketOwner(const base::Endpoint& client, const base::Endpoint& server) {
+  NetlinkMessage<inet_diag_req_v2> request{};
+  request.header.nlmsg_len = sizeof(request);
+  request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  request.header.nlmsg_flags = NLM_F_REQUEST;
+  request.body.sdiag_family = AF_INET;  // This also finds an IPv6 socket with a mapped address, as Java's are.
+  request.body.sdiag_protocol = IPPROTO_TCP;
+  inet_diag_sockid& id = request.body.id;
+  id.idiag_cookie[0] = id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+  if (!ReadSocketEnd(client, id.idiag_src[0], id.idiag_sport)) return std::nullopt;
+  if (!ReadSocketEnd(server, id.idiag_dst[0], id.idiag_dport)) return std::nullopt;
+
+  const rpc::Socket kernel(socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG));
+  if (!kernel.is_open() || send(kernel.descriptor(), &request, sizeof(request), 0) < 0) return std::nullopt;
+  NetlinkMessage<inet_diag_msg> answer{};
+  if (std::cmp_less(recv(kernel.descriptor(), &answer, sizeof(answer), 0), sizeof(answer))) return std::nullopt;
+  // The kernel names root as the owner of a closed socket, and falls back on a listener at the client's port.
+  if (answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY || answer.body.idiag_state != TCP_ESTABLISHED)
+    return std::nullopt;
+  return answer.body.idiag_uid;
+}
+
+}  // namespace grapevine::app
