@@ -73,6 +73,12 @@ for file in "${files[@]}"; do
   gofmt "$file" | diff -u "$file" -
   if [ -f "${file%/*}/go.mod" ]; then (cd "${file%/*}" && go vet .); fi
 done
+# Users copy these modules, so they are checked in every run that names no files.
+if [ $# -eq 0 ] || [ -n "$base" ]; then
+  for module in packaging/go/grapevinetest examples/assets-go{,/test}; do
+    (cd "$module" && gofmt -l . | diff /dev/null - && go vet .)
+  done
+fi
 
 mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\n')
 [ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"

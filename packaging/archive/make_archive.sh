@@ -16,6 +16,8 @@ mkdir -p "$top"/{bin,licenses/common-licenses,share/doc/grapevine}
 install -D "$pages/grapevine.1.gz" "$top/share/man/man1/grapevine.1.gz"
 install -D "$pages/completion" "$top/share/bash-completion/completions/grapevine"
 cp -r "$source/README.md" "$source/docs" "$top/share/doc/grapevine"
+mkdir "$top/share/grapevine"
+cp -r "$source/packaging/go" "$top/share/grapevine"
 
 cp "$here/licenses.txt" "$top/licenses/README.txt"
 cp "$source/LICENSE" "$top/licenses/grapevine.txt"

@@ -23,3 +23,12 @@ if(NOT GRAPEVINE_SANITIZE)
   endforeach()
 endif()
 grapevine_extended(dev dev-earlier-folder dev-check-JavaScript dev-check-Go dev-ca dev-builder dev-faulty-node dev-faulty-go)
+
+if(NOT GRAPEVINE_SANITIZE)
+  add_test(NAME go COMMAND ${PROJECT_SOURCE_DIR}/tests/go/go_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+  add_test(NAME dev-java COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/java_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+  set_tests_properties(go dev-java PROPERTIES LABELS loopback TIMEOUT 1800 COST 30 SKIP_RETURN_CODE 77)
+  # The first of these fills Go's cache for the other.
+  set_tests_properties(go dev-faulty-go PROPERTIES RESOURCE_LOCK go-cache)
+endif()
+grapevine_extended(go dev-java)

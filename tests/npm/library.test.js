@@ -12,10 +12,11 @@ const callerOf = (user, options) => ask(user.contract('probe', options), 'Caller
 
 describe('a network', () => {
   const lines = new EventEmitter();
+  const coverage = folderWith({});
   let network, contract;
   before(async () => {
     const chaincodes = { probe: { path: probe, channel: 'second', policy: "OR('Org1MSP.peer')" } };
-    network = await start({ chaincodes, channels: ['first', 'second'], log: (line) => lines.emit(line.split(' ').at(-1)) });
+    network = await start({ chaincodes, coverage, channels: ['first', 'second'], log: (line) => lines.emit(line.split(' ').at(-1)) });
     contract = (await network.user()).contract('probe');
   });
   after(() => network?.stop());
@@ -75,6 +76,14 @@ describe('a network', () => {
     await assert.rejects(network.run('chaincode', 'query', 'probe', 'Absent', '-c', 'second'), /does not exist: Absent/);
   });
 
+  it('refuses a revoked user', async () => {
+    const user = await network.user('dave');
+    await callerOf(user);
+    await network.revoke(user);
+    await assert.rejects(callerOf(user), /access denied/);
+    await assert.rejects(network.revoke('dave'), /this network's user/);
+  });
+
   it('names what is wrong with a call', async () => {
     await assert.rejects(network.user('carol', {}, { org: 'Org9' }), /Org9.*Org1MSP, Org2MSP/);
     await assert.rejects(network.user('carol', {}, { organization: 'Org2' }), /no option 'organization'/);
@@ -83,6 +92,15 @@ describe('a network', () => {
     await assert.rejects(network.revert({ name: 'snapshot-1' }), /this network's snapshot/);
     const user = await network.user();
     assert.throws(() => user.channel('third'), /no channel 'third'; it has first, second/);
+  });
+
+  it('has written the coverage when it has stopped', async () => {
+    await network.stop();
+    const files = fs.readdirSync(`${coverage}/probe`).filter((name) => name.endsWith('.json'));
+    const scripts = files.flatMap((name) => JSON.parse(fs.readFileSync(`${coverage}/probe/${name}`)).result);
+    const functions = scripts.filter(({ url }) => url.endsWith('/probe/index.js')).flatMap((script) => script.functions);
+    const counts = functions.filter(({ functionName }) => functionName === 'Toggle').map(({ ranges }) => ranges[0].count);
+    assert.deepEqual(counts.sort(), [0, 3]); // Only one of the two peers endorses.
   });
 
   it('is gone after stop(), which may be called again', async () => {

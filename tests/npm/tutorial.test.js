@@ -1,5 +1,5 @@
-// Follows docs/tutorial.md: runs each block of commands, saves each file under the name that the text gives it, and looks
-// for each block of output in what the last commands printed.
+// Follows docs/tutorial.md, or the page that TUTORIAL names: runs each block of commands, saves each file under the name that
+// the text gives it, and looks for each block of output in what the last commands printed.
 'use strict';
 const assert = require('node:assert/strict');
 const { spawn, spawnSync } = require('node:child_process');
@@ -10,14 +10,14 @@ const path = require('node:path');
 const { test } = require('node:test');
 const { says } = require('./support');
 
-const page = fs.readFileSync(`${process.env.SOURCES}/docs/tutorial.md`, 'utf8');
+const page = fs.readFileSync(`${process.env.SOURCES}/docs/${process.env.TUTORIAL ?? 'tutorial.md'}`, 'utf8');
 
 test('the tutorial leads from an empty folder to tests that pass', async (t) => {
   let cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'tutorial '));
   let output = '';
   let outputsSeen = 0;
   for (const [, before, language, text, following] of page.matchAll(/([^]*?)```(\w+)\n([^]*?)```\n(?=\n(.*))/g)) {
-    if (language === 'js') {
+    if (language === 'js' || language === 'go') {
       const file = path.join(cwd, /Save this as `(.+)`:\s*$/.exec(before)[1]);
       fs.mkdirSync(path.dirname(file), { recursive: true });
       fs.writeFileSync(file, text);
@@ -36,5 +36,5 @@ test('the tutorial leads from an empty folder to tests that pass', async (t) => 
     }
   }
   assert.equal(outputsSeen, page.match(/```text/g).length);
-  assert.match(output, /fail 0/);
+  assert.match(output, /fail 0|^PASS$/m);
 });

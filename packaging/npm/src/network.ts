@@ -64,6 +64,14 @@ export class Network {
     });
   }
 
+  /** Revokes the user's certificates, and resolves when the peers refuse them. */
+  revoke(user: User): Promise<void> {
+    return this.#inTurn(async () => {
+      if (typeof user?.mspId !== 'string') throw new TypeError("revoke() takes the awaited result of this network's user()");
+      await this.#process.run(['dev', 'user', 'revoke', `--org=${user.mspId}`, '--', user.name]);
+    });
+  }
+
   /** Saves the ledgers, the private data and what the certificate authorities have registered. */
   snapshot(): Promise<Snapshot> {
     return this.#inTurn(async () => {

@@ -14,6 +14,8 @@ export interface ChaincodeOptions {
 export interface StartOptions {
   /** The chaincodes by name, each a path or a description. */
   chaincodes?: Record<string, string | ChaincodeOptions>;
+  /** A folder that gets the coverage of each chaincode when the network stops. */
+  coverage?: string;
   /** The network's description. The default is grapevine-dev.yaml in `cwd`, if there is one. */
   file?: string;
   /** The number of organisations, or their MSP ids. The default is Org1MSP and Org2MSP. */
@@ -57,7 +59,7 @@ function chaincodeArguments(name: string, given: string | ChaincodeOptions): str
 
 /** @internal */
 export function argumentsOf(options: StartOptions): string[] {
-  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'check', 'args', 'cwd', 'log', 'signal']);
+  checkOptions('start()', options, ['chaincodes', 'file', 'organizations', 'channels', 'couchdb', 'check', 'args', 'cwd', 'log', 'signal', 'coverage']);
   const { chaincodes = {}, file, organizations = [], channels = [], couchdb, check, args = [] } = options;
   if (typeof chaincodes !== 'object' || Array.isArray(chaincodes)) {
     throw new TypeError("chaincodes must map names to paths, as in { assets: './chaincode' }");
@@ -67,6 +69,7 @@ export function argumentsOf(options: StartOptions): string[] {
   }
   return [
     ...Object.entries(chaincodes).flatMap(([name, chaincode]) => chaincodeArguments(name, chaincode)),
+    ...(options.coverage ? [`--coverage=${options.coverage}`] : []),
     ...(file ? [`--file=${file}`] : []),
     ...(Array.isArray(organizations) ? organizations.map((id) => `--org=${id}`) : [`--orgs=${organizations}`]),
     ...channels.map((name) => `--channel=${name}`),
