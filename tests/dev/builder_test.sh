@@ -76,6 +76,7 @@ chmod +x tools/yarn
 expect 'Installing the libraries: npm' compile node
 expect "^below \* $work/library$" cat out/sources
 expect '^\{"lockfileVersion": 3\}$' cat node/package-lock.json
+expect '^1 ' wc -c node/yarn.lock
 put tools/pnpm '#!/bin/sh' 'echo "pnpm was called"'
 chmod +x tools/pnpm
 put node/package.json '{"packageManager": "pnpm@9.0.0", "dependencies": {"library": "file:../library"}}'
