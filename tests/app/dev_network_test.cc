@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <sstream>
 #include <string>
@@ -16,6 +17,7 @@
 #include "app/temporary_folder.h"
 #include "client/policy_text.h"
 #include "common/configtx.pb.h"
+#include "dev/control/cut_blocks.h"
 #include "dev/dev_files.h"
 #include "dev/dev_package.h"
 #include "dev/plan_file.h"
@@ -257,6 +259,7 @@ TEST_F(DevNetworkTest, AChannelThatWasLeftInMaintenanceStartsSoThatAnUpdateCanEn
   EXPECT_EQ(Query("", {"mychannel", "store", {"get", "a"}}), "b");
   EXPECT_TRUE(network_->Save("during"));
   ASSERT_NO_FATAL_FAILURE(SetConsensusState(::orderer::ConsensusType::STATE_NORMAL, 2));
+  ASSERT_TRUE(AwaitCommits(network_->world(), network_->nodes()));
   EXPECT_EQ(Submit("", {"mychannel", "store", {"put", "a", "c"}}), "code 0");
 }
 
