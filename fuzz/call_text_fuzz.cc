@@ -9,6 +9,8 @@
 #include "dev/calls/effects.h"
 #include "dev/calls/likely_cause.h"
 #include "dev/calls/shown_text.h"
+#include "dev/check/mistakes.h"
+#include "dev/check/private_leaks.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace app = grapevine::app;
@@ -33,5 +35,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   check(app::ShownDifference(first, second).first);
   static_cast<void>(app::GuessCause(first, second, {}));
+  app::Effects effects = app::EffectsOf(one);
+  effects.writes = {{.chaincode = "a", .collection = "c", .value = first},
+                    {.chaincode = "a", .key = second, .value = bytes}};
+  for (app::LedgerAccess& read : effects.reads) read.request = 1;
+  for (const auto& finding : {app::check::FindReadAfterWrite(effects), app::check::FindPrivateLeak({}, {}, effects),
+                              app::check::FindIgnoredLimit(one), app::check::FindEventOfCalledChaincode(one)}) {
+    if (finding) check(finding->text);
+  }
   return 0;
 }

@@ -89,7 +89,13 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
       ->type_name("PORT");
   dev.add_option("--run", arguments.command, "Run this in a shell, and end with its status")->type_name("COMMAND");
   dev.add_flag("--check", options.is_checked,
-               "Execute each transaction again, in a new process and under another clock, and report what differs");
+               "Look for mistakes in each transaction, execute it again in a new process, and report what differs");
+  dev.add_flag_callback(
+      "--strict", [&options] { options.is_checked = options.is_strict = true; },
+      "As --check; warnings fail the run, too, and so does a run without transactions");
+  each("--accept", options.wishes.chaincodes.accepted, "[NAME=]KIND[:FUNCTION]", "Accept a finding of --check");
+  each("--service", options.wishes.chaincodes.services, "NAME",
+       "It is deployed as a service, so Fabric does not build it");
   dev.add_option("--file", options.wishes.file,
                  "The network's description (default: grapevine-dev.yaml, if there is one)")
       ->type_name("FILE");

@@ -10,6 +10,9 @@
 #include "app/peer_choice.h"
 #include "app/subcommands.h"
 #include "client/printable.h"
+#include "dev/calls/call.h"
+#include "dev/dev_protocol.h"
+#include "dev/running_networks.h"
 #include "host/admin_protocol.h"
 
 namespace grapevine::app {
@@ -81,9 +84,56 @@ Result<json> Find(const TransactionOptions& options) {
   return Fail(ErrorCode::kNotFound, "{}", reasons);
 }
 
+// Returns what a development network knows of the call, or null.
+json FindDevCall(const TransactionOptions& options) {
+  constexpr std::size_t kMinIdCharacters = 8;
+  if (options.id.size() < kMinIdCharacters ||
+      ChoosePeer(options.target).value_or(ChosenPeer()).planned_channels.empty())
+    return {};
+  json call =
+      json::parse(CallRunningNetwork(options.target.folder, kDevFindCall, options.id).value_or(""), nullptr, false);
+  if (!call.is_object() || (!options.target.channel.empty() && call.value("channel", "") != options.target.channel))
+    return {};
+  return call;
+}
+
+void PrintDevCall(const json& call, bool is_in_block, std::ostream& out) {
+  const auto row = [&](const char* name, const std::string& text) {
+    if (!text.empty()) fmt::print(out, "{:<10} {}\n", name, Printable(text));
+  };
+  if (!is_in_block) {
+    fmt::print(out, "{}: {}\n", call.value("state", ""), Printable(call.value("error", "it was not submitted")));
+    row("where", "in no block of channel " + call.value("channel", ""));
+    for (const char* name : {"creator", "chaincode", "function"}) row(name, call.value(name, ""));
+  }
+  for (const char* name : {"response", "remedy"}) row(name, call.value(name, ""));
+  for (const std::string& warning : call.value("warnings", std::vector<std::string>())) row("warning", warning);
+  const auto print_differences = [&](const char* list, const std::vector<std::string>& names) {
+    for (const json& one : call.value(list, json::array())) {
+      row("difference", one.value("what", ""));
+      row("", names.front() + "  " + one.value("first", ""));
+      row("", names.back() + "  " + one.value("second", ""));
+    }
+  };
+  print_differences("differences", call.value("differingPeers", std::vector<std::string>(2)));
+  print_differences("checkDifferences", {kFirstExecutionName, kCheckExecutionName});
+  row("cause", call.value("cause", ""));
+}
+
+// A call that may still reach a block is not found, so that scripts can wait for it.
 Result<void> Show(const TransactionOptions& options, std::ostream& out) {
-  const auto print = [&](const json& found) { PrintTransaction(found, out); };
-  return PrintAnswer(options.target, Find(options), out, print, PrintableJson);
+  Result<json> found = Find(options);
+  const bool is_in_block = found.has_value();
+  if (const json call = FindDevCall(options); call.is_object()) {
+    const std::string state = call.value("state", "");
+    if (!found && (state == "failed" || state == "answered")) found = json{{"id", call["id"]}, {"valid", false}};
+    if (found) (*found)["call"] = call;
+  }
+  const auto print = [&](const json& transaction) {
+    if (is_in_block) PrintTransaction(transaction, out);
+    if (transaction.contains("call")) PrintDevCall(transaction["call"], is_in_block, out);
+  };
+  return PrintAnswer(options.target, found, out, print, PrintableJson);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "client/collections_file.h"
 #include "client/policy_text.h"
+#include "dev/check/findings.h"
 #include "dev/dev_files.h"
 #include "msp/msp_principal.pb.h"
 #include "runtime/platform/read_file.h"
@@ -203,6 +204,12 @@ Result<void> ChooseChaincodes(const ChaincodeArguments& arguments, DevPlan& plan
     done = ChangeChaincodes(plan, "--init-required", arguments.init_required, false,
                             set(&DevDefinition::is_init_required));
   }
+  const auto accept = [](DevDefinition& chaincode, const std::string& entry) {
+    chaincode.accepted.push_back(entry);
+    return check::CheckAcceptance(entry);
+  };
+  if (done) done = ChangeChaincodes(plan, "--accept", arguments.accepted, true, accept);
+  if (done) done = ChangeChaincodes(plan, "--service", arguments.services, false, set(&DevDefinition::is_service));
   if (!done) return done;
   for (DevDefinition& chaincode : plan.chaincodes) {
     if (auto completed = CompleteChaincode(plan, chaincode); !completed) {

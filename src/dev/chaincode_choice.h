@@ -20,6 +20,8 @@ struct ChaincodeArguments {
   std::vector<std::string> collections{};    // NAME=FILE
   std::vector<std::string> debugged{};       // NAME
   std::vector<std::string> init_required{};  // NAME
+  std::vector<std::string> services{};       // NAME
+  std::vector<std::string> accepted{};       // NAME=FINDING
 };
 
 // Adds the chaincodes of the arguments to the plan, or changes those that it has. Then it checks all of them and their

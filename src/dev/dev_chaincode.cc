@@ -64,6 +64,7 @@ void DevChaincode::Watch() {
   for (const char* file : {"/sources", "/used", "/changed", "/main-class", "/no-wrapper"}) {
     std::filesystem::remove(output() + file, ignored);
   }
+  check::ForgetImports(output());
   std::string lines = is_managed() ? fmt::format("below *.json {}/META-INF/statedb\n", first().source) : "";
   for (const Definition& definition : definitions_)
     lines += fmt::format("used {}\n", CollectionsFile(*definition.planned));
@@ -79,6 +80,15 @@ void DevChaincode::Watch() {
 
 bool DevChaincode::is_debugged() const {
   return std::ranges::any_of(definitions_, [](const Definition& one) { return one.planned->is_debugged; });
+}
+
+check::BuiltChaincode DevChaincode::Built() const {
+  return {
+      .package_id = package_id_,
+      .source = source(),
+      .output = output(),
+      .language = check::ReadBuiltLanguage(output()),
+      .is_service = std::ranges::any_of(definitions_, [](const Definition& one) { return one.planned->is_service; })};
 }
 
 std::set<std::size_t> DevChaincode::Peers(const DevNodes& nodes) const {
@@ -128,6 +138,8 @@ Result<void> DevChaincode::WriteDebugPorts() const {
 // The builder reads the file `changed`, and starts nothing while there is a file `unbuilt`.
 Result<void> DevChaincode::PrepareBuild() {
   if (auto written = WriteDebugPorts(); !written) return written;
+  std::error_code ignored;  // The builder writes this file again if go.mod is still incomplete.
+  std::filesystem::remove(output() + "/completed.mod", ignored);
   if (!was_built_) return PutFile(output() + "/unbuilt", "");
   return PutFile(output() + "/changed", fmt::format("{}\n", fmt::join(edited_, "\n")));
 }
@@ -153,7 +165,7 @@ void DevChaincode::BeginBuild() {
         world_.terminal.flush();
       },
       [this](const Result<void>& ended) {
-        EndBuild(ended ? ended
+        EndBuild(ended ? check::TraceImports(source(), output())
                        : Fail(ErrorCode::kInvalid,
                               "chaincode {} cannot be built ({}): fix what the lines above say of '{}'", name(),
                               ended.error().message, first().source));
@@ -368,6 +380,7 @@ Result<void> DevChaincode::Relaunch(const DevNodes& nodes) {
   auto idle = world_.waiter.Until([&] { return std::ranges::none_of(peers, is_busy); }, kLaunchTimeout,
                                   "the transactions that the old code executes");
   if (!idle) return idle;
+  check::ForgetImports(output());
   for (const std::size_t i : peers) {
     // Changed indexes make another package, which the peer launches by itself once it is installed and approved.
     const auto runs_package = [&](const Definition& definition) {

@@ -11,6 +11,7 @@
 
 #include "base/processes.h"
 #include "client/lifecycle_client.h"
+#include "dev/check/package_check.h"
 #include "dev/dev_nodes.h"
 #include "dev/sources/source_watch.h"
 
@@ -32,6 +33,8 @@ class DevChaincode {
   bool is_debugged() const;
   const std::string& source() const { return first().source; }
   const std::string& package_id() const { return package_id_; }
+  // Describes its last build. It blocks on the disk.
+  check::BuiltChaincode Built() const;
   // Whether one of its files, or that of its collections, has changed since the last build began.
   bool has_changed() const { return watch_->has_changed(); }
   // Whether its processes have connected, after the last launch that was awaited.

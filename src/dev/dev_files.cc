@@ -68,6 +68,8 @@ chaincode:
 ledger:
   state:
     stateDatabase: {database}
+    # Fabric's test network has this limit, too.
+    totalQueryLimit: 100000
 operations:
   listenAddress: 127.0.0.1:{operations_port}
 metrics:

@@ -129,7 +129,8 @@ Result<void> DevNetwork::BeginChannels() {
 }
 
 Result<void> DevNetwork::StartChaincodes() {
-  if (options_.is_checked) checker_.emplace(world_, processes_, *nodes_);
+  reporter_.emplace(world_, nodes_->calls());
+  if (options_.is_checked) checker_.emplace(world_, processes_, *nodes_, *reporter_);
   const auto ends_start = [this](const Result<void>& outcome) {
     return !outcome && (options_.needs_all_chaincodes || world_.waiter.is_interrupted());
   };
@@ -144,17 +145,26 @@ Result<void> DevNetwork::StartChaincodes() {
     if (outcome) outcome = chaincode.AwaitRunning(*nodes_);
     if (ends_start(outcome)) return outcome;
     if (!outcome) chaincode.Report(outcome);
+    CheckPackage(chaincode);
   }
   return CallChaincodes();
 }
 
 void DevNetwork::CheckFromNowOn(const DevChaincode& chaincode) {
+  reporter_->findings().NoteEdit(chaincode.name());
   if (!checker_ || !chaincode.is_managed()) return;
-  checker_->Use(chaincode.name(),
-                {.package_id = chaincode.package_id(),
-                 .source = chaincode.source(),
-                 .output = setup_.layout.Chaincode(chaincode.name())},
-                [&chaincode] { return chaincode.has_changed(); });
+  checker_->Use(chaincode.name(), chaincode.Built(), [&chaincode] { return chaincode.has_changed(); });
+}
+
+void DevNetwork::CheckPackage(const DevChaincode& chaincode) {
+  if (chaincode.is_running()) reporter_->CheckPackage(chaincode.name(), chaincode.Built());
+}
+
+// A chaincode may have loaded more code since it started.
+int DevNetwork::FinishChecks() {
+  if (checker_) checker_->AwaitChecks();
+  for (const DevChaincode& chaincode : chaincodes_) CheckPackage(chaincode);
+  return checker_ ? checker_->Summarize(options_.is_strict) : 0;
 }
 
 // Ends when the network is ready for applications.
@@ -213,7 +223,10 @@ void DevNetwork::RebuildChanged() {
     const base::Handle pause = checker_ ? checker_->Pause() : base::Handle();
     chaincode.BeginBuild();
     Result<void> done = chaincode.AwaitBuild();
-    if (done && !chaincode.TakeOutdated()) continue;
+    if (done && !chaincode.TakeOutdated()) {
+      CheckPackage(chaincode);
+      continue;
+    }
     if (checker_) checker_->NoteEdit(chaincode.name());
     if (done) done = chaincode.Relaunch(*nodes_);
     if (done) CheckFromNowOn(chaincode);
@@ -222,6 +235,7 @@ void DevNetwork::RebuildChanged() {
     const Result<void> called = done ? CallChaincodes() : Result<void>();
     if (world_.waiter.is_interrupted()) return;
     chaincode.Report(done);
+    if (done) CheckPackage(chaincode);
     if (!called) world_.Say("Error: " + called.error().message);
   }
 }

@@ -32,6 +32,7 @@ struct DevNetworkOptions {
   runtime::ProgramVersion program{};
   bool needs_all_chaincodes = true;  // if not, the network starts although a chaincode is not built or does not run
   bool is_checked = false;           // --check
+  bool is_strict = false;            // --strict
 };
 
 // The network serves while the waiter's loop runs, and its methods block while they run that loop. Errors name the
@@ -60,7 +61,7 @@ class DevNetwork {
   void RebuildChanged();
 
   // Waits for the checks of --check, writes their summary, and returns their exit status; 0 without that option.
-  int FinishChecks() { return checker_ ? checker_->Finish() : 0; }
+  int FinishChecks();
 
   // While blocks are held, transactions wait for CutBlocks.
   void HoldBlocks(bool holds) { nodes_->HoldBlocks(holds); }
@@ -82,6 +83,7 @@ class DevNetwork {
   base::Result<void> DefineChaincodes();
   base::Result<void> CallChaincodes();
   void StartTickers();
+  void CheckPackage(const DevChaincode& chaincode);
   void CheckFromNowOn(const DevChaincode& chaincode);
   base::Result<void> ChangeData(bool replaces_chains, const std::function<base::Result<void>()>& change);
   SavedStates states() const { return {setup_.layout, setup_.plan}; }
@@ -99,6 +101,7 @@ class DevNetwork {
   bool is_half_restored_ = false;
   std::optional<runtime::ThrowawayData> throwaway_;
   std::optional<DevNodes> nodes_;
+  std::optional<check::Reporter> reporter_;
   std::optional<check::Checker> checker_;
   DevAuthorities authorities_{world_};
   std::list<TransactionTicker> tickers_;

@@ -85,6 +85,9 @@ struct DevDefinition {
   bool is_debugged = false;
   std::vector<DevCall> calls{};
   std::string place{};  // "FILE:LINE" or the option, for messages
+
+  bool is_service = false;              // It is deployed as a service, so Fabric does not build it.
+  std::vector<std::string> accepted{};  // findings, as KIND or KIND:FUNCTION
 };
 
 struct DevCopy {

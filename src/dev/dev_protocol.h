@@ -7,6 +7,8 @@ namespace grapevine::app {
 // The request of these two is the name of a state, and the answer comes when the network is ready again.
 inline constexpr const char* kDevSave = "/grapevine.Dev/Save";
 inline constexpr const char* kDevRestore = "/grapevine.Dev/Restore";
+// The request is the start of a transaction id, and the answer is the JSON of CallLog::DescribeById.
+inline constexpr const char* kDevFindCall = "/grapevine.Dev/FindCall";
 // The request is the result of EncodeUserRequest.
 inline constexpr const char* kDevAddUser = "/grapevine.Dev/AddUser";
 // The following requests are empty.

@@ -15,6 +15,7 @@
 #include "client/collections_file.h"
 #include "client/printable.h"
 #include "dev/chaincode_choice.h"
+#include "dev/check/findings.h"
 #include "project/yaml_tree.h"
 #include "runtime/storage/data_folder.h"
 #include "validation/system_chaincodes.h"
@@ -306,7 +307,8 @@ class PlanReader {
   }
 
   void ReadChaincode(const YamlNode& node) {
-    Allow(node, {"name", "channel", "path", "version", "policy", "collections", "init_required", "calls"});
+    Allow(node, {"name", "channel", "path", "version", "policy", "collections", "init_required", "calls", "service",
+                 "accept"});
     DevDefinition chaincode{.name = Required(node, "name").Text(),
                             .channel = plan_.channels.front().name,
                             .version = node["version"].TextOr(""),
@@ -317,6 +319,12 @@ class PlanReader {
     }
     if (node["channel"]) chaincode.channel = Known(node["channel"], plan_.channels, &DevChannel::name);
     if (node["path"]) chaincode.source = Path(node["path"]);
+    chaincode.is_service = FlagOr(node["service"], false);
+    for (const YamlNode* entry : node["accept"].Elements()) {
+      if (entry->is_map()) entry->Fail("write KIND or KIND:FUNCTION, without a blank after the colon");
+      if (const auto checked = check::CheckAcceptance(entry->Text()); !checked) entry->Fail(checked.error().message);
+      chaincode.accepted.push_back(entry->text);
+    }
     for (const DevDefinition& other : plan_.chaincodes) {
       if (other.name != chaincode.name || (other.channel != chaincode.channel && other.source == chaincode.source))
         continue;

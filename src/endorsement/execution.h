@@ -33,6 +33,9 @@ struct Execution {
   Outcome outcome{};                  // without the results, which are in the payload
   std::string payload{};              // what the peer has signed; empty if it has not endorsed
   std::string error{};                // empty if the peer has endorsed
+
+  std::vector<std::string> missing_index{};  // the fields by which a rich query has sorted without an index
+  std::size_t reached_query_limit = 0;       // the total limit of rows, if a query has ended at it
 };
 
 // One executor, the endorser's.

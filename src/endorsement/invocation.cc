@@ -33,6 +33,13 @@ chaincode::Responder RecordExchange(const std::shared_ptr<Execution>& record, co
   };
 }
 
+// Adds to the record what the answers do not tell the chaincode.
+void RecordQueryFaults(Execution* record, const StateRequests& requests, std::size_t total_limit) {
+  if (record == nullptr) return;
+  if (record->missing_index.empty()) record->missing_index = requests.missing_index();
+  if (requests.has_reached_query_limit()) record->reached_query_limit = total_limit;
+}
+
 // Answers by as many jobs as it takes, so that those of others begin in between.
 class RequestAnswer {
  public:
@@ -69,6 +76,7 @@ class RequestAnswer {
     if (answer && !*answer) return Run(std::nullopt);
     context_.values.Update(std::exchange(requests_->forms(), {}));
     TellOfMissingIndex();
+    RecordQueryFaults(scope_->record.get(), *requests_, context_.config.total_query_limit);
     auto respond = std::move(respond_);  // may destroy this object
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
   }
@@ -172,6 +180,7 @@ base::Handle Invocation::Answer(const Request& request, chaincode::Responder res
   }
   if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
     auto answer = requests_->Answer(request);  // never in parts
+    RecordQueryFaults(scope_->record.get(), *requests_, context_.config.total_query_limit);
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};
   }

@@ -327,6 +327,7 @@ Result<QueryAnswer> StateQueries::Answer(const std::string& id) {
     return std::unexpected(filled.error());
   }
   if (!*filled) return std::nullopt;
+  if (!query.ahead && query.taken == total_limit_) has_reached_limit_ = true;
   if (!query.ahead) return LastAnswer(id, std::move(queries_.extract(id).mapped()));
   std::string answer = std::exchange(query.answer, {}).Integer(2, 1).Bytes(3, id).Take();
   query.count = 0;

@@ -73,6 +73,8 @@ class StateQueries {
   std::string Close(const std::string& id);
 
   std::size_t total_limit() const { return total_limit_; }
+  // Tells whether a query has ended because it had `total_limit` rows.
+  bool has_reached_limit() const { return has_reached_limit_; }
 
  private:
   static constexpr std::size_t kRowsOfAnswer = 100;
@@ -98,6 +100,7 @@ class StateQueries {
 
   const std::size_t total_limit_;
   const std::size_t max_answer_bytes_;
+  bool has_reached_limit_ = false;
   std::uint64_t last_id_ = 0;
   std::string current_;  // the query that is being answered
   std::map<std::string, Query> queries_;

@@ -57,6 +57,7 @@ class StateRequests {
   CachedForms& forms() { return forms_; }
   // The fields by which the last rich query sorts, if the package has no index for that.
   const std::vector<std::string>& missing_index() const { return missing_index_; }
+  bool has_reached_query_limit() const { return queries_.has_reached_limit(); }
 
  private:
   using Response = base::Result<std::string>;

@@ -89,7 +89,7 @@ TEST_F(CallLogTest, ProposalsThatAClientSendsToEachPeerItselfAreCompared) {
                         "  shop Sell  failed: the endorsements differ  [by an unreadable identity; arguments 'a'; "
                         "read 'k']\n    write of 'k' in shop\n      one  'count 1'\n      two  'count 2'\n"
                         "    likely cause: " +
-                        std::string(DescribeCause(Cause::kCounter)) + "\n");
+                        std::string(DescribeCause(Cause::kCounter)) + " (a guess from the values; --check tests it)\n");
   EXPECT_EQ(Details(0)["differences"][0]["second"], "'count 2'");
 
   Execute("one", "2", Writing("2", "1"));
@@ -176,6 +176,25 @@ TEST_F(CallLogTest, TheLogIsBoundedAndListsWhatHasChanged) {
   EXPECT_EQ(all["calls"].size(), 3U);
   EXPECT_EQ(all["calls"][0]["error"], "malformed");
   EXPECT_EQ(log_.Describe(0), "null");
+}
+
+TEST_F(CallLogTest, ACallWithAWarningOutlastsTheNewestOnesEvenIfTheWarningComesLate) {
+  Ran answering;
+  answering.outcome.response.set_payload("sold");
+  for (const char* nonce : {"1", "2"}) Execute("one", nonce, answering);
+  base::Handle warned = log_.Retain(IdOf("1"));
+  base::Handle sound = log_.Retain(IdOf("2"));
+  for (const char* nonce : {"3", "4", "5"}) Execute("one", nonce, {});
+  log_.Warn(IdOf("1"), "it differs");
+  log_.Explain(IdOf("1"), {.list = {{"response", "'sold'", "'kept'"}}, .cause = "the clock"});
+  warned.Reset();
+  sound.Reset();
+  EXPECT_EQ(log_.DescribeById(IdOf("1").substr(0, 8)), log_.Describe(0));
+  EXPECT_EQ(Details(0)["response"], "sold");
+  EXPECT_EQ(Details(0)["checkDifferences"][0]["second"], "'kept'");
+  EXPECT_EQ(nlohmann::json::parse(log_.List(""))["calls"][3]["cause"], "the clock");
+  EXPECT_EQ(log_.DescribeById(IdOf("2")), "null");
+  EXPECT_EQ(log_.DescribeById(""), "null");
 }
 
 TEST(ShownText, AnyBytesAreOneShortLine) {

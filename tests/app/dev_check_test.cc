@@ -2,10 +2,17 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/temporary_folder.h"
+#include "dev/check/cause_search.h"
 #include "dev/check/conflict_risks.h"
-#include "dev/check/other_clock.h"
+#include "dev/check/mistakes.h"
+#include "dev/check/package_check.h"
+#include "dev/check/private_leaks.h"
 #include "dev/check/replay.h"
 #include "dev/check/summary.h"
+#include "dev/dev_files.h"
+#include "dev/plan_file.h"
+#include "wire/field_writer.h"
 
 namespace grapevine::app::check {
 namespace {
@@ -13,9 +20,11 @@ namespace {
 using chaincode::Message;
 using endorsement::Exchange;
 using endorsement::Execution;
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
+using ::testing::StartsWith;
 
 Message MessageOf(Message::Type type, const google::protobuf::Message& payload) {
   Message message;
@@ -45,8 +54,9 @@ std::string BothValues(const std::string& first, const std::string& second) {
   return result.SerializeAsString();
 }
 
-Message Put(const std::string& key, const std::string& value) {
+Message Put(const std::string& key, const std::string& value, const std::string& collection = {}) {
   protos::PutState put;
+  put.set_collection(collection);
   put.set_key(key);
   put.set_value(value);
   return MessageOf(Message::PUT_STATE, put);
@@ -70,6 +80,20 @@ Message Completed(const std::string& payload = {}) {
 Exchange Answered(Message request, std::string answer = {}, std::string chaincode = "cc") {
   return {.chaincode = std::move(chaincode), .request = std::move(request), .answer = std::move(answer)};
 }
+
+// The range is that from "a" to "m".
+Exchange RangeWith(const std::vector<std::string>& keys, bool has_more = false) {
+  protos::GetStateByRange range;
+  range.set_start_key("a");
+  range.set_end_key("m");
+  protos::QueryResponse rows;
+  rows.set_has_more(has_more);
+  for (const std::string& key : keys)
+    rows.add_results()->set_content(wire::FieldWriter().Bytes(2, key).Bytes(3, "old").Take());
+  return Answered(MessageOf(Message::GET_STATE_BY_RANGE, range), rows.SerializeAsString());
+}
+
+std::string BriefOf(const std::optional<Finding>& finding) { return finding ? finding->brief : ""; }
 
 base::Result<std::vector<Part>> PartsOf(std::vector<Exchange> exchanges, bool is_cut = false) {
   endorsement::Proposal proposal;
@@ -174,50 +198,251 @@ TEST(CheckClock, EachFieldOfTheDateIsAnotherOneAtAnyTimeInAnyZone) {
 }
 
 TEST(CheckSummary, ATransactionIsCountedOnceWithItsWorstVerdict) {
+  const DevPlan plan;
+  const Findings none(plan.chaincodes);
   Summary summary;
+  EXPECT_EQ(summary.Status(none, false), 0);
+  EXPECT_EQ(summary.Status(none, true), kStrictStatus);
   EXPECT_EQ(summary.Lines(), "Check: no transaction was submitted\n");
   std::optional<Verdict> one;
   std::optional<Verdict> other;
   summary.Settle(one, {});
-  EXPECT_EQ(summary.status(), 0);
+  EXPECT_EQ(summary.Status(none, true), 0);
   summary.Settle(other, {.kind = Verdict::Kind::kNotChecked, .detail = "too large"});
-  EXPECT_EQ(summary.status(), kNotCheckedStatus);
+  EXPECT_EQ(summary.Status(none, true), kNotCheckedStatus);
   summary.Settle(one, {.kind = Verdict::Kind::kNotDeterministic, .detail = "cc Pay"});
   summary.Settle(one, {});
-  summary.Explain("cc Pay", "the clock", Summary::Evidence::kReruns);
-  summary.Explain("cc Pay", "a guess", Summary::Evidence::kValues);
-  EXPECT_EQ(summary.status(), kNotDeterministicStatus);
+  summary.Explain("cc Pay", "the clock");
+  EXPECT_EQ(summary.Status(none, true), kNotDeterministicStatus);
   EXPECT_EQ(summary.Lines(),
             "Check: 0 deterministic, 1 not deterministic, 1 not checked\n"
             "  1 not checked: too large\n"
             "  1 not deterministic: cc Pay; likely cause: the clock\n");
 }
 
-TEST(CheckRisks, AKeyIsNamedOnceWhenManyTransactionsOfOneChainReadAndWriteIt) {
+base::Result<DevPlan> PlanAccepting(const std::string& list) {
+  return ParsePlanFile("organizations: [{msp_id: A, peers: [p]}]\nchaincodes: [{name: cc, accept: " + list + "}]",
+                       "plan");
+}
+
+TEST(CheckFindings, EachIsToldOnceForAFunctionAndCountsUnlessThePlanAcceptsIt) {
+  const DevPlan plan = PlanAccepting(R"([package, "hot-key:Mint"])").value();
+  Findings findings(plan.chaincodes);
+  Summary summary;
+  std::optional<Verdict> verdict;
+  summary.Settle(verdict, {});
+  findings.Add("cc", "Token:Mint", {FindingKind::kHotKey, "used a", "", 5});
+  EXPECT_THAT(findings.SetPackageProblems("cc", {"no script"}), IsEmpty());
+  EXPECT_EQ(summary.Status(findings, true), 0);
+
+  EXPECT_TRUE(findings.Add("cc", "Bid", {FindingKind::kHotKey, "used a", "", 5}));
+  EXPECT_FALSE(findings.Add("cc", "Bid", {FindingKind::kHotKey, "used b", "", 6}));
+  findings.NoteEdit("cc");
+  EXPECT_TRUE(findings.Add("cc", "Bid", {FindingKind::kHotKey, "used c", "", 5}));
+  EXPECT_EQ(findings.Lines(),
+            "Transactions that may conflict in production:\n  6 used b: cc Bid [hot-key]\nAccepted findings: 2\n");
+  EXPECT_EQ(summary.Status(findings, true), kStrictStatus);
+
+  EXPECT_THAT(findings.SetPackageProblems("other", {"no script"}), SizeIs(1));
+  EXPECT_THAT(findings.SetPackageProblems("other", {"no script"}), IsEmpty());
+  EXPECT_EQ(summary.Status(findings, false), kRefusedStatus);
+  findings.SetPackageProblems("other", {});
+  EXPECT_EQ(summary.Status(findings, false), 0);
+}
+
+TEST(CheckFindings, AnEntryThatCouldAcceptNothingIsRefusedWithItsLine) {
+  for (const char* list : {"[hotkey]", "['hot-key:']", "[{hot-key: Mint}]", "['package:Mint']"}) {
+    const auto plan = PlanAccepting(list);
+    ASSERT_FALSE(plan) << list;
+    EXPECT_THAT(plan.error().message, HasSubstr("plan:2"));
+  }
+}
+
+TEST(CheckRisks, AKeyIsNamedWhenManyTransactionsOfOneChainReadAndWriteIt) {
   const Execution update{.exchanges = {Answered(Get("total")), Answered(Get("settings")), Answered(Put("total", "1")),
                                        Answered(Put("total", "2")), Answered(Put("last", "1"))}};
   ConflictRisks risks;
-  const auto add = [&](const std::string& channel) { return risks.Add(channel, "cc Add", EffectsOf(update)).size(); };
+  const auto add = [&](const std::string& channel) { return risks.Add(channel, EffectsOf(update)); };
   for (int chain = 0; chain < 2; ++chain) {
     risks.Restart();
-    for (std::size_t i = 1; i < kHotKeyTransactions; ++i) EXPECT_EQ(add("one") + add("two"), 0U);
+    for (std::size_t i = 1; i < kHotKeyTransactions; ++i) EXPECT_EQ(add("one").size() + add("two").size(), 0U);
   }
-  EXPECT_EQ(risks.Lines(), "");
-  EXPECT_EQ(add("one"), 1U);
-  EXPECT_EQ(add("one"), 0U);
-  EXPECT_EQ(risks.Lines(),
-            "Transactions that may conflict in production:\n  6 read and wrote key 'total' of cc in channel one\n");
+  EXPECT_EQ(add("one").at(0).brief, "read and wrote key 'total' of cc in channel one");
+  EXPECT_EQ(add("one").at(0).transactions, 6U);
 }
 
 TEST(CheckRisks, ARichQueryIsNamedOnlyInATransactionThatWrites) {
   const Exchange query = Answered(MessageOf(Message::GET_QUERY_RESULT, protos::GetQueryResult()));
-  const Execution reading{.exchanges = {query}};
-  const Execution writing{.exchanges = {query, Answered(Put("a", "1"))}};
   ConflictRisks risks;
-  EXPECT_THAT(risks.Add("one", "cc List", EffectsOf(reading)), IsEmpty());
-  EXPECT_THAT(risks.Add("one", "cc Sweep", EffectsOf(writing)), SizeIs(1));
-  EXPECT_THAT(risks.Add("one", "cc Sweep", EffectsOf(writing)), IsEmpty());
-  EXPECT_THAT(risks.Lines(), HasSubstr("  2 with a rich query and writes: cc Sweep\n"));
+  EXPECT_THAT(risks.Add("one", EffectsOf({.exchanges = {query}})), IsEmpty());
+  EXPECT_EQ(risks.Add("one", EffectsOf({.exchanges = {query, Answered(Put("a", "1"))}})).at(0).brief,
+            "with a rich query and writes");
+}
+
+TEST(CheckRisks, ARangeIsNamedWhenItsKeysChangeBetweenTransactionsThatWrite) {
+  ConflictRisks risks;
+  const auto add = [&](const std::vector<std::string>& rows, const std::string& written) {
+    return risks.Add("one", EffectsOf({.exchanges = {RangeWith(rows), Answered(Put(written, "1"))}})).size();
+  };
+  for (const char* written : {"b", "sum", "c"}) EXPECT_EQ(add({"b"}, written), 0U);
+  EXPECT_EQ(add({"b"}, "sum"), 1U);  // The new key is not committed yet.
+  EXPECT_EQ(add({"b", "c"}, "sum"), 1U);
+  risks.Restart();
+  EXPECT_EQ(add({}, "sum"), 0U);
+}
+
+TEST(CheckMistakes, AReadCountsOnlyIfItMissesAnEarlierWriteOfItsTransaction) {
+  const auto find = [](const Exchange& first, const Exchange& second) {
+    return BriefOf(FindReadAfterWrite(EffectsOf({.exchanges = {first, second}})));
+  };
+  const Exchange write = Answered(Put("c", "new"));
+  EXPECT_EQ(find(write, Answered(Get("c"), "old")), "read 'c' of cc after changing it");
+  EXPECT_EQ(find(Answered(Put("c", "")), RangeWith({"c"})), "read 'c' of cc after changing it");
+  EXPECT_EQ(find(write, RangeWith({"b"})), "read range 'a' to 'm' of cc after changing 'c'");
+  EXPECT_EQ(find(write, RangeWith({"b"}, true)), "");
+  EXPECT_EQ(find(Answered(Put("m", "new")), RangeWith({})), "");
+  EXPECT_EQ(find(Answered(Get("c"), "old"), write), "");
+  EXPECT_EQ(find(write, Answered(Get("c"), "new")), "");
+  EXPECT_EQ(find(write, Answered(Get("c"), "old", "bank")), "");
+  EXPECT_EQ(find(Answered(Put("c", "new", "prices")), Answered(Get("c"), "old")), "");
+}
+
+TEST(CheckMistakes, AQueryThatThePeerHasCutIsNamed) {
+  EXPECT_EQ(BriefOf(FindCutQuery({.reached_query_limit = 7})), "reached the limit of 7 rows in a query");
+  EXPECT_EQ(BriefOf(FindCutQuery({})), "");
+}
+
+TEST(CheckLeaks, OnlyValuesThatAreWorthKeepingSecretCountAndTheyAreNotShown) {
+  const auto find = [](const std::string& secret, const std::string& published) {
+    endorsement::Proposal proposal;
+    proposal.seconds = 1'798'345'621;
+    const auto finding = FindPrivateLeak(proposal, {},
+                                         EffectsOf({.exchanges = {Answered(Get("catalogue"), "Blue bicycle 28"),
+                                                                  Answered(Put("deal-4711", secret, "deals")),
+                                                                  Answered(Put("log", "<" + published + ">"))}}));
+    return finding ? finding->text : "";
+  };
+  for (const char* value :
+       {"", "48000", "approved", "IN_TRANSIT", "100000000", "2027-01-15T08:00:00Z", "1798345621000", "Seller1MSP",
+        "deal-4711", "Blue bicycle 28", "x509::CN=ann", R"({"status":"ok"})", R"({"id":"deal-4711"})"}) {
+    EXPECT_EQ(find(value, value), "") << value;
+  }
+  for (const char* value : {"salt 48000 9f2c", R"({"price":48000})", "\xff\x01\x02 48000"}) {
+    EXPECT_THAT(find(value, value), ::testing::AllOf(HasSubstr("'deal-4711' (collection deals) in a public value"),
+                                                     ::testing::Not(HasSubstr("48000"))));
+    EXPECT_EQ(find(value, "something else"), "");
+  }
+  EXPECT_NE(find(R"({"buyer":{"accounts":["DE89 3704 0044"]}})", "DE89 3704 0044"), "");
+}
+
+// `respond` stands for the chaincode. It gets the conditions, and the numbers of the process and of the step in it.
+std::string CauseOf(const std::function<std::string(const Conditions&, int process, std::size_t step)>& respond) {
+  const Part part = PartsOf({})->front();
+  int processes = 0;
+  const auto execute = [&](const Trial& trial) {
+    TrialResult result;
+    for (std::size_t i = 0; i < trial.steps.size(); ++i) {
+      if (trial.steps[i].executes_part)
+        result.replays.emplace_back(part).End(Completed(respond(trial.conditions, processes, i)));
+    }
+    ++processes;
+    return result;
+  };
+  const TrialResult first = execute({});
+  std::deque<std::pair<Trial, TrialDone>> asked;
+  std::string cause;
+  CauseSearch search(
+      {.first = first, .earlier = {&part}, .effort = {.repetitions = 8, .confirmations = 3}},
+      [&](Trial trial, TrialDone done) { asked.emplace_back(std::move(trial), std::move(done)); },
+      [&](std::string found) { cause = std::move(found); });
+  for (; !asked.empty(); asked.pop_front()) asked.front().second(execute(asked.front().first));
+  return cause;
+}
+
+TEST(CheckCause, TheConditionThatChangesTheResultIsNamed) {
+  for (const auto& one : {std::pair(&Conditions::is_clock_stopped, "the clock"),
+                          {&Conditions::has_other_zone, "the time zone"},
+                          {&Conditions::has_other_locale, "the locale"},
+                          {&Conditions::has_other_host, "the host"},
+                          {&Conditions::has_only_fabric_variables, "an environment"},
+                          {&Conditions::has_empty_folder, "the temporary"}}) {
+    EXPECT_THAT(CauseOf([&](const Conditions& under, int, std::size_t) { return under.*one.first ? "a" : "b"; }),
+                StartsWith(one.second));
+  }
+  EXPECT_EQ(CauseOf([](const Conditions&, int, std::size_t step) { return std::to_string(step); }), kMemoryCause);
+  EXPECT_THAT(CauseOf([](const Conditions&, int process, std::size_t step) {
+                return (process + step) % 3 == 0 ? "a,b" : "b,a";
+              }),
+              StartsWith("the order of a map"));
+}
+
+TEST(CheckCause, NoConditionIsBlamedForACoincidenceOrForAChangeOutside) {
+  const auto is_modest = ::testing::AnyOf(StartsWith("chance"), StartsWith("not known"));
+  for (int odd = 0; odd < 10; ++odd) {
+    EXPECT_THAT(CauseOf([&](const Conditions&, int process, std::size_t) { return process == odd ? "a" : "b"; }),
+                is_modest);
+    EXPECT_THAT(CauseOf([&](const Conditions&, int process, std::size_t) { return process > odd ? "a" : "b"; }),
+                is_modest);
+  }
+}
+
+class CheckPackage : public ::testing::Test {
+ protected:
+  std::string Path(const std::string& name) const { return FullPath(folder_->path()) + "/" + name; }
+  void Write(const std::string& name, const std::string& text = {}) const { ASSERT_TRUE(PutFile(Path(name), text)); }
+  std::vector<std::string> Problems(const std::string& language, bool is_service = false) const {
+    return FindPackageProblems({"", Path("cc"), Path("out"), language, is_service}, Path("cc/grapevine-dev"));
+  }
+
+  const std::unique_ptr<TemporaryFolder> folder_ = TemporaryFolder::Make("test").value();
+};
+
+TEST_F(CheckPackage, EachFileThatFabricRefusesIsNamed) {
+  const std::string index = R"({"index":{"fields":["owner"]}})";
+  Write("cc/META-INF/statedb/couchdb/indexes/good.json", index);
+  Write("cc/META-INF/statedb/couchdb/indexes/.hidden");
+  Write("cc/grapevine-dev/network.json");
+  std::filesystem::create_symlink("nowhere", Path("cc/grapevine-dev/link"));
+  EXPECT_THAT(Problems("go"), IsEmpty());
+  Write("cc/META-INF/statedb/couchdb/index/owner.json", index);
+  Write("cc/META-INF/statedb/couchdb/indexes/README.md");
+  Write("cc/META-INF/statedb/couchdb/indexes/comma.json", index + ",");
+  Write("cc/META-INF/statedb/couchdb/indexes/marked.json", "\xef\xbb\xbf" + index);
+  std::filesystem::create_symlink("..", Path("cc/shared"));
+  EXPECT_THAT(Problems("go"), ElementsAre(HasSubstr("index/owner.json"), HasSubstr("README"), HasSubstr("comma.json"),
+                                          HasSubstr("byte-order mark"), HasSubstr("cc/shared")));
+  EXPECT_THAT(Problems("go", true), SizeIs(3));
+}
+
+TEST_F(CheckPackage, GoNeedsItsCodeInItsModule) {
+  for (const char* name : {"go.mod", "cc/main.go", "model/asset.go"}) Write(name);
+  Write("out/sources", fmt::format("file {}\nfile {}\n", Path("cc/main.go"), Path("model/asset.go")));
+  EXPECT_THAT(Problems("go"), IsEmpty());
+  Write("cc/go.mod");
+  Write("out/completed.mod");
+  EXPECT_THAT(Problems("go"), ElementsAre(HasSubstr("go mod tidy"), HasSubstr("the code in ../model")));
+}
+
+TEST_F(CheckPackage, NpmMustBeAbleToInstallTheLibraries) {
+  Write("cc/package.json", R"({"scripts":{"start":"x"},"dependencies":{"a":"file:a.tgz","b":"file:../b","c":"1.0"}})");
+  Write("cc/package-lock.json", R"({"packages":{"node_modules/a":{},"node_modules/b":{}}})");
+  EXPECT_THAT(Problems("node"), ElementsAre(HasSubstr("file:../b"), HasSubstr("lacks the library c")));
+  for (const char* odd : {"", "[]", R"({"scripts":7,"dependencies":{"a":null}})"}) {
+    Write("cc/package.json", odd);
+    EXPECT_THAT(Problems("node"), ElementsAre(HasSubstr("no start script")));
+  }
+}
+
+TEST_F(CheckPackage, JavaMustBuildWithoutTheFoldersAroundIt) {
+  Write("pom.xml", "<parent><artifactId>published</artifactId></parent><artifactId>top</artifactId>");
+  Write("cc/pom.xml", "<parent><artifactId>published</artifactId></parent>");
+  EXPECT_THAT(Problems("java"), IsEmpty());
+  Write("cc/pom.xml", "<parent><artifactId>top</artifactId></parent>");
+  EXPECT_THAT(Problems("java"), ElementsAre(HasSubstr("../pom.xml")));
+  Write("cc/build.gradle", "dependencies { implementation project(':model') }");
+  EXPECT_THAT(Problems("java"), ElementsAre(HasSubstr("Gradle")));
+  Write("cc/settings.gradle");
+  EXPECT_THAT(Problems("java"), IsEmpty());
 }
 
 }  // namespace

@@ -10,10 +10,10 @@
 #include "app/peer/client_log.h"
 #include "app/peer/connection_profile.h"
 #include "app/peer/go_format.h"
-#include "app/peer/user_files.h"
 #include "app/temporary_folder.h"
 #include "client/grpc_target.h"
 #include "client/package_archive.h"
+#include "client/user_files.h"
 
 namespace grapevine::app {
 namespace {

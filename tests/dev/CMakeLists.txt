@@ -5,11 +5,12 @@ add_test(NAME dev-earlier-folder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_fol
          $<TARGET_FILE:store_chaincode> ${PROJECT_SOURCE_DIR}/tests/data/data-folder-4.tar.gz)
 set_tests_properties(dev-earlier-folder PROPERTIES LABELS loopback TIMEOUT 600 SKIP_RETURN_CODE 77)
 if(NOT GRAPEVINE_SANITIZE)
-  foreach(language JavaScript Go)
-    add_test(NAME dev-check-${language} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check/check_test.sh $<TARGET_FILE:grapevine>
-             ${PROJECT_SOURCE_DIR} ${language})
-    set_tests_properties(dev-check-${language} PROPERTIES LABELS loopback TIMEOUT 1800 COST 60 SKIP_RETURN_CODE 77)
+  foreach(part JavaScript Go page)
+    add_test(NAME dev-check-${part} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check/check_test.sh $<TARGET_FILE:grapevine>
+             ${PROJECT_SOURCE_DIR} ${part})
+    set_tests_properties(dev-check-${part} PROPERTIES LABELS loopback TIMEOUT 1800 COST 60 SKIP_RETURN_CODE 77)
   endforeach()
+  grapevine_extended(dev-check-page)
 endif()
 add_test(NAME dev-ca COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ca_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 set_tests_properties(dev-ca PROPERTIES LABELS loopback TIMEOUT 900 COST 15)

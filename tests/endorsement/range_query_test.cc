@@ -71,6 +71,18 @@ TEST_F(RangeQueryTest, IsReadFurtherAheadTheLongerTheChaincodeReads) {
   EXPECT_FALSE(queries_.HasNextInMemory("no such query"));
 }
 
+TEST_F(RangeQueryTest, OnlyAQueryThatEndsAtTheTotalLimitIsNoted) {
+  Fill(9);
+  StateQueries limited(5, std::size_t{1} << 20);
+  const auto from = [&](std::size_t key) {
+    return RangeOf(simulation_, state::StateDatabase::kLevelDb, "cc", KeyAt(key), "");
+  };
+  ASSERT_TRUE(limited.Open(from(5)) && limited.OpenPage(from(0), 3));
+  EXPECT_FALSE(limited.has_reached_limit());
+  ASSERT_TRUE(limited.Open(from(0)));
+  EXPECT_TRUE(limited.has_reached_limit());
+}
+
 TEST_F(RangeQueryTest, GivesEachRowOnceWhereverTheRangeEnds) {
   simulation_.IgnoreReads();
   for (const std::size_t keys : {0U, 1U, 100U, 101U, 102U, 200U, 201U, 300U, 301U, 302U, 700U, 701U, 702U}) {

@@ -112,6 +112,15 @@ chaincodes: [{name: probe, channel: bread, path: ../probe, calls: [[Create, rye]
     assert.deepEqual(fs.readdirSync(cwd), ['grapevine-dev.yaml']);
   });
 
+  it('with a strict check makes stop() reject after a warning that is not accepted', async () => {
+    const chaincodes = { probe: { path: probe, service: true, accept: ['not-deterministic:StoreYear'] } };
+    const network = await start({ chaincodes, organizations: 1, check: 'strict', log() {} });
+    const contract = (await network.user()).contract('probe');
+    await contract.submitTransaction('StoreYear');
+    await contract.evaluateTransaction('StoreYear');
+    await assert.rejects(network.stop(), /status 6[^]*1 accepted[^]*StoreYear \[dropped-write]/);
+  });
+
   it('with check makes stop() reject if a transaction is not deterministic', async () => {
     const network = await start({ chaincodes: { probe }, organizations: 1, check: true, log() {} });
     await (await network.user()).contract('probe').submitTransaction('StoreYear');

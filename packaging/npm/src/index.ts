@@ -5,7 +5,7 @@ import { NetworkProcess } from './process';
 
 export type { ContractOptions, User } from './clients';
 export type { Block, Network, Snapshot, UserOptions } from './network';
-export type { ChaincodeOptions, StartOptions } from './options';
+export type { ChaincodeOptions, FindingKind, StartOptions } from './options';
 
 /**
  * Starts a network with ports and a temporary folder of its own. Resolves when its chaincodes run, and rejects with the

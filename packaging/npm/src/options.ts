@@ -1,5 +1,10 @@
 // The options of start(), and the arguments of `grapevine dev` that they stand for.
 
+/** docs/checking.md explains each kind. */
+export type FindingKind =
+  | 'package' | 'sort-without-index' | 'not-deterministic' | 'read-after-write' | 'private-data-in-block' | 'dropped-write' | 'dropped-event'
+  | 'late-request' | 'ignored-limit' | 'cut-query' | 'query-from-memory' | 'hot-key' | 'phantom-read' | 'unrepeated-query';
+
 export interface ChaincodeOptions {
   /** A folder with a chaincode in Go, JavaScript, TypeScript or Java, or a program. */
   path: string;
@@ -9,6 +14,10 @@ export interface ChaincodeOptions {
   policy?: string;
   /** The file with the private data collections. The default is collections_config.json in `path`. */
   collections?: string;
+  /** Whether it is deployed as a service, so that `check` does not ask whether Fabric could build and start it. */
+  service?: boolean;
+  /** The findings of `check` that are no mistakes here, each a kind or a kind with a function: `'hot-key:Mint'`. */
+  accept?: (FindingKind | `${FindingKind}:${string}`)[];
 }
 
 export interface StartOptions {
@@ -22,8 +31,11 @@ export interface StartOptions {
   channels?: string[];
   /** Whether rich queries are answered, as by peers with CouchDB. */
   couchdb?: boolean;
-  /** Whether each transaction is executed once more, in a new process and under another clock. If they differ, `stop()` rejects. */
-  check?: boolean;
+  /**
+   * Whether `stop()` rejects if a transaction is not deterministic, or if Fabric would refuse a chaincode or a query.
+   * With `'strict'` it also rejects after a warning, and if no transaction was submitted.
+   */
+  check?: boolean | 'strict';
   /** Further arguments of `grapevine dev`, such as `['--block-time', '2s']`. */
   args?: string[];
   /** The folder that relative paths start from. The default is the working folder. */
@@ -45,13 +57,16 @@ export function checkOptions(what: string, options: unknown, known: string[]): v
 
 function chaincodeArguments(name: string, given: string | ChaincodeOptions): string[] {
   const chaincode = typeof given === 'string' ? { path: given } : given;
-  checkOptions(`chaincode ${name}`, chaincode, ['path', 'channel', 'policy', 'collections']);
-  const { path, channel, policy, collections } = chaincode;
+  checkOptions(`chaincode ${name}`, chaincode, ['path', 'channel', 'policy', 'collections', 'service', 'accept']);
+  const { path, channel, policy, collections, service, accept = [] } = chaincode;
   if (!path) throw new TypeError(`chaincode ${name} needs a path`);
+  if (!Array.isArray(accept)) throw new TypeError(`accept of chaincode ${name} must be an array of strings`);
   return [
     `--chaincode=${name}${channel ? `@${channel}` : ''}=${path}`,
     ...(policy ? [`--policy=${name}=${policy}`] : []),
     ...(collections ? [`--collections=${name}=${collections}`] : []),
+    ...(service ? [`--service=${name}`] : []),
+    ...accept.map((finding) => `--accept=${name}=${finding}`),
   ];
 }
 
@@ -71,7 +86,7 @@ export function argumentsOf(options: StartOptions): string[] {
     ...(Array.isArray(organizations) ? organizations.map((id) => `--org=${id}`) : [`--orgs=${organizations}`]),
     ...channels.map((name) => `--channel=${name}`),
     ...(couchdb ? ['--couchdb'] : []),
-    ...(check ? ['--check'] : []),
+    ...(check ? [check === 'strict' ? '--strict' : '--check'] : []),
     ...args,
   ];
 }

@@ -7,10 +7,10 @@
 #include "app/peer/commands.h"
 #include "app/peer/lifecycle_query.h"
 #include "app/peer/submission.h"
-#include "app/peer/user_files.h"
 #include "client/collections_file.h"
 #include "client/lifecycle_client.h"
 #include "client/policy_text.h"
+#include "client/user_files.h"
 
 namespace grapevine::app {
 

@@ -6,7 +6,7 @@
 
 #include "app/peer/connection_profile.h"
 #include "app/peer/go_format.h"
-#include "app/peer/user_files.h"
+#include "client/user_files.h"
 
 namespace grapevine::app {
 

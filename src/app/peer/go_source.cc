@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "app/peer/go_tool.h"
-#include "app/peer/user_files.h"
 #include "base/ascii.h"
+#include "client/user_files.h"
 
 namespace grapevine::app {
 
@@ -33,8 +33,7 @@ Result<ChaincodeSource> CollectGoModule(const std::string& folder) {
   const nlohmann::json& package = listed->back();
   ChaincodeSource source{.path = package.at("ImportPath"), .files = {}};
   const auto added = AddSourceFiles(
-      {package.at("Module").at("Dir").get<std::string>(), package.at("Dir").get<std::string>() + "/META-INF", "src/",
-       [](const std::string& name, bool is_folder) { return is_folder && name.starts_with('.'); }},
+      GoModuleLayout(package.at("Module").at("Dir").get<std::string>(), package.at("Dir").get<std::string>()),
       source.files);
   if (!added) return std::unexpected(added.error());
   return source;

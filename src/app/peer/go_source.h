@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "app/peer/source_files.h"
+#include "client/source_files.h"
 
 namespace grapevine::app {
 

@@ -7,8 +7,8 @@
 #include "app/peer/commands.h"
 #include "app/peer/endorsers.h"
 #include "app/peer/go_format.h"
-#include "app/peer/user_files.h"
 #include "base/base64.h"
+#include "client/user_files.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {

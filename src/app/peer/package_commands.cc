@@ -5,10 +5,10 @@
 #include "app/peer/commands.h"
 #include "app/peer/go_source.h"
 #include "app/peer/lifecycle_query.h"
-#include "app/peer/source_files.h"
-#include "app/peer/user_files.h"
 #include "base/ascii.h"
 #include "chaincode/package.h"
+#include "client/source_files.h"
+#include "client/user_files.h"
 
 namespace grapevine::app {
 

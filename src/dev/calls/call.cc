@@ -81,6 +81,13 @@ void AddInputRows(json& details, const endorsement::Proposal& proposal) {
 
 }  // namespace
 
+void DropDetails(LoggedCall& call) {
+  if (call.execution != nullptr) call.response = ShownValue(call.execution->outcome.response.payload(), kDetailBytes);
+  call.proposal.reset();
+  call.execution.reset();
+  call.are_details_dropped = true;
+}
+
 void SetInput(LoggedCall& call, const protos::ChaincodeInput& input) {
   if (input.args().empty()) return;
   call.function = ShownValue(input.args(0), kBriefBytes);
@@ -126,12 +133,15 @@ json CallSummary(const LoggedCall& call) {
   if (call.block) summary["block"] = *call.block;
   if (!call.error.empty()) summary["error"] = call.error;
   if (!call.remedy.empty()) summary["remedy"] = call.remedy;
-  if (call.differences.list.empty()) return summary;
-  for (const Difference& one : call.differences.list) {
-    summary["differences"].push_back({{"what", one.what}, {"first", one.first}, {"second", one.second}});
+  if (call.is_notable) summary["notable"] = true;
+  for (const auto& [name, differences] :
+       {std::pair("differences", &call.differences), {"checkDifferences", &call.checked}}) {
+    for (const Difference& one : differences->list) {
+      summary[name].push_back({{"what", one.what}, {"first", one.first}, {"second", one.second}});
+    }
+    if (!differences->cause.empty()) summary["cause"] = differences->cause;
   }
-  summary["differingPeers"] = json::array({call.peer, call.other_peer});
-  summary["cause"] = call.differences.cause;
+  if (!call.differences.list.empty()) summary["differingPeers"] = json::array({call.peer, call.other_peer});
   return summary;
 }
 
@@ -139,6 +149,7 @@ json CallDetails(const LoggedCall& call) {
   json details = CallSummary(call);
   for (const char* list : {"transient", "reads", "writes"}) details[list] = json::array();
   if (call.are_details_dropped) details["detailsDropped"] = true;
+  if (!call.response.empty()) details["response"] = call.response;
   if (call.proposal != nullptr) AddInputRows(details, *call.proposal);
   if (call.execution == nullptr) return details;
   const Effects effects = EffectsOf(*call.execution);

@@ -20,6 +20,10 @@ namespace grapevine::app {
 enum class CallKind : std::uint8_t { kQuery, kSubmit, kProposal };
 enum class CallState : std::uint8_t { kRunning, kAnswered, kEndorsed, kSubmitted, kFailed, kValid, kInvalid, kUndone };
 
+// The terminal and the page give these names to the two executions that --check compares.
+inline constexpr char kFirstExecutionName[] = "at the peer";
+inline constexpr char kCheckExecutionName[] = "new process";
+
 // The texts are printable, and their length is bounded.
 struct LoggedCall {
   // One execution at one peer.
@@ -51,6 +55,9 @@ struct LoggedCall {
   std::string peer{};        // whose execution is kept
   std::string other_peer{};  // whose execution differs from that one
   Differences differences{};
+  Differences checked{};    // what a new process of --check did differently
+  bool is_notable = false;  // The terminal has shown a failure or a warning with its id.
+  std::size_t retainers = 0;
   bool is_at_gateway = false;  // a gateway works on it
   bool has_late_warning = false;
 
@@ -59,7 +66,11 @@ struct LoggedCall {
   std::shared_ptr<const endorsement::Execution> execution{};
   std::size_t bytes = 0;
   bool are_details_dropped = false;
+  std::string response{};  // It is set when the details are dropped.
 };
+
+// Frees the proposal and the execution.
+void DropDetails(LoggedCall& call);
 
 // Takes the function and the arguments from a proposal.
 void SetInput(LoggedCall& call, const protos::ChaincodeInput& input);
@@ -72,7 +83,7 @@ const char* KindName(CallKind kind);
 
 // Returns {"number", "id", "channel", "time", "kind", "state", "creator", "chaincode", "function", "arguments",
 // "peers", "milliseconds", "warnings"}, and if the call has them "block", "error", "remedy", "differences": [{"what",
-// "first", "second"}], "differingPeers" and "cause".
+// "first", "second"}], "differingPeers", "checkDifferences" (in the same form), "cause" and "notable".
 nlohmann::json CallSummary(const LoggedCall& call);
 // Adds longer "arguments", "transient" (names), "reads" and "writes": [{"place", "key", "text"}], "response", "event",
 // and "leftOut" (a number of rows) or "detailsDropped" if they apply.

@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::size_t kCallNameBytes = 250;  // of an id, a channel, a chaincode or a user
 constexpr std::size_t kMaxKnownCreators = 1000;
-constexpr std::size_t kMaxCallWarnings = 10;
+constexpr std::size_t kMaxCallWarnings = 20;
 constexpr std::size_t kMaxAttempts = 1000;  // a client that repeats its proposal more often begins another call
 
 // Returns the first request whose answer the chaincode has not waited for. Iterators are often closed in that way, and
@@ -89,13 +89,34 @@ CallLog::CallPtr CallLog::Add(CallKind kind, const base::Bytes& signed_proposal)
     const CallPtr oldest = std::move(calls_.front());
     calls_.pop_front();
     bytes_ -= oldest->bytes;
-    if (const auto entry = by_id_.find(oldest->id); entry != by_id_.end() && entry->second == oldest) {
-      by_id_.erase(entry);
-    }
+    Retire(oldest);
   }
   Recount(*call);
   Touch(*call);
   return call;
+}
+
+// Decides what becomes of a call that is no longer among the newest.
+void CallLog::Retire(const CallPtr& call) {
+  if (!call->is_notable && call->retainers == 0) return Forget(call);
+  DropDetails(*call);
+  if (!call->is_notable) return;
+  notable_[call->number] = call;
+  if (notable_.size() > options_.max_notable_calls) Forget(notable_.extract(notable_.begin()).mapped());
+}
+
+void CallLog::Forget(const CallPtr& call) {
+  if (const auto entry = by_id_.find(call->id); entry != by_id_.end() && entry->second == call) by_id_.erase(entry);
+}
+
+base::Handle CallLog::Retain(std::string_view id) {
+  CallPtr call = Find(id);
+  if (call == nullptr) return {};
+  ++call->retainers;
+  return base::Handle([this, call = std::move(call)] {
+    --call->retainers;
+    if (call->number < calls_.front()->number) Retire(call);
+  });
 }
 
 // A few users make all calls, and reading a certificate takes long.
@@ -132,9 +153,7 @@ void CallLog::Recount(LoggedCall& call) {
     LoggedCall& old = **other;
     if (&old == &call || old.bytes == 0) continue;
     bytes_ -= std::exchange(old.bytes, 0);
-    old.proposal.reset();
-    old.execution.reset();
-    old.are_details_dropped = true;
+    DropDetails(old);
   }
 }
 
@@ -169,6 +188,9 @@ void CallLog::Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr
   ended.has_succeeded = execution->error.empty();
   call->duration = executor_.Now() - call->began;
   Touch(*call);
+  for (const Observer& observer : observers_) {
+    if (observer.first_executed && call->peer.empty()) observer.first_executed(*call, *execution);
+  }
   if (!execution->error.empty()) {
     // The first failure explains the call. Other peers repeat it, or are no longer needed.
     if (call->state == CallState::kFailed || call->state == CallState::kSubmitted || call->block) return;
@@ -181,7 +203,9 @@ void CallLog::Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr
   if (!unanswered.empty() || !ended.late_request.empty()) {
     WarnOfLateRequest(*call, unanswered.empty() ? ended.late_request : unanswered);
   }
-  if (observer_.endorsed) observer_.endorsed(*call, ended.peer, execution);
+  for (const Observer& observer : observers_) {
+    if (observer.endorsed) observer.endorsed(*call, ended.peer, execution);
+  }
   Succeeded(*call, ended.peer, std::move(execution));
   if (call->state != CallState::kRunning || call->is_at_gateway) return;
   call->state = CallState::kEndorsed;
@@ -205,7 +229,12 @@ void CallLog::Succeeded(LoggedCall& call, const std::string& peer, std::shared_p
   }
   if (call.execution->payload == execution->payload) return;
   call.differences = Compare(*call.execution, *execution, executor_.WallNow());
+  if (call.differences.cause.empty() && std::ranges::none_of(observers_, &Observer::finds_causes)) {
+    call.differences.cause =
+        fmt::format("{} (a guess from the values; --check tests it)", DescribeCause(call.differences.guess));
+  }
   call.other_peer = peer;
+  call.is_notable = true;
   call.state = CallState::kFailed;
   call.error = "the endorsements differ";
   Tell(call, "failed: " + call.error, DifferenceLines(call.differences, call.peer, peer));
@@ -239,7 +268,9 @@ CallLog::GatewayEnded CallLog::BeginSubmit(std::string_view id) {
 }
 
 std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown) {
-  if (observer_.committed) observer_.committed(id);
+  for (const Observer& observer : observers_) {
+    if (observer.committed) observer.committed(id);
+  }
   const std::string remedy(code == 0 ? "" : FindRemedy(validation::CodeName(code)));
   const CallPtr call = Find(id);
   // A transaction that is sent again does not change what became of the first one.
@@ -248,6 +279,7 @@ std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::ui
     call->state = code == 0 ? CallState::kValid : CallState::kInvalid;
     call->error = code == 0 ? "" : fmt::format("{}: {}", validation::CodeName(code), validation::DescribeOutcome(code));
     call->remedy = remedy;
+    call->is_notable = call->is_notable || code != 0;
     Touch(*call);
   }
   if (!is_shown) return {};
@@ -255,12 +287,14 @@ std::string CallLog::Committed(std::string_view id, std::uint64_t block, std::ui
 }
 
 void CallLog::SetHeight(const std::string& channel, std::uint64_t height) {
-  for (const CallPtr& call : calls_) {
-    if (call->channel != channel || !call->block || *call->block < height) continue;
+  const auto undo = [&](const CallPtr& call) {
+    if (call->channel != channel || !call->block || *call->block < height) return;
     call->block.reset();
     call->state = CallState::kUndone;
     Touch(*call);
-  }
+  };
+  std::ranges::for_each(calls_, undo);
+  for (const auto& [number, call] : notable_) undo(call);
 }
 
 void CallLog::AskedLate(const std::string& peer, const chaincode::Message& request) {
@@ -278,6 +312,7 @@ void CallLog::AskedLate(const std::string& peer, const chaincode::Message& reque
 
 void CallLog::Fail(LoggedCall& call, std::string_view error, const std::string& peer) {
   call.state = CallState::kFailed;
+  call.is_notable = true;
   call.error = ShownError(error, call.id);
   call.remedy = FindRemedy(error);
   if (call.remedy.empty() && call.execution != nullptr && !call.execution->error.empty()) {
@@ -287,20 +322,25 @@ void CallLog::Fail(LoggedCall& call, std::string_view error, const std::string& 
   Tell(call, WithRemedyOf(call, fmt::format("failed{}: {}", peer.empty() ? "" : " only at " + peer, call.error)));
 }
 
-void CallLog::Warn(std::string_view id, const std::string& text) {
-  if (const CallPtr call = Find(id)) return Warn(*call, text);
-  terminal_ << "Warning: " << ShownValue(id, kCallNameBytes) << ": " << text << '\n' << std::flush;
+void CallLog::Warn(std::string_view id, const std::string& text, bool is_shown) {
+  if (const CallPtr call = Find(id)) return Warn(*call, text, is_shown);
+  if (is_shown) terminal_ << "Warning: " << ShownValue(id, kCallNameBytes) << ": " << text << '\n' << std::flush;
 }
 
-void CallLog::Warn(LoggedCall& call, const std::string& text) {
+void CallLog::Warn(LoggedCall& call, const std::string& text, bool is_shown) {
   if (call.warnings.size() >= kMaxCallWarnings || std::ranges::count(call.warnings, text) > 0) return;
   call.warnings.push_back(text);
   Touch(call);
+  if (!is_shown) return;
+  call.is_notable = true;
   terminal_ << fmt::format("Warning: {}: {}\n", CallTitle(call), text) << std::flush;
 }
 
 void CallLog::WarnOfLateRequest(LoggedCall& call, const std::string& request) {
   if (std::exchange(call.has_late_warning, true)) return;
+  for (const Observer& observer : observers_) {
+    if (observer.asked_late) observer.asked_late(call);
+  }
   Warn(call, fmt::format("the chaincode used the ledger ({}) after the transaction had ended, so that is lost: is an "
                          "await missing, or does a goroutine or thread outlive the function?",
                          request));
@@ -335,6 +375,18 @@ void CallLog::Tell(const LoggedCall& call, const std::string& outcome, const std
 
 // ---- The page
 
+void CallLog::Explain(std::string_view id, const Differences& differences) {
+  const CallPtr call = Find(id);
+  if (call == nullptr || !call->checked.cause.empty()) return;
+  call->checked = differences;
+  Touch(*call);
+}
+
+void CallLog::SetRefusals(std::vector<std::string> lines) {
+  refusals_ = std::move(lines);
+  ++revision_;
+}
+
 std::string CallLog::List(std::string_view cursor) const {
   std::uint64_t since = 0;
   const bool is_own = cursor.starts_with(generation_);
@@ -343,13 +395,26 @@ std::string CallLog::List(std::string_view cursor) const {
   for (const CallPtr& call : calls_ | std::views::reverse) {
     if (call->revision > since) calls.push_back(CallSummary(*call));
   }
+  for (const auto& [number, call] : notable_ | std::views::reverse) {
+    if (call->revision > since) calls.push_back(CallSummary(*call));
+  }
+  const std::uint64_t first = next_number_ - calls_.size();
   return CompactJson({{"next", generation_ + std::to_string(revision_)},
                       {"reset", !is_own},
-                      {"first", next_number_ - calls_.size()},
+                      {"first", first},
+                      {"firstNotable", notable_.empty() ? first : notable_.begin()->first},
+                      {"refusals", refusals_},
                       {"calls", std::move(calls)}});
 }
 
+std::string CallLog::DescribeById(std::string_view start) const {
+  const auto matches = [&](auto entry) { return entry != by_id_.end() && entry->first.starts_with(start); };
+  const auto found = by_id_.lower_bound(start);
+  return matches(found) && !matches(std::next(found)) ? CompactJson(CallDetails(*found->second)) : "null";
+}
+
 std::string CallLog::Describe(std::uint64_t number) const {
+  if (const auto old = notable_.find(number); old != notable_.end()) return CompactJson(CallDetails(*old->second));
   const std::uint64_t first = next_number_ - calls_.size();
   return number < first || number >= next_number_ ? "null" : CompactJson(CallDetails(*calls_[number - first]));
 }

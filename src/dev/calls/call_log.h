@@ -7,12 +7,14 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <ostream>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/executor.h"
 #include "base/status.h"
@@ -27,6 +29,8 @@ struct CallLogOptions {
   std::size_t max_bytes = std::size_t{64} << 20;  // of proposals and executions; the oldest ones are dropped first
   // An endorsed call gets a line of its own if it is neither submitted nor in a block after this time.
   base::Duration submit_time = std::chrono::milliseconds(500);
+  // So many older calls stay, without their details, if the terminal has shown a failure or a warning for them.
+  std::size_t max_notable_calls = 10'000;
 };
 
 // Joins what the peers and gateways report about a transaction, compares its executions, writes the lines for the
@@ -44,14 +48,20 @@ class CallLog {
     // A peer is about to answer with an endorsement.
     std::function<void(const LoggedCall&, const std::string& peer,
                        const std::shared_ptr<const endorsement::Execution>&)>
-        endorsed;
-    std::function<void(std::string_view id)> committed;
+        endorsed{};
+    std::function<void(std::string_view id)> committed{};
+    // The first peer has executed the call, with or without success.
+    std::function<void(const LoggedCall&, const endorsement::Execution&)> first_executed{};
+    std::function<void(const LoggedCall&)> asked_late{};
+    bool finds_causes = false;  // The log then does not guess why endorsements differ.
   };
-  // There is one observer at a time, as long as the handle lives. The handle must not outlive the log.
+  // The handles of these two must not outlive the log.
   base::Handle Observe(Observer observer) {
-    observer_ = std::move(observer);
-    return base::Handle([this] { observer_ = {}; });
+    return base::Handle(
+        [this, added = observers_.insert(observers_.end(), std::move(observer))] { observers_.erase(added); });
   }
+  // Keeps a call however many follow it, because a warning may still come.
+  base::Handle Retain(std::string_view id);
 
   // These report the steps of a call. Proposals and ids may be anything. Each returns the function to call when the
   // step ends, which for the gateway's steps may be null.
@@ -64,14 +74,21 @@ class CallLog {
   std::string Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown);
   // Reports that a channel has only `height` blocks, as after a restore.
   void SetHeight(const std::string& channel, std::uint64_t height);
-  // Writes a warning about a transaction to the terminal and into its row. `text` is printable.
-  void Warn(std::string_view id, const std::string& text);
+  // Writes a warning about a transaction into its row and, if `is_shown`, to the terminal. `text` is printable.
+  void Warn(std::string_view id, const std::string& text, bool is_shown = true);
+  // Adds to the row of a transaction what a check has found first.
+  void Explain(std::string_view id, const Differences& differences);
+  // Replaces the lines that say why Fabric would refuse chaincodes.
+  void SetRefusals(std::vector<std::string> lines);
 
   // Returns {"next": the cursor of the next question, "reset": whether `cursor` is none of this log, "first": the
-  // number of the oldest call, "calls": the CallSummary of each call that has changed since, the newest first}.
+  // number from which on it has all calls, "firstNotable": that of the oldest one, "refusals",
+  // "calls": the CallSummary of each call that has changed since, the newest first}.
   std::string List(std::string_view cursor) const;
   // Returns the CallDetails of a call, or "null" if the log does not have it.
   std::string Describe(std::uint64_t number) const;
+  // Does the same for the newest call of the only id that begins with `start`.
+  std::string DescribeById(std::string_view start) const;
 
  private:
   using CallPtr = std::shared_ptr<LoggedCall>;
@@ -85,7 +102,9 @@ class CallLog {
   void Succeeded(LoggedCall& call, const std::string& peer, std::shared_ptr<const endorsement::Execution> execution);
   void LeftGateway(const CallPtr& call, const base::Status& status);
   void Fail(LoggedCall& call, std::string_view error, const std::string& peer = {});
-  void Warn(LoggedCall& call, const std::string& text);
+  void Warn(LoggedCall& call, const std::string& text, bool is_shown = true);
+  void Retire(const CallPtr& call);
+  void Forget(const CallPtr& call);
   void WarnOfLateRequest(LoggedCall& call, const std::string& request);
   void AwaitSubmit(const CallPtr& call);
   void TellUnsubmitted();
@@ -104,7 +123,9 @@ class CallLog {
   std::map<std::string, std::string, std::less<>> creators_;  // names, by serialised identity
   std::deque<std::pair<base::SteadyTime, std::weak_ptr<LoggedCall>>> unsubmitted_;
   base::Handle timer_;
-  Observer observer_;
+  std::list<Observer> observers_;
+  std::map<std::uint64_t, CallPtr> notable_;  // by number; they are older than `calls_`
+  std::vector<std::string> refusals_;
 };
 
 }  // namespace grapevine::app

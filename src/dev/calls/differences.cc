@@ -9,7 +9,6 @@
 
 #include "client/printable.h"
 #include "dev/calls/effects.h"
-#include "dev/calls/likely_cause.h"
 #include "dev/calls/shown_text.h"
 #include "services/gateway/payload_difference.h"
 
@@ -65,9 +64,8 @@ class ExecutionComparer {
   bool is_empty() const { return found_.list.empty(); }
 
   Differences Take() {
-    found_.cause = has_other_state_ ? "another transaction has changed what it reads, between the two executions; "
-                                      "submit it again"
-                                    : DescribeCause(cause_);
+    if (has_other_state_)
+      found_.cause = "another transaction has changed what it reads, between the two executions; submit it again";
     return std::move(found_);
   }
 
@@ -78,7 +76,7 @@ class ExecutionComparer {
   static AccessMap ByTarget(const std::vector<LedgerAccess>& accesses) {
     AccessMap map;
     for (const LedgerAccess& access : accesses) {
-      if (access.is_answered && access.error.empty()) {
+      if (access.has_succeeded()) {
         map[{access.chaincode, access.collection, access.key, access.kind}] = &access;
       }
     }
@@ -115,12 +113,11 @@ class ExecutionComparer {
   }
 
   void Guess(ByteView first, ByteView second) {
-    if (cause_ == Cause::kUnknown) cause_ = GuessCause(first, second, now_);
+    if (found_.guess == Cause::kUnknown) found_.guess = GuessCause(first, second, now_);
   }
 
   const base::WallTime now_;
   Differences found_;
-  Cause cause_ = Cause::kUnknown;
   bool has_other_state_ = false;
 };
 
@@ -170,7 +167,7 @@ std::string DifferenceLines(const Differences& differences, const std::string& f
     lines += fmt::format("      {:<{}}  {}\n", second_name, width, difference.second);
   }
   if (differences.left_out > 0) lines += fmt::format("    and {} more\n", differences.left_out);
-  return lines + fmt::format("    likely cause: {}\n", differences.cause);
+  return differences.cause.empty() ? lines : lines + fmt::format("    likely cause: {}\n", differences.cause);
 }
 
 }  // namespace grapevine::app

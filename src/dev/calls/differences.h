@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "dev/calls/likely_cause.h"
 #include "endorsement/execution.h"
 
 namespace grapevine::app {
@@ -18,9 +19,10 @@ struct Difference {
 };
 
 struct Differences {
-  std::vector<Difference> list;  // empty: the executions agree
+  std::vector<Difference> list{};  // empty: the executions agree
   std::size_t left_out = 0;
-  std::string cause;  // a guess, with the remedy
+  std::string cause{};            // with the remedy; empty unless it is confirmed
+  Cause guess = Cause::kUnknown;  // from the values
 };
 
 // Compares writes, event, response and reads. `now` helps to recognise times among the values.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -44,7 +45,8 @@ class EffectsReader {
     const auto& answer = exchange.answer;
     common_ = {.chaincode = exchange.chaincode,
                .error = answer && !*answer ? ByteView(answer->error().message) : ByteView(),
-               .is_answered = answer.has_value()};
+               .is_answered = answer.has_value(),
+               .request = requests_++};
     Add(exchange.request.type(), exchange.request.payload(), answer && *answer ? ByteView(**answer) : ByteView());
   }
 
@@ -73,7 +75,8 @@ class EffectsReader {
         Read(AccessKind::kHistory, {}, first, {});
         return OpenQuery(answer);
       case Message::QUERY_STATE_NEXT:
-        if (const auto query = queries_.find(first); query != queries_.end()) AddRows(query->second, answer);
+        if (const auto query = queries_.find({common_.chaincode, first}); query != queries_.end())
+          AddRows(query->second, answer);
         return;
       case Message::INVOKE_CHAINCODE:
         return Read(AccessKind::kCall, {}, LastBytes(second, 2), FunctionIn(LastBytes(request, 3)));
@@ -118,15 +121,17 @@ class EffectsReader {
   }
 
   void OpenQuery(ByteView answer) {
-    queries_[LastBytes(answer, 3)] = effects_.reads.size() - 1;
+    queries_[{common_.chaincode, LastBytes(answer, 3)}] = effects_.reads.size() - 1;
     AddRows(effects_.reads.size() - 1, answer);
   }
 
   void AddRows(std::size_t query, ByteView answer) {
+    effects_.reads[query].has_more = LastField(answer, 2).integer != 0;
     for (const ByteView row : AllBytes(answer, 1)) {
       ++effects_.reads[query].rows;
       if (effects_.reads[query].kind == AccessKind::kHistory) continue;
       const ByteView content = LastBytes(row, 1);
+      if (effects_.reads[query].kind == AccessKind::kRange) effects_.reads[query].keys.push_back(LastBytes(content, 2));
       Read(AccessKind::kKey, effects_.reads[query].collection, LastBytes(content, 2), LastBytes(content, 3));
     }
   }
@@ -144,8 +149,9 @@ class EffectsReader {
   }
 
   Effects effects_;
-  LedgerAccess common_;                      // what the accesses of the current exchange share
-  std::map<ByteView, std::size_t> queries_;  // positions among the reads, by the id of the iterator
+  std::size_t requests_ = 0;
+  LedgerAccess common_;                                           // what the accesses of the current exchange share
+  std::map<std::pair<ByteView, ByteView>, std::size_t> queries_;  // positions among the reads, by chaincode and id
 };
 
 // Chaincode libraries begin an open range with \x01, and end that of a partial composite key with the last character.
@@ -166,6 +172,15 @@ Effects EffectsOf(const endorsement::Execution& execution) {
   for (const endorsement::Exchange& exchange : execution.exchanges) reader.Add(exchange);
   return reader.Take();
 }
+
+bool IsInRange(const LedgerAccess& write, const LedgerAccess& range) {
+  if (write.kind == AccessKind::kPolicy || write.chaincode != range.chaincode || write.collection != range.collection)
+    return false;
+  if (range.has_more && !range.keys.empty() && write.key > range.keys.back()) return false;
+  return write.key >= range.key && (range.value.empty() || write.key < range.value);
+}
+
+bool HasRow(const LedgerAccess& range, ByteView key) { return std::ranges::binary_search(range.keys, key); }
 
 std::string DescribeTarget(const LedgerAccess& access, std::size_t max_bytes) {
   std::string key = "'" + ShownKey(access.key, max_bytes) + "'";

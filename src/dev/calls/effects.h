@@ -23,6 +23,11 @@ struct LedgerAccess {
   std::size_t rows = 0;         // that a query has returned
   base::ByteView error{};       // why the peer has refused it
   bool is_answered = true;
+  std::size_t request = 0;             // the index of its exchange
+  std::vector<base::ByteView> keys{};  // of the rows of a range, in their order
+  bool has_more = false;               // The query has rows that the chaincode has not asked for.
+
+  bool has_succeeded() const { return is_answered && error.empty(); }
 };
 
 struct Effects {
@@ -31,6 +36,10 @@ struct Effects {
 };
 
 Effects EffectsOf(const endorsement::Execution& execution);
+
+// Tells whether a write is about a key in the part of a range that was read.
+bool IsInRange(const LedgerAccess& write, const LedgerAccess& range);
+bool HasRow(const LedgerAccess& range, base::ByteView key);
 
 // These return printable texts, and cut each key or value to `max_bytes`.
 // Names what is accessed: "'asset7'", "range 'a' to 'b'", "rich query '{...}'".

@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "client/printable.h"
+#include "dev/check/mistakes.h"
+#include "dev/check/private_leaks.h"
+#include "runtime/platform/remove_folder.h"
 
 namespace grapevine::app::check {
 
@@ -29,22 +32,39 @@ std::string FindPackageId(runtime::Peer& peer, const LoggedCall& call) {
   return invocable != nullptr && invocable->contains(call.chaincode) ? invocable->at(call.chaincode).package_id : "";
 }
 
+// A parsed proposal has the arguments three times.
+std::size_t RecordedBytes(const endorsement::Proposal* proposal, const Execution& execution) {
+  return (proposal == nullptr ? 0 : 3 * proposal->bytes.size()) + execution.bytes + 2 * execution.payload.size();
+}
+
 }  // namespace
 
-Checker::Checker(const DevWorld& world, base::Processes& processes, DevNodes& nodes)
+Checker::Checker(const DevWorld& world, base::Processes& processes, DevNodes& nodes, Reporter& reporter)
     : world_(world),
       processes_(processes),
       nodes_(nodes),
-      max_running_(std::max(2U, std::thread::hardware_concurrency() / 2)),
-      observing_(nodes.calls().Observe(
-          {.endorsed = std::bind_front(&Checker::Endorsed, this), .committed = [this](std::string_view id) {
-             if (const auto found = recent_.find(std::string(id)); found != recent_.end()) Submit(found->second);
-           }})) {}
+      reporter_(reporter),
+      max_running_(std::max(2U, std::thread::hardware_concurrency() / 2)) {
+  (void)runtime::RemoveFolder(temporary_folder());  // A network that was killed may have left it.
+  const auto committed = [this](std::string_view id) {
+    if (const auto found = recent_.find(std::string(id)); found != recent_.end()) Submit(found->second);
+  };
+  const auto asked_late = [this](const LoggedCall& call) {
+    if (const auto found = recent_.find(call.id); found != recent_.end()) found->second->has_late_request = true;
+  };
+  observing_ = nodes.calls().Observe({.endorsed = std::bind_front(&Checker::Endorsed, this),
+                                      .committed = committed,
+                                      .asked_late = asked_late,
+                                      .finds_causes = true});
+}
 
 void Checker::Use(const std::string& name, BuiltChaincode built, std::function<bool()> has_changed) {
   codes_[name] = {
       .built = std::move(built), .has_changed = std::move(has_changed), .since = world_.waiter.loop().Now()};
-  told_.clear();
+  earlier_.clear();
+  responses_.clear();
+  causes_.clear();
+  told_reasons_.clear();
 }
 
 void Checker::NoteEdit(const std::string& name) {
@@ -66,37 +86,53 @@ bool Checker::IsEditedSince(const std::string& name, base::SteadyTime time) cons
   return code != codes_.end() && (code->second.since > time || code->second.has_changed());
 }
 
+bool Checker::IsAccepted(FindingKind kind, const CallName& call) const {
+  return reporter_.findings().IsAccepted(kind, call.chaincode, call.function);
+}
+
 // ---- Which transactions are checked
 
 // A proposal that goes straight to a peer may be a query. It counts as submitted if it changes something, because its
 // client may drop it when the endorsements differ; else it counts from its commit on.
 void Checker::Endorsed(const LoggedCall& call, const std::string& peer, const ExecutionPtr& execution) {
-  if (call.kind == CallKind::kQuery) return;
-  const bool is_submitted = call.kind == CallKind::kSubmit || !execution->outcome.event.empty() ||
-                            !EffectsOf(*InChannel(call.channel, execution)).writes.empty();
-  if (const auto known = recent_.find(call.id); known != recent_.end()) {
+  const CallName name{call.id, call.chaincode, call.function};
+  const Recording recording{call.proposal, call.proposal == nullptr ? nullptr : execution, world_.plan.PeerIndex(peer)};
+  const ExecutionPtr own = InChannel(call.channel, execution);
+  const Effects effects = EffectsOf(*own);
+  const bool is_query = call.kind == CallKind::kQuery;
+  const bool is_submitted =
+      !is_query && (call.kind == CallKind::kSubmit || !execution->outcome.event.empty() || !effects.writes.empty());
+  if (const auto known = recent_.find(call.id); known != recent_.end() && !is_query) {
     if (is_submitted) Submit(known->second);
-    return CompareEndorsers(*known->second, *execution);
+    CompareEndorsers(known->second, {known->second->recording.proposal, execution, recording.peer});
+    return RememberAsEarlier(name.title(), recording);
   }
-  const std::size_t index = world_.plan.PeerIndex(peer);
-  // A parsed proposal has the arguments three times.
-  const std::size_t proposal_bytes = call.proposal == nullptr ? 0 : 3 * call.proposal->bytes.size();
-  const auto transaction = std::make_shared<Transaction>(
-      Transaction{.id = call.id,
-                  .chaincode = call.chaincode,
-                  .package_id = FindPackageId(nodes_.peer(index), call),
-                  .call = call.chaincode + " " + call.function,
-                  .msp_id = world_.plan.peers[index].msp_id,
-                  .time = call.time,
-                  .began = call.began,
-                  .bytes = proposal_bytes + execution->bytes + 2 * execution->payload.size(),
-                  .recording = call.proposal == nullptr ? Recording() : Recording{call.proposal, execution}});
-  if (is_submitted) Submit(transaction);
-  Remember(transaction);
+  const auto transaction =
+      std::make_shared<Transaction>(Transaction{.call = name,
+                                                .package_id = FindPackageId(nodes_.peer(recording.peer), call),
+                                                .time = call.time,
+                                                .began = call.began,
+                                                .bytes = RecordedBytes(call.proposal.get(), *execution),
+                                                .recording = recording,
+                                                .has_late_request = call.has_late_warning});
+  reporter_.Report(name, FindIgnoredLimit(*execution));
+  is_submitted ? Submit(transaction) : CheckQuery(transaction);
+  is_query ? reporter_.Report(name, FindWriteOfQuery(effects)) : Remember(transaction);
+  RememberAsEarlier(name.title(), recording);
+}
+
+void Checker::RememberAsEarlier(const std::string& title, const Recording& recording) {
+  if (recording.execution == nullptr ||
+      RecordedBytes(recording.proposal.get(), *recording.execution) > kMaxEarlierCallBytes)
+    return;
+  auto& calls = earlier_[recording.peer];
+  std::erase_if(calls, [&](const auto& call) { return call.first == title; });
+  if (calls.size() == kMaxEarlierCalls) calls.pop_front();
+  calls.emplace_back(title, recording);
 }
 
 void Checker::Remember(const std::shared_ptr<Transaction>& transaction) {
-  recent_[transaction->id] = transaction;
+  recent_[transaction->call.id] = transaction;
   by_age_.push_back(transaction);
   recent_bytes_ += transaction->bytes;
   const bool is_full = by_age_.size() > kMaxRecentTransactions;
@@ -106,19 +142,19 @@ void Checker::Remember(const std::shared_ptr<Transaction>& transaction) {
     recent_bytes_ -= oldest.bytes;
   }
   if (!is_full) return;
-  recent_.erase(by_age_.front()->id);
+  recent_.erase(by_age_.front()->call.id);
   by_age_.pop_front();
   --without_recording_;
 }
 
-// The call log shows such a difference. It counts here, too, since a new process may agree with the first by chance.
-void Checker::CompareEndorsers(Transaction& transaction, const Execution& other) {
-  const Execution* const first = transaction.recording.execution.get();
-  if (!transaction.is_submitted || first == nullptr || first->payload == other.payload) return;
-  const Differences differences = Compare(*first, other, transaction.time);
-  if (!SawSameState(*first, other) || IsEditedSince(transaction.chaincode, transaction.began)) return;
-  summary_.Explain(transaction.call, differences.cause, Summary::Evidence::kValues);
-  summary_.Settle(transaction.verdict, {.kind = Verdict::Kind::kNotDeterministic, .detail = transaction.call});
+// The call log shows such a difference. The cause may lie in either peer's process, so both executions are checked.
+void Checker::CompareEndorsers(const std::shared_ptr<Transaction>& transaction, const Recording& other) {
+  const Execution* const first = transaction->recording.execution.get();
+  if (!transaction->is_submitted || transaction->endorsers_guess || first == nullptr) return;
+  if (first->payload == other.execution->payload || !SawSameState(*first, *other.execution)) return;
+  if (IsEditedSince(transaction->call.chaincode, transaction->began)) return;
+  transaction->endorsers_guess = Compare(*first, *other.execution, transaction->time).guess;
+  if (SettleAsDiffering(*transaction)) Enqueue({.transaction = transaction, .recording = other});
 }
 
 void Checker::Submit(const std::shared_ptr<Transaction>& transaction) {
@@ -127,12 +163,35 @@ void Checker::Submit(const std::shared_ptr<Transaction>& transaction) {
   if (recording.execution == nullptr) return Skip(*transaction, "later calls have taken the memory of its recording");
   const std::string& channel = recording.proposal->channel;
   const ExecutionPtr own = InChannel(channel, recording.execution);
-  for (const std::string& warning : risks_.Add(channel, transaction->call, EffectsOf(*own))) {
-    nodes_.calls().Warn(transaction->id, warning);
+  const Effects effects = EffectsOf(*own);
+  for (const auto& finding :
+       {FindReadAfterWrite(effects), FindPrivateLeak(*recording.proposal, own->outcome, effects),
+        FindWriteInOtherChannel(channel, *recording.execution), FindEventOfCalledChaincode(*recording.execution)}) {
+    reporter_.Report(transaction->call, finding);
   }
-  if (waiting_bytes_ > kMaxWaitingBytes) return Skip(*transaction, "too many transactions wait for their check");
-  waiting_bytes_ += transaction->bytes;
-  waiting_.push_back({.transaction = transaction, .recording = recording});
+  for (const Finding& finding : risks_.Add(channel, effects)) reporter_.Report(transaction->call, finding);
+  Enqueue({.transaction = transaction, .recording = recording});
+}
+
+void Checker::CheckQuery(const std::shared_ptr<Transaction>& query) {
+  const Recording& recording = query->recording;
+  const std::string title = query->call.title();
+  if (recording.execution == nullptr || (responses_.size() == kMaxFindings && !responses_.contains(title))) return;
+  std::set<std::size_t>& responses = responses_[title];
+  if (responses.size() == kCheckedResponses) return;
+  if (!responses.insert(std::hash<std::string>()(recording.execution->outcome.response.payload())).second) return;
+  Enqueue({.transaction = query, .recording = recording, .is_query = true});
+}
+
+void Checker::Enqueue(Job job) {
+  if (waiting_bytes_ > kMaxWaitingBytes)
+    return Report(job, Fail(ErrorCode::kExhausted, "too many transactions wait for their check"));
+  for (const auto& [title, earlier] : earlier_[job.recording.peer]) {
+    if (earlier.proposal->transaction_id != job.recording.proposal->transaction_id) job.earlier.push_back(earlier);
+  }
+  job.logged = nodes_.calls().Retain(job.transaction->call.id);
+  waiting_bytes_ += job.transaction->bytes;
+  waiting_.push_back(std::move(job));
   StartChecks();
 }
 
@@ -160,7 +219,7 @@ void Checker::StartChecks() {
   }
 }
 
-Result<TransactionCheck::Task> Checker::Prepare(const Job& job) const {
+Result<TransactionCheck::Task> Checker::Prepare(const Job& job) {
   const Transaction& transaction = *job.transaction;
   auto parts = SplitIntoParts(*job.recording.proposal, *job.recording.execution);
   if (!parts) return std::unexpected(parts.error());
@@ -175,41 +234,98 @@ Result<TransactionCheck::Task> Checker::Prepare(const Job& job) const {
     }
     chaincodes.push_back(code->second.built);
   }
+  std::vector<Part> earlier;
+  for (const Recording& recording : job.earlier) {
+    auto split = SplitIntoParts(*recording.proposal, *recording.execution);
+    if (split) std::ranges::move(*split, std::back_inserter(earlier));
+  }
+  const auto wants_cause = [this, &job] {
+    const CallName& call = job.transaction->call;
+    return job.is_query || (!causes_.contains(call.title()) && !IsAccepted(FindingKind::kNotDeterministic, call));
+  };
   return TransactionCheck::Task{.parts = std::move(*parts),
                                 .chaincodes = std::move(chaincodes),
-                                .msp_id = transaction.msp_id,
+                                .earlier = std::move(earlier),
+                                .msp_id = world_.plan.peers[job.recording.peer].msp_id,
                                 .time = transaction.time,
-                                .wants_cause = !told_.contains(transaction.call)};
+                                .empty_folder = fmt::format("{}/{}", temporary_folder(), ++started_),
+                                .is_repeated = !job.is_query,
+                                .wants_cause = wants_cause};
 }
+
+// ---- Reporting
 
 // If a chaincode was edited in between, the same result still counts, but another one proves nothing.
 void Checker::Report(const Job& job, const Result<CheckResult>& result) {
   Transaction& transaction = *job.transaction;
+  if (job.is_query) return result ? ReportQuery(transaction, *result) : void();
   if (!result) return Skip(transaction, result.error().message);
-  const Differences& differences = result->differences;
-  if (differences.list.empty()) {
-    return summary_.Settle(transaction.verdict, {.detail = Printable(result->same_date_reason)});
+  // A request that comes after the end of one execution falls into the next one.
+  if (result->differences.list.empty() || (result->is_repetition && transaction.has_late_request)) {
+    summary_.Settle(transaction.verdict, {.detail = Printable(result->same_date_reason)});
+    if (++transaction.reproduced > 1) {
+      const std::string_view cause = transaction.endorsers_guess != Cause::kPeer
+                                         ? kUnconfirmedCause
+                                         : "the MSP id of the peer: new processes repeat the result of the peer whose "
+                                           "id they get. Use that of the client";
+      return ReportDifference(transaction, "the peers' results differ", {.cause = std::string(cause)});
+    }
+    if (result->replaced_event.empty() || IsEditedSince(transaction.call.chaincode, transaction.began)) return;
+    return reporter_.Report(transaction.call, DescribeReplacedEvent(result->replaced_event));
   }
   if (IsEditedSince(result->chaincode, transaction.began)) {
     return Skip(transaction, fmt::format("chaincode {} was edited before the second execution", result->chaincode));
   }
-  summary_.Settle(transaction.verdict, {.kind = Verdict::Kind::kNotDeterministic, .detail = transaction.call});
-  if (!told_.insert(transaction.call).second) return;
-  summary_.Explain(transaction.call, differences.cause, Summary::Evidence::kReruns);
-  const bool is_called = result->chaincode != transaction.chaincode;
-  nodes_.calls().Warn(transaction.id,
-                      fmt::format("it is not deterministic: {} differs in a new process and under another clock",
-                                  is_called ? "the called chaincode " + Printable(result->chaincode) : "the result"));
-  world_.terminal << DifferenceLines(differences, "at the peer", "new process") << std::flush;
+  const bool is_called = result->chaincode != transaction.call.chaincode;
+  Differences differences = result->differences;
+  if (transaction.has_late_request)
+    differences.cause =
+        "not known while the chaincode uses the ledger after the transaction has ended. Correct that first";
+  ReportDifference(
+      transaction,
+      (is_called ? "the called chaincode " + Printable(result->chaincode) : "the result") + " differs in a new process",
+      std::move(differences));
+}
+
+// A query may depend on the clock or on chance, since no second peer has to agree with it.
+void Checker::ReportQuery(const Transaction& query, const CheckResult& result) {
+  if (result.differences.cause != kMemoryCause || query.is_submitted || IsEditedSince(result.chaincode, query.began))
+    return;
+  reporter_.Report(query.call,
+                   Finding{FindingKind::kQueryFromMemory, "answered from the memory of the process",
+                           "its answer depends on a global variable or a field of the contract, so another peer, or "
+                           "this one after a restart, may answer differently. Read the world state"});
+  if (!IsAccepted(FindingKind::kQueryFromMemory, query.call)) nodes_.calls().Explain(query.call.id, result.differences);
+}
+
+// Returns false if the difference is accepted.
+bool Checker::SettleAsDiffering(Transaction& transaction) {
+  const bool is_accepted = IsAccepted(FindingKind::kNotDeterministic, transaction.call);
+  summary_.Settle(transaction.verdict,
+                  {.kind = is_accepted ? Verdict::Kind::kAccepted : Verdict::Kind::kNotDeterministic,
+                   .detail = transaction.call.title()});
+  return !is_accepted;
+}
+
+void Checker::ReportDifference(Transaction& transaction, const std::string& what, Differences differences) {
+  if (!SettleAsDiffering(transaction)) return;
+  const CallName& call = transaction.call;
+  const auto [known, is_first] = causes_.try_emplace(call.title(), differences.cause);
+  if (differences.cause.empty()) differences.cause = known->second + " (found in another execution of this function)";
+  nodes_.calls().Warn(call.id, "it is not deterministic: " + what, is_first);
+  nodes_.calls().Explain(call.id, differences);
+  if (!is_first) return;
+  summary_.Explain(call.title(), differences.cause);
+  world_.terminal << DifferenceLines(differences, kFirstExecutionName, kCheckExecutionName) << std::flush;
 }
 
 void Checker::Skip(Transaction& transaction, const std::string& reason) {
   const std::string shown = Printable(reason);
   summary_.Settle(transaction.verdict, {.kind = Verdict::Kind::kNotChecked, .detail = shown});
-  if (told_.insert(shown).second) nodes_.calls().Warn(transaction.id, "it was not checked: " + shown);
+  nodes_.calls().Warn(transaction.call.id, "it was not checked: " + shown, told_reasons_.insert(shown).second);
 }
 
-int Checker::Finish() {
+void Checker::AwaitChecks() {
   const auto left = [this] { return waiting_.size() + running_.size(); };
   base::Handle notes = NoteWhileWaiting(
       world_.waiter.loop(), [&] { world_.Say(fmt::format("Waiting for the checks of {} transactions", left())); });
@@ -217,11 +333,21 @@ int Checker::Finish() {
   notes.Reset();
   waiting_.splice(waiting_.begin(), running_);
   for (const Job& job : std::exchange(waiting_, {})) {
+    if (job.is_query) continue;
     summary_.Settle(job.transaction->verdict,
                     {.kind = Verdict::Kind::kNotChecked, .detail = "the network was stopped"});
   }
-  world_.terminal << summary_.Lines() << risks_.Lines() << std::flush;
-  return summary_.status();
+}
+
+int Checker::Summarize(bool is_strict) {
+  const Findings& findings = reporter_.findings();
+  world_.terminal << summary_.Lines() << findings.Lines() << std::flush;
+  const int status = summary_.Status(findings, is_strict);
+  if (status != kStrictStatus) return status;
+  world_.Say(findings.has_warnings() ? "--strict fails on these warnings: correct them, or list KIND:FUNCTION under "
+                                       "the chaincode's `accept` in grapevine-dev.yaml"
+                                     : "--strict fails because nothing was checked");
+  return status;
 }
 
 }  // namespace grapevine::app::check

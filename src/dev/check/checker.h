@@ -1,5 +1,5 @@
-// `grapevine dev --check`: executes each submitted transaction once more, in a new process and under another clock, and
-// reports what differs (docs/checking.md). Clients do not wait for it.
+// `grapevine dev --check`: looks for mistakes in each call, executes submitted transactions and some queries again in a
+// new process, and reports what differs (docs/checking.md). Clients do not wait for those executions.
 #pragma once
 
 #include <cstddef>
@@ -11,8 +11,10 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "dev/check/conflict_risks.h"
+#include "dev/check/reporter.h"
 #include "dev/check/summary.h"
 #include "dev/check/transaction_check.h"
 #include "dev/dev_nodes.h"
@@ -24,12 +26,17 @@ inline constexpr std::size_t kMaxRecentTransactions = 100'000;
 inline constexpr std::size_t kMaxRecentBytes = std::size_t{256} << 20;
 // A transaction is not checked if those that wait for their check have recorded more than this.
 inline constexpr std::size_t kMaxWaitingBytes = std::size_t{1} << 30;
+// The last call of so many functions is kept for each peer, to find out whether it has left something in the process.
+inline constexpr std::size_t kMaxEarlierCalls = 32;
+inline constexpr std::size_t kMaxEarlierCallBytes = std::size_t{256} << 10;
+// A function's queries are executed again until they have given so many different responses.
+inline constexpr std::size_t kCheckedResponses = 3;
 
 // One executor, the waiter's loop. Destroying it ends its processes.
 class Checker {
  public:
-  // `processes` and `nodes` must outlive it.
-  Checker(const DevWorld& world, base::Processes& processes, DevNodes& nodes);
+  // `processes`, `nodes` and `reporter` must outlive it.
+  Checker(const DevWorld& world, base::Processes& processes, DevNodes& nodes, Reporter& reporter);
   Checker(const Checker&) = delete;
   Checker& operator=(const Checker&) = delete;
 
@@ -42,9 +49,10 @@ class Checker {
   void NoteEdit(const std::string& name);
   // Says that the ledgers have gone back to a saved state.
   void NoteRestore() { risks_.Restart(); }
-  // Runs the loop until all checks have ended or the waiter is interrupted, and writes the summary. Returns the exit
-  // status.
-  int Finish();
+  // Runs the loop until all checks have ended or the waiter is interrupted.
+  void AwaitChecks();
+  // Writes the summary, and returns the exit status.
+  int Summarize(bool is_strict);
 
  private:
   struct Code {
@@ -56,39 +64,52 @@ class Checker {
   struct Recording {
     std::shared_ptr<const endorsement::Proposal> proposal;
     ExecutionPtr execution;
+    std::size_t peer = 0;  // its index in the plan
   };
   struct Transaction {
-    std::string id;
-    std::string chaincode;
+    CallName call;
     std::string package_id;
-    std::string call;  // chaincode and function, printable
-    std::string msp_id;
     base::WallTime time;
     base::SteadyTime began;
     std::size_t bytes = 0;
     Recording recording;  // of the first execution that succeeded; empty once it is no longer recent
     bool is_submitted = false;
+    bool has_late_request = false;
+    std::optional<Cause> endorsers_guess{};  // It is set if two peers that read the same have endorsed it differently.
+    std::size_t reproduced = 0;              // executions of peers that a new process has repeated
     std::optional<Verdict> verdict{};
   };
   struct Job {
     std::shared_ptr<Transaction> transaction;
     Recording recording;
+    bool is_query = false;
+    std::vector<Recording> earlier{};
+    base::Handle logged{};  // keeps the call in the log
     std::unique_ptr<TransactionCheck> check{};
   };
 
   void Endorsed(const LoggedCall& call, const std::string& peer, const ExecutionPtr& execution);
   void Remember(const std::shared_ptr<Transaction>& transaction);
-  void CompareEndorsers(Transaction& transaction, const endorsement::Execution& other);
+  void RememberAsEarlier(const std::string& title, const Recording& recording);
+  void CompareEndorsers(const std::shared_ptr<Transaction>& transaction, const Recording& other);
   void Submit(const std::shared_ptr<Transaction>& transaction);
+  void CheckQuery(const std::shared_ptr<Transaction>& query);
+  void Enqueue(Job job);
   void StartChecks();
-  base::Result<TransactionCheck::Task> Prepare(const Job& job) const;
+  base::Result<TransactionCheck::Task> Prepare(const Job& job);
   bool IsEditedSince(const std::string& name, base::SteadyTime time) const;
   void Report(const Job& job, const base::Result<CheckResult>& result);
+  void ReportQuery(const Transaction& query, const CheckResult& result);
+  void ReportDifference(Transaction& transaction, const std::string& what, Differences differences);
+  bool SettleAsDiffering(Transaction& transaction);
+  bool IsAccepted(FindingKind kind, const CallName& call) const;
+  std::string temporary_folder() const { return world_.layout.own() + "/check"; }
   void Skip(Transaction& transaction, const std::string& reason);
 
   const DevWorld world_;
   base::Processes& processes_;
   DevNodes& nodes_;
+  Reporter& reporter_;
   const std::size_t max_running_;
   std::map<std::string, Code> codes_;                           // by name
   std::map<std::string, std::shared_ptr<Transaction>> recent_;  // by id
@@ -99,7 +120,12 @@ class Checker {
   std::list<Job> waiting_;
   std::list<Job> running_;
   std::size_t pauses_ = 0;
-  std::set<std::string> told_;  // calls and reasons that the terminal has shown since the last edit
+  std::size_t started_ = 0;  // checks
+  // An edit empties these four. All but the last one know a call by its title.
+  std::map<std::size_t, std::deque<std::pair<std::string, Recording>>> earlier_;  // by peer, the oldest first
+  std::map<std::string, std::set<std::size_t>> responses_;  // hashes, of the queries that were checked
+  std::map<std::string, std::string> causes_;
+  std::set<std::string> told_reasons_;
   Summary summary_;
   ConflictRisks risks_;
   base::Handle observing_;

@@ -1,88 +1,119 @@
 #!/bin/sh
-# Builds and starts chaincodes for `grapevine dev --check`, so that they can run under another clock.
-# It takes the place of the builder's `compile SOURCE OUTPUT`, and it is called as
-# `check SOURCE OUTPUT ID ADDRESS MSPID SECONDS [ZONE ZONE_SECONDS]` to start a process whose date is SECONDS ahead.
+# Builds and starts chaincodes for `grapevine dev --check`, so that they can run under another clock and as if on another
+# machine. It takes the place of the builder's `compile SOURCE OUTPUT`, and it is called as
+# `check SOURCE OUTPUT ID ADDRESS MSPID NAME=VALUE...` to start a process. conditions.cc chooses these variables.
 set -eu
 exec 1>&2
 output=$2
 
-# Go reads the clock without the C library, so its package time is compiled from a changed copy. Without the two
+# Go asks the system without the C library, so time.Now and os.Hostname are compiled from changed copies. Without the
 # variables the program behaves as usual, and the peers run it that way.
-write_go_overlay() {
+write_clock_overlay() {
   original=$1/src/time/time.go
   grep -q '^func Now() Time {$' "$original" || { echo "--check cannot shift the clock of the Go in '$1'"; return 1; }
   sed -e 's/^package time$/&; import checkSystem "syscall"/' -e 's/^func Now() Time {$/func systemNow() Time {/' \
     "$original" >"$output/time.go.txt"
   cat >>"$output/time.go.txt" <<'GO'
 
-func checkSeconds(variable string) Duration {
+func checkSeconds(variable string) int64 {
 	text, _ := checkSystem.Getenv(variable)
 	duration, _ := ParseDuration(text + "s")
-	return duration / Second
+	return int64(duration / Second)
 }
 
-var checkShift int64
+var checkShift, checkStopped int64
 
 func init() {
-	checkShift = int64(checkSeconds("GRAPEVINE_CHECK_SHIFT"))
+	checkShift, checkStopped = checkSeconds("GRAPEVINE_CHECK_SHIFT"), checkSeconds("GRAPEVINE_CHECK_STOPPED")
 	if offset := checkSeconds("GRAPEVINE_CHECK_ZONE"); offset != 0 {
 		Local = FixedZone("CHK", int(offset))
 	}
 }
 
 func Now() Time {
+	if checkStopped != 0 {
+		return Unix(checkStopped, 0)
+	}
 	t := systemNow()
 	t.addSec(checkShift)
 	return t
 }
 GO
   overlay "$original" "$output/time.go.txt"
+  sed 's/^func Hostname() .*{$/& if other := Getenv("GRAPEVINE_CHECK_HOST"); other != "" { return other, nil };/' \
+    "$1/src/os/sys.go" >"$output/sys.go.txt"
+  overlay "$1/src/os/sys.go" "$output/sys.go.txt"
+}
+
+# A peer never learns of an event that a later one has replaced, so a changed copy of the shim reports it.
+# Go could not complete a go.mod that has an overlay, so nothing is changed if `go list` fails.
+write_shim_overlay() {
+  found=$(go list -deps -f '{{if eq .Name "shim"}}{{with .Module}}{{if not .Replace}}{{.Path}} {{$.Dir}}{{end}}{{end}}{{end}}' ./... 2>/dev/null) || return 0
+  found=$(printf '%s\n' "$found" | grep -m 1 '^github.com/hyperledger/fabric-chaincode-go') || return 0
+  shim=${found#* }
+  grep -qsF 'func (s *ChaincodeStub) SetEvent(name string, payload []byte) error {' "$shim/stub.go" || return 0
+  sed -e 's/^package shim$/&; import checkOS "os"/' -e 's/^[[:space:]]*s\.chaincodeEvent = /s.checkEvent(name, payload); &/' \
+    "$shim/stub.go" >"$output/stub.go.txt"
+  cat >>"$output/stub.go.txt" <<'GO'
+
+func (s *ChaincodeStub) checkEvent(name string, payload []byte) {
+	old := s.chaincodeEvent
+	if old != nil && checkOS.Getenv("GRAPEVINE_CHECK_SHIFT") != "" && (old.EventName != name || string(old.Payload) != string(payload)) {
+		checkOS.Stderr.WriteString("\ngrapevine-check-event: " + s.TxID + " " + old.EventName + "\n")
+	}
+}
+GO
+  # Go refuses an overlay of a file in its module cache, so the module is reached by a link. All networks use the same
+  # link, because the path is part of what Go's cache knows a package by.
+  case $shim in "$(go env GOMODCACHE)"/*)
+    link=$(go env GOCACHE)/grapevine-shim-$(printf %s "$shim" | cksum | cut -d ' ' -f 1)
+    ln -sT "${shim%/shim}" "$link" 2>/dev/null || [ -d "$link" ] || return 0
+    go mod edit -print "-replace=${found%% *}=$link" >"$output/go.mod.txt" 2>/dev/null || return 0
+    overlay "$(go env GOMOD)" "$output/go.mod.txt"
+    shim=$link/shim ;;
+  esac
+  overlay "$shim/stub.go" "$output/stub.go.txt"
 }
 
 # shellcheck disable=SC2034 # The builder reads it.
-go_overlays=write_go_overlay
+go_overlays='write_clock_overlay write_shim_overlay'
 
 # The builder does its work here if the name of this script is `compile`; else it only defines its functions.
 # shellcheck source=/dev/null
 . "${0%/*}/run"
 [ "${0##*/}" = check ] || exit 0
 
-# Timers of Node.js use a monotonic clock, so they keep working.
-node_clock='const shift = 1000 * process.env.GRAPEVINE_CHECK_SHIFT, System = Date, systemNow = Date.now;
-System.now = () => systemNow() + shift;
-globalThis.Date = System.prototype.constructor = new Proxy(System, {
-  construct: (_, values, derived) => Reflect.construct(System, values.length > 0 ? values : [System.now()], derived),
-  apply: () => new System(System.now()).toString(),
-});
-if (globalThis.performance) Object.defineProperty(performance, "timeOrigin", { value: performance.timeOrigin + shift });'
-
-shift_node() {
-  # Several checks may start at once, so the file appears in one step.
-  printf '%s\n' "$node_clock" >"$output/clock.$$" && mv "$output/clock.$$" "$output/clock.cjs"
-  file=$(json_text "$output/clock.cjs")
+prepare_node() {
+  file=$(json_text "${0%/*}/../conditions.cjs")
   export NODE_OPTIONS="--require \"$file\" ${NODE_OPTIONS:-}"
   export npm_config_update_notifier=false # npm would find that it has not looked for updates for a year
 }
 
-shift_java() {
+# Java gets its locale as properties: with an LC_ALL that is not installed, it could not read the names of files.
+prepare_java() {
+  JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} ${locale:+-Duser.language=${locale%_*} -Duser.country=${locale#*_}}"
+  export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS ${GRAPEVINE_CHECK_FOLDER:+\"-Djava.io.tmpdir=$GRAPEVINE_CHECK_FOLDER\"}"
+  locale=
   for library in /usr/lib/*/faketime/libfaketimeMT.so.1 /usr/lib*/faketime/libfaketimeMT.so.1; do
     [ -f "$library" ] || continue
     export LD_PRELOAD="$library ${LD_PRELOAD:-}" FAKETIME="+$GRAPEVINE_CHECK_SHIFT" FAKETIME_DONT_FAKE_MONOTONIC=1 \
       FAKETIME_FORCE_MONOTONIC_FIX=0 NO_FAKE_STAT=1
+    [ -z "${GRAPEVINE_CHECK_STOPPED:-}" ] || export FAKETIME_FMT=%s FAKETIME="$GRAPEVINE_CHECK_STOPPED"
     return
   done
   echo "grapevine-check: the date of Java is shifted only if libfaketime is installed"
 }
 
+source=$1
 export CORE_CHAINCODE_ID_NAME="$3" CORE_PEER_ADDRESS="$4" CORE_PEER_LOCALMSPID="$5" CORE_PEER_TLS_ENABLED=false
-export GRAPEVINE_CHECK_SHIFT="$6"
-if [ $# -gt 6 ]; then export TZ="$7" GRAPEVINE_CHECK_ZONE="$8"; fi
-if [ "$6" != 0 ]; then
-  case $(language "$1") in
-    node) shift_node ;;
-    java) shift_java ;;
-    go) ;;
-    *) echo "grapevine-check: the date of a finished program cannot be shifted" ;;
-  esac
-fi
-start "$1" "$2"
+shift 5
+for assignment; do export "${assignment?}"; done
+locale=${GRAPEVINE_CHECK_LOCALE:-}
+case $(language "$source") in
+  node) prepare_node ;;
+  java) prepare_java ;;
+  go) ;;
+  *) echo "grapevine-check: the date of a finished program cannot be shifted" ;;
+esac
+[ -z "$locale" ] || export LANG="$locale.UTF-8" LC_ALL="$locale.UTF-8"
+start "$source" "$output"

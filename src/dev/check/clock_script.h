@@ -1,8 +1,10 @@
-// The text of clock.sh, which the build puts into the program.
+// The texts of the scripts in this folder, which the build puts into the program.
 #pragma once
 
 namespace grapevine::app::check {
 
 extern const char* const kClockScript;
+extern const char* const kConditionsScript;
+extern const char* const kImportsScript;
 
 }  // namespace grapevine::app::check

@@ -196,6 +196,10 @@ Differences Replay::DescribeDivergence(base::WallTime time) const {
   return differences;
 }
 
+bool Replay::IsReorderingOf(const Replay& other) const {
+  return !has_diverged_ && !other.has_diverged_ && app::Compare(second_, other.second_, {}).guess == Cause::kOrder;
+}
+
 bool Replay::Equals(const Replay& other) const {
   if (!has_diverged_ && !other.has_diverged_) return app::Compare(second_, other.second_, {}).list.empty();
   return has_diverged_ && other.has_diverged_ &&

@@ -51,6 +51,8 @@ class Replay {
   Differences Compare(base::WallTime time) const;
   // Tells whether two replays of one part did the same.
   bool Equals(const Replay& other) const;
+  // Tells whether they differ, but the values look like the same parts in another order.
+  bool IsReorderingOf(const Replay& other) const;
 
  private:
   using Request = std::pair<int, std::string>;  // type and payload

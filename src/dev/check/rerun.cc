@@ -1,8 +1,10 @@
 #include "dev/check/rerun.h"
 
+#include <filesystem>
 #include <utility>
 
 #include "dev/dev_nodes.h"
+#include "runtime/platform/remove_folder.h"
 
 namespace grapevine::app::check {
 
@@ -19,33 +21,48 @@ constexpr std::size_t kMaxErrorLine = 300;
 
 }  // namespace
 
-Rerun::Rerun(const DevWorld& world, base::Processes& processes, const Task& task, Done done)
+Rerun::Rerun(const DevWorld& world, base::Processes& processes, Task task, TrialDone done)
     : environment_{.executor = world.waiter.loop(),
                    .workers = world.workers,
                    .random = random_,
                    .metrics = metrics_,
                    .log = {}},
-      part_(task.part),
-      replay_(task.part),
+      task_(std::move(task)),
       done_(std::move(done)) {
+  if (auto started = Start(world, processes); !started) Finish(std::move(started));
+}
+
+Rerun::~Rerun() {
+  process_.Reset();
+  (void)runtime::RemoveFolder(task_.empty_folder);  // The next start of the network removes what stays.
+}
+
+Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
+  std::error_code error;
+  std::filesystem::create_directories(task_.empty_folder, error);
+  if (error)
+    return Fail(ErrorCode::kIo, "cannot make a temporary folder in '{}': {}", world.layout.own(), error.message());
   auto server = rpc::GrpcServer::Listen(world.waiter.loop(), {});
-  if (!server) {
-    Finish(std::unexpected(server.error()));
-    return;
-  }
+  if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);
   serving_ = server_->ServeStream("/protos.ChaincodeSupport/Register",
                                   [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
+  const BuiltChaincode& built = task_.chaincode;
   base::Program program{.path = world.layout.builder() + "/bin/check",
-                        .arguments = {task.chaincode.source, task.chaincode.output, task.chaincode.package_id,
-                                      server_->address(), task.msp_id},
+                        .arguments = {built.source, built.output, built.package_id, server_->address(), task_.msp_id},
                         .variables = InheritedVariables()};
-  for (std::string& argument : ClockArguments(task.clock, task.time)) program.arguments.push_back(std::move(argument));
+  if (task_.trial.conditions.has_only_fabric_variables && !built.is_service) {
+    std::erase_if(program.variables, std::not_fn(IsKeptVariable));
+  }
+  for (std::string& argument : ConditionArguments(task_.trial.conditions, task_.time, task_.empty_folder)) {
+    program.arguments.push_back(std::move(argument));
+  }
   process_ = processes.Start(
       std::move(program), [this](std::string_view line) { Hear(line); },
       [this](const Result<void>& ended) { Exited(ended ? "exit status 0" : ended.error().message); });
   timer_ = environment_.executor.After(kRerunStartTimeout,
                                        [this] { Finish(Fail(ErrorCode::kTimeout, "a new process did not connect")); });
+  return {};
 }
 
 void Rerun::Accept(std::unique_ptr<base::Stream> stream) {
@@ -55,32 +72,56 @@ void Rerun::Accept(std::unique_ptr<base::Stream> stream) {
   };
   stream_ = std::make_unique<chaincode::ChaincodeStream>(
       environment_, std::move(stream), chaincode::StreamConfig(),
-      chaincode::ChaincodeStream::Observer{
-          .registers = [](const std::string&) { return Result<void>(); }, .ready = [this] { Invoke(); }, .over = over});
+      chaincode::ChaincodeStream::Observer{.registers = [](const std::string&) { return Result<void>(); },
+                                           .ready = [this] { BeginStep(); },
+                                           .over = over});
 }
 
-void Rerun::Invoke() {
-  if (is_finished_) return;
-  timer_.Reset();
-  is_invoked_ = true;
+void Rerun::BeginStep() {
+  if (is_finished_ || !stream_->is_ready()) return;
+  if (next_step_ == 0) timer_.Reset();
   error_line_.clear();
-  invocation_ = stream_->Invoke(
-      part_.invocation, kRerunTimeout,
-      [this](const Message& request, chaincode::Responder respond) {
-        if (auto answer = replay_.Answer(request)) respond(std::move(*answer));
-        if (replay_.has_diverged()) Finish({});
+  const TrialStep& step = task_.trial.steps[next_step_++];
+  if (step.executes_part) Invoke(task_.part, own_);
+  if (step.other != nullptr) Invoke(*step.other, other_);
+}
+
+void Rerun::Invoke(const Part& part, Running& running) {
+  ++unfinished_;
+  running.invocation.Reset();
+  Replay* const replay = &running.replay.emplace(part);
+  running.invocation = stream_->Invoke(
+      part.invocation, kRerunTimeout,
+      [this, replay](const Message& request, chaincode::Responder respond) {
+        if (is_finished_) return base::Handle();
+        auto answer = replay->Answer(request);
+        if (replay->has_diverged()) answer.emplace(Fail(ErrorCode::kNotFound, "the peer did not get this request"));
+        if (answer) respond(std::move(*answer));
         return base::Handle();
       },
-      [this](const Result<Message>& end) {
+      [this, replay](const Result<Message>& end) {
         if (is_finished_ || (!end && end.error().code == ErrorCode::kUnavailable)) return;  // Exited follows
-        if (end) replay_.End(*end);
-        Finish(end ? Result<void>() : base::Wrap(end.error(), "in a new process"));
+        if (!end && !replay->has_diverged()) return Finish(base::Wrap(end.error(), "in a new process"));
+        if (end) replay->End(*end);
+        if (--unfinished_ == 0) EndStep();
       });
+}
+
+void Rerun::EndStep() {
+  if (own_.replay) {
+    if (result_.replays.empty()) timer_ = environment_.executor.After(kRepetitionsTimeout, [this] { Finish({}); });
+    result_.replays.push_back(std::move(*own_.replay));
+    own_.replay.reset();
+  }
+  next_step_ == task_.trial.steps.size() ? Finish({}) : BeginStep();
 }
 
 void Rerun::Hear(std::string_view line) {
   if (line.starts_with(kSameDateMark)) {
-    same_date_reason_ = line.substr(kSameDateMark.size());
+    result_.same_date_reason = line.substr(kSameDateMark.size());
+  } else if (line.starts_with(kReplacedEventMark)) {
+    const std::string start = fmt::format("{}{} ", kReplacedEventMark, task_.part.invocation.transaction_id);
+    if (line.starts_with(start) && result_.replaced_event.empty()) result_.replaced_event = line.substr(start.size());
   } else if (line.starts_with("panic") || line.contains("Error") || line.contains("Exception")) {
     error_line_ = line.substr(0, kMaxErrorLine);
   }
@@ -89,21 +130,28 @@ void Rerun::Hear(std::string_view line) {
 void Rerun::Exited(const std::string& how) {
   if (is_finished_) return;
   const std::string words = error_line_.empty() ? how : how + ": " + error_line_;
-  if (!is_invoked_) return Finish(Fail(ErrorCode::kUnavailable, "a new process did not start: {}", words));
+  if (!own_.replay) {
+    return Finish(Fail(ErrorCode::kUnavailable, "a new process{} did not start: {}",
+                       task_.chaincode.is_service ? "" : ", which has only Fabric's variables,", words));
+  }
   // The system kills a process when memory runs out, which says nothing about the chaincode.
   if (how == "signal 9") return Finish(Fail(ErrorCode::kUnavailable, "the new process was killed"));
   Message end;
   end.set_type(Message::ERROR);
   end.set_payload("the process has ended: " + words);
-  replay_.End(end);
+  own_.replay->End(end);
+  // A later crash may be due to the repetition, or to the other transaction.
+  if (result_.replays.empty()) result_.replays.push_back(std::move(*own_.replay));
   Finish({});
 }
 
+// An error counts only if the part has not been executed at all.
 void Rerun::Finish(Result<void> outcome) {
   if (std::exchange(is_finished_, true)) return;
   timer_ = environment_.executor.After({}, [this, outcome = std::move(outcome)] {
     auto done = std::move(done_);
-    done(outcome ? Result<Replay>(std::move(replay_)) : std::unexpected(outcome.error()));
+    done(outcome || !result_.replays.empty() ? Result<TrialResult>(std::move(result_))
+                                             : std::unexpected(outcome.error()));
   });
 }
 

@@ -28,6 +28,7 @@ std::string Summary::Lines() const {
     if (verdict.detail.empty()) continue;
     const char* const label = verdict.kind == kDeterministic ? "under the same date"
                               : verdict.kind == kNotChecked  ? "not checked"
+                              : verdict.kind == kAccepted    ? "accepted, though not deterministic"
                                                              : "not deterministic";
     const auto cause = causes_.find(verdict.detail);
     lines += fmt::format("  {} {}: {}{}\n", count, label, verdict.detail,
@@ -36,9 +37,11 @@ std::string Summary::Lines() const {
   return lines;
 }
 
-int Summary::status() const {
+int Summary::Status(const Findings& findings, bool is_strict) const {
   if (Count(Verdict::Kind::kNotDeterministic) > 0) return kNotDeterministicStatus;
-  return Count(Verdict::Kind::kNotChecked) > 0 ? kNotCheckedStatus : 0;
+  if (Count(Verdict::Kind::kNotChecked) > 0) return kNotCheckedStatus;
+  if (findings.has_refusals()) return kRefusedStatus;
+  return is_strict && (counts_.empty() || findings.has_warnings()) ? kStrictStatus : 0;
 }
 
 }  // namespace grapevine::app::check

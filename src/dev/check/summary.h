@@ -8,18 +8,22 @@
 #include <optional>
 #include <string>
 
+#include "dev/check/findings.h"
+
 namespace grapevine::app::check {
 
 inline constexpr int kNotDeterministicStatus = 3;
 inline constexpr int kNotCheckedStatus = 4;
+inline constexpr int kRefusedStatus = 5;
+inline constexpr int kStrictStatus = 6;
 
 struct Verdict {
   // A verdict replaces one of an earlier kind only.
-  enum class Kind : std::uint8_t { kDeterministic, kNotChecked, kNotDeterministic };
+  enum class Kind : std::uint8_t { kDeterministic, kNotChecked, kAccepted, kNotDeterministic };
 
   Kind kind = Kind::kDeterministic;
-  // Printable text. By the kind: why the date stayed the same, if it did; why it was not checked; chaincode and
-  // function.
+  // Printable text. By the kind: why the date stayed the same, if it did; why it was not checked; else chaincode
+  // and function.
   std::string detail{};
 
   friend auto operator<=>(const Verdict&, const Verdict&) = default;
@@ -29,14 +33,11 @@ class Summary {
  public:
   // Gives a transaction a verdict, and counts it. `current` is the one that it has so far.
   void Settle(std::optional<Verdict>& current, Verdict verdict);
-  // Names the likely cause for a chaincode's function. A guess from values replaces no cause.
-  enum class Evidence : std::uint8_t { kValues, kReruns };
-  void Explain(const std::string& call, const std::string& cause, Evidence evidence) {
-    if (evidence == Evidence::kReruns || !causes_.contains(call)) causes_[call] = cause;
-  }
+  // Names the cause for a chaincode's function.
+  void Explain(const std::string& call, const std::string& cause) { causes_[call] = cause; }
 
   std::string Lines() const;
-  int status() const;
+  int Status(const Findings& findings, bool is_strict) const;
 
  private:
   std::size_t Count(Verdict::Kind kind) const;

@@ -1,4 +1,4 @@
-// Checks one execution: runs each of its parts again, and finds the likely cause of a difference by further runs.
+// Checks one execution: runs each of its parts again in a new process, and searches for the cause of a difference.
 #pragma once
 
 #include <cstddef>
@@ -8,14 +8,17 @@
 #include <string>
 #include <vector>
 
+#include "dev/check/cause_search.h"
 #include "dev/check/rerun.h"
 
 namespace grapevine::app::check {
 
 struct CheckResult {
   std::string chaincode;         // the one that differs
-  Differences differences;       // the list is empty if the transaction is deterministic
+  Differences differences;       // The list is empty if it is deterministic, and the cause if none was searched for.
+  bool is_repetition = false;    // The first execution in the new process has agreed.
   std::string same_date_reason;  // why a chaincode ran without another date, or nothing
+  std::string replaced_event;    // of the invoked chaincode, or nothing
 };
 
 // One executor, the waiter's loop. Destroying it gives the check up.
@@ -24,9 +27,12 @@ class TransactionCheck {
   struct Task {
     std::vector<Part> parts;
     std::vector<BuiltChaincode> chaincodes;  // one for each part
+    std::vector<Part> earlier;               // of other calls at the same peer, the oldest first
     std::string msp_id;
     base::WallTime time;
-    bool wants_cause = true;
+    std::string empty_folder;
+    bool is_repeated = true;            // Otherwise the first process executes a part only once.
+    std::function<bool()> wants_cause;  // It is asked when a difference has been found.
   };
   // An error says why the transaction could not be checked.
   using Done = std::move_only_function<void(base::Result<CheckResult>)>;
@@ -37,12 +43,11 @@ class TransactionCheck {
   TransactionCheck& operator=(const TransactionCheck&) = delete;
 
  private:
-  using Step = void (TransactionCheck::*)(base::Result<Replay>);
-
-  void Run(Clock clock, Step next);
-  void RanUnderOtherClock(base::Result<Replay> replay);
-  void RanUnderOwnClock(base::Result<Replay> replay);
-  void RanOnOtherDate(base::Result<Replay> replay);
+  const Part& part() const { return task_.parts[left_ - 1]; }
+  std::vector<const Part*> EarlierParts() const;
+  void Run(Trial trial, TrialDone done);
+  void BeginPart();
+  void RanFirst(base::Result<TrialResult> result);
   void Finish(base::Result<CheckResult> result);
 
   const DevWorld world_;
@@ -50,9 +55,11 @@ class TransactionCheck {
   const Task task_;
   Done done_;
   std::size_t left_;  // parts; the last of them is running
+  TrialEffort effort_;
   CheckResult result_;
-  std::optional<Replay> differing_;
-  std::unique_ptr<Rerun> rerun_;
+  TrialResult first_;
+  std::optional<CauseSearch> search_;
+  std::optional<Rerun> rerun_;
 };
 
 }  // namespace grapevine::app::check

@@ -52,6 +52,9 @@ Result<std::unique_ptr<ControlSocket>> ControlSocket::Listen(DevNetwork& network
 
 ControlSocket::ControlSocket(DevNetwork& network, Options options, std::unique_ptr<rpc::GrpcServer> server)
     : network_(network), options_(std::move(options)), server_(std::move(server)) {
+  served_.push_back(server_->ServeUnary(kDevFindCall, [this](std::unique_ptr<base::UnaryCall> call) {
+    call->Respond(ControlAnswer(network_.nodes().calls().DescribeById(call->request().ToString())));
+  }));
   Queue(kDevSave, &ControlSocket::Save);
   Queue(kDevRestore, &ControlSocket::Restore);
   Queue(kDevHold, &ControlSocket::Hold);

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -10,6 +12,7 @@
 #include "dev/calls/shown_text.h"
 #include "host/transaction_report.h"
 #include "ledger/transaction_codes.h"
+#include "services/nested_fields.h"
 #include "state/read_check.h"
 #include "validation/chaincode_definitions.h"
 
@@ -32,6 +35,21 @@ std::string PolicyOfKey(const state::MetadataWrite& write) {
   if (write.entries.empty() || !policy.ParseFromString(std::string(write.entries.front().value)))
     return "no policy of its own";
   return "policy " + Printable(PolicyText(policy));
+}
+
+// Returns a key that the transaction at `place` has written, and that the range does not show as it was left there.
+// `later` has the keys that later transactions have written, and gets those of this one. A long range has no rows to
+// compare, so every write in it counts.
+std::optional<ByteView> FindMissedWrite(const state::NamespaceSet& set, state::Version place,
+                                        const state::RangeQuery& range, std::set<std::string>& later) {
+  for (const state::KeyWrite& write : set.writes) {
+    const bool is_before_end =
+        range.exhausted ? range.end_key.empty() || write.key < range.end_key : write.key <= range.end_key;
+    if (write.key < range.start_key || !is_before_end || !later.emplace(write.key).second) continue;
+    const auto row = std::ranges::find(range.rows, write.key, &state::KeyRead::key);
+    if (range.summary || (row == range.rows.end() ? !write.is_delete : row->version < place)) return write.key;
+  }
+  return {};
 }
 
 }  // namespace
@@ -106,6 +124,9 @@ json TransactionDescriber::Describe(const validation::Transaction& transaction, 
   if (const auto event = validation::ParseEvent(transaction.event); event && !event->name.empty()) {
     described_["event"] = Shown(event->name) + " " + Shown(event->payload);
   }
+  // The path leads through ProposalResponsePayload, ChaincodeAction and Response.
+  const std::string response = services::Follow(transaction.response, {{2}, {3, true}, {3}}).value_or("");
+  if (!response.empty()) described_["response"] = Shown(response);
   if (!transaction.results) return std::move(described_);
   for (const state::NamespaceSet& set : transaction.results->namespaces) {
     // Every transaction reads the definition of its chaincode, which matters only if that has changed.
@@ -135,9 +156,40 @@ void TransactionDescriber::AddReads(const state::NamespaceSet& set, bool is_rout
   }
   for (const state::RangeQuery& range : set.range_queries) {
     if (!Takes("reads")) continue;
-    AddRow("reads", set.name, {},
-           {{"key", ShownKey(range.start_key, max_bytes) + " ... " + ShownKey(range.end_key, max_bytes)}},
-           range.summary ? "a long range" : fmt::format("a range of {} keys", range.rows.size()));
+    json& row = AddRow("reads", set.name, {},
+                       {{"key", ShownKey(range.start_key, max_bytes) + " ... " + ShownKey(range.end_key, max_bytes)}},
+                       range.summary ? "a long range" : fmt::format("a range of {} keys", range.rows.size()));
+    if (code_ == state::kPhantomReadConflict) ExplainPhantom(set.name, range, row);
+  }
+}
+
+// Goes back through the valid transactions before this one, as far as the bounds allow.
+void TransactionDescriber::ExplainPhantom(ByteView chaincode, const state::RangeQuery& range, json& row) {
+  constexpr std::size_t kMaxTransactionsOfRange = 200;
+  const LedgerViewBounds& bounds = ledger_.bounds;
+  const std::size_t most = std::min(searched_transactions_ + kMaxTransactionsOfRange, bounds.examined_transactions);
+  std::set<std::string> later;
+  for (std::uint64_t number = place_.block + 1; number-- > 0;) {
+    if (searched_transactions_ >= most || searched_bytes_ >= bounds.read_bytes) return;
+    const auto block = BrowsedBlock::Read(ledger_.blocks, number);
+    if (!block) return;
+    searched_bytes_ += block->bytes.size();
+    for (std::size_t i = number == place_.block ? place_.transaction : block->codes.size(); i-- > 0;
+         ++searched_transactions_) {
+      if (block->code(i) != 0) continue;
+      const validation::Transaction earlier = validation::ParseTransaction(block->view.transactions[i]);
+      if (!earlier.results) continue;
+      const auto set = std::ranges::find(earlier.results->namespaces, chaincode, &state::NamespaceSet::name);
+      const state::Version place{number, i};
+      const auto key =
+          set == earlier.results->namespaces.end() ? std::nullopt : FindMissedWrite(*set, place, range, later);
+      if (!key) continue;
+      row["stale"] = true;
+      row["changedBy"] = PlaceText(place);
+      described_["reasons"].push_back(fmt::format("it has read a range in which {} changed '{}'", VersionText(place),
+                                                  ShownKey(*key, bounds.linked_key_bytes)));
+      return;
+    }
   }
 }
 

@@ -45,6 +45,7 @@ class TransactionDescriber {
   void AddWrites(const state::NamespaceSet& set);
   void AddCollection(base::ByteView chaincode, const state::CollectionSet& collection, bool is_routine);
   std::optional<state::Version> FindLaterChange(base::ByteView chaincode, const state::KeyRead& read);
+  void ExplainPhantom(base::ByteView chaincode, const state::RangeQuery& range, nlohmann::json& row);
   const std::string& NameOf(base::ByteView identity);
   std::string Shown(base::ByteView value) const;
   // Tells whether the list takes another entry, and counts it as left out if not.
@@ -58,6 +59,8 @@ class TransactionDescriber {
   std::map<std::string, std::string> names_;  // by serialised identity
   std::size_t searched_keys_ = 0;
   std::size_t parsed_transactions_ = 0;
+  std::size_t searched_transactions_ = 0;
+  std::size_t searched_bytes_ = 0;
   state::Version place_;
   std::uint8_t code_ = 0;
   nlohmann::json described_;

@@ -9,38 +9,116 @@ const { Network, grapevine } = require('../network');
 // A defect here shows as a line that never comes, so only a failing test reaches this timeout.
 const limited = { timeout: 900_000 };
 
-// Submits the calls to a network with one peer. The command succeeds, so the status is that of the check.
-function runChecked(folder, calls) {
-  const command = calls.map((call) => `grapevine chaincode invoke cc ${call}`).join(' && ');
-  const chaincode = `cc=${path.join(__dirname, folder)}`;
-  return grapevine(['dev', '--port', '0', '--orgs', '1', '--couchdb', '--check', '--chaincode', chaincode, '--run', command]);
+const SECRET = 'price-48000-salt-9f2c';
+
+// Evaluates the calls that have Get in their name, and submits the others. The command succeeds, so the status is that of the check.
+function runChecked(options, calls) {
+  const commands = calls.map((call) => `grapevine chaincode ${call.includes('Get') ? 'query' : 'invoke'} cc ${call} --transient terms=${SECRET}`);
+  const env = { ...process.env, FEE: '3', LC_ALL: 'C.UTF-8' };
+  const { status, stderr } = grapevine(['dev', '--port', '0', '--couchdb', '--check', ...options, '--run', ['true', ...commands].join(' && ')], { cwd: __dirname, env });
+  return { status, output: stderr };
 }
 
-const causes = { Year: 'the clock', LocalDay: 'the time zone', Random: '.*random', Count: 'a global variable' };
+const inGo = ['-c', 'one', '-c', 'two', '--chaincode', 'cc@one=go', '--chaincode', 'cc@two=go'];
+const nameOf = (call) => call.split(' ')[0];
+
+function assertCauses({ status, output }, sound, causes) {
+  assert.equal(status, 3, output);
+  assert.match(output, new RegExp(`Check: ${sound} deterministic, ${Object.keys(causes).length} not deterministic, 0 not checked\n`));
+  for (const [call, cause] of Object.entries(causes)) {
+    assert.match(output, new RegExp(`1 not deterministic: cc ${nameOf(call)}; likely cause: ${cause}`));
+  }
+  const [, first, second] = /'year' in cc\n +at the peer +'(\d+)'\n +new process +'(\d+)'\n/.exec(output) ?? assert.fail(output);
+  assert.ok(Number(second) > Number(first), output);
+}
+
+const causes = { Year: 'the clock', LocalDay: 'the time zone', Host: 'the host name', Random: 'chance', Count: 'a global variable' };
 // Node.js takes long to start, so what does not depend on the language is tested in Go only.
-const causesInGo = { ...causes, YearInKey: 'the clock', UseRates: 'a global variable' };
+const causesInGo = {
+  ...causes, YearInKey: 'the clock', Expiry: 'the clock', Seeded: 'the clock', Pointer: 'chance', Cache: 'a global variable',
+  UseRates: 'a global variable', Variable: 'an environment variable', File: 'the temporary folder',
+};
+const warnings = {
+  Pay: "1 read 'purse' of cc after changing it: cc Pay [read-after-write]",
+  Reveal: 'in the response: cc Reveal [private-data-in-block]',
+  'Diagnose patient-0815 "broken left arm"': 'in argument 2: cc Diagnose [private-data-in-block]',
+  TwoEvents: "1 replaced event 'paid' by a later one: cc TwoEvents [dropped-event]",
+  CallEvent: "1 lost event 'paid' of the called chaincode cc/two: cc CallEvent [dropped-event]",
+  CallWrite: "1 wrote 'year' of cc in channel two: cc CallWrite [dropped-write]",
+  GetAndWrite: "1 wrote 'seen' of cc in a query: cc GetAndWrite [dropped-write]",
+  GetFirst: 'cc GetFirst [ignored-limit]',
+  GetRate: 'cc GetRate [query-from-memory]',
+  Add: "6 read and wrote key 'total' of cc in channel one: cc Add [hot-key]",
+  Append: 'cc Append [phantom-read]',
+  Search: '1 with a rich query and writes: cc Search [unrepeated-query]',
+  History: '1 with a history query and writes: cc History [unrepeated-query]',
+};
+const warnedCalls = [...Object.keys(warnings), ...Array(5).fill('Add'), 'Append', 'Append'];
 
-for (const [language, folder, expected] of [['JavaScript', 'node', causes], ['Go', 'go', causesInGo]]) {
-  test(`${language}: each mistake is found with one peer, with its cause`, limited, () => {
-    const mistakes = Object.keys(expected);
-    // The first call of Count is deterministic, and it changes the global variables.
-    const { status, output } = runChecked(folder, ['Count', 'Search', ...mistakes]);
-    assert.equal(status, 3, output);
-    assert.match(output, new RegExp(`Check: 2 deterministic, ${mistakes.length} not deterministic, 0 not checked\n`));
-    for (const [name, cause] of Object.entries(expected)) {
-      assert.match(output, new RegExp(`1 not deterministic: cc ${name}; likely cause: ${cause}`));
-    }
-    const [, first, second] = /'year' in cc\n +at the peer +'(\d+)'\n +new process +'(\d+)'\n/.exec(output) ?? assert.fail(output);
-    assert.ok(Number(second) > Number(first), output);
-    assert.match(output, /1 with a rich query and writes: cc Search\n/);
-  });
-}
+test('Go: what is not deterministic is found with one peer, with its cause', limited, () => {
+  assertCauses(runChecked(['--orgs', '1', ...inGo], ['Prepare', ...Object.keys(causesInGo)]), 1, causesInGo);
+});
 
-test('Go: a key that many transactions update is named, but the status is 0', limited, () => {
-  const { status, output } = runChecked('go', Array(5).fill('Stamp total'));
+// One call misses the order in 2 of 1,000 runs, so three of them do in 1 of 100 million.
+test('Go: the order of a map is found, and nothing else is blamed for it', limited, () => {
+  const { output } = runChecked(['--orgs', '1', ...inGo], Array(3).fill(['MapOfTwo ann bob', 'MapOfThree ann bob eve']).flat());
+  for (const name of ['MapOfTwo', 'MapOfThree']) assert.match(output, new RegExp(`cc ${name}; likely cause: (chance.*)?the order of a map`));
+});
+
+test('Go: endorsements that differ get one cause, which the check has confirmed', limited, () => {
+  const { status, output } = runChecked(inGo, ['Peer || true']);
+  assert.equal(status, 3, output);
+  assert.match(output, /1 not deterministic: cc Peer; likely cause: the MSP id of the peer: new processes/);
+  assert.doesNotMatch(output, /a guess/);
+});
+
+test('Go: each deterministic mistake gets one warning, and the status is 0', limited, () => {
+  const { status, output } = runChecked(['--orgs', '1', ...inGo], ['Prepare', ...warnedCalls]);
   assert.equal(status, 0, output);
-  assert.match(output, /Check: 5 deterministic, 0 not deterministic, 0 not checked\n/);
-  assert.match(output, /5 read and wrote key 'total' of cc in channel mychannel\n/);
+  for (const line of Object.values(warnings)) assert.ok(output.includes(`${line}\n`), `${line}\n${output}`);
+  assert.deepEqual(output.match(/(?<=^Warning: \w{8} {2}cc )\w+/gm).sort(), Object.keys(warnings).map(nameOf).sort());
+  assert.doesNotMatch(output, /48000|left arm/);
+});
+
+test('Go: the sound functions pass --strict, and so does a mistake that is accepted', limited, () => {
+  const sound = [...Object.keys(causesInGo), ...warnedCalls, 'MapOfTwo ann bob', 'Peer', 'GetSorted'].map((call) => `Sound${call}`);
+  const { status, output } = runChecked(['--orgs', '1', ...inGo, '--strict', '--accept', 'read-after-write:Pay'], ['Prepare', ...sound, 'Pay']);
+  assert.equal(status, 0, output);
+  assert.match(output, /0 not deterministic, 0 not checked\nAccepted findings: 1\n$/);
+  assert.doesNotMatch(output, /Warning/);
+});
+
+test('Go: a sort without an index fails the run', limited, () => {
+  const { status, output } = runChecked(['--orgs', '1', ...inGo], ['GetSorted']);
+  assert.equal(status, 5, output);
+  assert.match(output, /Fabric would refuse:\n {2}1 sorted by price without an index: cc GetSorted/);
+});
+
+test('JavaScript: what is not deterministic is found with one peer, with its cause', limited, () => {
+  const expected = { ...causes, Price: 'the locale', 'Share bob': 'concurrent calls' };
+  // The first calls of Count and Share are deterministic.
+  const sound = ['Count', 'Share ann', 'Stamp a', 'Stamp b', 'TwoEvents'];
+  const result = runChecked(['--orgs', '1', '--chaincode', 'cc=node'], [...sound, ...Object.keys(expected)]);
+  assertCauses(result, sound.length, expected);
+  assert.ok(result.output.includes(warnings.TwoEvents), result.output);
+  assert.doesNotMatch(result.output, /cc Stamp|would refuse/);
+});
+
+test('JavaScript: what the package would lack fails the run, unless the chaincode is a service', limited, () => {
+  const folder = path.join(__dirname, 'incomplete');
+  fs.cpSync(path.join(__dirname, 'node'), folder, { recursive: true });
+  fs.writeFileSync(path.join(__dirname, 'tariffs.js'), '');
+  // The shim depends on gRPC and on the contract API, so Fabric installs these two.
+  fs.appendFileSync(path.join(folder, 'index.js'), "for (const name of ['../tariffs', '@hyperledger/fabric-gateway/package.json', '@grpc/grpc-js']) require(name);\n");
+  const manifest = { name: 'incomplete', main: 'index.js', dependencies: { 'fabric-shim': '2.5.8' }, devDependencies: { '@hyperledger/fabric-gateway': '*' } };
+  fs.writeFileSync(path.join(folder, 'package.json'), JSON.stringify(manifest));
+  const packaged = runChecked(['--orgs', '1', '--chaincode', 'cc=incomplete'], []);
+  assert.equal(packaged.status, 5, packaged.output);
+  assert.match(packaged.output, /would refuse:\n.*no start script.*\n.*fabric-gateway, which is only in devDependencies.*\n.*loads \.\.\/tariffs\.js.*\n$/);
+
+  const service = runChecked(['--orgs', '1', '--chaincode', 'cc=incomplete', '--service', 'cc', '--strict', '--accept', 'not-deterministic'], ['Forget']);
+  assert.equal(service.status, 6, service.output);
+  assert.match(service.output, /cc Forget \[late-request]\n--strict fails/);
 });
 
 test('JavaScript: checks go on in two channels and a called chaincode, after a restore and an edit', limited, async (t) => {

@@ -64,6 +64,7 @@ interface Transaction extends TransactionRow {
   arguments: string[];
   reads: Access[];
   writes: Access[];
+  response?: string;
   event?: string;
   leftOut?: number;
 }
@@ -96,6 +97,12 @@ interface Found {
   more?: boolean;
 }
 
+interface Difference {
+  what: string;
+  first: string;
+  second: string;
+}
+
 interface CallRow {
   number: number;
   id: string;
@@ -113,9 +120,11 @@ interface CallRow {
   remedy?: string;
   warnings?: string[];
   block?: number;
-  differences?: { what: string; first: string; second: string }[];
+  differences?: Difference[];
   differingPeers?: [string, string];
+  checkDifferences?: Difference[]; // between the peer and a new process
   cause?: string;
+  notable?: boolean; // it is kept longer
 }
 
 interface Call extends CallRow {
@@ -131,6 +140,8 @@ interface Call extends CallRow {
 interface CallChanges {
   next: string;
   first: number;
+  firstNotable: number;
+  refusals: string[]; // why Fabric would refuse chaincodes
   reset?: boolean;
   calls: CallRow[];
 }

@@ -1,21 +1,8 @@
 // The view of the calls that chaincodes have had since the network started, in all channels.
 import {accessText, callText} from './chain.mjs';
-import {choice, code, counted, facts, link, make, note, shortUser, span, table, timeText} from './elements.mjs';
+import {choice, code, counted, facts, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
+import {calls, findingFacts} from './known_calls.mjs';
 import {PAGE_ROWS, request} from './visit.mjs';
-
-/** @type {Map<number, CallRow>} The calls that the network keeps, by their numbers. */
-export const calls = new Map();
-let callsCursor = '';
-
-/** Fetches the calls that are new or have changed, and returns a text that differs after each change. */
-export async function updateCalls() {
-  /** @type {CallChanges} */
-  const changes = await request('calls', {since: callsCursor});
-  callsCursor = changes.next;
-  for (const number of calls.keys()) if (changes.reset || number < changes.first) calls.delete(number);
-  for (const call of changes.calls) calls.set(call.number, call);
-  return changes.next;
-}
 
 /** @type {(call: CallRow) => boolean} */
 export const hasFailed = (call) => call.state === 'failed' || call.state === 'invalid';
@@ -43,15 +30,9 @@ const callColumns = [
  */
 function callDetails(visit, call, transaction) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, call.chaincode);
-  const [first, second] = call.differingPeers ?? ['first', 'second'];
-  const differences = (call.differences ?? []).map((one) => span('', one.what,
-    make('div', {}, span('muted', `${first} `), code(one.first)), make('div', {}, span('muted', `${second} `), code(one.second))));
   return [make('h2', {}, callText(call)), facts([
     ['Outcome', stateText(call), call.error, ...(transaction?.reasons.slice(1) ?? [])],
-    ['Differences', ...differences],
-    ['Likely cause', call.cause],
-    ['Remedy', call.remedy],
-    ['Warnings', ...(call.warnings ?? []).map((warning) => span('warning', warning))],
+    ...findingFacts(call),
     ['Arguments', ...call.arguments.map((argument) => code(argument || '""'))],
     ['Transient data', ...(call.transient ?? []).map(code)],
     ['Read', ...(call.reads ?? []).map(access)],
@@ -76,15 +57,22 @@ const callFilters = {
 
 /** @param {import('./visit.mjs').Visit} visit */
 export async function showCalls(visit) {
-  const {only = '', from = 'Infinity', call: named} = visit.query;
+  const {only = '', chaincode = '', function: called = '', from = 'Infinity', call: named} = visit.query;
   const passes = Object.hasOwn(callFilters, only) ? callFilters[only] : () => true;
-  const all = [...calls.values()].filter((call) => call.number <= Number(from) && passes(call)).sort((a, b) => b.number - a.number);
+  const ofChaincode = [...calls.values()].filter((call) => chaincode === '' || call.chaincode === chaincode);
+  const all = ofChaincode.filter((call) => call.number <= Number(from) && passes(call) && (called === '' || call.function === called))
+    .sort((a, b) => b.number - a.number);
   const rows = all.slice(0, PAGE_ROWS);
   const number = named === undefined ? rows[0]?.number : Number(named);
   /** @type {import('./elements.mjs').Column<CallRow>[]} */
   const channel = visit.overview.channels.length > 1 ? [{title: 'Channel', className: 'wide', cell: (call) => call.channel}] : [];
-  visit.fill('tools', null, () => [choice('Show', [['', 'all calls'], ['failed', 'failures and warnings'], ['queries', 'queries']], only,
-    (value) => visit.address('calls', {only: value}))]);
+  const chaincodes = [...new Set([...calls.values()].map((call) => call.chaincode))].filter(Boolean).sort();
+  const functions = [...new Set(ofChaincode.map((call) => call.function))].filter(Boolean).sort();
+  const filtered = (/** @type {Query} */ changes) => visit.address('calls', {only, chaincode, function: called, ...changes});
+  visit.fill('tools', [chaincodes, functions], () => [
+    choice('Show', [['', 'all calls'], ['failed', 'failures and warnings'], ['queries', 'queries']], only, (value) => filtered({only: value})),
+    choice('Chaincode', [['', 'all'], ...optionsOf(chaincodes)], chaincode, (value) => filtered({chaincode: value, function: ''})),
+    choice('Function', [['', 'all'], ...optionsOf(functions)], called, (value) => filtered({function: value}))]);
   visit.fill('list', rows, () => [rows.length === 0 ? note(calls.size === 0 ? 'No chaincode has been called since the network started.' : 'There is no such call.')
     : table(callColumns.toSpliced(2, 0, ...channel), rows, (call) => visit.with({call: call.number}), calls.get(number))]);
   const next = all[PAGE_ROWS]?.number.toString();

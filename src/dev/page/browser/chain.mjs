@@ -1,5 +1,6 @@
 // The views of transactions, events and blocks.
 import {choice, code, count, counted, facts, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
+import {callOf, findingFacts} from './known_calls.mjs';
 
 /** @typedef {import('./visit.mjs').Visit} Visit */
 
@@ -47,17 +48,21 @@ const outcomeText = (row) => (row.valid ? span('', 'valid') : span('bad', row.co
  */
 function transactionDetails(visit, transaction) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, transaction.chaincode);
+  const call = callOf(transaction);
   return [make('h2', {}, callText(transaction)), facts([
     ['Outcome', outcomeText(transaction), ...transaction.reasons],
+    ...findingFacts(call),
     ['Arguments', ...transaction.arguments.map((argument) => code(argument || '""'))],
     ['Read', ...transaction.reads.map(access)],
     [transaction.valid ? 'Written' : 'Not written', ...transaction.writes.map(access)],
+    ['Response', transaction.response && code(transaction.response)],
     [transaction.valid ? 'Event' : 'Event, not sent', transaction.event && code(transaction.event)],
     ['Left out', transaction.leftOut !== undefined && counted(transaction.leftOut, 'more row')],
     ['Submitted by', transaction.creator],
     ['Endorsed by', ...transaction.endorsers],
     ['Time', timeText(transaction.time)],
     ['Place', span('', link(visit.address('blocks', {block: transaction.block}), `block ${transaction.block}`), `, transaction ${transaction.transaction}`)],
+    ['Call', call && link(visit.address('calls', {from: call.number, call: call.number}), 'with the values that it read')],
     ['Id', transaction.id && code(transaction.id)],
   ])];
 }
@@ -90,7 +95,7 @@ export async function showTransactions(visit) {
   const showDetails = (/** @type {Query} */ query) => visit.attempt('detail', async () => {
     /** @type {Transaction} */
     const transaction = await visit.ask('transaction', query);
-    visit.fill('detail', transaction, () => transactionDetails(visit, transaction));
+    visit.fill('detail', [transaction, callOf(transaction)], () => transactionDetails(visit, transaction));
   });
   const showTools = async () => {
     /** @type {Chaincodes} */

@@ -1,6 +1,9 @@
 // The view of a chaincode's keys, and the search.
 import {callText, naming, placeLink} from './chain.mjs';
 import {choice, code, count, facts, indented, keyText, link, make, note, optionsOf, shortUser, span, table, timeText} from './elements.mjs';
+import {calls} from './known_calls.mjs';
+
+const MIN_ID_CHARACTERS = 8; // The terminal shows so many.
 
 /**
  * @param {import('./visit.mjs').Visit} visit
@@ -121,13 +124,17 @@ export async function showSearch(visit) {
   /** @type {Hit[]} */
   const hits = [];
   let hasMore = false;
+  let unlisted = text.length < MIN_ID_CHARACTERS ? [] : [...calls.values()].filter(({id}) => id.startsWith(text.toLowerCase()));
   for (const channel of new Set([visit.channel, ...visit.overview.channels])) {
     /** @type {Found} */
     const found = await visit.ask('search', channel === visit.channel ? {text} : {text, channel, peer: undefined});
     if (visit.isOver) return;
     hits.push(...hitsOf(visit, channel, found));
     hasMore ||= found.more === true;
+    unlisted = unlisted.filter(({id, block}) => block === undefined || !found.ids.includes(id));
   }
+  hits.push(...unlisted.map(({id, channel, number, state}) =>
+    ({kind: 'Call', what: code(id), value: state, where: channel, address: visit.address('calls', {from: number, call: number})})));
   if (hits.length === 1 && hits[0].address !== undefined) return location.replace(hits[0].address);
   visit.fill('list', hits.map((hit) => [hit.address, hit.value]), () => [hits.length > 0 ? table(hitColumns, hits, (hit) => hit.address)
     : note(`No block has the number '${text}', and no key or transaction id begins so.`)]);

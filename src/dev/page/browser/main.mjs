@@ -1,8 +1,9 @@
 // Shows what the address names, and shows it again when the network has changed. The address is #VIEW?ARGUMENTS.
-import {calls, hasFailed, showCalls, updateCalls} from './calls.mjs';
+import {hasFailed, showCalls} from './calls.mjs';
 import {showBlocks, showTransactions} from './chain.mjs';
 import {byId, choice, count, link, make, optionsOf, span} from './elements.mjs';
 import {showKeys, showSearch} from './keys.mjs';
+import {calls, refusals, updateCalls} from './known_calls.mjs';
 import {fillRegion, request, Visit} from './visit.mjs';
 
 const POLL_INTERVAL = 500; // milliseconds
@@ -44,6 +45,7 @@ function showHead(visit) {
   fillRegion('choices', [view, channel, query, channels, peers.map(({name}) => name)], () => [
     choice('Channel', optionsOf(channels), channel, (value) => visit.address(view === 'calls' || view === 'search' ? 'transactions' : view, {channel: value})),
     peers.length > 1 && choice('Peer', optionsOf(peers.map(({name}) => name)), peer.name, (value) => visit.with({peer: value}))]);
+  fillRegion('refusals', refusals, () => refusals.map((line) => make('p', {}, span('bad', 'Fabric would refuse '), line)));
   fillRegion('status', peer?.height ?? null, () => [peer && `Live \u00b7 height ${count(peer.height)}`]);
 }
 
@@ -60,7 +62,7 @@ async function refresh(isNavigation) {
   if (navigation !== navigations) return;
   const visit = new Visit(views.has(view) ? view : calls.size > 0 ? 'calls' : 'transactions', query, overview);
   showHead(visit);
-  const data = JSON.stringify([visit.view, overview, visit.view === 'calls' && callsState]);
+  const data = JSON.stringify([visit.view, overview, !['keys', 'blocks'].includes(visit.view) && callsState]);
   if (current && !current.isOver && !current.hasError && data === currentData) return;
   currentData = data;
   if (current) current.isOver = true;

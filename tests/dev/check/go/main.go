@@ -1,77 +1,216 @@
-// A chaincode with one function for each mistake that `grapevine dev --check` finds.
-// check_test.sh adds the go.mod of tests/dev/faulty/go.
+// A chaincode with a function for each mistake that `grapevine dev --check` finds. With "Sound" before its name, a
+// function does the same job without the mistake. check_test.sh adds the go.mod of tests/dev/faulty/go.
 package main
 
 import (
-	"crypto/rand"
 	"fmt"
 	"log"
+	"math/rand"
+	"os"
+	"path/filepath"
+	"sort"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/hyperledger/fabric-chaincode-go/v2/shim"
 	"github.com/hyperledger/fabric-protos-go-apiv2/peer"
 )
 
-type unsteady struct {
-	calls int
-	rates *struct{ euro int }
+const collection = "_implicit_org_Org1MSP"
+
+var (
+	calls  int
+	cached string
+	rates  *struct{ euro string }
+	note   = filepath.Join(os.TempDir(), "note of the chaincode")
+)
+
+type call struct {
+	shim.ChaincodeStubInterface
+	isSound bool
+	args    []string
 }
 
-func (*unsteady) Init(shim.ChaincodeStubInterface) *peer.Response { return shim.Success(nil) }
-
-func (u *unsteady) Invoke(stub shim.ChaincodeStubInterface) *peer.Response {
-	if err := u.execute(stub); err != nil {
-		return shim.Error(err.Error())
-	}
-	return shim.Success(nil)
+func must[T any](value T, err error) T {
+	check(err)
+	return value
 }
 
-func (u *unsteady) execute(stub shim.ChaincodeStubInterface) error {
-	function, arguments := stub.GetFunctionAndParameters()
-	put := func(key string, value interface{}) error { return stub.PutState(key, []byte(fmt.Sprint(value))) }
-	timestamp, err := stub.GetTxTimestamp()
+type refusal struct{ error }
+
+func check(err error) {
 	if err != nil {
-		return err
+		panic(refusal{err})
 	}
-	submitted := time.Unix(timestamp.Seconds, 0)
+}
+
+// choose returns the value of the faulty or of the sound function.
+func choose[T any](c call, faulty, sound T) T {
+	if c.isSound {
+		return sound
+	}
+	return faulty
+}
+
+func (c call) get(key string) string     { return string(must(c.GetState(key))) }
+func (c call) number(key string) int     { return must(strconv.Atoi("0" + c.get(key))) }
+func (c call) put(key string, value any) { check(c.PutState(key, []byte(fmt.Sprint(value)))) }
+func (c call) submitted() time.Time      { return must(c.GetTxTimestamp()).AsTime() }
+func (c call) now() time.Time            { return choose(c, time.Now().UTC(), c.submitted()) }
+
+func (c call) putNames(names []string) {
+	if c.isSound {
+		sort.Strings(names)
+	}
+	c.put("names", strings.Join(names, ","))
+}
+
+func count(rows shim.StateQueryIteratorInterface, err error) (n int) {
+	check(err)
+	for ; rows.HasNext(); n++ {
+		must(rows.Next())
+	}
+	check(rows.Close())
+	return n
+}
+
+// unsteady has the functions that are not deterministic.
+func (c call) unsteady(function string) {
 	switch function {
-	case "Stamp": // This one is deterministic.
-		if _, err := stub.GetState(arguments[0]); err != nil {
-			return err
-		}
-		return put(arguments[0], submitted.UTC())
 	case "Year":
-		return put("year", time.Now().UTC().Year())
+		c.put("year", c.now().Year())
 	case "YearInKey":
-		_, err := stub.GetState(fmt.Sprint("total-", time.Now().UTC().Year()))
-		return err
+		c.get(fmt.Sprint("total-", c.now().Year()))
+	case "Expiry":
+		c.put("expired", c.now().After(c.submitted().AddDate(0, 1, 0)))
+	case "Seeded":
+		c.put("ticket", rand.New(rand.NewSource(c.now().UnixNano())).Int())
 	case "LocalDay":
-		return put("day", submitted.Day())
+		c.put("day", choose(c, c.submitted().Local(), c.submitted()).Day())
 	case "Random":
-		ticket := make([]byte, 16)
-		if _, err := rand.Read(ticket); err != nil {
-			return err
+		c.put("ticket", choose(c, fmt.Sprint(rand.Int()), c.GetTxID()))
+	case "Pointer":
+		c.put("call", choose(c, fmt.Sprintf("%p", &c), fmt.Sprint(c.args)))
+	case "MapOfTwo", "MapOfThree":
+		parties, names := map[string]bool{}, []string{}
+		for _, name := range c.args {
+			parties[name] = true
 		}
-		return put("ticket", fmt.Sprintf("%x", ticket))
-	case "Count":
-		u.calls++
-		u.rates = &struct{ euro int }{2}
-		return put("calls", u.calls)
-	case "UseRates": // A new process panics here.
-		return put("price", u.rates.euro)
-	case "Search":
-		rows, err := stub.GetQueryResult(`{"selector":{"owner":"Tom"}}`)
-		if err != nil {
-			return err
+		for name := range parties {
+			names = append(names, name)
 		}
-		defer rows.Close()
-		return put("searched", "yes")
+		c.putNames(names)
+	case "Variable":
+		c.put("fee", choose(c, os.Getenv("FEE"), c.get("rate"))+"%")
+	case "Host":
+		c.put("by", choose(c, must(os.Hostname()), c.GetChannelID()))
+	case "Peer":
+		c.put("by", choose(c, must(shim.GetMSPID()), c.GetChannelID()))
+	case "File":
+		text, _ := os.ReadFile(note)
+		c.put("note", choose(c, string(text), c.get("rate"))+"%")
 	}
-	return fmt.Errorf("there is no function %s", function)
+}
+
+// remembering has the functions that depend on what Prepare has left in the process.
+func (c call) remembering(function string) (response string) {
+	switch function {
+	case "Prepare":
+		calls, cached, rates = 1, "2", &struct{ euro string }{"2"}
+		check(os.WriteFile(note, []byte("2"), 0o600))
+		c.put("rate", 2)
+	case "Count":
+		calls++
+		c.put("calls", choose(c, calls, c.number("calls")+1))
+	case "Cache":
+		if cached == "" || c.isSound {
+			cached = c.get("rate")
+		}
+		c.put("price", cached)
+	case "UseRates": // A new process panics here.
+		c.put("price", choose(c, rates, &struct{ euro string }{c.get("rate")}).euro)
+	case "GetRate":
+		return choose(c, cached, c.get("rate"))
+	}
+	return ""
+}
+
+// losing has the functions that are deterministic, but lose money, secrets or data.
+func (c call) losing(function string) (response string) {
+	secret := must(c.GetTransient())["terms"]
+	switch function {
+	case "Pay":
+		c.put("purse", c.number("purse")+30)
+		c.put("seen", c.number(choose(c, "purse", "rate")))
+	case "Reveal":
+		check(c.PutPrivateData(collection, "deal-4711", secret))
+		return choose(c, string(secret), "deal-4711")
+	case "Diagnose":
+		record := fmt.Sprintf(`{"id":%q,"diagnosis":%q}`, c.args[0], choose(c, c.args[1], string(secret)))
+		check(c.PutPrivateData(collection, c.args[0], []byte(record)))
+	case "Announce":
+		check(c.SetEvent("paid", nil))
+	case "TwoEvents":
+		if !c.isSound {
+			check(c.SetEvent("paid", nil))
+		}
+		check(c.SetEvent("shipped", nil))
+	case "CallEvent":
+		c.InvokeChaincode("cc", [][]byte{[]byte("Announce")}, "two")
+		check(c.SetEvent(choose(c, "called", "paid"), nil))
+	case "CallWrite":
+		c.InvokeChaincode("cc", [][]byte{[]byte(choose(c, "SoundYear", "SoundYearInKey"))}, "two")
+	case "GetAndWrite":
+		if !c.isSound {
+			c.put("seen", 1)
+		}
+	case "Add":
+		key := choose(c, "total", c.GetTxID())
+		c.put(key, c.number(key)+1)
+	case "Append":
+		list := choose(c, "order", c.GetTxID())
+		c.put(fmt.Sprint(list, "-", count(c.GetStateByRange(list+"-", list+"."))), "open")
+	case "Search", "History":
+		if function == "Search" {
+			count(c.GetQueryResult(`{"selector":{"owner":"Tom"}}`))
+		} else {
+			check(must(c.GetHistoryForKey("rate")).Close())
+		}
+		if !c.isSound {
+			c.put("searched", "yes")
+		}
+	case "GetFirst":
+		count(c.GetQueryResult(choose(c, `{"selector":{},"limit":1}`, `{"selector":{"limit":1}}`)))
+	case "GetSorted":
+		count(c.GetQueryResult(fmt.Sprintf(`{"selector":{%[1]q:{"$gt":0}},"sort":[%[1]q]}`, choose(c, "price", "kg"))))
+	}
+	return ""
+}
+
+type chaincode struct{}
+
+func (chaincode) Init(shim.ChaincodeStubInterface) *peer.Response { return shim.Success(nil) }
+
+func (chaincode) Invoke(stub shim.ChaincodeStubInterface) (response *peer.Response) {
+	defer func() {
+		switch cause := recover().(type) {
+		case nil:
+		case refusal:
+			response = shim.Error(cause.Error())
+		default:
+			panic(cause)
+		}
+	}()
+	name, args := stub.GetFunctionAndParameters()
+	function, isSound := strings.CutPrefix(name, "Sound")
+	c := call{stub, isSound, args}
+	c.unsteady(function)
+	return shim.Success([]byte(c.remembering(function) + c.losing(function)))
 }
 
 func main() {
-	if err := shim.Start(&unsteady{}); err != nil {
+	if err := shim.Start(chaincode{}); err != nil {
 		log.Fatal(err)
 	}
 }

@@ -1,5 +1,6 @@
-// A chaincode with one function for each mistake that `grapevine dev --check` finds.
+// A chaincode with a function for each mistake that `grapevine dev --check` finds in another way than in Go.
 'use strict';
+const os = require('node:os');
 const { Contract } = require('fabric-contract-api');
 
 let calls = 0;
@@ -7,10 +8,11 @@ let calls = 0;
 const put = (ctx, key, value) => ctx.stub.putState(key, Buffer.from(String(value)));
 
 class Unsteady extends Contract {
-  // This one is deterministic.
+  // This one does the jobs of the others without their mistakes.
   async Stamp(ctx, key) {
     await ctx.stub.getState(key);
     await put(ctx, key, ctx.stub.getDateTimestamp().toISOString());
+    await put(ctx, 'price', (1234.5).toLocaleString('en-GB'));
     ctx.stub.setEvent('stamped', Buffer.from(key));
   }
 
@@ -22,6 +24,14 @@ class Unsteady extends Contract {
     await put(ctx, 'day', ctx.stub.getDateTimestamp().getDate());
   }
 
+  async Price(ctx) {
+    await put(ctx, 'price', (1234.5).toLocaleString());
+  }
+
+  async Host(ctx) {
+    await put(ctx, 'by', os.hostname());
+  }
+
   async Random(ctx) {
     await put(ctx, 'ticket', require('node:crypto').randomUUID());
   }
@@ -30,10 +40,18 @@ class Unsteady extends Contract {
     await put(ctx, 'calls', ++calls);
   }
 
-  async Search(ctx) {
-    const rows = await ctx.stub.getQueryResult('{"selector":{"owner":"Tom"}}');
-    await rows.close();
-    await put(ctx, 'searched', 'yes');
+  async Share(ctx, owner) {
+    this.owner = owner;
+    await ctx.stub.getState(owner);
+    await put(ctx, 'owner', this.owner);
+  }
+
+  async TwoEvents(ctx) {
+    for (const name of ['paid', 'shipped']) ctx.stub.setEvent(name, Buffer.from('order 7'));
+  }
+
+  async Forget(ctx) {
+    put(ctx, 'first', 1).then(() => put(ctx, 'second', 2)).catch(() => {});
   }
 
   async Call(ctx, chaincode, name) {

@@ -4,7 +4,9 @@
 
 #include <filesystem>
 #include <functional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "client/package_archive.h"
 
@@ -21,6 +23,27 @@ struct SourceLayout {
   std::string prefix;              // the names of all other files begin with it
   std::function<bool(const std::string& name, bool is_folder)> is_left_out;  // it is not asked about metadata
 };
+
+SourceLayout NodeLayout(const std::filesystem::path& folder);
+SourceLayout JavaLayout(const std::filesystem::path& folder);
+// `program` is the folder of the package main.
+SourceLayout GoModuleLayout(const std::filesystem::path& module, const std::filesystem::path& program);
+
+// Checks a file below META-INF as Fabric's `peer` does. `name` is its path in the archive.
+base::Result<void> CheckIndexFile(const std::string& name, const std::string& content);
+
+inline constexpr std::size_t kMaxSurveyedFiles = 100'000;
+
+struct SourceSurvey {
+  std::set<std::string> files;  // their paths on the disk; for a link that of its target
+  PackedFiles metadata;         // It has not been checked.
+  std::vector<std::string> errors;
+  bool is_complete = true;
+};
+
+// Lists what AddSourceFiles would add, without the folder `skipped`. It reads only the metadata, and goes on after
+// errors.
+SourceSurvey SurveySourceFiles(const SourceLayout& layout, const std::filesystem::path& skipped);
 
 // Adds what is below the folder to `files`. A link to a file counts as that file; other links are errors.
 base::Result<void> AddSourceFiles(const SourceLayout& layout, PackedFiles& files);

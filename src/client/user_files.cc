@@ -1,4 +1,4 @@
-#include "app/peer/user_files.h"
+#include "client/user_files.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,0 +1,111 @@
+#include "dev/check/findings.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "client/printable.h"
+
+namespace grapevine::app::check {
+
+namespace {
+
+constexpr std::array kFindingNames = {
+    "package",          "sort-without-index", "read-after-write", "private-data-in-block",
+    "dropped-write",    "dropped-event",      "late-request",     "ignored-limit",
+    "cut-query",        "query-from-memory",  "hot-key",          "phantom-read",
+    "unrepeated-query", "not-deterministic"};
+static_assert(kFindingNames.size() == std::to_underlying(FindingKind::kNotDeterministic) + 1);
+
+}  // namespace
+
+const char* NameOfFinding(FindingKind kind) { return kFindingNames.at(std::to_underlying(kind)); }
+
+base::Result<void> CheckAcceptance(const std::string& entry) {
+  if (entry.starts_with("package:")) {
+    return base::Fail(base::ErrorCode::kInvalid, "a package belongs to no function: write only 'package'");
+  }
+  const std::string kind = entry.substr(0, entry.find(':'));
+  if (std::ranges::count(kFindingNames, kind) > 0 && !entry.ends_with(':') && !entry.contains(": ")) return {};
+  return base::Fail(base::ErrorCode::kInvalid, "'{}' is not KIND or KIND:FUNCTION; the kinds are {}", Printable(entry),
+                    fmt::join(kFindingNames, ", "));
+}
+
+// A client may put the name of the contract before that of the function.
+bool Findings::IsAccepted(FindingKind kind, const std::string& chaincode, const std::string& function) const {
+  const std::string name = NameOfFinding(kind);
+  const std::array entries = {name, name + ":" + function, name + ":" + function.substr(function.rfind(':') + 1)};
+  return std::ranges::any_of(chaincodes_, [&](const DevDefinition& one) {
+    return one.name == chaincode && std::ranges::find_first_of(one.accepted, entries) != one.accepted.end();
+  });
+}
+
+bool Findings::Add(const std::string& chaincode, const std::string& function, const Finding& finding) {
+  const bool has_room = entries_.size() < kMaxFindings || entries_.contains({finding.kind, chaincode, function});
+  if (!has_room && IsAccepted(finding.kind, chaincode, function)) return false;
+  Entry& entry = entries_[{finding.kind, chaincode, has_room ? function : "(other functions)"}];
+  if (entry.count == 0 || finding.transactions > entry.count) entry.brief = finding.brief;
+  entry.count = finding.transactions == 0 ? entry.count + 1 : std::max(entry.count, finding.transactions);
+  return !std::exchange(entry.is_told, true);
+}
+
+void Findings::NoteEdit(const std::string& chaincode) {
+  for (auto& [key, entry] : entries_) entry.is_told = entry.is_told && std::get<1>(key) != chaincode;
+}
+
+std::vector<std::string> Findings::SetPackageProblems(const std::string& chaincode, std::vector<std::string> problems) {
+  const std::vector<std::string> known = std::exchange(package_problems_[chaincode], problems);
+  if (IsAccepted(FindingKind::kPackage, chaincode, "")) return {};
+  std::erase_if(problems, [&](const std::string& problem) { return std::ranges::count(known, problem) > 0; });
+  return problems;
+}
+
+std::vector<std::string> Findings::PackageLines() const {
+  std::vector<std::string> lines;
+  for (const auto& [chaincode, problems] : package_problems_) {
+    if (IsAccepted(FindingKind::kPackage, chaincode, "")) continue;
+    for (const std::string& problem : problems)
+      lines.push_back(fmt::format("chaincode {}: {} [package]", chaincode, problem));
+  }
+  return lines;
+}
+
+std::string Findings::LinesOf(FindingKind first, FindingKind last) const {
+  std::string lines;
+  for (const auto& [key, entry] : entries_) {
+    const auto& [kind, chaincode, function] = key;
+    if (kind < first || kind > last || IsAccepted(kind, chaincode, function)) continue;
+    lines += fmt::format("  {} {}: {} {} [{}]\n", entry.count, entry.brief, chaincode, function, NameOfFinding(kind));
+  }
+  return lines;
+}
+
+bool Findings::has_refusals() const {
+  return !PackageLines().empty() || !LinesOf(FindingKind::kPackage, FindingKind::kSortWithoutIndex).empty();
+}
+
+bool Findings::has_warnings() const {
+  return !LinesOf(FindingKind::kReadAfterWrite, FindingKind::kUnrepeatedQuery).empty();
+}
+
+std::string Findings::Lines() const {
+  using enum FindingKind;
+  const auto section = [](const char* title, const std::string& lines) {
+    return lines.empty() ? lines : title + lines;
+  };
+  std::string packages;
+  for (const std::string& line : PackageLines()) packages += "  " + line + "\n";
+  std::size_t accepted = 0;
+  for (const auto& [chaincode, problems] : package_problems_)
+    accepted += IsAccepted(kPackage, chaincode, "") ? problems.size() : 0;
+  for (const auto& [key, unused] : entries_)
+    accepted += IsAccepted(std::get<0>(key), std::get<1>(key), std::get<2>(key)) ? 1 : 0;
+  return section("Fabric would refuse:\n", packages + LinesOf(kPackage, kSortWithoutIndex)) +
+         section("Calls with warnings:\n", LinesOf(kReadAfterWrite, kQueryFromMemory)) +
+         section("Transactions that may conflict in production:\n", LinesOf(kHotKey, kUnrepeatedQuery)) +
+         (accepted == 0 ? "" : fmt::format("Accepted findings: {}\n", accepted));
+}
+
+}  // namespace grapevine::app::check

@@ -1,0 +1,143 @@
+#include "dev/check/private_leaks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bitset>
+#include <cctype>
+#include <cstring>
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "dev/calls/shown_text.h"
+#include "host/transaction_report.h"
+
+namespace grapevine::app::check {
+
+using base::ByteView;
+
+namespace {
+
+constexpr std::size_t kMinSecretBytes = 8;
+constexpr std::size_t kMinDistinctBytes = 5;
+constexpr std::size_t kMaxCommonWordBytes = 20;  // "approved", "IN_TRANSIT", "assetProperties"
+constexpr std::size_t kMinAmountDigits = 3;      // of a number that makes a document worth keeping secret
+constexpr std::size_t kMinDocumentFields = 3;    // So many fields do that, too, whatever they are.
+constexpr std::size_t kSameTimeDigits = 7;       // Two Unix times that begin with them are minutes apart.
+
+bool IsCommonValue(ByteView value) {
+  std::bitset<256> distinct;
+  for (const char byte : value) distinct.set(static_cast<unsigned char>(byte));
+  const auto is_letter = [](unsigned char byte) { return std::isalpha(byte) != 0 || byte == '_' || byte == '-'; };
+  const bool is_word = value.size() <= kMaxCommonWordBytes && std::ranges::all_of(value, is_letter);
+  if (value.size() < kMinSecretBytes || distinct.count() < kMinDistinctBytes || is_word) return true;
+  const bool is_date =
+      value[4] == '-' && value[7] == '-' && value.find_first_not_of("0123456789-+:.TZ ") == ByteView::npos;
+  // A client's id begins with "x509::", which Go's library encodes in base64.
+  return is_date || value.ends_with("MSP") || value.starts_with("x509::") || value.starts_with("eDUwOTo6");
+}
+
+class LeakSearch {
+ public:
+  LeakSearch(const endorsement::Proposal& proposal, const endorsement::Outcome& outcome, const Effects& effects)
+      : time_(std::to_string(proposal.seconds).substr(0, kSameTimeDigits)),
+        known_(proposal.transaction_id + '\0' + proposal.channel + '\0' + proposal.chaincode + '\0') {
+    const nlohmann::json creator = DescribeIdentity(endorsement::TargetOf(proposal.bytes).creator);
+    known_ += creator.value("subject", "") + '\0' + creator.value("mspId", "");
+    for (const LedgerAccess& read : effects.reads) {
+      if (read.kind == LedgerAccess::Kind::kRichQuery) continue;
+      AddKnown(read.key);
+      AddKnown(read.collection.empty() || read.kind == LedgerAccess::Kind::kHash ? read.value : read.collection);
+    }
+    for (int i = 1; i < proposal.input.args_size(); ++i)
+      places_.emplace_back(fmt::format("argument {}", i), proposal.input.args(i));
+    places_.emplace_back("the response", outcome.response.payload());
+    places_.emplace_back("the response", outcome.response.message());
+    places_.emplace_back("the event", outcome.event);
+    for (const LedgerAccess& write : effects.writes) {
+      if (!write.collection.empty()) {
+        AddKnown(write.key);
+        AddKnown(write.collection);
+      } else if (write.kind == LedgerAccess::Kind::kKey && write.has_succeeded()) {
+        places_.emplace_back("a public value", write.value);
+        places_.emplace_back("a public key", write.key);
+      }
+    }
+  }
+
+  // Returns the name of the place in the block that has the value or one of its fields, or nothing.
+  std::string Find(ByteView value) {
+    if (searched_ > kMaxLeakSearchBytes) return {};
+    const auto document = nlohmann::json::parse(value, nullptr, false);
+    if (!document.is_structured() && !document.is_string()) return IsSecret(value) ? FindPlace(value) : "";
+    bool has_secret = false;
+    std::size_t fields = 0;
+    for (std::vector<const nlohmann::json*> left = {&document}; !left.empty();) {
+      const nlohmann::json& node = *left.back();
+      left.pop_back();
+      if (node.is_structured()) {
+        for (const nlohmann::json& child : node) left.push_back(&child);
+        continue;
+      }
+      const std::string text = node.is_string() ? node.get<std::string>() : node.dump();
+      const bool is_secret = IsSecret(text);
+      if (std::string place = is_secret ? FindPlace(text) : ""; !place.empty()) return place;
+      has_secret = has_secret || is_secret || ++fields >= kMinDocumentFields ||
+                   (node.is_number() && text.size() >= kMinAmountDigits);
+    }
+    return has_secret && IsSecret(value) ? FindPlace(value) : "";
+  }
+
+ private:
+  void AddKnown(ByteView text) { known_.append(1, '\0').append(text); }
+
+  bool Contains(ByteView text, ByteView value) {
+    searched_ += 1 + text.size();
+    return searched_ <= kMaxLeakSearchBytes && text.size() >= value.size() &&
+           memmem(text.data(), text.size(), value.data(), value.size()) != nullptr;
+  }
+
+  bool IsSecret(ByteView value) {
+    return !IsCommonValue(value) && value.substr(0, kSameTimeDigits) != time_ && !Contains(known_, value);
+  }
+
+  std::string FindPlace(ByteView value) {
+    for (const auto& [name, text] : places_) {
+      if (searched_ > kMaxLeakSearchBytes) break;
+      if (Contains(text, value)) return name;
+    }
+    return {};
+  }
+
+  const std::string time_;
+  std::string known_;  // keys, names, and what was public before
+  std::vector<std::pair<std::string, ByteView>> places_;
+  std::size_t searched_ = 0;
+};
+
+}  // namespace
+
+// A value that is part of its key is no secret here, so the key can be shown.
+std::optional<Finding> FindPrivateLeak(const endorsement::Proposal& proposal, const endorsement::Outcome& outcome,
+                                       const Effects& effects) {
+  std::optional<LeakSearch> search;
+  for (const std::vector<LedgerAccess>* accesses : {&effects.writes, &effects.reads}) {
+    for (const LedgerAccess& access : *accesses) {
+      if (access.collection.empty() || access.kind != LedgerAccess::Kind::kKey || !access.has_succeeded()) continue;
+      if (!search) search.emplace(proposal, outcome, effects);
+      const std::string place = search->Find(access.value);
+      if (place.empty()) continue;
+      const std::string brief =
+          fmt::format("had private data of {} (collection {}) in {}", DescribeTarget(access, kShownFindingBytes),
+                      ShownValue(access.collection, kShownFindingBytes), place);
+      return Finding{FindingKind::kPrivateDataInBlock, brief,
+                     fmt::format("it {}, which is in the block that every member of the channel gets. {}", brief,
+                                 place.starts_with("argument") ? "Pass it as transient data"
+                                                               : "Let clients read it with a query")};
+    }
+  }
+  return {};
+}
+
+}  // namespace grapevine::app::check

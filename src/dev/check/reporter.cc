@@ -1,0 +1,37 @@
+#include "dev/check/reporter.h"
+
+#include "dev/check/mistakes.h"
+
+namespace grapevine::app::check {
+
+Reporter::Reporter(const DevWorld& world, CallLog& calls)
+    : world_(world), calls_(calls), findings_(world.plan.chaincodes) {
+  const auto executed = [this](const LoggedCall& call, const endorsement::Execution& execution) {
+    for (const auto& finding : {FindSortWithoutIndex(execution), FindCutQuery(execution)}) {
+      if (finding) Report({call.id, call.chaincode, call.function}, finding);
+    }
+  };
+  // The log of calls writes this warning itself.
+  const auto asked_late = [this](const LoggedCall& call) {
+    findings_.Add(call.chaincode, call.function,
+                  {FindingKind::kLateRequest, "used the ledger after the transaction had ended", {}});
+  };
+  observing_ = calls.Observe({.first_executed = executed, .asked_late = asked_late});
+}
+
+void Reporter::Report(const CallName& call, const std::optional<Finding>& finding) {
+  if (!finding) return;
+  const bool is_first = findings_.Add(call.chaincode, call.function, *finding);
+  if (findings_.IsAccepted(finding->kind, call.chaincode, call.function)) return;
+  calls_.Warn(call.id, fmt::format("{} [{}]", finding->text, NameOfFinding(finding->kind)), is_first);
+}
+
+void Reporter::CheckPackage(const std::string& name, const BuiltChaincode& chaincode) {
+  for (const std::string& problem :
+       findings_.SetPackageProblems(name, FindPackageProblems(chaincode, world_.layout.own()))) {
+    world_.Say(fmt::format("Warning: Fabric would refuse chaincode {}: {} [package]", name, problem));
+  }
+  calls_.SetRefusals(findings_.PackageLines());
+}
+
+}  // namespace grapevine::app::check
