@@ -371,13 +371,14 @@ TEST(CheckCause, TheConditionThatChangesTheResultIsNamed) {
   }
   EXPECT_EQ(CauseOf([](const Conditions&, int, std::size_t step) { return std::to_string(step); }), kMemoryCause);
   EXPECT_THAT(CauseOf([](const Conditions&, int process, std::size_t step) {
-                return (process + step) % 3 == 0 ? "a,b" : "b,a";
+                return (process + static_cast<int>(step)) % 3 == 0 ? "a,b" : "b,a";
               }),
               StartsWith("the order of a map"));
 }
 
 TEST(CheckCause, NoConditionIsBlamedForACoincidenceOrForAChangeOutside) {
   const auto is_modest = ::testing::AnyOf(StartsWith("chance"), StartsWith("not known"));
+  EXPECT_THAT(CauseOf([](const Conditions&, int, std::size_t step) { return step == 0 ? "a,b" : "b,a"; }), is_modest);
   for (int odd = 0; odd < 10; ++odd) {
     EXPECT_THAT(CauseOf([&](const Conditions&, int process, std::size_t) { return process == odd ? "a" : "b"; }),
                 is_modest);

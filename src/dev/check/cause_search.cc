@@ -65,8 +65,11 @@ void CauseSearch::RanOnOwnMachine(TrialResult& result) {
          ControlWithout({&Conditions::has_empty_folder})}};
     return TryNextSuspect();
   }
-  // Both controls have changed their result in the same way from one execution to the next.
-  const auto is_changed = [this](const Replay& replay) { return !replay.Equals(control_.front()); };
+  // Both controls have changed their result in the same way from one execution to the next. Another order proves
+  // nothing, since a process may schedule its first execution differently.
+  const auto is_changed = [this](const Replay& replay) {
+    return !replay.Equals(control_.front()) && !replay.IsReorderingOf(control_.front());
+  };
   if (std::ranges::any_of(control_, is_changed)) return Finish(kMemoryCause);
   Trial trial = ControlTrial(0);
   for (const Part* part : task_.earlier) trial.steps.push_back({.executes_part = false, .other = part});
@@ -83,6 +86,8 @@ void CauseSearch::RanSuspect(TrialResult& result) {
   if (IsLikeControl(result)) {
     if (confirmations_ > 0) return Finish(kUnconfirmedCause);
     suspects_.pop_front();
+  } else if (suspects_.front().cause == kMemoryCause && result.replays.front().IsReorderingOf(control_.front())) {
+    return Finish(kUnconfirmedCause);
   } else if (++confirmations_ >= task_.effort.confirmations) {
     return Run(ControlTrial(), &CauseSearch::RanLastControl);
   }
