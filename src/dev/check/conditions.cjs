@@ -39,7 +39,7 @@ function reportReplacedEvents(stub) {
 changeClock();
 if (host) os.hostname = () => host;
 const loadScript = require.extensions['.js'];
-require.extensions['.js'] = (loaded, file) => {
+require.extensions['.js'] = (/** @type {NodeJS.Module} */ loaded, /** @type {string} */ file) => {
   loadScript(loaded, file);
   if (file.endsWith('/fabric-shim/lib/stub.js') && loaded.exports.prototype?.setEvent) reportReplacedEvents(loaded.exports.prototype);
 };

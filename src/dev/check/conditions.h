@@ -28,7 +28,7 @@ struct TimeZone {
 // Returns a zone in which `time` falls on another day than in a zone with the offset `own`.
 TimeZone ZoneWithAnotherDate(base::WallTime time, std::chrono::seconds own);
 
-// By default a process differs from the peer's in every way.
+// The default values make a process differ from the peer's in every way.
 struct Conditions {
   bool is_clock_stopped = false;  // at the time of the first execution; otherwise it runs kDateShift ahead
   bool has_other_zone = true;
