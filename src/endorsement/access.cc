@@ -2,6 +2,7 @@
 
 #include "msp/msp_principal.pb.h"
 #include "msp/serialized_identity.h"
+#include "validation/known_identities.h"
 
 namespace grapevine::endorsement {
 
@@ -14,7 +15,7 @@ namespace {
 // Returns the signer of a request that satisfies the policy at this path.
 Result<msp::IdentityPtr> FindSigner(const msp::ChannelConfig& config, const std::string& policy,
                                     const msp::SignedData& request, const msp::IdentityPtr& known) {
-  auto identity = known != nullptr ? known : config.msp_manager().Deserialize(request.identity);
+  auto identity = known != nullptr ? known : validation::DeserializeKnown(config.msp_manager(), request.identity);
   if (!identity) return identity;
   const auto signers = msp::AcceptedSigners([&](const base::Bytes&) { return identity; }, std::span(&request, 1));
   const auto allowed = config.policies().Get(policy)->EvaluateSigners(signers);

@@ -10,4 +10,12 @@ msp::IdentityPtr IdentityOf(const KnownCreator& known) {
   return key == nullptr ? known.identity : known.identity->With(key);
 }
 
+// Halving the counts lets creators go that were frequent long ago.
+void KnownCreators::MakeRoom(Channel& channel) {
+  while (channel.creators.size() > kMaxKnown / 2) {
+    std::erase_if(channel.creators, [](const auto& creator) { return creator.second.proposals == 0; });
+    for (auto& [serialized, creator] : channel.creators) creator.proposals /= 2;
+  }
+}
+
 }  // namespace grapevine::endorsement

@@ -41,7 +41,8 @@ class KnownCreators {
                 bool may_propose = false) {
     if (serialized.size() > msp::kMaxIdentitySize) return;  // with text around the certificate it may be any
     Channel& channel = channels_[config->channel_id()];
-    if (channel.config != config || channel.creators.size() >= kMaxKnown) channel = {.config = config, .creators = {}};
+    if (channel.config != config) channel = {.config = config, .creators = {}};
+    if (channel.creators.size() >= kMaxKnown) MakeRoom(channel);
     Creator& creator = channel.creators[std::string(serialized)];
     creator.identity = identity;
     creator.may_propose = may_propose;
@@ -49,8 +50,8 @@ class KnownCreators {
   void Forget(const std::string& channel) { channels_.erase(channel); }
 
  private:
-  // All creators are forgotten when there are more than this.
-  static constexpr std::size_t kMaxKnown = 5'000;
+  // Rare creators are forgotten here when there are more than this. The process still knows their identities.
+  static constexpr std::size_t kMaxKnown = 1024;
   // A creator gets a precomputed key after this many proposals, or tries again if there was no room for it.
   static constexpr std::size_t kManyProposals = 400;
 
@@ -63,6 +64,9 @@ class KnownCreators {
     msp::ChannelConfigPtr config;
     std::map<std::string, Creator, std::less<>> creators;
   };
+
+  static void MakeRoom(Channel& channel);
+
   std::map<std::string, Channel> channels_;
 };
 

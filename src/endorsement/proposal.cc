@@ -12,6 +12,7 @@
 #include "endorsement/access.h"
 #include "msp/certificate.h"
 #include "msp/serialized_identity.h"
+#include "validation/known_identities.h"
 #include "validation/transaction.h"
 #include "wire/decode.h"
 #include "wire/field_reader.h"
@@ -170,7 +171,8 @@ Result<void> DecodeAndCheckForm(const base::Bytes& signed_proposal, Parts& parts
 // own.
 Result<msp::IdentityPtr> FindCreator(const ProposalTerms& terms, ByteView identity) {
   if (terms.known.identity != nullptr && terms.known.serialized == identity) return IdentityOf(terms.known);
-  return terms.config == nullptr ? FindMember(*terms.own, identity) : terms.config->msp_manager().Deserialize(identity);
+  return terms.config == nullptr ? FindMember(*terms.own, identity)
+                                 : validation::DeserializeKnown(terms.config->msp_manager(), identity);
 }
 
 std::expected<msp::IdentityPtr, Refusal> CheckCreator(const ProposalTerms& terms, const std::string& channel,

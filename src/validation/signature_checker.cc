@@ -8,6 +8,7 @@
 #include "crypto/precomputed_key.h"
 #include "crypto/verify_batch.h"
 #include "msp/serialized_identity.h"
+#include "validation/known_identities.h"
 #include "validation/precomputed_keys.h"
 
 namespace grapevine::validation {
@@ -15,6 +16,9 @@ namespace grapevine::validation {
 using base::ByteView;
 
 namespace {
+
+// A signer with so many signatures, such as an endorser, keeps its place and its precomputed key among many clients.
+constexpr std::size_t kSignaturesOfFrequentSigner = 32;
 
 // Signatures that are verified together, each with the transaction and the signer that it counts for.
 class SignerBatch {
@@ -120,8 +124,11 @@ msp::IdentityPtr SignatureChecker::Deserialize(ByteView identity) {
   if (++signatures_ > kMaxSignatures) Forget();
   auto known = signers_.find(identity);
   if (known == signers_.end()) {
-    if (signers_.size() >= kMaxIdentities) Forget();
-    const auto deserialized = config_->msp_manager().Deserialize(identity);
+    if (signers_.size() >= kMaxIdentities) {
+      std::erase_if(signers_, [](const auto& one) { return one.second.signatures < kSignaturesOfFrequentSigner; });
+      if (signers_.size() > kMaxIdentities / 2) Forget();
+    }
+    const auto deserialized = DeserializeKnown(config_->msp_manager(), identity);
     known = signers_.emplace(identity, Signer{deserialized ? *deserialized : nullptr}).first;
   }
   Signer& signer = known->second;

@@ -37,8 +37,8 @@ class SignatureChecker {
              std::span<TransactionSigners> signers);
 
  private:
-  // All identities are forgotten and parsed again when there are more than this; each takes some 10 KiB.
-  static constexpr std::size_t kMaxIdentities = 4096;
+  // Rare signers are forgotten here when there are more than this. The process still knows the valid ones.
+  static constexpr std::size_t kMaxIdentities = 1024;
   // All signers are also forgotten after this many signatures, so that an identity that no longer signs does not keep a
   // precomputed key from others.
   static constexpr std::size_t kMaxSignatures = 250000;

@@ -1,0 +1,21 @@
+// The valid identities that this process has deserialised. Endorsement, the gateway and validation share them, because
+// parsing and verifying a certificate costs more than the rest of a call.
+#pragma once
+
+#include <cstddef>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "msp/msp_manager.h"
+
+namespace grapevine::validation {
+
+// These bound the number of identities for all channels together, and the serialised size of each.
+inline constexpr std::size_t kMaxKnownIdentities = 12'288;
+inline constexpr std::size_t kMaxKnownIdentityBytes = 4096;
+
+// Returns what MspManager::Deserialize does. An identity is known only to the Msp object that has validated it, so a
+// changed MSP validates it again. Any thread; run it on a worker.
+base::Result<msp::IdentityPtr> DeserializeKnown(const msp::MspManager& manager, base::ByteView serialized);
+
+}  // namespace grapevine::validation

@@ -1,0 +1,61 @@
+// The process deserialises a valid identity once for each MSP.
+#include "validation/known_identities.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "msp/certificate_maker.h"
+#include "msp/serialized_identity.h"
+
+namespace grapevine::validation {
+namespace {
+
+class KnownIdentitiesTest : public ::testing::Test {
+ protected:
+  KnownIdentitiesTest() {
+    msp::CertificateSpec spec;
+    spec.organizational_units = {"client"};
+    spec.serial = 7;
+    pem_ = msp::Issue(root_, spec).pem();
+  }
+
+  msp::MspManagerPtr MakeManager() const {
+    return msp::MspManager::Create({msp::Msp::Create(config_, msp::MspVersion::kV1_4_3).value()}).value();
+  }
+  // Text after the certificate makes another serialised identity.
+  msp::IdentityPtr User(const msp::MspManagerPtr& manager, std::size_t number = 0) const {
+    return DeserializeKnown(*manager, msp::SerializeIdentity("TestMSP", pem_ + std::to_string(number))).value();
+  }
+
+  const msp::TestIdentity root_ = msp::MakeRoot(msp::CaSpec("root"));
+  ::msp::FabricMSPConfig config_ = msp::MakeMspConfig({root_});
+  std::string pem_;
+};
+
+TEST_F(KnownIdentitiesTest, ARevocationCountsAtOnce) {
+  const auto before = MakeManager();
+  const auto user = User(before);
+  config_.add_revocation_list(msp::MakeRevocationList(root_, root_, {7}));
+  EXPECT_FALSE(User(MakeManager())->validation());
+  EXPECT_EQ(User(before), user);
+}
+
+TEST_F(KnownIdentitiesTest, TheirNumberIsBoundedAndTheyGoWithTheirMsp) {
+  auto manager = MakeManager();
+  std::vector<std::weak_ptr<const msp::Identity>> users;
+  const auto kept = [&] {
+    return static_cast<std::size_t>(std::ranges::count_if(users, [](const auto& user) { return !user.expired(); }));
+  };
+  while (users.size() < kMaxKnownIdentities + 100) users.emplace_back(User(manager, users.size()));
+  EXPECT_GT(kept(), 10'000U);
+  EXPECT_LE(kept(), kMaxKnownIdentities);
+  manager = MakeManager();
+  User(manager);
+  EXPECT_EQ(kept(), 0U);
+}
+
+}  // namespace
+}  // namespace grapevine::validation
