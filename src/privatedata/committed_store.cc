@@ -222,7 +222,8 @@ Result<void> CommittedStore::Load() {
     if (!blocks) return Undecodable("the blocks of removed sets");
     garbage_ = BlockRange{blocks->first, blocks->second};
   }
-  new_garbage_ = garbage_;
+  new_garbage_.clear();
+  if (garbage_) new_garbage_.push_back(*garbage_);
   written_progress_ = progress_;
   const std::string prefix = Key(kUseKind, {});
   bool good = true;
@@ -264,8 +265,14 @@ IndexGarbage CommittedStore::TakeIndexGarbage() {
   return indexes_.TakeGarbage(bytes);
 }
 
+std::optional<BlockRange> CommittedStore::TakeGarbage() {
+  std::optional<BlockRange> all;
+  for (const BlockRange& blocks : std::exchange(new_garbage_, {})) all = BlockRange::Around(all, blocks);
+  return all;
+}
+
 void CommittedStore::LeaveGarbage(std::uint64_t block) {
-  new_garbage_ = BlockRange::Around(new_garbage_, {block, block});
+  if (new_garbage_.empty() || new_garbage_.back().last != block) new_garbage_.push_back({block, block});
   const BlockRange all = BlockRange::Around(garbage_, {block, block});
   if (garbage_ == all) return;
   garbage_ = all;
@@ -273,7 +280,7 @@ void CommittedStore::LeaveGarbage(std::uint64_t block) {
 }
 
 void CommittedStore::GarbageIsGone() {
-  if (!new_garbage_ && std::exchange(garbage_, std::nullopt)) batch_.Delete(Key(kGarbageKind, {}));
+  if (new_garbage_.empty() && std::exchange(garbage_, std::nullopt)) batch_.Delete(Key(kGarbageKind, {}));
 }
 
 CollectionUse& CommittedStore::UseOf(const SetPlace& place) {

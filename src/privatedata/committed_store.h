@@ -136,7 +136,13 @@ class CommittedReader {
   std::string prefix_;
 
  private:
+  friend class CommittedValues;
   friend class ValueCursor;
+
+  // Returns the newest sets that name a key, and the older ones that may have its value in a world state of this
+  // height. The newest one comes first.
+  base::Result<std::vector<state::Version>> CandidatesFor(const CollectionName& collection, base::ByteView key,
+                                                          std::uint64_t height) const;
 
   std::shared_ptr<ReaderHeights> heights_;
   std::shared_ptr<const void> pin_;
@@ -165,6 +171,10 @@ class CommittedStore : public CommittedReader {
   base::Result<void> Hold(const SetPlace& place, base::ByteView rwset, const SetFacts& facts, bool was_missing);
   // False if it need not be asked for: all that it wrote was purged since.
   base::Result<bool> Miss(const SetPlace& place, const MissingRecord& record);
+  // Call this for a missing set with its hashed writes. Queries then find the values that earlier sets have, too.
+  base::Result<void> IndexEarlierValues(const SetPlace& place, const std::vector<const state::KeyWrite*>& writes) {
+    return indexes_.Restore(place, writes, batch_);
+  }
   // The set is missing already; more is known of it now.
   void Note(const SetPlace& place, const MissingRecord& record);
   base::Result<void> Write() { return Write(false); }
@@ -192,7 +202,9 @@ class CommittedStore : public CommittedReader {
 
   // Returns the blocks whose content was removed since the last call; after Load, also what an earlier process has
   // left. It stays on the disk until KeyValueIndex::Compact has been there.
-  std::optional<BlockRange> TakeGarbage() { return std::exchange(new_garbage_, std::nullopt); }
+  std::optional<BlockRange> TakeGarbage();
+  // Returns the ranges that the next result of TakeGarbage spans.
+  const std::vector<BlockRange>& garbage_ranges() const { return new_garbage_; }
   // Others have removed content of the block from the same index.
   void LeaveGarbage(std::uint64_t block);
   // All that TakeGarbage has told of has left the disk.
@@ -238,7 +250,7 @@ class CommittedStore : public CommittedReader {
   base::IndexBatch batch_;
   std::uint64_t expired_to_ = 0;       // nothing is left that goes with blocks up to this one
   std::optional<BlockRange> garbage_;  // the range that the index records
-  std::optional<BlockRange> new_garbage_;
+  std::vector<BlockRange> new_garbage_;
   std::vector<PurgedValue> purged_values_;
   ValueIndexes indexes_{*index_, prefix_};
 };

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "crypto/hash.h"
-#include "ledger/rwset/kvrwset/kv_rwset.pb.h"
 #include "privatedata/value_cursor.h"
 
 namespace grapevine::privatedata {
@@ -15,17 +14,10 @@ using base::Result;
 
 namespace {
 
-// What a transaction wrote in a collection; nothing if that is not here.
-Result<std::optional<::kvrwset::KVRWSet>> ReadWrites(const CommittedReader& sets, ByteView chaincode,
-                                                     ByteView collection, const state::Version& version) {
-  const auto set = sets.Read({.block = version.block,
-                              .transaction = version.transaction,
-                              .chaincode = std::string(chaincode),
-                              .collection = std::string(collection)});
-  if (!set) return std::unexpected(set.error());
-  ::kvrwset::KVRWSet writes;
-  if (!*set || !writes.ParseFromString(**set)) return std::nullopt;
-  return writes;
+// Returns what a transaction wrote in a collection, or nothing if that is not here.
+Result<std::optional<std::string>> ReadWrites(const CommittedReader& sets, ByteView chaincode, ByteView collection,
+                                              const state::Version& version) {
+  return sets.Read({version.block, version.transaction, std::string(chaincode), std::string(collection)});
 }
 
 std::unexpected<base::Error> StoreIsOpening() {
@@ -44,21 +36,21 @@ Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteVi
     const auto set = ReadWrites(sets_, chaincode, collection, version);
     if (!set) return std::unexpected(set.error());
     if (!*set) return std::nullopt;
-    const auto write = std::ranges::find(set->value().writes(), key, &::kvrwset::KVWrite::key);
-    if (write == (*set)->writes().end()) return std::nullopt;
-    const bool is_current = crypto::Sha256(write->value()).view() == (*known)->value;
+    const std::vector<WrittenValue> writes = WrittenValuesOf(**set);
+    const auto write = std::ranges::find(writes, key, &WrittenValue::key);
+    if (write == writes.end()) return std::nullopt;
+    const bool is_current = crypto::Sha256(write->value).view() == (*known)->value;
     if (!is_current && version == (*known)->version) return std::nullopt;  // not that of this transaction
-    return KeyValue{.value = write->value(), .version = is_current ? (*known)->version : version};
+    return KeyValue{.value = std::string(write->value), .version = is_current ? (*known)->version : version};
   };
   auto value = find((*known)->version);
   if (!value || *value) return value;
   // Only its metadata was written since, or the newest value never came. Those that invalid transactions would have
   // written are here, too.
-  const auto transactions = sets_.TransactionsWith({std::string(chaincode), std::string(collection)}, key_hash);
-  if (!transactions) return std::unexpected(transactions.error());
+  const auto versions = sets_.CandidatesFor(CollectionName(chaincode, collection), key, height_);
+  if (!versions) return std::unexpected(versions.error());
   std::optional<KeyValue> outdated;
-  for (auto one = transactions->rbegin(); one != transactions->rend(); ++one) {
-    const state::Version version{one->first, one->second};
+  for (const state::Version& version : *versions) {
     if (version >= (*known)->version) continue;
     value = find(version);
     if (!value || (*value && (*value)->version == (*known)->version)) return value;
@@ -82,11 +74,11 @@ Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, Byte
     const auto set = ReadWrites(sets_, chaincode, collection, version);
     if (!set) return std::unexpected(set.error());
     if (!*set) return {};
-    for (const ::kvrwset::KVWrite& write : (*set)->writes()) {
-      const auto found = wanted.find(crypto::Sha256(write.key()).ToString());
-      if (found == wanted.end() || found->second != crypto::Sha256(write.value()).view()) continue;
+    for (const WrittenValue& write : WrittenValuesOf(**set)) {
+      const auto found = wanted.find(crypto::Sha256(write.key).ToString());
+      if (found == wanted.end() || found->second != crypto::Sha256(write.value).view()) continue;
       wanted.erase(found);
-      if (write.key() >= start && (end.empty() || write.key() < end)) values[write.key()] = write.value();
+      if (write.key >= start && (end.empty() || write.key < end)) values[std::string(write.key)] = write.value;
     }
     return {};
   };
@@ -122,7 +114,7 @@ Result<std::string> HeldState::CollectionsFor(ByteView chaincode, std::uint64_t 
 
 Result<std::optional<KeyValue>> HeldState::ReadPrivate(ByteView chaincode, ByteView collection, ByteView key) const {
   if (!sets_) return std::nullopt;
-  return sets_->IsOpen() ? CommittedValues(*sets_, *this).Find(chaincode, collection, key) : StoreIsOpening();
+  return sets_->IsOpen() ? CommittedValues(*sets_, *this, height()).Find(chaincode, collection, key) : StoreIsOpening();
 }
 
 Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, ByteView start, ByteView end,

@@ -22,6 +22,9 @@ class CommittedValues {
  public:
   // `sets` and `state` must outlive this object.
   CommittedValues(const CommittedReader& sets, const state::StateReader& state) : sets_(sets), state_(state) {}
+  // The state's height lets Find use the index instead of all sets of a key.
+  CommittedValues(const CommittedReader& sets, const state::StateReader& state, std::uint64_t height)
+      : sets_(sets), state_(state), height_(height) {}
 
   // The newest value that is here of a key that exists; nothing if there is none.
   base::Result<std::optional<KeyValue>> Find(base::ByteView chaincode, base::ByteView collection,
@@ -35,6 +38,7 @@ class CommittedValues {
  private:
   const CommittedReader& sets_;
   const state::StateReader& state_;
+  std::uint64_t height_ = 0;
 };
 
 // The judged state together with the private values that this peer holds. It serves one job or one simulation, and

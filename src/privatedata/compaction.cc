@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/transient_store.h"
 
@@ -13,25 +14,52 @@ constexpr base::Duration kMinPause = std::chrono::seconds(10);
 constexpr int kPausesPerWork = 10;
 // Purged data must not wait for hours in a large store, so a pause is longer than this only if the work was.
 constexpr base::Duration kLongPause = std::chrono::minutes(1);
+// Compacting one more range costs about as much as rewriting so many bytes between two ranges.
+constexpr std::uint64_t kBytesPerCompactedRange = std::uint64_t{32} << 20;
 
-// What was pushed or imported has left copies, too.
-base::Result<void> Compact(base::KeyValueIndex& index, const std::string& channel,
-                           const std::optional<BlockRange>& blocks, const IndexGarbage& entries) {
-  for (const auto& [prefix, keys] : entries.ranges) {
-    if (auto compacted = index.Compact(keys.first, keys.second); !compacted) return compacted;
+std::vector<BlockRange> JoinNearRanges(std::vector<BlockRange> ranges, std::uint64_t max_gap) {
+  std::ranges::sort(ranges, {}, &BlockRange::first);
+  std::vector<BlockRange> joined;
+  for (const BlockRange& range : ranges) {
+    if (joined.empty() || range.first - std::min(range.first, joined.back().last) > max_gap) joined.push_back(range);
+    joined.back().last = std::max(joined.back().last, range.last);
   }
-  if (!blocks) return {};
-  for (const KeyRange& keys :
-       {ContentKeys(channel), ImportedSets(index, channel).KeysOf(*blocks), ContentKeys(channel, *blocks)}) {
-    if (auto compacted = index.Compact(keys.first, keys.second); !compacted) return compacted;
+  return joined;
+}
+
+// Returns whether a copy of the store has more to erase.
+base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channel,
+                           const std::vector<BlockRange>& blocks, const IndexGarbage& entries) {
+  std::vector<KeyRange> ranges;
+  for (const auto& [prefix, keys] : entries.ranges) ranges.push_back(keys);
+  if (!blocks.empty()) {  // What was pushed or imported has left copies, too.
+    ranges.push_back(ContentKeys(channel));
+    ranges.push_back(ImportedSets(index, channel).KeysOf({blocks.front().first, blocks.back().last}));
   }
-  return {};
+  for (const BlockRange& range : blocks) ranges.push_back(ContentKeys(channel, range));
+  for (const auto& [first, end] : ranges) {
+    if (auto compacted = index.Compact(first, end); !compacted) return std::unexpected(compacted.error());
+  }
+  auto* const copied = dynamic_cast<CopiedIndex*>(&index);
+  return copied != nullptr ? copied->EraseNextPart() : false;
 }
 
 }  // namespace
 
+Compaction::Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel)
+    : environment_(std::move(environment)),
+      index_(index),
+      channel_(std::move(channel)),
+      copy_has_more_(dynamic_cast<CopiedIndex*>(&index) != nullptr) {
+  Schedule();
+}
+
+void Compaction::SetSize(std::uint64_t bytes, std::uint64_t blocks) {
+  max_gap_ = blocks / std::max<std::uint64_t>(bytes / kBytesPerCompactedRange, 1);
+}
+
 void Compaction::Removed(const BlockRange& blocks) {
-  garbage_ = BlockRange::Around(garbage_, blocks);
+  garbage_.push_back(blocks);
   Schedule();
 }
 
@@ -41,22 +69,27 @@ void Compaction::RemovedEntries(const IndexGarbage& entries) {
 }
 
 void Compaction::Schedule() {
-  if ((!garbage_ && entries_.ranges.empty()) || std::exchange(pending_, true)) return;
+  if ((is_done() && !copy_has_more_) || std::exchange(pending_, true)) return;
   step_ = environment_.executor.After(pause_, [this] { Work(); });
 }
 
 void Compaction::Work() {
-  const std::optional<BlockRange> blocks = std::exchange(garbage_, std::nullopt);
+  is_compacting_ = !is_done();
+  const std::vector<BlockRange> blocks = JoinNearRanges(std::exchange(garbage_, {}), max_gap_);
   const IndexGarbage entries = std::exchange(entries_, {});
   step_ = environment_.workers.Run(
       base::WorkKind::kDisk,
       [index = &index_, channel = channel_, blocks, entries] { return Compact(*index, channel, blocks, entries); },
-      [this, blocks, entries, since = environment_.executor.Now()](const base::Result<void>& compacted) {
+      [this, blocks, entries, since = environment_.executor.Now()](const base::Result<bool>& has_more) {
         const base::Duration work = environment_.executor.Now() - since;
         pause_ = std::clamp(kPausesPerWork * work, kMinPause, std::max(kLongPause, work));
         pending_ = false;
-        if (!compacted && blocks) garbage_ = BlockRange::Around(garbage_, *blocks);
-        if (!compacted) entries_.Add(entries);
+        is_compacting_ = false;
+        copy_has_more_ = has_more.value_or(true);
+        if (!has_more.has_value()) {
+          garbage_.insert(garbage_.end(), blocks.begin(), blocks.end());
+          entries_.Add(entries);
+        }
         Schedule();
       });
 }

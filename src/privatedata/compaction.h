@@ -1,9 +1,11 @@
 // Removed private data leaves the disk.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/environment.h"
 #include "base/files.h"
@@ -15,15 +17,17 @@ namespace grapevine::privatedata {
 // and takes at most half of the time. One executor; the index must outlive the workers' jobs.
 class Compaction {
  public:
-  Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel)
-      : environment_(std::move(environment)), index_(index), channel_(std::move(channel)) {}
+  Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel);
 
+  // The store has so many bytes in so many blocks. Removals that are far apart in a large store are compacted
+  // separately.
+  void SetSize(std::uint64_t bytes, std::uint64_t blocks);
   // Content of sets of these blocks was removed.
   void Removed(const BlockRange& blocks);
   // Entries in these ranges of the indexes were deleted.
   void RemovedEntries(const IndexGarbage& entries);
-  // Nothing that was removed is on the disk.
-  bool is_done() const { return !pending_; }
+  // Nothing that was removed is on the disk, except in a copy that remembers it by itself.
+  bool is_done() const { return garbage_.empty() && entries_.ranges.empty() && !is_compacting_; }
 
  private:
   void Schedule();
@@ -32,9 +36,12 @@ class Compaction {
   base::Environment environment_;
   base::KeyValueIndex& index_;
   std::string channel_;
-  std::optional<BlockRange> garbage_;
+  std::vector<BlockRange> garbage_;
+  std::uint64_t max_gap_ = UINT64_MAX;  // Ranges are joined if they are at most so many blocks apart.
   IndexGarbage entries_;
   bool pending_ = false;
+  bool is_compacting_ = false;
+  bool copy_has_more_ = false;
   base::Duration pause_ = std::chrono::seconds(10);
   base::Handle step_;
 };

@@ -157,8 +157,9 @@ class Gatherer::BlockStep {
     record.endorsers = EndorsersOf(transaction, rights->organizations);
     const auto is_missing = store.Miss(place, record);
     if (!is_missing) return std::unexpected(is_missing.error());
-    if (*is_missing) gathered_.missing.push_back(Describe(place, record, *rights));
-    return {};
+    if (!*is_missing) return {};
+    gathered_.missing.push_back(Describe(place, record, *rights));
+    return store.IndexEarlierValues(place, set.writes);
   }
 
   // What came with an earlier transaction of the same id.

@@ -28,6 +28,7 @@ inline constexpr char kGarbageKind = 'r';    // -> blocks of which removed conte
 inline constexpr char kCatalogKind = 'n';    // -> ValueCatalog
 inline constexpr char kEntryKind = 'o';      // collection, columns, sort key and key, version -> length of the sort key
 inline constexpr char kUncheckedKind = 'q';  // place -> nothing: the set may have made entries outdated
+inline constexpr char kPrunedKind = 'v';     // PrunedValueKey, version -> nothing: the set's value has lost its entries
 
 std::string PlaceKey(const SetPlace& place);
 std::optional<SetPlace> TakePlace(base::ByteView& in);

@@ -161,6 +161,9 @@ void SetWriter::Count(const StoreOutcome& outcome) {
   if (outcome.gathered_to == 0) return;
   uses_ = outcome.uses;
   gathered_to_ = outcome.gathered_to;
+  std::uint64_t bytes = 0;
+  for (const auto& [name, use] : uses_) bytes += use.bytes;
+  compaction_.SetSize(bytes, gathered_to_);
 }
 
 void SetWriter::TellOfPurged(const std::vector<PurgedValue>& values) const {
@@ -210,7 +213,7 @@ void SetWriter::Worked(StoreOutcome outcome) {
       more_to_gather_ || outcome.gathered.more || outcome.indexing.has_more || (!outcome.health && parts_.chain);
   for (const std::string& news : outcome.indexing.news) environment_.log.Info("channel {}: {}", channel_, news);
   compaction_.RemovedEntries(outcome.index_garbage);
-  if (outcome.garbage) compaction_.Removed(*outcome.garbage);
+  for (const BlockRange& range : outcome.garbage_ranges) compaction_.Removed(range);
   WorkIfNeeded();  // first: what waits has waited long enough
   const auto alive = lifetime_.Watch();
   for (std::size_t i = 0; i < job.pushed.size() && !alive.expired(); ++i) job.pushed[i](outcome.pushed[i]);

@@ -109,6 +109,7 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   outcome.indexing = std::move(*indexing);
   outcome.index_garbage = store.TakeIndexGarbage();
   outcome.uses = store.uses();
+  outcome.garbage_ranges = store.garbage_ranges();
   outcome.garbage = store.TakeGarbage();
   outcome.purged_values = store.TakePurged();
   if (!store.progress()) return {};

@@ -61,6 +61,7 @@ struct StoreOutcome {
   bool was_foreign = false;  // what was kept was that of another chain, and is gone
   IndexWork indexing{};
   IndexGarbage index_garbage{};
+  std::vector<BlockRange> garbage_ranges{};  // Only these parts of `garbage` have any.
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.

@@ -119,10 +119,10 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, 
   auto value = FindInSet((*known)->version, key, (*known)->value, part);
   if (!value || *value) return value;
   // The last transaction wrote only metadata, or its set is missing.
-  const auto transactions = sets_.TransactionsWith(index_.collection, key_hash.view());
-  if (!transactions) return std::unexpected(transactions.error());
-  for (auto one = transactions->rbegin(); one != transactions->rend() && value && !*value; ++one) {
-    value = FindInSet({one->first, one->second}, key, (*known)->value, part);
+  const auto versions = sets_.CandidatesFor(index_.collection, key, state_.height());
+  if (!versions) return std::unexpected(versions.error());
+  for (auto version = versions->begin(); version != versions->end() && value && !*value; ++version) {
+    value = FindInSet(*version, key, (*known)->value, part);
   }
   return value;
 }

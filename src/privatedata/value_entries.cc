@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "crypto/hash.h"
 #include "ledger/varint.h"
 #include "query/sort_key.h"
 #include "state/state_keys.h"
@@ -87,6 +88,16 @@ std::string ValueEntryStart(const std::string& prefix, ByteView text) { return p
 
 std::optional<std::string> TextOfValueEntry(ByteView rest) {
   return rest.starts_with(state::kDataKind) ? state::TakeNamespace(rest) : std::nullopt;
+}
+
+std::string PrunedValueKey(const std::string& channel, const SetPlace& place, ByteView key_hash, ByteView value_hash) {
+  constexpr std::size_t kDigestBytes = 16;
+  const auto digest = crypto::Sha256({CollectionKey({place.chaincode, place.collection}), key_hash, value_hash});
+  return (channel + kPrunedKind).append(digest.view().substr(0, kDigestBytes));
+}
+
+std::string PrunedValueKey(const std::string& channel, const SetPlace& place, const WrittenValue& write) {
+  return PrunedValueKey(channel, place, crypto::Sha256(write.key).view(), crypto::Sha256(write.value).view());
 }
 
 std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlace& place,

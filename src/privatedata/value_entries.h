@@ -43,6 +43,11 @@ std::string ValueEntryStart(const std::string& prefix, base::ByteView text);
 // Returns the text of an entry, from what follows the prefix.
 std::optional<std::string> TextOfValueEntry(base::ByteView rest);
 
+// Returns the bytes with which the records of kPrunedKind of a value begin. They follow from the hashes in its block.
+std::string PrunedValueKey(const std::string& channel, const SetPlace& place, base::ByteView key_hash,
+                           base::ByteView value_hash);
+std::string PrunedValueKey(const std::string& channel, const SetPlace& place, const WrittenValue& write);
+
 struct ValueEntry {
   std::string prefix;
   std::string key;  // It begins with the prefix.

@@ -95,6 +95,10 @@ void ValueIndexes::Remove(const SetPlace& place, ByteView rwset, const KeyTest& 
     garbage_.Add(entry.prefix, {entry.key, entry.key + '\0'});
     batch.Delete(std::move(entry.key));
   }
+  for (const WrittenValue& write : writes) {
+    if (place.block >= catalog_.min_height) break;  // Nothing of this set was pruned.
+    batch.Delete(PrunedValueKey(prefix_, place, write) + VersionKey(place.block, place.transaction));
+  }
   if (!goes) batch.Delete(prefix_ + kUncheckedKind + PlaceKey(place));
 }
 

@@ -72,6 +72,9 @@ class ValueIndexes {
   void Add(const SetPlace& place, base::ByteView rwset, base::IndexBatch& batch);
   // Deletes the entries of the keys that go, or of all keys if `goes` is empty.
   void Remove(const SetPlace& place, base::ByteView rwset, const KeyTest& goes, base::IndexBatch& batch);
+  // Gives pruned values their entries again if the missing set at `place` has these hashed writes of the same values.
+  base::Result<void> Restore(const SetPlace& place, const std::vector<const state::KeyWrite*>& writes,
+                             base::IndexBatch& batch);
 
   // Plans to have exactly these indexes of fields. `has_sets` tells whether there is anything to index.
   void Plan(const std::vector<IndexedCollection>& wanted, const std::function<bool(const CollectionName&)>& has_sets,
@@ -95,6 +98,8 @@ class ValueIndexes {
     std::map<SetPlace, std::set<std::string, std::less<>>> keys{};
     std::vector<std::string> checked{};  // These records of kUncheckedKind go with the entries.
     std::size_t records = 0;
+    std::set<std::string, std::less<>> key_hashes{};  // These are the hashes of `keys`.
+    std::set<std::string> restored{};                 // The values with these PrunedValueKeys are needed again.
   };
 
   // Returns the columns of the indexes in which the sets of a collection have entries.
@@ -106,8 +111,8 @@ class ValueIndexes {
   base::Result<bool> RemovePart(const IndexedCollection& name, base::IndexBatch& batch, IndexWork& work);
   base::Result<bool> HasEntry(const SetPlace& place, base::ByteView key) const;
   base::Result<bool> FindOutdated(const follower::JudgedState& state);
-  base::Result<void> CheckKey(const follower::JudgedState& state, const SetPlace& place, base::ByteView key,
-                              Outdated& outdated) const;
+  base::Result<void> CheckSet(const follower::JudgedState& state, const SetPlace& place,
+                              const std::vector<base::ByteView>& keys, std::set<std::string>& seen, Outdated& outdated);
   base::Result<void> DeleteOutdated(const Outdated& outdated, base::IndexBatch& batch);
 
   base::KeyValueIndex* store_;
@@ -117,7 +122,8 @@ class ValueIndexes {
   std::string removed_to_;  // The removal of an index continues here. It is not stored, because it has a private key.
   std::uint64_t parts_built_ = 0;
   std::optional<std::string> unchecked_from_ = "";  // No unchecked set has a lower place. Nothing: there is none.
-  std::deque<Outdated> outdated_;                   // These wait for older readers to end.
+  std::string checked_to_;         // No set with a higher place was checked. It is empty until the first check.
+  std::deque<Outdated> outdated_;  // These wait for older readers to end.
   IndexGarbage garbage_;
   IndexGarbage pruned_;
   std::uint64_t pruned_entries_ = 0;

@@ -1,7 +1,6 @@
 // Deletes the index entries of private values that were overwritten or deleted, or whose transaction was invalid. It
 // only saves queries time: they check each entry against the world state.
 #include <algorithm>
-#include <tuple>
 
 #include "crypto/hash.h"
 #include "privatedata/value_entries.h"
@@ -22,6 +21,37 @@ constexpr std::size_t kMaxOutdatedRecords = 20'000;
 // many entries, and after one entry for so many stored bytes.
 constexpr std::uint64_t kMinPrunedPerCompaction = 10'000;
 constexpr std::uint64_t kStoredBytesPerPruned = 4096;
+
+struct IndexedKey {
+  ByteView key;
+  std::vector<state::Version> versions{};
+};
+using IndexedKeys = std::map<std::string, IndexedKey>;  // The entries of each key begin with its text here.
+
+// Finds the versions below `height` that have entries. One scan serves all keys that are neighbours in the index.
+Result<void> FindIndexedVersions(const base::KeyValueIndex& store, std::uint64_t height, IndexedKeys& keys) {
+  for (auto at = keys.begin(); at != keys.end();) {
+    const std::string& start = at->first;
+    const ByteView common(start.begin(), std::ranges::mismatch(start, keys.rbegin()->first).in1);
+    bool goes_on = true;
+    auto scanned = store.ScanFrom(common, start, [&](ByteView entry, ByteView) {
+      while (at != keys.end() && entry.substr(0, at->first.size()) > at->first) ++at;
+      goes_on = at != keys.end() && entry.starts_with(at->first);
+      if (!goes_on) return false;
+      entry.remove_prefix(at->first.size());
+      const auto version = TakeVersion(entry);
+      // Each version of a key has an unchecked set, so those beyond the bound are found later.
+      if (version && version->first < height && at->second.versions.size() < kMaxOutdatedRecords) {
+        at->second.versions.push_back({version->first, version->second});
+      } else {
+        ++at;
+      }
+      return true;
+    });
+    if (!scanned || goes_on) return scanned;
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -65,7 +95,8 @@ Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state) {
       });
   if (!scanned) return std::unexpected(scanned.error());
   Outdated outdated{.height = state.height()};
-  std::set<std::tuple<ByteView, ByteView, std::string>> seen;
+  std::set<std::string> seen;
+  if (checked_to_.empty()) checked_to_ = VersionKey(state.height(), 0);
   query::Effort part(kBytesOfValuePart);
   bool has_more = false;
   for (const SetPlace& place : places) {
@@ -76,11 +107,12 @@ Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state) {
     }
     const auto rwset = store_->Get(prefix_ + kHeldKind + PlaceKey(place));
     if (!rwset) return std::unexpected(rwset.error());
+    std::vector<ByteView> keys;
     for (const WrittenValue& write : WrittenValuesOf(*rwset ? ByteView(**rwset) : ByteView())) {
       part.Spend(kBytesOfValueRecord + write.value.size());
-      if (!seen.emplace(place.chaincode, place.collection, write.key).second) continue;
-      if (auto checked = CheckKey(state, place, write.key, outdated); !checked) return std::unexpected(checked.error());
+      keys.push_back(write.key);
     }
+    if (auto checked = CheckSet(state, place, keys, seen, outdated); !checked) return std::unexpected(checked.error());
     outdated.checked.push_back(prefix + PlaceKey(place));
     ++outdated.records;
   }
@@ -88,32 +120,42 @@ Result<bool> ValueIndexes::FindOutdated(const follower::JudgedState& state) {
   return has_more;
 }
 
-Result<void> ValueIndexes::CheckKey(const follower::JudgedState& state, const SetPlace& place, ByteView key,
-                                    Outdated& outdated) const {
-  const auto known = state.Get(state::HashedNamespace(place.chaincode, place.collection), crypto::Sha256(key).view());
-  if (!known) return std::unexpected(known.error());
-  std::optional<SetPlace> current;
-  if (*known)
-    current = SetPlace{(*known)->version.block, (*known)->version.transaction, place.chaincode, place.collection};
-  const std::string start =
-      ValueEntryStart(ValueEntryPrefix(prefix_, {.collection = {place.chaincode, place.collection}}), key);
-  std::vector<SetPlace> others;
-  // Each version of a key has an unchecked set, so those beyond the bound are found later.
-  auto scanned = store_->Scan(start, [&](ByteView entry, ByteView) {
-    entry.remove_prefix(start.size());
-    const auto version = TakeVersion(entry);
-    if (!version || version->first >= state.height()) return false;
-    SetPlace other{version->first, version->second, place.chaincode, place.collection};
-    if (other != current) others.push_back(std::move(other));
-    return others.size() < kMaxOutdatedRecords;
-  });
-  if (!scanned || others.empty()) return scanned;
-  // Another set may have the value if the last transaction wrote only metadata, or if its set is missing.
-  const auto is_replaced = current ? HasEntry(*current, key) : true;
-  if (!is_replaced) return std::unexpected(is_replaced.error());
-  if (!*is_replaced) return {};
-  for (const SetPlace& other : others) outdated.keys[other].emplace(key);
-  outdated.records += others.size();
+// `seen` has the keys that were compared with this state already.
+Result<void> ValueIndexes::CheckSet(const follower::JudgedState& state, const SetPlace& place,
+                                    const std::vector<ByteView>& keys, std::set<std::string>& seen,
+                                    Outdated& outdated) {
+  const std::string prefix = ValueEntryPrefix(prefix_, {.collection = {place.chaincode, place.collection}});
+  IndexedKeys indexed;
+  for (const ByteView key : keys) {
+    std::string start = ValueEntryStart(prefix, key);
+    if (!seen.contains(start)) indexed.emplace(std::move(start), IndexedKey{.key = key});
+  }
+  if (auto found = FindIndexedVersions(*store_, state.height(), indexed); !found) return found;
+  const auto place_of = [&](const state::Version& version) {
+    return SetPlace{version.block, version.transaction, place.chaincode, place.collection};
+  };
+  const state::Version own{place.block, place.transaction};
+  const bool is_in_order = PlaceKey(place) > checked_to_;
+  if (is_in_order) checked_to_ = PlaceKey(place);
+  bool is_valid = false;
+  for (auto& [start, one] : indexed) {
+    // A new key of a valid transaction needs no look at the state: a set that deletes it is still to be checked.
+    if (is_valid && is_in_order && one.versions.size() == 1 && one.versions.front() == own) continue;
+    seen.insert(start);
+    const auto key_hash = crypto::Sha256(one.key);
+    const auto known = state.Get(state::HashedNamespace(place.chaincode, place.collection), key_hash.view());
+    if (!known) return std::unexpected(known.error());
+    if (*known && (*known)->version == own) is_valid = true;
+    // Another set may have the value if the last transaction wrote only metadata, or if its set is missing.
+    if (*known && std::erase(one.versions, (*known)->version) == 0) {
+      const auto is_replaced = HasEntry(place_of((*known)->version), one.key);
+      if (!is_replaced) return std::unexpected(is_replaced.error());
+      if (!*is_replaced) continue;
+    }
+    for (const state::Version& version : one.versions) outdated.keys[place_of(version)].emplace(one.key);
+    if (!one.versions.empty()) outdated.key_hashes.emplace(key_hash.view());
+    outdated.records += one.versions.size();
+  }
   return {};
 }
 
@@ -124,8 +166,14 @@ Result<void> ValueIndexes::DeleteOutdated(const Outdated& outdated, base::IndexB
     const auto rwset = store_->Get(prefix_ + kHeldKind + PlaceKey(place));
     if (!rwset) return std::unexpected(rwset.error());
     if (!*rwset) continue;
-    std::vector<WrittenValue> writes = WrittenValuesOf(**rwset);
-    std::erase_if(writes, [&](const WrittenValue& write) { return !set.second.contains(write.key); });
+    std::vector<WrittenValue> writes;
+    for (const WrittenValue& write : WrittenValuesOf(**rwset)) {
+      if (!set.second.contains(write.key)) continue;
+      const std::string pruned = PrunedValueKey(prefix_, place, write);
+      if (outdated.restored.contains(pruned)) continue;
+      batch.Put(pruned + VersionKey(place.block, place.transaction), {});
+      writes.push_back(write);
+    }
     for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place))) {
       pruned_.Add(entry.prefix, {entry.key, entry.key + '\0'});
       ++pruned_entries_;
@@ -135,6 +183,37 @@ Result<void> ValueIndexes::DeleteOutdated(const Outdated& outdated, base::IndexB
     is_catalog_changed_ = true;
   }
   for (const std::string& record : outdated.checked) batch.Delete(record);
+  return {};
+}
+
+// The newest set of a value is chosen, because it expires last.
+Result<void> ValueIndexes::Restore(const SetPlace& place, const std::vector<const state::KeyWrite*>& writes,
+                                   base::IndexBatch& batch) {
+  std::map<SetPlace, std::set<ByteView>> key_hashes;
+  for (const state::KeyWrite* write : writes) {
+    const std::string pruned = PrunedValueKey(prefix_, place, write->key, write->value);
+    for (Outdated& outdated : outdated_) {
+      if (outdated.key_hashes.contains(write->key)) outdated.restored.insert(pruned);
+    }
+    if (write->is_delete || catalog_.min_height == 0) continue;
+    auto scanned = store_->ScanBackward(pruned, pruned + '\xff', [&](ByteView record, ByteView) {
+      record.remove_prefix(pruned.size());
+      const auto version = TakeVersion(record);
+      if (version) key_hashes[{version->first, version->second, place.chaincode, place.collection}].insert(write->key);
+      return false;
+    });
+    if (!scanned) return scanned;
+  }
+  for (const auto& set : key_hashes) {
+    const auto rwset = store_->Get(prefix_ + kHeldKind + PlaceKey(set.first));
+    if (!rwset) return std::unexpected(rwset.error());
+    std::vector<WrittenValue> values = WrittenValuesOf(*rwset ? ByteView(**rwset) : ByteView());
+    std::erase_if(values,
+                  [&](const WrittenValue& one) { return !set.second.contains(crypto::Sha256(one.key).view()); });
+    for (ValueEntry& entry : ValueEntriesOf(prefix_, set.first, values, ColumnsOf(place))) {
+      batch.Put(std::move(entry.key), std::move(entry.value));
+    }
+  }
   return {};
 }
 

@@ -48,7 +48,7 @@ class CountedPrivateStore final : public base::KeyValueIndex {
     for (auto [key, value] : batch.changes) {
       const char kind = key.at(key.find('\0') + 1);
       if (kind == privatedata::kUseKind) value->resize(value->size() - 2);  // The last field is the new one.
-      if (!base::ByteView("noq").contains(kind)) earlier.changes.emplace_back(key, value);
+      if (!base::ByteView("noqv").contains(kind)) earlier.changes.emplace_back(key, value);
     }
     return real->Write(earlier, sync);
   }
@@ -101,6 +101,15 @@ class PrivateQueryTest : public ::testing::Test {
     store_.Hold({block, 0, "cc", "own"}, rwset, {privatedata::NamedKeyHashes(rwset), expires_with}, false).value();
     store_.Sync().value();
   }
+  void Miss(const Values& values) {
+    for (const auto& [key, value] : values) {
+      const auto key_hash = crypto::Sha256(key);
+      const auto value_hash = crypto::Sha256(value);
+      const state::KeyWrite write{.key = key_hash.view(), .value = value_hash.view(), .is_delete = value.empty()};
+      store_.IndexEarlierValues({height_, 0, "cc", "own"}, {&write}).value();
+    }
+    store_.Sync().value();
+  }
   void Commit(const Values& values, Fate fate = Fate::kValid, std::uint64_t expires_with = 0) {
     std::vector<state::BlockChanges> block(1);
     block[0].number = height_;
@@ -109,7 +118,7 @@ class PrivateQueryTest : public ::testing::Test {
           .version = {height_, 0}, .value = value.empty() ? "" : crypto::Sha256(value).ToString(), .metadata = {}};
     }
     state_->store.Write(block, true).value();
-    if (fate != Fate::kMissing) Hold(height_, values, expires_with);
+    fate == Fate::kMissing ? Miss(values) : Hold(height_, values, expires_with);
     ++height_;
   }
   void Purge(const std::string& key) {
@@ -168,9 +177,9 @@ class PrivateQueryTest : public ::testing::Test {
     const privatedata::HeldState state(frozen, reader_);
     return state.OpenPrivate("cc", "own", {.columns = std::move(columns), .first = {}, .end = "z"}).value() != nullptr;
   }
-  std::size_t Entries() {
+  std::size_t Entries(char kind = privatedata::kEntryKind) {
     index_.records = 0;
-    index_.Scan(std::string("channel") + '\0' + privatedata::kEntryKind, [](auto, auto) { return true; }).value();
+    index_.Scan(std::string("channel") + '\0' + kind, [](auto, auto) { return true; }).value();
     return index_.records;
   }
 
@@ -237,6 +246,44 @@ TEST_F(PrivateQueryTest, AValueOutlivesAChangeOfItsMetadata) {
   Commit({{"key", "value"}}, Fate::kMissing);  // The version changes, and no set has the value for it.
   Settle();
   EXPECT_EQ(AskBothWays(Freeze(), "", 10), 1U);
+}
+
+TEST_F(PrivateQueryTest, AnEarlierSetAnswersForAMissingOneWithTheSameValue) {
+  const std::string value = R"({"owner":"ann"})";
+  for (const bool is_pruning_late : {false, true}) {
+    Begin(disk_.OpenIndex(fmt::to_string(is_pruning_late)).value());
+    Commit({{"deleted", value}, {"replaced", value}}, Fate::kValid, 10);
+    Commit({{"invalid", value}}, Fate::kInvalid, 10);
+    std::optional pinned = reader_.PinnedAt(is_pruning_late ? height_ : UINT64_MAX);
+    Commit({{"deleted", ""}, {"replaced", R"({"owner":"tom"})"}}, Fate::kValid, 10);
+    Settle();
+    EXPECT_EQ(Entries(), is_pruning_late ? 8U : 2U);
+    Commit({{"deleted", value}, {"replaced", value}, {"invalid", value}}, Fate::kMissing);
+    pinned.reset();
+    Settle();
+    for (const char* text : {"", R"({"selector":{"owner":"ann"}})"}) EXPECT_EQ(AskBothWays(Freeze(), text, 10), 3U);
+    store_.Expire(10, 100).value();
+    EXPECT_EQ(Entries() + Entries(privatedata::kPrunedKind), 0U);
+  }
+}
+
+TEST_F(PrivateQueryTest, TenTimesTheVersionsOfAKeyWithAMissingSetCostNoMoreRecords) {
+  std::map<int, std::size_t> records;
+  for (const int versions : {40, 400}) {
+    Begin(disk_.OpenIndex(std::to_string(versions)).value());
+    for (int i = 0; i < versions; ++i) Commit({{"key", std::to_string(i)}});
+    Settle();
+    const auto read = [&](const std::string& missing) {
+      Commit({{"key", missing}}, Fate::kMissing);
+      index_.records = 0;
+      auto found = privatedata::HeldState(Freeze(), reader_).ReadPrivate("cc", "own", "key").value().value();
+      records[versions] += index_.records;
+      return found;
+    };
+    EXPECT_EQ(read("new").version.block, static_cast<std::uint64_t>(versions - 1));
+    EXPECT_EQ(read("0").value, "0");
+  }
+  EXPECT_EQ(records[40], records[400]);
 }
 
 TEST_F(PrivateQueryTest, AStoreOfAnEarlierReleaseIsIndexedDespiteACrashOrAFullDiskAtAnyWrite) {
@@ -336,7 +383,7 @@ TEST_F(PrivateQueryTest, AnswersAreThoseOfAScanInRandomHistories) {
       const auto pinned = reader_.PinnedAt(height_ + random.Below(2));
       Values values;
       while (values.size() < 4)
-        values[key()] = random.Chance(1, 4) ? "" : fmt::format(R"({{"owner":"{}","step":{}}})", owner(), step);
+        values[key()] = random.Chance(1, 4) ? "" : fmt::format(R"({{"owner":"{}","step":{}}})", owner(), step % 2);
       const auto fate = random.Chance(2, 3) ? Fate::kValid : static_cast<Fate>(random.Below(3));
       index_.is_earlier_release = random.Chance(1, 30);
       if (fate == Fate::kMissing) missing[height_] = values;

@@ -12,6 +12,7 @@
 #include "msp/serialized_identity.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/played_chain.h"
+#include "privatedata/value_entries.h"
 #include "simulation/simulated_disk.h"
 #include "support/private_sets.h"
 #include "support/seeds.h"
@@ -564,6 +565,26 @@ TEST_F(GathererTest, ACrashAtAnyWriteChangesNothing) {
       EXPECT_EQ(outcome(), expected);
     }
   }
+}
+
+TEST_F(GathererTest, AMissingSetRestoresThePrunedEntryOfItsValue) {
+  const std::vector<PrivateWrite> writes{{"key", "value"}};
+  Push("held", WriteSet(writes));
+  chain_.AddUnsigned({PrivateTransaction("held", {{kCollection, writes}})});
+  Gather();
+  const std::string channel = std::string("mychannel") + '\0';
+  const std::string entry =
+      ValueEntryStart(ValueEntryPrefix(channel, {.collection = {kChaincode, kCollection}}), "key") + VersionKey(1, 0);
+  base::IndexBatch pruning;
+  pruning.Delete(entry);
+  pruning.Put(PrunedValueKey(channel, {1, 0, kChaincode, kCollection}, {"key", "value"}) + VersionKey(1, 0), "");
+  pruning.Put(channel + kCatalogKind,
+              EncodeValueCatalog({.indexes = {{.phase = ValueCatalog::Phase::kComplete}}, .min_height = 2}));
+  ASSERT_TRUE(index_->Write(pruning, true));
+  gatherer_->Reload();
+  chain_.AddUnsigned({PrivateTransaction("missing", {{kCollection, writes}})});
+  EXPECT_EQ(Gather().missing.size(), 1U);
+  EXPECT_TRUE(index_->Get(entry).value());
 }
 
 }  // namespace

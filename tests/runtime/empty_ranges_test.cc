@@ -2,6 +2,7 @@
 #include "runtime/platform/empty_ranges.h"
 
 #include <gtest/gtest.h>
+#include <rocksdb/perf_context.h>
 
 #include <set>
 #include <string>
@@ -10,6 +11,7 @@
 #include "base/random.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/leveldb_scan.h"
+#include "runtime/platform/rocksdb_index.h"
 #include "support/scratch_folder.h"
 #include "support/seeds.h"
 
@@ -37,7 +39,7 @@ class DeletedKeysTest : public ::testing::Test {
   }
 
   const test::ScratchFolder folder_;
-  const std::unique_ptr<LevelDbIndex> index_ = LevelDbIndex::Open(folder_.path()).value();
+  std::unique_ptr<base::KeyValueIndex> index_ = LevelDbIndex::Open(folder_.path()).value();
 };
 
 TEST_F(DeletedKeysTest, OnlyTheFirstScanPassesThem) {
@@ -49,6 +51,25 @@ TEST_F(DeletedKeysTest, OnlyTheFirstScanPassesThem) {
     EXPECT_LT(Scan(*index_, {deleted}), 300U);
     EXPECT_LT(Scan(*index_->TakeSnapshot().value(), {deleted}), 300U);
   }
+}
+
+TEST_F(DeletedKeysTest, OnlyTheFirstScanOfPrivateDataPassesThem) {
+  index_ = RocksDbIndex::Open(folder_.path() / "private").value();
+  const auto passed = [&](const std::vector<int>& expected) {
+    const std::uint64_t before = rocksdb::get_perf_context()->internal_delete_skipped_count;
+    Scan(*index_, expected);
+    return rocksdb::get_perf_context()->internal_delete_skipped_count - before;
+  };
+  for (const int deleted : {500, 5000}) {
+    Set(0, deleted + 1, "value");
+    Set(0, deleted, std::nullopt);
+    // This scan ends at its prefix, and must not conclude anything about later keys.
+    ASSERT_TRUE(index_->Scan(Key(0).substr(0, deleted < 1000 ? 5 : 4), [](auto, auto) { return true; }));
+    EXPECT_GT(passed({deleted}), static_cast<std::uint64_t>(deleted / 2));
+    EXPECT_EQ(passed({deleted}), 0U);
+  }
+  Set(7, 8, "value");
+  Scan(*index_, {7, 5000});
 }
 
 TEST_F(DeletedKeysTest, OlderSnapshotsAndNewKeysAreSeen) {

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <future>
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/random.h"
@@ -17,6 +18,7 @@
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/storage_memory.h"
+#include "runtime/takeover/mirror_batch.h"
 #include "runtime/takeover/shared_folder.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
@@ -134,6 +136,15 @@ TEST_F(GoLevelDbTest, AManifestOfAKilledStartOfFabricDoesNotComeBack) {
   const Content written = ContentOf(*index);
   index.reset();
   EXPECT_TRUE(FabricTurn(folder_) == written);
+}
+
+TEST_F(GoLevelDbTest, EveryOpeningHasANewName) {
+  std::set<std::string> names{""};
+  for (const bool is_fabric : {false, false, true, true, false, true}) {
+    if (is_fabric) FabricTurn(folder_);
+    if (!is_fabric) Open(folder_);
+    EXPECT_TRUE(names.insert(LastOpeningOf(folder_)).second);
+  }
 }
 
 TEST_F(GoLevelDbTest, FabricOpensEveryDatabaseThatATakeOverMakes) {

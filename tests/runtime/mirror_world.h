@@ -143,7 +143,8 @@ class MirrorWorld {
       if (during_next_erasure) std::exchange(during_next_erasure, nullptr)();
       return base::Result<void>();
     };
-    mirror.emplace(*transient, erase, "mychannel", log.logger());
+    mirror.emplace(
+        *transient, erase, [this](const privatedata::KeyRange&) { return mirror_bytes; }, "mychannel", log.logger());
     if (auto updated = mirror->Update(source, target); !updated) return updated;
     mirrored = mirror->Wrap(source);
     UseIndex(*mirrored);
@@ -210,6 +211,7 @@ class MirrorWorld {
   privatedata::PlayedChain chain{::common::Block().SerializeAsString()};
   std::optional<std::uint64_t> ledger_height;  // If set, the mirror cannot read the blocks from here on.
   std::size_t blocks_read = 0;
+  std::uint64_t mirror_bytes = 0;  // The mirror takes this for the size of its files.
   std::vector<privatedata::KeyRange> erased;
   std::function<void()> during_next_erasure;
   testing::KeptLog log;

@@ -10,6 +10,7 @@
 #include <iterator>
 #include <string>
 
+#include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
 #include "runtime/mirror_world.h"
 #include "runtime/platform/leveldb_index.h"
@@ -41,6 +42,10 @@ class TransientMirrorTest : public ::testing::Test {
   base::Result<void> Compact() {
     const auto [first, end] = privatedata::ContentKeys("mychannel", {});
     return world_.mirrored->Compact(first, end);
+  }
+  bool EraseNextPart() { return dynamic_cast<privatedata::CopiedIndex&>(*world_.mirrored).EraseNextPart().value(); }
+  static privatedata::KeyRange KeysOfIds(const std::string& first, const std::string& last) {
+    return {TransientContentKeys("mychannel", first).first, TransientContentKeys("mychannel", last).second};
   }
 
   base::Random random_{1};
@@ -245,6 +250,50 @@ TEST_F(TransientMirrorTest, ACopyOfFormat2IsCompletedAndErasedOnce) {
   privatedata::CommittedStore store(*world_.own, "mychannel");
   ASSERT_TRUE(store.Load());
   EXPECT_TRUE(store.TakeGarbage()) << "the node compacts without waiting for a purge";
+}
+
+TEST_F(TransientMirrorTest, ALargeCopyErasesPurgesAtOnceAndExpiredSetsOneSliceAtATime) {
+  world_.mirror_bytes = 4 * TransientMirror::kEraseSliceBytes;
+  Restart();
+  const auto submit = [&](MirroredTransaction transaction) { world_.Submit(transaction); };
+  const auto expire = [&](const std::vector<std::string>& ids) {
+    for (const std::string& id : ids) submit({id, "brief", {{"key", "value"}}});
+    for (std::uint64_t i = 0; i <= MirrorWorld::kBriefBlocks; ++i) Submit({{"other", "value"}});
+  };
+  expire({"11111", "22222", "88888", "fffff"});
+  submit({"aaaaa", "own", {{"key", "value"}}});
+  submit({"bbbbb", "own", {{.key = "key", .is_delete = true, .is_purge = true}}});
+  ASSERT_TRUE(Compact());
+  EXPECT_THAT(std::exchange(world_.erased, {}), ElementsAre(KeysOfIds("aaaa", "bbbb")));
+  EXPECT_TRUE(EraseNextPart());
+  expire({"00000"});
+  Restart();
+  for (const bool has_more : {true, true, false, false}) EXPECT_EQ(EraseNextPart(), has_more);
+  EXPECT_THAT(world_.erased, ElementsAre(KeysOfIds("111", "222"), KeysOfIds("888", "888"), KeysOfIds("fff", "fff"),
+                                         KeysOfIds("000", "000")));
+}
+
+TEST_F(TransientMirrorTest, TheErasuresThatFormat3HasLeftAreFinished) {
+  world_.mirror_bytes = 2 * TransientMirror::kEraseSliceBytes;
+  base::IndexBatch batch;
+  for (const char* id : {"", "9", "abcd"}) batch.Put(MirrorKey("mychannel", MirrorRecord::kErase, id), "begun");
+  ASSERT_TRUE(world_.transient->Write(batch, true));
+  Restart();
+  for (const bool has_more : {true, false, false}) EXPECT_EQ(EraseNextPart(), has_more);
+  EXPECT_THAT(world_.erased, ElementsAre(KeysOfIds("000", "7ff"), KeysOfIds("800", "fff")));
+}
+
+TEST_F(TransientMirrorTest, AStartSearchesForOtherEntriesOnlyIfAnotherProcessHasOpenedTheStore) {
+  Restart({.has_imported_entries = true, .opening = "1"});
+  // Only a search finds this entry.
+  const MirroredTransaction other{"other", "own", {{"key", "value"}}};
+  world_.fabric().Persist(world_.SetOf(other));
+  Restart({.has_imported_entries = true, .previous_opening = "1", .opening = "2"});
+  Restart({.has_imported_entries = true, .previous_opening = "2", .opening = "3"});
+  EXPECT_TRUE(world_.fabric().Has(other));
+  Restart({.has_imported_entries = false, .previous_opening = "4", .opening = "5"});
+  Restart({.has_imported_entries = true, .previous_opening = "5", .opening = "6"});
+  EXPECT_FALSE(world_.fabric().Has(other));
 }
 
 TEST(LevelDbErase, DeletedValuesLeaveTheFiles) {

@@ -6,6 +6,14 @@
 
 namespace grapevine::runtime {
 
+std::optional<std::string> EmptyRanges::EndOf(base::ByteView prefix) {
+  std::string end(prefix);
+  while (!end.empty() && end.back() == '\xff') end.pop_back();
+  if (end.empty()) return std::nullopt;
+  ++end.back();
+  return end;
+}
+
 // A new key cuts a range short. Keeping both parts would leave a tiny range between any two new keys.
 void EmptyRanges::BeginWrite(const base::IndexBatch& batch) {
   const std::scoped_lock lock(mutex_);

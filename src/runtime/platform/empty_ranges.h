@@ -2,8 +2,10 @@
 // (docs/internals.md#why-is-the-world-state-in-leveldb).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -39,7 +41,36 @@ class EmptyRanges {
   // Notes that a view has no key in this range.
   void Note(Range range, std::uint64_t view);
 
+  // Scans as KeyValueIndex::ScanFrom does with an iterator of LevelDB or RocksDB, and leaves errors in it. The iterator
+  // must reach all keys with the prefix. `work` returns this thread's work so far, in comparisons of keys.
+  template <typename Iterator>
+  void Scan(Iterator& iterator, std::uint64_t (*work)(), std::uint64_t view, base::ByteView prefix,
+            base::ByteView start, const std::function<bool(base::ByteView key, base::ByteView value)>& visit) {
+    const auto bytes_of = [](const auto& slice) { return base::ByteView(slice.data(), slice.size()); };
+    std::string from(std::max(prefix, start));  // The next key is this one or a later one.
+    auto range = Find(from, view);
+    for (bool is_first = true;; is_first = false) {
+      if (range && range->end <= from) range = Find(from, view);
+      const bool jumps = range && range->first <= from;
+      if (jumps) from = range->end;
+      if (!from.starts_with(prefix)) return;
+      const std::uint64_t before = work();
+      is_first || jumps ? iterator.Seek(from) : iterator.Next();
+      if (work() - before > kComparisonsOfLongStep && iterator.status().ok()) {
+        Note({from, iterator.Valid() ? iterator.key().ToString() : EndOf(prefix).value_or("\xff")}, view);
+      }
+      if (!iterator.Valid()) return;
+      const base::ByteView key = bytes_of(iterator.key());
+      if (!key.starts_with(prefix) || !visit(key, bytes_of(iterator.value()))) return;
+      from.assign(key).push_back('\0');
+    }
+  }
+  // Returns the first key after all that begin with the prefix, if there is one.
+  static std::optional<std::string> EndOf(base::ByteView prefix);
+
  private:
+  // A step of an iterator with more comparisons has cost as much as several seeks.
+  static constexpr std::uint64_t kComparisonsOfLongStep = 1000;
   static constexpr std::uint64_t kUnconfirmed = UINT64_MAX;
 
   struct Known {

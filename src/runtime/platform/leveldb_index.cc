@@ -10,6 +10,7 @@
 #include <mutex>
 #include <utility>
 
+#include "runtime/platform/empty_ranges.h"
 #include "runtime/platform/leveldb_environment.h"
 #include "runtime/platform/leveldb_scan.h"
 #include "runtime/platform/leveldb_write_buffer.h"
@@ -159,7 +160,7 @@ Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
   options.snapshot = snapshot;
   const LevelDbEnvironment::Reading reading(*environment_);
   const std::unique_ptr<leveldb::Iterator> iterator(database_->NewIterator(options));
-  ScanPastEmptyRanges(*iterator, *empty_ranges_, view, prefix, start, visit);
+  empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, visit);
   if (!iterator->status().ok()) return Refused("scan", iterator->status());
   return {};
 }
@@ -227,6 +228,14 @@ Result<void> LevelDbIndex::Erase(base::ByteView first, base::ByteView end) {
     database_->CompactRange(&from, &to);
   }
   return Write({}, false);  // A failed compaction shows only in the next write.
+}
+
+std::uint64_t LevelDbIndex::SizeOf(base::ByteView first, base::ByteView end) const {
+  const leveldb::Range range(ToSlice(first), ToSlice(end));
+  std::uint64_t bytes = 0;
+  const std::shared_lock lock(mutex_);
+  if (database_ != nullptr) database_->GetApproximateSizes(&range, 1, &bytes);
+  return bytes;
 }
 
 // The index as it was at one moment.

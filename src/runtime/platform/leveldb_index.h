@@ -57,6 +57,8 @@ class LevelDbIndex final : public base::KeyValueIndex {
   base::Result<std::unique_ptr<base::KeyValueIndex>> TakeSnapshot() const override;
   // Rewrites all tables that overlap the range. It also deletes the keys `first` and `end`, so neither may be in use.
   base::Result<void> Erase(base::ByteView first, base::ByteView end);
+  // Returns about how many bytes of the tables have the keys of this range.
+  std::uint64_t SizeOf(base::ByteView first, base::ByteView end) const;
 
  private:
   class SnapshotIndex;

@@ -5,6 +5,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/iterator.h>
+#include <rocksdb/perf_context.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
@@ -23,6 +24,7 @@
 
 #include "base/damage_mark.h"
 #include "base/handle.h"
+#include "runtime/platform/empty_ranges.h"
 #include "runtime/platform/fail_stop_files.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/platform/throwaway_data.h"
@@ -100,12 +102,10 @@ rocksdb::Options MakeOptions(rocksdb::Env& environment) {
 rocksdb::Slice AsSlice(base::ByteView bytes) { return {bytes.data(), bytes.size()}; }
 base::ByteView ToView(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
 
-// The first key behind all that begin with the prefix; empty if there is none.
-std::string BehindPrefix(base::ByteView prefix) {
-  std::string behind(prefix);
-  while (!behind.empty() && behind.back() == '\xff') behind.pop_back();
-  if (!behind.empty()) ++behind.back();
-  return behind;
+// Returns the work of this thread's iterators on deleted keys, as EmptyRanges counts it.
+std::uint64_t WorkOnDeletedKeys() {
+  constexpr std::uint64_t kComparisonsPerKey = 8;
+  return kComparisonsPerKey * rocksdb::get_perf_context()->internal_delete_skipped_count;
 }
 
 bool HasEntry(const std::string& folder, const char* name) {
@@ -229,13 +229,15 @@ Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
 RocksDbIndex::RocksDbIndex(std::string folder)
     : folder_(std::move(folder)),
       files_(std::make_shared<FailStopFiles>()),
-      environment_(rocksdb::NewCompositeEnv(files_)) {}
+      environment_(rocksdb::NewCompositeEnv(files_)),
+      empty_ranges_(std::make_unique<EmptyRanges>()) {}
 
 RocksDbIndex::~RocksDbIndex() = default;
 
 Result<void> RocksDbIndex::OpenDatabase(Access access) const {
   database_.reset();
   files_->Resume();
+  empty_ranges_->Clear();
 #if ROCKSDB_MAJOR >= 10
   std::unique_ptr<rocksdb::DB> opened;
 #else
@@ -292,15 +294,13 @@ Result<void> RocksDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
   if (!lock) return std::unexpected(lock.error());
   const base::Handle scanning([outer = std::exchange(scanned_index, this)] { scanned_index = outer; });
   // An upper bound keeps the iterator from going through removed entries behind the last key.
-  const std::string behind = BehindPrefix(prefix);
+  const std::string behind = EmptyRanges::EndOf(prefix).value_or("");
   const rocksdb::Slice end(behind);
   rocksdb::ReadOptions options;
   if (!behind.empty()) options.iterate_upper_bound = &end;
+  const std::uint64_t view = empty_ranges_->finished_writes();
   const std::unique_ptr<rocksdb::Iterator> iterator(database_->NewIterator(options));
-  for (iterator->Seek(AsSlice(std::max(prefix, start))); iterator->Valid(); iterator->Next()) {
-    const base::ByteView key = ToView(iterator->key());
-    if (!key.starts_with(prefix) || !visit(key, ToView(iterator->value()))) break;
-  }
+  empty_ranges_->Scan(*iterator, WorkOnDeletedKeys, view, prefix, start, visit);
   if (!iterator->status().ok()) return Refused("scan", WithDamage(iterator->status()));
   return {};
 }
@@ -337,7 +337,9 @@ Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
   options.sync = sync && !ThrowawayData::is_declared();
   const auto lock = Use(Access::kWrite);
   if (!lock) return std::unexpected(lock.error());
+  empty_ranges_->BeginWrite(batch);
   const rocksdb::Status status = WriteUnwatched(*database_, options, writes);
+  empty_ranges_->EndWrite();
   if (status.ok() && !files_->has_failed()) return {};
   auto refusal = Refused("write to", status);
   files_->Check(status);  // RocksDB takes no more writes after an error

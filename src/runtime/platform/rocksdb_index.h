@@ -18,6 +18,7 @@ class Status;
 
 namespace grapevine::runtime {
 
+class EmptyRanges;
 class FailStopFiles;
 
 // See base/files.h for the contract. RocksDB runs threads of its own for compaction and locks its folder against other
@@ -72,6 +73,7 @@ class RocksDbIndex final : public base::KeyValueIndex {
   std::string repaired_;                           // guarded by mutex_
   mutable std::unique_ptr<rocksdb::DB> database_;  // guarded by mutex_; null after a failed attempt to open it anew
   mutable Access access_ = Access::kWrite;         // guarded by mutex_
+  const std::unique_ptr<EmptyRanges> empty_ranges_;
 };
 
 }  // namespace grapevine::runtime

@@ -17,6 +17,7 @@
 #include "runtime/platform/copy_file.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/takeover/fabric_missing_data.h"
+#include "runtime/takeover/mirror_batch.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
 
@@ -183,6 +184,13 @@ Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
     ledger.missing_sets = std::move(*missing);
   }
   return ledgers;
+}
+
+Result<void> FabricFolder::ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const {
+  if (uncommitted_ == nullptr) return {};
+  const auto has_none = HasOnlyMirrorEntries(*uncommitted_, channel, LastOpeningOf(folder_ + kTransientPath));
+  if (!has_none) return std::unexpected(has_none.error());
+  return *has_none ? Result<void>() : ForEachTransientSet(*uncommitted_, channel, visit);
 }
 
 std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metadata) const {

@@ -69,9 +69,7 @@ class FabricFolder {
   // Returns the blocks of the pending snapshot requests. kNotFound if the peer has dropped its database of them.
   base::Result<std::set<std::uint64_t>> SnapshotRequests(const std::string& channel) const;
   // Visits the private sets of transactions that the peer has not committed.
-  base::Result<void> ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const {
-    return uncommitted_ ? ForEachTransientSet(*uncommitted_, channel, visit) : base::Result<void>();
-  }
+  base::Result<void> ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const;
   // Returns the folder of a channel's block files.
   std::string BlocksOf(const std::string& channel) const { return folder_ + "/ledgersData/chains/chains/" + channel; }
   // Copies installed chaincode packages that are not in the folder `to` yet. Their names.

@@ -3,6 +3,7 @@
 #include "crypto/hash.h"
 #include "privatedata/committed_sets.h"
 #include "privatedata/private_set.h"
+#include "runtime/platform/read_file.h"
 #include "validation/parsed_block.h"
 
 namespace grapevine::runtime {
@@ -22,6 +23,17 @@ constexpr std::size_t kMirrorNameBytes = 8;
 
 std::string MirrorKey(const std::string& channel, MirrorRecord kind, ByteView rest) {
   return channel + '\0' + 'G' + '\0' + std::string(kOwnTransientEntry) + static_cast<char>(kind) + std::string(rest);
+}
+
+std::string LastOpeningOf(const std::string& folder) {
+  return ReadFile(folder + "/CURRENT", "the name of a manifest").value_or("");
+}
+
+Result<bool> HasOnlyMirrorEntries(const base::KeyValueIndex& store, const std::string& channel,
+                                  const std::string& opening) {
+  const auto record = store.Get(MirrorKey(channel, MirrorRecord::kOnlyOwn));
+  if (!record) return std::unexpected(record.error());
+  return !opening.empty() && *record == opening;
 }
 
 std::string TrimmedKey(const SetPlace& place) {
@@ -90,6 +102,7 @@ void MirrorBatch::Add(MirrorRecord kind, ByteView rest, const privatedata::Pushe
   PutTransientEntry(changes_, channel_, entry, set);
   changes_.Put(key, entry.Encode());
   bytes_ += set.size();
+  last_erased_.clear();
   needs_sync_ = true;
 }
 
@@ -111,12 +124,13 @@ Result<std::optional<std::string>> MirrorBatch::Read(MirrorRecord kind, ByteView
 
 Result<void> MirrorBatch::EraseCommitted(const SetPlace& place) {
   const std::string rest = privatedata::PlaceKey(place);
+  if (std::exchange(last_erased_, rest) == rest) return {};
   const auto entry = Find(MirrorRecord::kCommitted, rest);
   if (!entry) return std::unexpected(entry.error());
   if (!*entry) return {};
   DeleteTransientEntry(changes_, channel_, **entry);
   DeleteRecord(MirrorRecord::kCommitted, rest);
-  PutRecord(MirrorRecord::kErase, (*entry)->tx_id.substr(0, kErasedIdDigits), "");
+  PutRecord(MirrorRecord::kErase, (*entry)->tx_id.substr(0, erased_id_digits_), "");
   needs_sync_ = true;
   return {};
 }

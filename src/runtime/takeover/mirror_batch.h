@@ -28,10 +28,14 @@ enum class MirrorRecord : char {
   kUse = 'u',        // It is a copy of the use of a collection, which changes with every committed set.
   kRange = 'r',      // The value has two blocks; all committed sets from the first up to the second have entries.
   kErase = 'x',      // The files may still have removed data of the transactions whose ids begin with the key.
+  kErasedTo = 'e',   // The value is the last kErase request that has had its turn.
+  kOnlyOwn = 'o',    // The value is an opening of the store during which the channel had only the mirror's entries.
 };
 
 // A kErase record has at most so many characters of an id, which bounds the number of these records.
 inline constexpr std::size_t kErasedIdDigits = 4;
+// A record with fewer characters is not urgent. That of an expired set has so many.
+inline constexpr std::size_t kExpiredIdDigits = 3;
 
 // The names of a mirror's entries begin with this. Release 873c6478 wrote a number after kOwnTransientEntry.
 inline constexpr base::ByteView kMirrorEntry = "grapevine-m";
@@ -39,6 +43,13 @@ inline constexpr base::ByteView kMirrorEntry = "grapevine-m";
 // Returns the key of a record. A Fabric peer ignores it, and removes it with the channel. Release 873c6478 removes it
 // with the entries, because it contains kOwnTransientEntry.
 std::string MirrorKey(const std::string& channel, MirrorRecord kind, base::ByteView rest = {});
+
+// Returns the name of the manifest of the database in `folder`, or an empty text. LevelDB and goleveldb begin a new
+// manifest at every opening, before they write anything else.
+std::string LastOpeningOf(const std::string& folder);
+// Returns whether the channel is known to have only the mirror's entries, if `opening` was the store's last one.
+base::Result<bool> HasOnlyMirrorEntries(const base::KeyValueIndex& store, const std::string& channel,
+                                        const std::string& opening);
 
 // Returns what follows the kind in the key of a kTrimmed record.
 std::string TrimmedKey(const privatedata::SetPlace& place);
@@ -58,6 +69,8 @@ class MirrorBatch {
   void AddPending(const std::string& id, const privatedata::PushedSet& set);
   // Removes the entry and record of a committed set, if they exist, and asks for the erasure of its transaction.
   base::Result<void> EraseCommitted(const privatedata::SetPlace& place);
+  // Says that the committed sets of this batch have expired, so that their erasure is not urgent.
+  void MarkAsExpiry() { erased_id_digits_ = kExpiredIdDigits; }
   // Removes an entry and its record of kind kCommitted or kPending, if they exist.
   base::Result<void> Remove(MirrorRecord kind, base::ByteView rest);
   // Removes an entry. The files keep its value, which a later purge may concern. So unless the batch adds the committed
@@ -90,6 +103,8 @@ class MirrorBatch {
   base::IndexBatch changes_;
   std::size_t bytes_ = 0;
   bool needs_sync_ = false;
+  std::size_t erased_id_digits_ = kErasedIdDigits;
+  std::string last_erased_;              // Each key of a removed set asks for the erasure of this place again.
   std::set<std::string> committed_ids_;  // AddCommitted has added entries for these transactions since the last Write.
   std::optional<std::uint64_t> block_;   // It is the block that block_sets_ describes.
   std::map<privatedata::SetPlace, BlockSet> block_sets_;

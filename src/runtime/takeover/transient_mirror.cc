@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "privatedata/committed_store.h"
+#include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/index_walk.h"
 #include "privatedata/private_set.h"
@@ -18,17 +18,7 @@ using base::ErrorCode;
 using base::Result;
 using privatedata::SetPlace;
 
-namespace {
-
-// The copy is erased in slices of about this size at most, so that a stop never waits long for one.
-constexpr std::uint64_t kEraseSliceBytes = std::uint64_t{64} << 20;
-constexpr std::size_t kBitsPerDigit = 4;  // Transaction ids are hexadecimal.
-// A kErase record has this value while its range is erased. A new request replaces it, and so outlives that erasure.
-constexpr const char* kErasureBegun = "begun";
-
-}  // namespace
-
-class TransientMirror::Index final : public base::KeyValueIndex {
+class TransientMirror::Index final : public privatedata::CopiedIndex {
  public:
   using Visit = std::function<bool(ByteView key, ByteView value)>;
 
@@ -58,15 +48,9 @@ class TransientMirror::Index final : public base::KeyValueIndex {
   Result<void> Compact(ByteView first, ByteView end) override {
     if (auto compacted = source_.private_data.Compact(first, end); !compacted) return compacted;
     if (!first.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
-    // The number of digits by which the slices differ follows from the amount of committed data.
-    privatedata::CommittedStore committed(source_.private_data, mirror_.channel_);
-    if (auto loaded = committed.Load(); !loaded) return loaded;
-    std::uint64_t bytes = 0;
-    for (const auto& [collection, use] : committed.uses()) bytes += use.bytes;
-    std::size_t digits = 0;
-    for (; bytes > kEraseSliceBytes; bytes >>= kBitsPerDigit) ++digits;
-    return mirror_.EraseRemoved(std::min(digits, kErasedIdDigits), source_.stop_asked);
+    return mirror_.EraseUrgent(source_.stop_asked);
   }
+  Result<bool> EraseNextPart() override { return mirror_.EraseNextSlice(); }
 
  private:
   TransientMirror& mirror_;
@@ -81,6 +65,10 @@ Result<void> TransientMirror::Follow(const base::IndexBatch& changes, const Read
   const std::scoped_lock lock(mutex_);
   MirrorBatch batch(store_, channel_, read_block);
   const std::string prefix = channel_ + '\0';
+  // The node never writes an expiry and a purge in one batch.
+  const std::string expiry = prefix + privatedata::kExpiryKind;
+  const auto expires = [&](const auto& change) { return !change.second && change.first.starts_with(expiry); };
+  if (std::ranges::any_of(changes.changes, expires)) batch.MarkAsExpiry();
   for (const auto& [key, value] : changes.changes) {
     if (key.size() <= prefix.size() || !key.starts_with(prefix)) continue;
     if (auto followed = FollowRecord(batch, ByteView(key).substr(prefix.size()), value); !followed) return followed;
@@ -146,57 +134,6 @@ Result<void> TransientMirror::FollowCommitted(MirrorBatch& batch, const SetPlace
     log_.Warn("channel {}: {}", channel_, DescribeTrimmed(collection, place.block));
   }
   return {};
-}
-
-Result<void> TransientMirror::EraseRemoved(std::size_t digits, const std::function<bool()>& stop_asked) {
-  const std::scoped_lock erasing(erasing_);
-  if (auto split = SplitErasureOfAll(digits); !split) return split;
-  std::map<std::string, std::vector<std::string>> slices;
-  const std::string prefix = MirrorKey(channel_, MirrorRecord::kErase);
-  auto scanned = store_.Scan(prefix, [&](ByteView key, ByteView) {
-    key.remove_prefix(prefix.size());
-    slices[std::string(key.substr(0, digits))].emplace_back(key);
-    return true;
-  });
-  if (!scanned) return scanned;
-  for (const auto& [slice, id_starts] : slices) {
-    if (stop_asked && stop_asked()) return base::Fail(ErrorCode::kCancelled, "the peer is stopping");
-    if (auto erased = EraseSlice(id_starts); !erased) return erased;
-  }
-  return {};
-}
-
-// Replaces a request to erase everything by one for each slice, so that the work can be stopped and resumed.
-Result<void> TransientMirror::SplitErasureOfAll(std::size_t digits) {
-  const std::string all = MirrorKey(channel_, MirrorRecord::kErase);
-  const auto request = store_.Get(all);
-  if (!request) return std::unexpected(request.error());
-  if (!*request || digits == 0) return {};
-  base::IndexBatch batch;
-  batch.Delete(all);
-  for (std::uint64_t i = 0; i >> (kBitsPerDigit * digits) == 0; ++i)
-    batch.Put(all + fmt::format("{:0{}x}", i, digits), "");
-  return store_.Write(batch, false);
-}
-
-// Erases the narrowest range that covers these requests, which are in ascending order.
-Result<void> TransientMirror::EraseSlice(const std::vector<std::string>& id_starts) {
-  privatedata::KeyRange keys = TransientContentKeys(channel_, id_starts.front());
-  base::IndexBatch begun;
-  for (const std::string& id_start : id_starts) {
-    keys.second = std::max(keys.second, TransientContentKeys(channel_, id_start).second);
-    begun.Put(MirrorKey(channel_, MirrorRecord::kErase, id_start), kErasureBegun);
-  }
-  if (auto written = store_.Write(begun, false); !written) return written;
-  if (auto erased = erase_(keys); !erased) return erased;
-  const std::scoped_lock lock(mutex_);
-  base::IndexBatch settled;
-  for (const auto& [key, value] : begun.changes) {
-    const auto request = store_.Get(key);
-    if (!request) return std::unexpected(request.error());
-    if (*request == value) settled.Delete(key);
-  }
-  return store_.Write(settled, false);
 }
 
 Result<void> TransientMirror::Clear() {

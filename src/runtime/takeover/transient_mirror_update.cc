@@ -116,7 +116,7 @@ class TransientMirror::Updater {
   }
 
   // A Fabric peer may have skipped any batches of release 1eee782d, which could also forget an erasure. So all sets are
-  // compared, and the node's first compaction erases the whole copy.
+  // compared, and the node's compactions erase the whole copy.
   Result<void> DistrustEarlierCopy() {
     if (!committed_.uses().empty()) {
       mirror_.log_.Info("channel {}: checking the private data that an earlier release has copied for the Fabric peer",
@@ -241,15 +241,22 @@ class TransientMirror::Updater {
   // Entries of the Fabric peer and of release 873c6478 have no records, so a purge would not reach them. The steps
   // before this one have written entries in their place.
   Result<void> RemoveOtherEntries() {
-    const auto entries = ListTransientEntries(store_, channel_, kMirrorEntry);
+    auto has_none = HasOnlyMirrorEntries(store_, channel_, target_.previous_opening);
+    if (has_none && !*has_none) has_none = HasOnlyMirrorEntries(store_, channel_, target_.opening);
+    if (!has_none) return std::unexpected(has_none.error());
+    Result<std::vector<TransientEntry>> entries;
+    if (!*has_none) entries = ListTransientEntries(store_, channel_, kMirrorEntry);
     if (!entries) return std::unexpected(entries.error());
+    std::size_t left = entries->size();
     for (const TransientEntry& entry : *entries) {
       const bool is_replaced =
           entry.name.starts_with(kOwnTransientEntry) ? mirror_.unreadable_.empty() : target_.has_imported_entries;
       if (!is_replaced) continue;
       batch_.Remove(entry);
+      --left;
       if (auto written = WriteIfFull(); !written) return written;
     }
+    if (left == 0) batch_.PutRecord(MirrorRecord::kOnlyOwn, {}, target_.opening);
     return batch_.Write();
   }
 

@@ -23,17 +23,20 @@ std::string TransientStoreOf(const std::string& folder) { return folder + "/tran
 
 std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::string& channel, base::Logger log) {
   const auto erase = [&store](const privatedata::KeyRange& keys) { return store.Erase(keys.first, keys.second); };
-  return std::make_unique<TransientMirror>(store, erase, channel, std::move(log));
+  const auto measure = [&store](const privatedata::KeyRange& keys) { return store.SizeOf(keys.first, keys.second); };
+  return std::make_unique<TransientMirror>(store, erase, measure, channel, std::move(log));
 }
 
 }  // namespace
 
 Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const std::string& folder,
                                                std::vector<ImportedLedger> fabric_ledgers, base::Logger log) {
+  std::string previous_opening = LastOpeningOf(TransientStoreOf(folder));
   auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
   if (!store) return std::unexpected(store.error());
   if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
   std::unique_ptr<WayBack> way(new WayBack(files, folder, std::move(*store), std::move(log)));
+  way->previous_opening_ = std::move(previous_opening);
   for (ImportedLedger& ledger : fabric_ledgers) {
     const std::string channel = ledger.channel;
     way->fabric_ledgers_[channel] = std::move(ledger);
@@ -95,7 +98,9 @@ Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& so
   const std::scoped_lock preparing(preparing_);
   const std::string blocks = ChainsFolder(OwnPartOf(folder_)) + "/" + channel;
   const std::uint64_t first_block = ledger::ReadChainStart(files_, blocks).value_or(ledger::ChainStart()).first_block;
-  MirrorTarget target{.first_block = std::max<std::uint64_t>(first_block, 1)};
+  MirrorTarget target{.first_block = std::max<std::uint64_t>(first_block, 1),
+                      .previous_opening = previous_opening_,
+                      .opening = LastOpeningOf(TransientStoreOf(folder_))};
   if (const auto known = fabric_ledgers_.find(channel); known != fabric_ledgers_.end() && !known->second.is_leaving) {
     const ImportedLedger& theirs = known->second;
     // A Fabric peer takes the private data of a block from its private store if that is ahead of its blocks.

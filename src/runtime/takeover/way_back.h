@@ -53,6 +53,7 @@ class WayBack {
   const std::string folder_;
   const std::unique_ptr<LevelDbIndex> store_;
   const base::Logger log_;
+  std::string previous_opening_;                          // Only Open sets it.
   std::mutex preparing_;                                  // It guards fabric_ledgers_, and is locked before mutex_.
   std::map<std::string, ImportedLedger> fabric_ledgers_;  // The keys are channels.
   mutable std::mutex mutex_;                              // It guards channels_.

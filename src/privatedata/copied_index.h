@@ -1,0 +1,16 @@
+// A store of private data that keeps a second copy, from which expired data is erased part by part.
+#pragma once
+
+#include "base/files.h"
+#include "base/result.h"
+
+namespace grapevine::privatedata {
+
+// Any thread. The copy remembers what it has to erase, also across restarts.
+class CopiedIndex : public base::KeyValueIndex {
+ public:
+  // Erases a bounded part of what Compact has left in the copy, and returns whether more is left. Blocks on the disk.
+  virtual base::Result<bool> EraseNextPart() = 0;
+};
+
+}  // namespace grapevine::privatedata
