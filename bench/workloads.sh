@@ -5,7 +5,9 @@
 # $PEER_KINDS is "fabric grapevine indexed". The last are Grapevine peers that answer as with CouchDB, and measure only
 # writes and a rich query with an index. A further word there is the path of another Grapevine program to compare.
 # ROWS=aged measures a used ledger instead: KEYS private keys, as many deleted entries of a queue, and a key with a tenth
-# as many versions. Each size purges 300 of the private keys.
+# as many versions. Each size purges 300 of the private keys. ROWS=users calls as KEYS different users in turns.
+# ROWS=chain adds KEYS transaction ids to the block index, with long_chain_bench, which must be in $FABRIC_BIN.
+# $ONLY is a regular expression for the rows to run, for example "private|purge".
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
 # workload of bench/go, which use the same Go packages as labcc and labload.
 set -uo pipefail
@@ -32,10 +34,12 @@ trap finish EXIT
 fail() { echo "$*" >&2; exit 1; }
 for program in labload workcc workload; do [ -x "$FABRIC/$program" ] || fail "$FABRIC has no $program"; done
 
+[[ ${ROWS:-} == ?(aged|users|chain) ]] || fail "ROWS must be aged, users, chain or empty"
+
 peer=peer0.org1
-calls() { "$FABRIC/workload" -peer "127.0.0.1:$(port_of $peer)" -ca "$ORG1_CA" -user "$(user_dir User1 org1)" "$@"; }
+calls() { FABRIC_LOGGING_SPEC=warn "$FABRIC/workload" -peer "127.0.0.1:$(port_of $peer)" -ca "$ORG1_CA" -user "$(user_dir User1 org1)" "$@"; }
 commits() { calls -submit -n 1 2>&1 | grep -q 'VALID:1'; }
-answers() { calls -f read -n 1 2>&1 | grep -q 'answered:1'; }
+answers() { calls -f nop -n 1 2>&1 | grep -q 'answered:1'; }
 loop_time() { cut -d' ' -f1 "/proc/$1/task/$1/schedstat"; } # The event loop is the first thread; in nanoseconds.
 note() { printf '%s\t%s\t%s\t%s\t%s\n' "$keys" "$1" "$kind" "$2" "${3:-}" | tee -a "$WORK/figures" >&2; } # note ROW FIGURE [LOOP]
 
@@ -53,6 +57,7 @@ await_quiet() { # await_quiet PID
 
 row() { # row NAME FLAGS...: notes the peer's CPU for each call, and that of its event loop, in milliseconds
   local pid all loop report count good
+  [[ $1 =~ ${ONLY:-.} ]] || return 0
   pid=$(pid_of $peer) all=$(cpu_of "$pid") loop=$(loop_time "$pid")
   report=$(calls "${@:2}" 2>&1) || fail "$1: $report"
   await_quiet "$pid"
@@ -76,7 +81,6 @@ use_peers() { # use_peers KIND: the network's `peer node start` runs that progra
 }
 
 measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all rows
-  local began
   row "submit, 1,000 new keys" -submit -orgs Org1MSP -f create -first "$1" -each 1000 -n $(((keys - $1) / 1000)) -c 10 -limit 20m
   if [ "$kind" = indexed ]; then
     row "evaluate, a rich query for 20 keys" -f owner -among "$keys" -n 4000
@@ -96,6 +100,10 @@ measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all ro
   row "submit, 64 kB" -submit -f create -size 64000 -first $((next + 8000)) -n 500 -c 50
   row "submit, private data" -submit -f private -first $((next + 8500)) -n 3000 -c 400
   next=$((next + 11500))
+}
+
+measure_process() {
+  local began figure
   for figure in "VmHWM:peak resident memory" "RssAnon:heap at the end" "RssFile:mapped files at the end"; do
     note "${figure#*:}, MB" "$(awk -v name="${figure%%:*}:" '$1 == name {print int($2 / 1024)}' "/proc/$(pid_of $peer)/status")"
   done
@@ -108,6 +116,8 @@ measure() { # measure KEYS_BEFORE: fills the state up to $keys, and notes all ro
     pause 0.05
   done
   note "first answer after a start, ms" $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
+  await_quiet "$(pid_of $peer)"
+  note "CPU of that start, ms" $(($(cpu_of "$(pid_of $peer)") * 1000 / $(getconf CLK_TCK)))
   until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
 }
 
@@ -124,6 +134,27 @@ measure_aged() { # measure_aged KEYS_BEFORE
   row "evaluate, the 10 last versions" -f hothistory -each 10 -n 500 -c 4 -limit 10s
   row "submit, a purge" -submit -f purge -first "$purged" -n 300 -c 10 -limit 10s
   purged=$((purged + 300))
+}
+
+measure_users() {
+  row "evaluate, each user's first call" -users "$keys" -n 10000 -limit 20m
+  row "evaluate, nothing" -users "$keys" -n 10000
+  row "submit, each user's first one" -users "$keys" -submit -f create -first "$next" -n 10000 -c 400 -limit 20m
+  row "submit, one new key" -users "$keys" -submit -f create -first $((next + 10000)) -n 4000 -c 400
+  next=$((next + 14000))
+}
+
+measure_chain() { # measure_chain IDS_BEFORE
+  stop_one $peer
+  "$FABRIC/long_chain_bench" "$DATA/$peer/ledgersData/chains/index" mychannel $((keys - $1)) || fail "no ids were added"
+  start_peer $peer
+  until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
+  await_quiet "$(pid_of $peer)"
+  row "evaluate, while the tables are opened" -n 3000
+  row "evaluate, nothing" -n 10000
+  row "submit, one new key" -submit -f create -first "$next" -n 4000 -c 400 -ids "$WORK/ids"
+  row "commit status of an earlier transaction" -ids "$WORK/ids" -n 4000
+  next=$((next + 4000))
 }
 
 mkdir -p "$WORK/META-INF/statedb/couchdb/indexes"
@@ -143,7 +174,8 @@ for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
   until_true 120 commits > /dev/null || fail "the network commits nothing"
   filled=0 purged=0 next=1000000000
   for keys in "$@"; do
-    if [ "${ROWS:-}" = aged ]; then measure_aged "$filled"; else measure "$filled"; fi
+    "measure${ROWS:+_$ROWS}" "$filled"
+    measure_process
     filled=$keys
   done
 done
