@@ -125,7 +125,7 @@ CLI::App* AddDevSubcommand(CLI::App& dev, DevArguments& arguments, const char* n
 
 void AddDevUserCommand(CLI::App& dev, const std::shared_ptr<DevArguments>& arguments, CommandContext& context) {
   constexpr char kExample[] = "Example:\n  grapevine dev user add alice --org Org1 --attr role=doctor";
-  CLI::App* const user = dev.add_subcommand("user", "Make users of the running network");
+  CLI::App* const user = dev.add_subcommand("user", "Make and revoke users of the running network");
   user->require_subcommand(1);
   user->footer(kExample);
   CLI::App* const add = AddDevSubcommand(*user, *arguments, "add", "Register and enrol a user, or change one");
@@ -140,11 +140,18 @@ void AddDevUserCommand(CLI::App& dev, const std::shared_ptr<DevArguments>& argum
       ->check(CLI::IsMember({"client", "admin", "peer", "orderer"}));
   add->add_option("--affiliation", request.affiliation, "Such as org1.department1 (default: none)")->type_name("PATH");
   add->footer(kExample);
-  context.OnRun(*add, [&context, arguments]() -> Result<void> {
-    const auto encoded = EncodeUserRequest(arguments->user);
-    if (!encoded) return std::unexpected(encoded.error());
-    return CallDevNetwork(*arguments, kDevAddUser, *encoded, context.out);
-  });
+  CLI::App* const revoke = AddDevSubcommand(*user, *arguments, "revoke", "Make the CA and the peers refuse a user");
+  revoke->add_option("NAME", request.name, "The user's name or enrolment id")->required();
+  revoke->add_option("--org", request.organization, "Org1, Org2, ... or an MSP id (default: the one with that user)")
+      ->type_name("ORGANISATION");
+  revoke->footer("Example:\n  grapevine dev user revoke alice");
+  for (const auto& entry : {std::pair(add, kDevAddUser), std::pair(revoke, kDevRevokeUser)}) {
+    context.OnRun(*entry.first, [&context, arguments, method = entry.second]() -> Result<void> {
+      const auto encoded = EncodeUserRequest(arguments->user);
+      if (!encoded) return std::unexpected(encoded.error());
+      return CallDevNetwork(*arguments, method, *encoded, context.out);
+    });
+  }
 }
 
 }  // namespace

@@ -26,8 +26,8 @@ namespace {
 constexpr char kNetworkDataFolder[] = "grapevine-dev";
 
 bool IsSkippedFolder(const std::string& name) {
-  static const std::set<std::string> kSkipped = {"node_modules", "vendor", "fablo-target", kNetworkDataFolder,
-                                                 kSpareKeysFolder};
+  static const std::set<std::string> kSkipped = {"node_modules", "vendor",           "__MACOSX",      "site-packages",
+                                                 "fablo-target", kNetworkDataFolder, kSpareKeysFolder};
   return name.starts_with('.') || kSkipped.contains(name);
 }
 
@@ -100,6 +100,10 @@ base::Result<ProjectFiles> ListProject(const std::string& folder) {
   ProjectFiles files{.paths = {},
                      .read = [root](const std::string& path) { return ReadProjectFile(root, path); },
                      .has_foreign_keys = [root](const std::string& path) { return HasForeignKeys(root, path); }};
+  files.has_unlisted = [root](const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::is_regular_file(root / path, ignored) && IsWithin(FullPath(root / path), FullPath(root));
+  };
   std::vector<std::string> pending = {""};
   for (std::size_t count = 0; !pending.empty();) {
     const std::string inner = std::move(pending.back());

@@ -75,7 +75,7 @@ class TreeBuilder final : public YAML::EventHandler {
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { Add(Begin(Kind::kNull, mark), anchor); }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
-    YamlNode node = Begin(Kind::kText, mark);
+    YamlNode node = Begin(Kind::kText, mark, tag);
     node.text = value;
     node.is_quoted = tag == "!" || tag.ends_with(":str");
     Add(std::move(node), anchor);
@@ -86,20 +86,22 @@ class TreeBuilder final : public YAML::EventHandler {
     Count(found->second, open_.size(), mark.line + 1);
     Add(found->second, YAML::NullAnchor);
   }
-  void OnSequenceStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t anchor,
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value /*style*/) override {
-    open_.emplace_back(Begin(Kind::kList, mark), anchor);
+    open_.emplace_back(Begin(Kind::kList, mark, tag), anchor);
   }
-  void OnMapStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t anchor,
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                   YAML::EmitterStyle::value /*style*/) override {
-    open_.emplace_back(Begin(Kind::kMap, mark), anchor);
+    open_.emplace_back(Begin(Kind::kMap, mark, tag), anchor);
   }
   void OnSequenceEnd() override { Close(); }
   void OnMapEnd() override { Close(); }
 
  private:
-  YamlNode Begin(Kind kind, const YAML::Mark& mark) {
+  YamlNode Begin(Kind kind, const YAML::Mark& mark, std::string_view tag = {}) {
     YamlNode node;
+    if (tag == "!override") node.tag = YamlNode::Tag::kOverride;
+    if (tag == "!reset") node.tag = YamlNode::Tag::kReset;
     node.kind = kind;
     node.line = mark.line + 1;
     node.column = mark.column + 1;

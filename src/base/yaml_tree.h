@@ -29,6 +29,7 @@ struct YamlError : std::runtime_error {
 
 struct YamlNode {
   enum class Kind { kNull, kText, kList, kMap };
+  enum class Tag { kNone, kOverride, kReset };  // Compose files have !override and !reset.
 
   Kind kind = Kind::kNull;
   bool is_quoted = false;
@@ -40,6 +41,7 @@ struct YamlNode {
   std::string key;  // an element of a list has the key of the list
   std::string text;
   std::vector<YamlNode> children;  // the keys of a map are unique
+  Tag tag = Tag::kNone;
 
   explicit operator bool() const { return kind != Kind::kNull; }
   bool is_map() const { return kind == Kind::kMap; }

@@ -127,7 +127,7 @@ Outcome RenameAffiliation(Call& call) {
   for (Identity& identity : branch->identities) {
     if (auto problem = CheckManages(call.caller, identity); !problem.empty()) return Forbid(problem);
     identity.affiliation.replace(0, old_top.size(), top);
-    identity.attributes["hf.Affiliation"] = {identity.affiliation, false};
+    SetAttribute(identity.attributes, "hf.Affiliation", identity.affiliation, false);
     change.written.identities[identity.id] = identity;
   }
   if (!branch->identities.empty() && !call.is_forced()) {

@@ -49,6 +49,7 @@ Outcome Serve(const Route& route, Call& call) {
     if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
   }
   if (!name.empty() && name != call.settings.name) {
+    call.unknown_ca = name;
     return Refuse(404, 19, fmt::format("CA '{}' does not exist", name),
                   fmt::format("the client must be given this CA's name, '{}'", call.settings.name));
   }
@@ -113,7 +114,12 @@ Answer Authority::Handle(const Request& request, base::WallTime now) {
             .body = Fields(request.body),
             .now = std::chrono::floor<std::chrono::seconds>(now)};
   Outcome outcome = Serve(*route, call);
-  if (!outcome) return AnswerRefusal(request, outcome.error());
+  if (!outcome) {
+    Answer refused = AnswerRefusal(request, outcome.error());
+    refused.unknown_ca = std::move(call.unknown_ca);
+    refused.unknown_affiliation = std::move(call.unknown_affiliation);
+    return refused;
+  }
   Answer answer{.response = Envelope(route->status, std::move(outcome)), .notice = std::move(call.warning)};
   if (!call.location.empty()) answer.response.headers.emplace_back("Location", call.location);
   return answer;
@@ -131,7 +137,8 @@ base::Result<std::string> Authority::AddUser(const NewUser& user, base::WallTime
   }
   Attributes given;
   for (const auto& [name, value] : user.attributes) {
-    identity.attributes[name] = given[name] = {value, true};
+    given[name] = {value, true};
+    SetAttribute(identity.attributes, name, value, true);
     if (value.empty()) identity.attributes.erase(name);
   }
   std::string problem = CheckAttributes(BootstrapIdentity("", ""), given, identity.attributes);
@@ -145,6 +152,34 @@ base::Result<std::string> Authority::AddUser(const NewUser& user, base::WallTime
   if (!certificate) return certificate;
   if (auto committed = registry_.Commit(change); !committed) return std::unexpected(committed.error());
   return certificate;
+}
+
+base::Result<std::string> Authority::RevokeUser(const std::string& id, const std::string& certificate,
+                                                base::WallTime now) {
+  const Time time = std::chrono::floor<std::chrono::seconds>(now);
+  Change change;
+  for (const auto& entry : registry_.records().certificates) {
+    if (entry.second.owner == id) change.written.certificates.insert(entry);
+  }
+  if (!certificate.empty()) {
+    const auto read = msp::Certificate::FromPem(certificate);
+    if (!read) return std::unexpected(read.error());
+    const Time expiry = std::chrono::floor<std::chrono::seconds>((*read)->not_after());
+    change.written.certificates.emplace(ShortHex((*read)->serial()),
+                                        IssuedCertificate{id, certificate, expiry.time_since_epoch().count()});
+  }
+  if (const Identity* const identity = registry_.Find(id)) {
+    (change.written.identities[id] = *identity).is_revoked = true;
+  } else if (change.written.certificates.empty()) {
+    return base::Fail(base::ErrorCode::kNotFound, "'{}' is not registered", id);
+  }
+  std::map<std::string, Time> revoked;
+  for (auto& [serial, issued] : change.written.certificates) {
+    if (issued.revoked_at == 0) issued.revoked_at = time.time_since_epoch().count();
+    revoked[serial] = Time(std::chrono::seconds(issued.revoked_at));
+  }
+  if (auto committed = registry_.Commit(change); !committed) return std::unexpected(committed.error());
+  return issuer_.ListRevoked(revoked, time, std::chrono::floor<std::chrono::seconds>(issuer_.root().not_after()));
 }
 
 }  // namespace grapevine::ca

@@ -43,6 +43,9 @@ struct Request {
 struct Answer {
   base::HttpResponse response;
   std::string notice = {};  // tells the developer why a request was refused, or warns; it has the client's raw texts
+  // These two have the name that the client has asked for, if the request was refused because it does not exist.
+  std::string unknown_ca = {};
+  std::string unknown_affiliation = {};
 };
 
 // A user whom the operator adds without a registrar.
@@ -65,6 +68,10 @@ class Authority {
   // Registers the user, or changes what is given of a registered one, and returns a certificate in PEM. It does not
   // count as an enrolment. Errors: kInvalid, kDenied (revoked), kIo.
   base::Result<std::string> AddUser(const NewUser& user, base::WallTime now);
+
+  // Revokes an identity with all its certificates, and returns the PEM of a revocation list that has them.
+  // `certificate` is empty, or the PEM of a further one that the registry may lack. Errors: kNotFound, kInvalid, kIo.
+  base::Result<std::string> RevokeUser(const std::string& id, const std::string& certificate, base::WallTime now);
 
   const Registry& registry() const { return registry_; }
 

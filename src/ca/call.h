@@ -42,6 +42,8 @@ struct Call {
   std::string caller_serial = {};  // of the certificate in the token
   std::string location = {};       // for the header of this name
   std::string warning = {};
+  std::string unknown_ca = {};
+  std::string unknown_affiliation = {};
 
   // Refuses if the body, or a field that was read so far, is malformed.
   Refusable<void> CheckBody() const {

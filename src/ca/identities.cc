@@ -29,7 +29,10 @@ Refusable<IdentityFields> ReadIdentityFields(const Call& call) {
                         .affiliation = call.body.Text("affiliation"),
                         .max_enrollments = call.body.Number("max_enrollments")};
   const auto attributes = call.body.Objects("attrs").value_or(std::vector<Fields>());
-  for (const Fields& item : attributes) fields.attributes[item.Text("name")] = {item.Text("value"), item.Flag("ecert")};
+  std::size_t position = 0;
+  for (const Fields& item : attributes) {
+    fields.attributes[item.Text("name")] = {item.Text("value"), item.Flag("ecert"), position++};
+  }
   if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
   return fields;
 }
@@ -64,6 +67,7 @@ Refusable<std::string> RegisterIdentity(Call& call, const IdentityFields& fields
                     .attributes = fields.attributes};
   if (auto problem = CheckManages(call.caller, identity); !problem.empty()) return Forbid(problem);
   if (!call.registry.HasAffiliation(identity.affiliation)) {
+    call.unknown_affiliation = identity.affiliation;
     return Forbid(ExplainUnknownAffiliation(call.registry, identity.affiliation));
   }
   if (auto problem = CheckAttributes(call.caller, fields.attributes, fields.attributes); !problem.empty()) {
@@ -106,7 +110,7 @@ nlohmann::json DescribeChanged(const Call& call, const Identity& identity, const
 
 nlohmann::json DescribeIdentity(const Identity& identity) {
   nlohmann::json attributes = nlohmann::json::array();
-  for (const auto& [name, attribute] : identity.attributes) {
+  for (const auto& [name, attribute] : InOrder(identity.attributes)) {
     attributes.push_back({{"name", name}, {"value", attribute.value}});
     if (attribute.ecert) attributes.back()["ecert"] = true;
   }
@@ -155,19 +159,20 @@ Outcome ModifyIdentity(Call& call) {
   const auto fields = ReadIdentityFields(call);
   if (!fields) return std::unexpected(fields.error());
   Attributes changed = fields->attributes;
-  if (!fields->type.empty()) {
-    identity->type = fields->type;
-    changed["hf.Type"] = {identity->type, true};
-  }
   if (!fields->affiliation.empty()) {
     identity->affiliation = fields->AffiliationOr({});
-    changed["hf.Affiliation"] = {identity->affiliation, true};
+    SetAttribute(changed, "hf.Affiliation", identity->affiliation, true);
   }
-  for (const auto& [name, attribute] : changed) {
-    identity->attributes[name] = attribute;
+  if (!fields->type.empty()) {
+    identity->type = fields->type;
+    SetAttribute(changed, "hf.Type", identity->type, true);
+  }
+  for (const auto& [name, attribute] : InOrder(changed)) {
+    SetAttribute(identity->attributes, name, attribute.value, attribute.ecert);
     if (attribute.value.empty()) identity->attributes.erase(name);
   }
   if (!call.registry.HasAffiliation(identity->affiliation)) {
+    call.unknown_affiliation = identity->affiliation;
     return Refuse(400, 58, fmt::format("Affiliation '{}' is not supported", identity->affiliation),
                   ExplainUnknownAffiliation(call.registry, identity->affiliation));
   }

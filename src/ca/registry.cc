@@ -1,6 +1,8 @@
 #include "ca/registry.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
+#include <tuple>
 #include <utility>
 
 #include "crypto/hash.h"
@@ -8,7 +10,8 @@
 namespace grapevine::ca {
 
 // The names of these members are the format of the file.
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Attribute, value, ecert)
+// Earlier releases wrote no position.
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Attribute, value, ecert, position)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Identity, id, secret_hash, type, affiliation, attributes, max_enrollments,
                                    is_revoked)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Logins, enrollments, wrong_secrets)
@@ -26,14 +29,27 @@ std::optional<Change> ReadChange(const nlohmann::json& line) try {
 
 }  // namespace
 
+void SetAttribute(Attributes& attributes, const std::string& name, std::string value, bool ecert) {
+  std::size_t position = 0;
+  for (const auto& entry : attributes) position = std::max(position, entry.second.position + 1);
+  if (const auto known = attributes.find(name); known != attributes.end()) position = known->second.position;
+  attributes[name] = {std::move(value), ecert, position};
+}
+
+std::vector<std::pair<std::string, Attribute>> InOrder(const Attributes& attributes) {
+  std::vector<std::pair<std::string, Attribute>> list(attributes.begin(), attributes.end());
+  std::ranges::sort(list, {}, [](const auto& entry) { return std::tie(entry.second.position, entry.first); });
+  return list;
+}
+
 std::string HashSecret(std::string_view id, std::string_view secret) {
   return crypto::Sha256({id, ":", secret}).ToHex();
 }
 
 Identity WithFixedAttributes(Identity identity) {
-  identity.attributes["hf.EnrollmentID"] = {identity.id, true};
-  identity.attributes["hf.Type"] = {identity.type, true};
-  identity.attributes["hf.Affiliation"] = {identity.affiliation, true};
+  SetAttribute(identity.attributes, "hf.EnrollmentID", identity.id, true);
+  SetAttribute(identity.attributes, "hf.Type", identity.type, true);
+  SetAttribute(identity.attributes, "hf.Affiliation", identity.affiliation, true);
   return identity;
 }
 

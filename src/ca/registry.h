@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/files.h"
@@ -19,9 +20,14 @@ inline constexpr std::int64_t kUnlimited = -1;
 
 struct Attribute {
   std::string value;
-  bool ecert = false;  // whether a certificate has it without being asked
+  bool ecert = false;        // whether a certificate has it without being asked
+  std::size_t position = 0;  // Answers list an identity's attributes by position, and then by name.
 };
 using Attributes = std::map<std::string, Attribute>;
+
+// Changes an attribute in its position, or adds it behind the others.
+void SetAttribute(Attributes& attributes, const std::string& name, std::string value, bool ecert);
+std::vector<std::pair<std::string, Attribute>> InOrder(const Attributes& attributes);
 
 struct Identity {
   std::string id;

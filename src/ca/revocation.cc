@@ -35,11 +35,9 @@ Refusable<std::string> MakeCrl(const Call& call, const Period& revocation, const
   return base::EncodePaddedBase64(*pem);
 }
 
-Refusable<void> CheckRevoker(const Call& call, const Identity& owner) {
-  std::string problem = CheckRight(call.caller, kRevoker);
-  if (problem.empty()) problem = CheckManages(call.caller, owner);
-  if (problem.empty()) return {};
-  return Forbid(problem);
+// An identity needs no right to revoke what is its own.
+std::string CheckRevoker(const Call& call, const std::string& owner) {
+  return owner == call.caller.id ? "" : CheckRight(call.caller, kRevoker);
 }
 
 std::unexpected<Refusal> UnknownOwner(const std::string& id) {
@@ -55,12 +53,13 @@ Refusable<Change> RevokeCertificate(const Call& call, const std::string& serial,
     return Refuse(404, 8, named + " was not found: this CA has not issued it");
   }
   IssuedCertificate certificate = found->second;
+  if (auto problem = CheckRevoker(call, certificate.owner); !problem.empty()) return Forbid(problem);
   if (certificate.revoked_at != 0) return Refuse(404, 66, named + " was already revoked");
   if (!id.empty() && id != certificate.owner) return Refuse(400, 9, named + " is not owned by " + id);
   const Identity* const owner = call.registry.Find(certificate.owner);
   if (owner == nullptr) return UnknownOwner(certificate.owner);
   if (serial != call.caller_serial) {
-    if (auto allowed = CheckRevoker(call, *owner); !allowed) return std::unexpected(allowed.error());
+    if (auto problem = CheckManages(call.caller, *owner); !problem.empty()) return Forbid(problem);
   }
   certificate.revoked_at = call.now.time_since_epoch().count();
   return Change{.written = {.certificates = {{serial, certificate}}}};
@@ -68,10 +67,11 @@ Refusable<Change> RevokeCertificate(const Call& call, const std::string& serial,
 
 Refusable<Change> RevokeIdentity(const Call& call, const std::string& id) {
   if (id.empty()) return Refuse(400, 15, "Either Name or Serial and AKI are required for a revoke request");
+  if (auto problem = CheckRevoker(call, id); !problem.empty()) return Forbid(problem);
   const Identity* const identity = call.registry.Find(id);
   if (identity == nullptr) return UnknownOwner(id);
   if (id != call.caller.id) {
-    if (auto allowed = CheckRevoker(call, *identity); !allowed) return std::unexpected(allowed.error());
+    if (auto problem = CheckManages(call.caller, *identity); !problem.empty()) return Forbid(problem);
   }
   Change change{.written = {.identities = {{id, *identity}}}};
   change.written.identities[id].is_revoked = true;
@@ -128,9 +128,10 @@ Outcome Revoke(Call& call) {
   for (const auto& [revoked, certificate] : change->written.certificates) {
     result["RevokedCerts"].push_back({{"Serial", revoked}, {"AKI", call.issuer.aki()}});
   }
-  call.warning =
-      fmt::format("revoked a certificate of '{}'. Peers accept it until the channel's configuration has the CRL",
-                  change->written.certificates.begin()->second.owner);
+  call.warning = fmt::format(
+      "revoked a certificate of '{}'. Peers accept it until the channel's configuration has the CRL; `grapevine dev "
+      "user revoke` puts it there",
+      change->written.certificates.begin()->second.owner);
   if (!wants_crl) return result;
   const auto crl = MakeCrl(call, {}, {});
   if (!crl) return std::unexpected(crl.error());

@@ -21,17 +21,23 @@ std::string ValueOf(const Attributes& attributes, const std::string& name) {
 
 std::set<std::string> SplitList(std::string_view list) {
   std::set<std::string> items;
-  for (const auto part : std::views::split(list, ',')) {
-    const std::string_view item = base::Trim(std::string_view(part.begin(), part.end()));
-    if (!item.empty()) items.emplace(item);
-  }
+  for (const auto part : std::views::split(list, ',')) items.emplace(part.begin(), part.end());
   return items;
 }
 
+// Fabric ignores blanks in a list of attributes, but not in a list of types.
+std::set<std::string> SplitNames(std::string list) {
+  std::erase(list, ' ');
+  return SplitList(list);
+}
+
+bool HasAllRoles(const std::set<std::string>& roles) { return roles.contains("*") || roles.contains(" *"); }
+
 // Both are lists of types.
 bool CoversRoles(std::string_view own, std::string_view wanted) {
-  const std::set<std::string> roles = SplitList(base::ToLower(own));
-  return roles.contains("*") || std::ranges::includes(roles, SplitList(base::ToLower(wanted)));
+  std::set<std::string> roles = SplitList(base::ToLower(own));
+  roles.emplace();
+  return HasAllRoles(roles) || std::ranges::includes(roles, SplitList(base::ToLower(wanted)));
 }
 
 bool MatchesAny(const std::set<std::string>& patterns, std::string_view name) {
@@ -57,10 +63,10 @@ std::string CheckReserved(const Identity& caller, const std::string& name, const
     return fmt::format("{} '{}' is more than the identity's {}", name, value, kRegistrarRoles);
   }
   if (name != kRegistrarAttributes) return fmt::format("the attribute {} is reserved, and cannot be given", name);
-  const std::set<std::string> allowed = SplitList(own);
-  for (const std::string& item : SplitList(value)) {
+  const std::set<std::string> allowed = SplitNames(own);
+  for (const std::string& item : SplitNames(value)) {
     if (!MatchesAny(allowed, item)) return too_much();
-    if (item.starts_with("hf.") && !item.ends_with('*') && !resulting.contains(item)) {
+    if (item.starts_with("hf.") && !resulting.contains(item)) {
       return fmt::format("{} names {}, which the identity does not have itself", name, item);
     }
   }
@@ -99,16 +105,16 @@ std::string CheckManages(const Identity& caller, const Identity& other) {
   if (std::string problem = CheckRegistrar(caller); !problem.empty()) return problem;
   const std::string list = ValueOf(caller.attributes, kRegistrarRoles);
   const std::set<std::string> roles = SplitList(base::ToLower(list));
-  if (!roles.contains("*") && !roles.contains(base::ToLower(other.type))) {
-    return fmt::format("the type '{}' is not among the {} of '{}', which are '{}'", other.type, kRegistrarRoles,
-                       caller.id, list);
+  if (!HasAllRoles(roles) && !roles.contains(base::ToLower(other.type))) {
+    return fmt::format("the type '{}' is not among the {} of '{}', which are '{}'{}", other.type, kRegistrarRoles,
+                       caller.id, list, list.contains(' ') ? "; a blank counts as part of a type" : "");
   }
   return CheckAffiliation(caller, other.affiliation);
 }
 
 std::string CheckAttributes(const Identity& caller, const Attributes& given, const Attributes& resulting) {
   const std::string list = ValueOf(caller.attributes, kRegistrarAttributes);
-  const std::set<std::string> allowed = SplitList(list);
+  const std::set<std::string> allowed = SplitNames(list);
   for (const auto& [name, attribute] : given) {
     if (!MatchesAny(allowed, name)) {
       return fmt::format("the attribute '{}' is not among the {} of '{}', which are '{}'", name, kRegistrarAttributes,

@@ -98,20 +98,6 @@ base::Result<void> CheckAlternativeNames(const AlternativeNames& names) {
   return {};
 }
 
-// Chaincodes may hash a certificate's attributes, so the text has the escapes of Go's encoder.
-std::string EncodeAttributes(const std::map<std::string, std::string>& attributes) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kEscapes = {
-      {{"<", "\\u003c"}, {">", "\\u003e"}, {"&", "\\u0026"}, {"\xe2\x80\xa8", "\\u2028"}, {"\xe2\x80\xa9", "\\u2029"}}};
-  const std::string plain = nlohmann::json(attributes).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-  std::string text = R"({"attrs":)";
-  for (std::string_view rest = plain; !rest.empty();) {
-    const auto* const escape = std::ranges::find_if(kEscapes, [&](const auto& e) { return rest.starts_with(e.first); });
-    text += escape == kEscapes.end() ? rest.substr(0, 1) : escape->second;
-    rest.remove_prefix(escape == kEscapes.end() ? 1 : escape->first.size());
-  }
-  return text + "}";
-}
-
 // Returns the SHA-1 digest of the key's bits (RFC 5280, 4.2.1.2).
 base::Result<std::string> SubjectKeyIdOf(const std::string& public_key) {
   const unsigned char* position = Unsigned(public_key);
@@ -127,6 +113,20 @@ base::Result<std::string> SubjectKeyIdOf(const std::string& public_key) {
 }
 
 }  // namespace
+
+// Chaincodes may hash a certificate's attributes, so the text has the escapes of Go's encoder.
+std::string EncodeAttributes(const std::map<std::string, std::string>& attributes) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kEscapes = {
+      {{"<", "\\u003c"}, {">", "\\u003e"}, {"&", "\\u0026"}, {"\xe2\x80\xa8", "\\u2028"}, {"\xe2\x80\xa9", "\\u2029"}}};
+  const std::string plain = nlohmann::json(attributes).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  std::string text = R"({"attrs":)";
+  for (std::string_view rest = plain; !rest.empty();) {
+    const auto* const escape = std::ranges::find_if(kEscapes, [&](const auto& e) { return rest.starts_with(e.first); });
+    text += escape == kEscapes.end() ? rest.substr(0, 1) : escape->second;
+    rest.remove_prefix(escape == kEscapes.end() ? 1 : escape->first.size());
+  }
+  return text + "}";
+}
 
 std::string ShortHex(std::string_view hex) {
   std::string digits = base::ToLower(hex);

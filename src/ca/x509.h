@@ -20,6 +20,9 @@ namespace grapevine::ca {
 // Returns hexadecimal digits in lower case, without colons and leading zeros: the form of serial numbers and AKIs.
 std::string ShortHex(std::string_view hex);
 
+// Returns the content of the extension that has the attributes of an identity.
+std::string EncodeAttributes(const std::map<std::string, std::string>& attributes);
+
 using Subject = crypto::x509::Name;
 using crypto::x509::AlternativeNames;
 

@@ -159,10 +159,13 @@ class PolicyParser {
   }
 
   std::unexpected<base::Error> Expected(std::string_view what) const {
+    constexpr std::size_t kShownPolicyBytes = 500;
+    const std::string shown =
+        std::string(text_.substr(0, kShownPolicyBytes)) + (text_.size() > kShownPolicyBytes ? "..." : "");
     const bool has_operator = text_.find_first_of("+|&?=<>![\\", next_) != std::string_view::npos;
     return base::Fail(
         ErrorCode::kInvalid,
-        "the policy \"{}\" needs {} at character {}{}; write it like \"OR('Org1MSP.peer','Org2MSP.peer')\"", text_,
+        "the policy \"{}\" needs {} at character {}{}; write it like \"OR('Org1MSP.peer','Org2MSP.peer')\"", shown,
         what, next_ + 1, has_operator ? " (operators and escapes are not supported)" : "");
   }
 

@@ -12,6 +12,7 @@
 #include "client/policy_text.h"
 #include "dev/dev_files.h"
 #include "msp/msp_principal.pb.h"
+#include "project/yaml_tree.h"
 #include "runtime/platform/read_file.h"
 #include "validation/system_chaincodes.h"
 
@@ -167,6 +168,11 @@ std::set<std::string> FindStrangers(const std::string& policy, const DevChannel&
 }
 
 Result<std::string> ReadCollectionsFile(const std::string& path) {
+  std::error_code error;
+  if (const auto size = std::filesystem::file_size(path, error); !error && size > project::kMaxYamlBytes) {
+    return base::Fail(base::ErrorCode::kInvalid, "'{}' has more than {} bytes: name the file that has the collections",
+                      path, project::kMaxYamlBytes);
+  }
   auto text = runtime::ReadFile(path, "the collections");
   if (!text) return text;
   auto collections = ParseCollections(std::move(*text));

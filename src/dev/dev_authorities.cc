@@ -6,6 +6,8 @@
 
 #include "base/ascii.h"
 #include "dev/dev_files.h"
+#include "dev/plan_corrections.h"
+#include "dev/planned_identities.h"
 #include "endorsement/proposal_log.h"
 #include "runtime/platform/read_file.h"
 
@@ -59,10 +61,27 @@ ca::Settings DevAuthorities::SettingsOf(const DevOrganization& organization) con
   }
   const std::string admin = AdminIdOf(planned);
   configured.identities[admin] = ca::BootstrapIdentity(admin, planned.admin.substr(admin.size() + 1));
+  for (const project::Enrollment& identity : organization.identities) {
+    ca::Identity record = RecordOf(identity);
+    if (identity.id == admin) {
+      record.secret_hash = configured.identities[admin].secret_hash;
+      record.attributes.merge(configured.identities[admin].attributes);
+    }
+    configured.identities[identity.id] = std::move(record);
+    // The CA knows the certificates in the users' folders, so that it can revoke them.
+    const auto& users = world_.keys.organizations.at(organization.msp_id).users;
+    const auto user = std::ranges::find(users, identity.user + "@" + organization.domain(), &testnet::Member::name);
+    if (user == users.end()) continue;
+    const auto expiry =
+        std::chrono::floor<std::chrono::seconds>(world_.keys.config.not_before + world_.keys.config.lifetime);
+    configured.certificates[ca::ShortHex(base::ToHex(user->serial))] = {identity.id, user->certificate,
+                                                                        expiry.time_since_epoch().count()};
+  }
   return {.name = planned.name,
           .certificate = root.certificate,
           .key = root.issuer.key.PrivatePem(),
           .configured = std::move(configured),
+          .max_enrollments = planned.max_enrollments,
           .allows_removal = planned.allows_removal,
           .accepts_old_tokens = true,
           .adopts_certificates = true,  // Wallets outlast --fresh and `restore`.
@@ -94,9 +113,9 @@ Result<void> DevAuthorities::WriteClientHome(const DevOrganization& organization
   if (runtime::ReadFile(settings, "settings").value_or(std::string(kMark)).starts_with(kMark)) {
     files[settings] = fmt::format(
         "{}url: http{}://{}\n"
-        "tls: {{certfiles: [tlsca/tlsca.{}-cert.pem]}}\n"
+        "tls: {{certfiles: [tlsca/tls{}]}}\n"
         "csr: {{names: [{{C: US, ST: North Carolina, O: Hyperledger}}]}}\n",
-        kMark, planned.has_tls ? "s" : "", DevAddress(planned.port), organization.domain());
+        kMark, planned.has_tls ? "s" : "", DevAddress(planned.port), organization.root_file());
   }
   const auto key =
       testnet::EcKey::Derive(world_.keys.config.seed, "first identity of the CA of " + organization.domain());
@@ -154,6 +173,8 @@ base::HttpResponse DevAuthorities::Answer(const DevOrganization& organization, c
                                     .body = request.body},
                                    world_.waiter.loop().WallNow());
   if (!answer.notice.empty()) Report(organization, answer.notice);
+  const std::string correction = CorrectAuthority(organization, answer.unknown_ca, answer.unknown_affiliation);
+  if (!correction.empty()) world_.Say(fmt::format("[ca {}] {}", organization.msp_id, correction));
   return std::move(answer.response);
 }
 

@@ -12,6 +12,7 @@
 
 #include "client/printable.h"
 #include "dev/builder_script.h"
+#include "dev/ignored_keys.h"
 #include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
@@ -210,8 +211,9 @@ Result<void> WriteNodeFiles(const DevLayout& layout, const DevPlan& plan) {
 Result<std::vector<std::string>> MakeCopies(const DevLayout& layout, const DevPlan& plan) {
   std::vector<std::string> notes;
   for (const DevCopy& copy : plan.copies) {
-    const auto files = ReadCopied(layout, copy);
+    auto files = ReadCopied(layout, copy);
     if (!files) return base::Wrap(files.error(), "{}", copy.place);
+    if (auto ignored = IgnoreCopiedKeys(layout, *files); !ignored) return base::Wrap(ignored.error(), "{}", copy.place);
     const auto replaced = std::ranges::count_if(*files, [](const DevFiles::value_type& file) {
       return ReadPlainFile(file.first, "a file").value_or(file.second) != file.second;
     });

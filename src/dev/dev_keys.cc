@@ -7,6 +7,9 @@
 #include <utility>
 
 #include "dev/dev_files.h"
+#include "dev/ignored_keys.h"
+#include "dev/planned_identities.h"
+#include "msp/certificate.h"
 #include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
@@ -66,12 +69,21 @@ DevFiles KeyFilesOf(const DevLayout& layout, const DevOrganization& planned, con
   return files;
 }
 
+// A root's subject and the name of its file may change with the plan, but its key does not.
+bool IsRootFile(const std::string& path, const testnet::Authority& root) {
+  const std::string text = ReadPlainFile(path, "a root").value_or("");
+  if (text == root.certificate) return true;
+  const auto certificate = msp::Certificate::FromPem(text);
+  return certificate && (*certificate)->public_key().spki_der() == root.issuer.key.SpkiDer();
+}
+
 // Keys never change. Certificates do when the plan does, so they are the network's own if their root is.
 Result<void> CheckOwnKeys(const DevLayout& layout, const DevOrganization& planned, const testnet::Organization& made,
                           const DevFiles& files) {
   const std::string folder = layout.Organization(planned);
+  const auto roots = runtime::ListFolder(folder + "/ca").value_or(std::vector<std::string>());
   const bool has_own_root =
-      ReadPlainFile(fmt::format("{}/ca/ca.{}-cert.pem", folder, made.domain), "a root") == made.ca.certificate;
+      std::ranges::any_of(roots, [&](const std::string& path) { return IsRootFile(path, made.ca); });
   for (const auto& [path, content] : files) {
     if (path.ends_with("/config.yaml") || (has_own_root && !IsPrivateKey(content))) continue;
     const auto present = ReadPlainFile(path, "a key or certificate");
@@ -98,8 +110,8 @@ void KeepEnrolledCertificates(DevFiles& files) {
   for (const std::string& certificate : enrolled) files.erase(certificate);
 }
 
-// Removes what an earlier plan has left and what would confuse clients: a key under another name, and the settings of
-// node OUs.
+// Removes what an earlier plan has left and what would confuse clients: a key or root under another name, and the
+// settings of node OUs.
 void RemoveOutdatedFiles(const testnet::Organization& made, const DevFiles& files) {
   std::error_code ignored;
   for (const auto& [name, content] : files) {
@@ -107,9 +119,12 @@ void RemoveOutdatedFiles(const testnet::Organization& made, const DevFiles& file
     if (!made.has_node_ous && folder.filename() == "cacerts") {
       std::filesystem::remove(folder.parent_path() / "config.yaml", ignored);
     }
-    if (folder.filename() != "keystore") continue;
+    const bool has_roots = folder.filename() == "cacerts";
+    if (folder.filename() != "keystore" && !has_roots) continue;
     for (const std::string& other : runtime::ListFolder(folder).value_or(std::vector<std::string>())) {
-      if (other != name && ReadPlainFile(other, "a key") == content) std::filesystem::remove(other, ignored);
+      if (other == name || (has_roots && !other.ends_with("-cert.pem"))) continue;
+      if (has_roots ? IsRootFile(other, made.ca) : ReadPlainFile(other, "a key") == content)
+        std::filesystem::remove(other, ignored);
     }
   }
 }
@@ -119,7 +134,8 @@ Result<void> WriteAuthorityHome(const DevLayout& layout, const DevOrganization& 
                                 std::vector<std::string>& warnings) {
   const std::string home = layout.root + "/" + planned.ca->home;
   const std::string& root = keys.organizations.at(planned.msp_id).ca.certificate;
-  if (ReadPlainFile(home + "/ca-cert.pem", "a root").value_or(root) != root) {
+  if (ReadPlainFile(home + "/ca-cert.pem", "a root") &&
+      !IsRootFile(home + "/ca-cert.pem", keys.organizations.at(planned.msp_id).ca)) {
     warnings.push_back(fmt::format(
         "'{}/ca-cert.pem' is the root of another CA, and stays untouched: remove it if an application reads it", home));
     return {};
@@ -148,7 +164,10 @@ Result<DevKeys> MakeKeys(const DevLayout& layout, const DevPlan& plan) {
                                      .msp_id = organization.msp_id,
                                      .users = {organization.users.begin() + 1, organization.users.end()},
                                      .has_node_ous = organization.has_node_ous,
-                                     .has_one_root = seed->has_one_root};
+                                     .has_one_root = seed->has_one_root,
+                                     .root_subject = RootSubjectOf(organization),
+                                     .root_name = organization.root_name,
+                                     .tls_names = organization.tls_names};
     for (const DevNode& peer : plan.peers) {
       if (peer.msp_id == shape.msp_id) shape.peers.push_back(peer.name);
     }
@@ -156,6 +175,7 @@ Result<DevKeys> MakeKeys(const DevLayout& layout, const DevPlan& plan) {
       if (orderer.msp_id == shape.msp_id) shape.orderers.push_back(orderer.name);
     }
     keys.organizations.emplace(shape.msp_id, testnet::MakeOrganization(keys.config, shape));
+    CertifyPlannedUsers(keys.config, organization, keys.organizations.at(shape.msp_id));
   }
   return keys;
 }
@@ -170,7 +190,8 @@ Result<std::vector<std::string>> WriteKeys(const DevLayout& layout, const DevPla
   }
   std::vector<std::string> warnings;
   for (const DevOrganization& planned : plan.organizations) {
-    Result<void> done = PutFiles(layout, trees.at(planned.msp_id));
+    Result<void> done = IgnoreOrganization(layout, planned);
+    if (done) done = PutFiles(layout, trees.at(planned.msp_id));
     if (done && planned.ca && !planned.ca->home.empty()) done = WriteAuthorityHome(layout, planned, keys, warnings);
     if (!done) return std::unexpected(done.error());
     RemoveOutdatedFiles(keys.organizations.at(planned.msp_id), trees.at(planned.msp_id));

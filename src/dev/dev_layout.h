@@ -19,7 +19,7 @@ struct DevLayout {
 
   std::string Organization(const DevOrganization& organization) const { return root + "/" + organization.folder; }
   std::string TlsRoot(const DevOrganization& organization) const {
-    return fmt::format("{}/tlsca/tlsca.{}-cert.pem", Organization(organization), organization.domain());
+    return fmt::format("{}/tlsca/tls{}", Organization(organization), organization.root_file());
   }
   std::string UserMsp(const DevOrganization& organization, const std::string& user) const {
     return fmt::format("{}/users/{}@{}/msp", Organization(organization), user, organization.domain());

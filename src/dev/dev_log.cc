@@ -47,7 +47,9 @@ void DevLog::Write(base::LogLevel level, std::string_view logger, std::string_vi
   output_.Write(level, logger, line);
   if (logger.starts_with(kBuilderLogger)) return listener_.chaincode_said(logger.substr(kBuilderLogger.size()), line);
   if (level < base::LogLevel::kWarn || IsToldAsCall(line)) return;
-  const std::string_view remedy = line.contains("refused ") ? FindRemedy(line) : "";
+  if (!line.contains("refused ")) return listener_.warned(line);
+  std::string remedy = listener_.find_correction ? listener_.find_correction(line) : "";
+  if (remedy.empty()) remedy = FindRemedy(line);
   listener_.warned(remedy.empty() ? std::string(line) : fmt::format("{}; {}", line, remedy));
 }
 

@@ -16,6 +16,8 @@ class DevLog final : public base::LogSink {
   struct Listener {
     std::function<void(std::string_view chaincode, std::string_view line)> chaincode_said;
     std::function<void(std::string_view line)> warned;
+    // Optional: returns a remedy for a refusal that replaces the general one, or an empty text.
+    std::function<std::string(std::string_view line)> find_correction = {};
   };
 
   // The file begins anew. Lines that cannot be written are lost.

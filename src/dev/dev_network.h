@@ -14,6 +14,7 @@
 
 #include "dev/check/checker.h"
 #include "dev/dev_chaincode.h"
+#include "dev/dev_revocation.h"
 #include "dev/dev_setup.h"
 #include "dev/dev_users.h"
 #include "dev/saved_states.h"
@@ -54,6 +55,9 @@ class DevNetwork {
 
   // Returns lines for the developer.
   base::Result<std::string> AddUser(const DevUserRequest& request) { return AddDevUser(world_, authorities_, request); }
+  base::Result<std::string> RevokeUser(const DevUserRequest& request) {
+    return RevokeDevUser(world_, authorities_, *nodes_, request);
+  }
 
   bool has_changed_source() const { return std::ranges::any_of(chaincodes_, &DevChaincode::has_changed); }
   // Builds and starts the chaincodes whose source has changed. A failure goes to the terminal.

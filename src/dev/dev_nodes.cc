@@ -83,8 +83,9 @@ Result<std::unique_ptr<DevLog>> DevNodes::OpenLog(const std::string& node, const
     if (of != nullptr) of->last_warning = line;
     if (shows_warnings_) show("node", Printable(line));
   };
+  const auto correct = [this](std::string_view line) { return CorrectCall(world_.plan, line, "", ""); };
   return std::make_unique<DevLog>(world_.layout.Log(node), std::move(*spec),
-                                  DevLog::Listener{.chaincode_said = show, .warned = warn});
+                                  DevLog::Listener{.chaincode_said = show, .warned = warn, .find_correction = correct});
 }
 
 runtime::PeerHost DevNodes::HostOf(DevLog& log) const {

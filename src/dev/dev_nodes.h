@@ -13,6 +13,7 @@
 #include "dev/control/kept_streams.h"
 #include "dev/dev_log.h"
 #include "dev/dev_world.h"
+#include "dev/plan_corrections.h"
 #include "host/hosted_peer.h"
 #include "runtime/ordering/orderer.h"
 
@@ -105,7 +106,11 @@ class DevNodes {
   const DevNodesOptions options_;
   CallLog calls_{world_.waiter.loop(),
                  world_.terminal,
-                 {.shows_successes = options_.shows_successes, .shows_channels = world_.plan.channels.size() > 1}};
+                 {.shows_successes = options_.shows_successes,
+                  .shows_channels = world_.plan.channels.size() > 1,
+                  .find_correction = [this](const LoggedCall& call, std::string_view error) {
+                    return CorrectCall(world_.plan, error, call.channel, call.chaincode);
+                  }}};
   std::map<std::string, std::vector<std::size_t>> planned_;  // the peers of each channel
   std::set<std::string> told_absences_;
   bool shows_warnings_ = false;  // nodes that come and go warn of each other for no reason

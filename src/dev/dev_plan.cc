@@ -4,14 +4,13 @@
 #include <strings.h>
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
+
+#include "project/names.h"
 
 namespace grapevine::app {
 
 namespace {
-
-constexpr std::size_t kMaxDevName = 100;
 
 // The test network spreads the ports of its first organisations widely. Further ones follow the third.
 std::uint16_t TestNetworkPort(std::initializer_list<std::size_t> first_ones, std::size_t index) {
@@ -106,14 +105,7 @@ base::Result<const DevOrganization*> FindDevOrganization(const DevPlan& plan, co
                     fmt::join(known, ", "));
 }
 
-bool IsDevName(const std::string& text) {
-  const auto is_alphanumeric = [](unsigned char letter) { return letter < 0x80 && std::isalnum(letter) != 0; };
-  const auto is_allowed = [&](char letter) {
-    return is_alphanumeric(static_cast<unsigned char>(letter)) || letter == '.' || letter == '-' || letter == '_';
-  };
-  return !text.empty() && text.size() <= kMaxDevName && is_alphanumeric(static_cast<unsigned char>(text.front())) &&
-         std::ranges::all_of(text, is_allowed);
-}
+bool IsDevName(const std::string& text) { return project::IsPlainName(text); }
 
 std::string DevAddress(std::uint16_t port) { return fmt::format("localhost:{}", port); }
 

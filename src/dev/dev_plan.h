@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "project/enrollment.h"
 
 namespace grapevine::app {
 
@@ -30,6 +31,11 @@ struct DevAuthority {
   // Full paths, each behind its parent.
   std::vector<std::string> affiliations = {"org1", "org1.department1", "org1.department2", "org2", "org2.department1"};
   bool allows_removal = false;
+  std::int64_t max_enrollments = -1;
+  project::SubjectParts subject{};  // of the organisation's root; empty: cryptogen's
+  // These two are "FILE:LINE" of the key, or of the entry that lacks it. They are empty without a file.
+  std::string name_place{};
+  std::string affiliations_place{};
 };
 
 struct DevOrganization {
@@ -41,8 +47,14 @@ struct DevOrganization {
   std::vector<std::string> users = {kDevAdmin};  // the administrator first
   std::string connection_profile{};              // a further profile, of the whole network; without .json and .yaml
   std::optional<DevAuthority> ca{};
+  std::vector<project::Enrollment> identities{};  // users with a certificate like Fabric CA's, and further ids
+  std::string root_name{};
+  std::vector<std::string> tls_names{};
+  // A hash of the settings that change certificates in a channel's configuration; empty if all have their defaults.
+  std::string certificates_hash{};
 
   std::string domain() const { return folder.substr(folder.rfind('/') + 1); }
+  std::string root_file() const { return (root_name.empty() ? "ca." + domain() : root_name) + "-cert.pem"; }
   std::string label() const { return domain().substr(0, domain().find('.')); }
   // Returns the user that applications act as.
   const std::string& default_user() const { return users[users.size() > 1 ? 1 : 0]; }
@@ -102,6 +114,7 @@ struct DevPlan {
   std::vector<DevChannel> channels{};
   std::vector<DevDefinition> chaincodes{};
   std::vector<DevCopy> copies{};
+  std::string chaincodes_place{};  // "FILE:LINE" of that key, or "FILE"; empty if the plan is not from a file
   bool has_tls = true;
   bool has_couchdb_rules = false;
   std::string configtx{};       // the path of the project's configtx.yaml; empty: there is none

@@ -7,8 +7,9 @@ namespace grapevine::app {
 // The request of these two is the name of a state, and the answer comes when the network is ready again.
 inline constexpr const char* kDevSave = "/grapevine.Dev/Save";
 inline constexpr const char* kDevRestore = "/grapevine.Dev/Restore";
-// The request is the result of EncodeUserRequest.
+// The request of these two is the result of EncodeUserRequest.
 inline constexpr const char* kDevAddUser = "/grapevine.Dev/AddUser";
+inline constexpr const char* kDevRevokeUser = "/grapevine.Dev/RevokeUser";
 // The following requests are empty.
 inline constexpr const char* kDevHold = "/grapevine.Dev/Hold";
 // These two answer when the blocks are committed: {"blocks": [{"channel": "trade", "number": 7, "transactions": 2}]}.

@@ -23,7 +23,9 @@ Result<ca::NewUser> ReadNewUser(const DevUserRequest& request, const DevOrganiza
   if (!IsDevName(request.name)) return Fail(ErrorCode::kInvalid, "the name of a user has {}", kDevNameRule);
   if (std::ranges::count(organization.users, request.name) > 0) {
     return Fail(ErrorCode::kInvalid,
-                "the network makes {} itself at each start, without attributes: choose another name", request.name);
+                "the network makes {} itself at each start: choose another name, or give it attributes below `users` "
+                "in grapevine-dev.yaml",
+                request.name);
   }
   ca::NewUser user{.id = request.name, .secret = request.name + "pw"};
   if (organization.ca && organization.ca->admin.starts_with(request.name + ":")) {

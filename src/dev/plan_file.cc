@@ -12,9 +12,12 @@
 #include <string_view>
 #include <utility>
 
+#include "base/ascii.h"
 #include "client/collections_file.h"
 #include "client/printable.h"
 #include "dev/chaincode_choice.h"
+#include "dev/planned_identities.h"
+#include "project/names.h"
 #include "project/yaml_tree.h"
 #include "runtime/storage/data_folder.h"
 #include "validation/system_chaincodes.h"
@@ -27,6 +30,8 @@ using project::YamlNode;
 
 constexpr std::size_t kMaxPlannedUsers = 1000;  // of the whole network
 constexpr std::size_t kMaxPlannedChaincodes = 1000;
+constexpr std::size_t kMaxTlsNames = 1000;
+constexpr std::size_t kMaxPlannedAttributes = 200;  // of one identity
 constexpr std::size_t kMaxPlannedPath = 1000;
 
 // All methods throw project::YamlError.
@@ -51,6 +56,8 @@ class PlanReader {
     if (plan_.channels.empty()) plan_.channels.push_back({.name = "mychannel", .place = Place(root)});
     for (const YamlNode* one : List(root["chaincodes"], kMaxPlannedChaincodes)) ReadChaincode(*one);
     for (const YamlNode* one : root["copies"].Elements()) ReadCopy(*one);
+    const auto listed = std::ranges::find(root.children, "chaincodes", &YamlNode::key);
+    plan_.chaincodes_place = listed == root.children.end() ? file_ : fmt::format("{}:{}", file_, listed->key_line);
     return std::move(plan_);
   }
 
@@ -157,7 +164,8 @@ class PlanReader {
     DevAuthority ca{
         .name = "ca-" + organization.label(), .host = "ca." + organization.domain(), .has_tls = plan_.has_tls};
     if (!node.is_map()) return FlagOr(node, true) ? std::optional(ca) : std::nullopt;
-    Allow(node, {"name", "host", "port", "tls", "admin", "home", "affiliations", "allow_remove"});
+    Allow(node, {"name", "host", "port", "tls", "admin", "home", "affiliations", "allow_remove", "max_enrollments",
+                 "subject", "identities"});
     ca.name = node["name"].TextOr(ca.name);
     if (Printable(ca.name) != ca.name) node["name"].Fail("a name has no control characters");
     ca.host = NameOr(node["host"], ca.host);
@@ -170,12 +178,91 @@ class PlanReader {
     if (node["home"]) ca.home = InnerPath(node["home"]);
     if (node["affiliations"]) ca.affiliations = Affiliations(node["affiliations"]);
     ca.allows_removal = FlagOr(node["allow_remove"], false);
+    if (node["max_enrollments"]) ca.max_enrollments = EnrollmentLimit(node["max_enrollments"]);
+    ca.subject = Subject(node["subject"], {"C", "ST", "L", "O", "OU", "CN"});
     return ca;
+  }
+
+  std::string PlaceInCa(const YamlNode& organization, const char* key) const {
+    const YamlNode& ca = organization["ca"];
+    if (!ca) return Place(organization);
+    return fmt::format("{}:{}", file_, (ca.is_map() && ca[key] ? ca[key] : ca).key_line);
+  }
+
+  static std::int64_t EnrollmentLimit(const YamlNode& node) {
+    return node.Text() == "-1" ? -1 : static_cast<std::int64_t>(node.Number(std::numeric_limits<std::int32_t>::max()));
+  }
+
+  static std::string SubjectText(const YamlNode& node, const std::string& absent) {
+    std::string text = node.TextOr(absent);
+    if (node && !project::IsSubjectText(text)) {
+      node.Fail(fmt::format("write 1 to {} characters, and no control characters", project::kMaxSubjectText));
+    }
+    return text;
+  }
+
+  static project::SubjectParts Subject(const YamlNode& node, std::initializer_list<std::string_view> keys) {
+    Allow(node, keys);
+    project::SubjectParts parts;
+    for (const YamlNode& part : node.Entries()) {
+      if (part) parts[part.key] = SubjectText(part, "");
+    }
+    return parts;
+  }
+
+  static void ReadIdentity(const YamlNode& node, const std::string& user, DevOrganization& organization) {
+    Allow(node,
+          {"name", "id", "secret", "type", "affiliation", "attributes", "max_enrollments", "subject", "hf_attributes"});
+    const std::string usual_id = user == kDevAdmin ? organization.label() + "admin" : base::ToLower(user);
+    project::Enrollment identity{.user = user,
+                                 .id = SubjectText(user.empty() ? Required(node, "id") : node["id"], usual_id)};
+    if (identity.id.contains(':')) node["id"].Fail("an id has no colon");
+    for (const project::Enrollment& other : organization.identities) {
+      if (other.id == identity.id || (!user.empty() && other.user == user))
+        node.Fail("this user or id is listed twice: merge the two entries");
+    }
+    const DevAuthority ca = organization.ca.value_or(DevAuthority());
+    // A CA whose first identity has no well-known secret gets no other such identity.
+    identity.secret = node["secret"].TextOr(ca.admin == DevAuthority().admin ? identity.id + "pw" : "");
+    identity.type = SubjectText(node["type"], user == kDevAdmin ? "admin" : "client");
+    if (user == kDevAdmin && organization.has_node_ous && identity.type != "admin") {
+      node["type"].Fail("with node OUs, Admin needs the type admin");
+    }
+    identity.affiliation = node["affiliation"].Text();
+    if (!identity.affiliation.empty() && std::ranges::count(ca.affiliations, identity.affiliation) == 0) {
+      node["affiliation"].Fail(
+          fmt::format("add '{}' to the `affiliations` of the organisation's `ca`", identity.affiliation));
+    }
+    for (const YamlNode& one : node["attributes"].Entries()) {
+      if (identity.attributes.size() == kMaxPlannedAttributes)
+        one.Fail(fmt::format("an identity has at most {} attributes", kMaxPlannedAttributes));
+      if (one.is_map()) Allow(one, {"value", "ecert"});
+      identity.attributes.push_back(
+          {one.key, (one.is_map() ? one["value"] : one).Text(), !one.is_map() || FlagOr(one["ecert"], true)});
+    }
+    identity.max_enrollments = EnrollmentLimit(node["max_enrollments"]);
+    identity.subject = Subject(node["subject"], {"C", "ST", "L", "O"});
+    identity.has_hf_attributes = FlagOr(node["hf_attributes"], true);
+    organization.identities.push_back(std::move(identity));
+  }
+
+  void ReadUsers(const YamlNode& node, DevOrganization& organization) {
+    for (const YamlNode* user : node["users"].Elements()) {
+      if (++users_ > kMaxPlannedUsers) user->Fail(fmt::format("this file can name {} in all", kMaxPlannedUsers));
+      const std::string name = NameOr(user->is_map() ? Required(*user, "name") : *user, "");
+      if (std::ranges::count(organization.users, name) == 0) organization.users.push_back(name);
+      if (user->is_map()) ReadIdentity(*user, name, organization);
+    }
+    if (!node["ca"].is_map()) return;
+    for (const YamlNode* one : List(node["ca"]["identities"], kMaxPlannedUsers)) {
+      if ((*one)["name"]) one->Fail("write `id` here; an identity with a `name` belongs to `users`");
+      ReadIdentity(*one, "", organization);
+    }
   }
 
   void ReadOrganization(const YamlNode& node) {
     Allow(node, {"msp_id", "name", "folder", "node_ous", "key_file", "users", "peers", "orderers", "connection_profile",
-                 "ca"});
+                 "ca", "root_name", "tls_names"});
     DevOrganization organization{.msp_id = NameOr(Required(node, "msp_id"), "")};
     const std::string& id = organization.msp_id;
     if (HasOrganization(id)) node["msp_id"].Fail(fmt::format("{} is listed twice: merge the two entries", id));
@@ -202,12 +289,19 @@ class PlanReader {
     }
     ReadNodes(node["orderers"], id, plan_.orderers);
     if (!node["users"] && plan_.peers.size() > first_peer) organization.users.emplace_back("User1");
-    for (const YamlNode* user : node["users"].Elements()) {
-      if (++users_ > kMaxPlannedUsers) user->Fail(fmt::format("this file can name {} in all", kMaxPlannedUsers));
-      if (std::ranges::count(organization.users, Name(*user, user->Text())) == 0)
-        organization.users.push_back(user->text);
-    }
     organization.ca = ReadAuthority(node["ca"], organization);
+    if (organization.ca) {
+      organization.ca->name_place = PlaceInCa(node, "name");
+      organization.ca->affiliations_place = PlaceInCa(node, "affiliations");
+    }
+    ReadUsers(node, organization);
+    organization.root_name = NameOr(node["root_name"], "");
+    for (const YamlNode* host : List(node["tls_names"], kMaxTlsNames)) {
+      if (!project::IsTlsName(host->Text())) host->Fail("write a host name or an IP address");
+      organization.tls_names.push_back(host->text);
+    }
+    organization.certificates_hash =
+        HashChannelCertificates(organization, !plan_.orderers.empty() && plan_.orderer().msp_id == id);
     plan_.organizations.push_back(std::move(organization));
   }
 

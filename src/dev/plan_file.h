@@ -1,4 +1,4 @@
-// Reads grapevine-dev.yaml (docs/development.md#your-own-network). Pure functions.
+// Reads grapevine-dev.yaml (docs/dev-file.md). Pure functions.
 #pragma once
 
 #include <string>

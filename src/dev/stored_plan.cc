@@ -66,7 +66,9 @@ DevPlan ReadCurrentPlanFormat(const json& read) {
                                   .folder = organization.at("folder"),
                                   .has_node_ous = organization.at("nodeOus"),
                                   .key_file = organization.at("keyFile"),
-                                  .users = organization.at("users")});
+                                  .users = organization.at("users"),
+                                  .root_name = organization.value("rootName", ""),
+                                  .certificates_hash = organization.value("certificates", "")});
     if (!organization.contains("ca")) continue;
     const json& ca = organization.at("ca");
     plan.organizations.back().ca = DevAuthority{.name = ca.at("name"),
@@ -124,6 +126,13 @@ std::vector<std::string> FactsOfChain(const DevPlan& plan) {
     }
     for (const std::string& peer : channel.peers) facts.push_back("peer " + peer + " in channel " + channel.name);
   }
+  for (const DevOrganization& one : plan.organizations) {
+    if (one.certificates_hash.empty()) continue;
+    facts.push_back(
+        fmt::format("certificates {} of {}, which follow from its CA's `subject`, an orderer's `tls_names`, and Admin "
+                    "without node OUs",
+                    one.certificates_hash, one.msp_id));
+  }
   return facts;
 }
 
@@ -146,8 +155,11 @@ std::string PlanText(const DevPlan& plan) {
                                      {"nodeOus", organization.has_node_ous},
                                      {"keyFile", organization.key_file},
                                      {"users", organization.users}});
+    json& stored = text["organizations"].back();
+    if (!organization.root_name.empty()) stored["rootName"] = organization.root_name;
+    if (!organization.certificates_hash.empty()) stored["certificates"] = organization.certificates_hash;
     if (const auto& ca = organization.ca) {
-      text["organizations"].back()["ca"] = {
+      stored["ca"] = {
           {"name", ca->name}, {"host", ca->host}, {"port", ca->port}, {"tls", ca->has_tls}, {"admin", ca->admin}};
     }
   }

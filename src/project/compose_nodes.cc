@@ -4,12 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <initializer_list>
 #include <string_view>
 
 #include "base/ascii.h"
+#include "project/names.h"
+#include "project/shell/values.h"
 #include "project/yaml_tree.h"
 
 namespace grapevine::app::project {
@@ -84,12 +85,8 @@ void AddAffiliations(const YamlNode& node, const std::string& prefix, std::vecto
   }
 }
 
-// Returns the folder of the project that is mounted as the CA's home; an empty text if there is none.
-std::string HomeOfCa(const ComposeService& service, const std::vector<std::string>& arguments,
-                     const ProjectFiles& files) {
-  const std::string inner =
-      FirstGiven({OptionOf(arguments, "--home"), OptionOf(arguments, "-H"), service.Variable("FABRIC_CA_SERVER_HOME"),
-                  service.Variable("FABRIC_CA_HOME"), "/etc/hyperledger/fabric-ca-server"});
+// Returns the path in the project that is mounted at a path of the container; an empty text if there is none.
+std::string MountedAt(const ComposeService& service, const std::string& inner, const ProjectFiles& files) {
   const std::string_view home = base::Trim(inner, "/");
   std::string source;
   std::size_t longest = 1;
@@ -110,26 +107,87 @@ bool HasWord(const std::string& name, const std::string& word) {
   return spaced(name).contains(spaced(word));
 }
 
+// Returns the command as the container's shell sees it.
+std::vector<std::string> ExpandedCommand(const ComposeService& service) {
+  std::size_t work = 0;
+  ShellValues values([](std::string_view) { return UnknownValue("command"); }, work);
+  for (const auto* variables : {&service.file_environment, &service.environment}) {
+    for (const auto& [name, value] : *variables) values.Set(name, value);
+  }
+  std::vector<std::string> words;
+  for (const std::string& word : service.command) values.AddFields(word, words);
+  return words;
+}
+
+SubjectParts RootSubject(const YamlNode& file, const std::string& common_name) {
+  SubjectParts parts;
+  if (!file) parts = {{"C", "US"}, {"ST", "North Carolina"}, {"O", "Hyperledger"}, {"OU", "Fabric"}};
+  for (const YamlNode* name : AtPath(file, "csr.names").Elements()) {
+    for (const YamlNode& part : name->Entries()) {
+      if (IsOneOf(UpperCase(part.key), {"C", "ST", "L", "O", "OU"}) && IsSubjectText(part.Text()))
+        parts.emplace(UpperCase(part.key), part.text);
+    }
+  }
+  parts["CN"] = IsSubjectText(common_name) ? common_name : "fabric-ca-server";
+  return parts;
+}
+
+// The server uses -b only to write its file if there is none.
+void ReadCaIdentities(const YamlNode& list, FoundCa& ca) {
+  bool is_first = true;
+  for (const YamlNode* node : list.Elements()) {
+    if (ca.identities.size() == kMaxFoundCount) list.Fail(fmt::format("has more than {} entries", kMaxFoundCount));
+    Enrollment identity{
+        .id = AtPath(*node, "name").Text(),
+        .secret = AtPath(*node, "pass").Text(),
+        .type = FirstGiven({AtPath(*node, "type").Text(), "client"}),
+        .affiliation = AtPath(*node, "affiliation").Text(),
+        .max_enrollments = std::max(-1, base::ParseNumber<int>(AtPath(*node, "maxenrollments").Text()).value_or(0)),
+        .has_hf_attributes = false};
+    bool is_usual = identity.type == "client" && identity.affiliation.empty() && identity.max_enrollments <= 0;
+    for (const YamlNode& one : AtPath(*node, "attrs").Entries()) {
+      identity.attributes.push_back({one.key, CutAt(one.Text(), ':').first, one.text.ends_with(":ecert")});
+      is_usual &= one.key.starts_with("hf.") && !identity.attributes.back().ecert &&
+                  (one.text == "*" || SwitchOf(one.text) == true);
+    }
+    if (is_first) ca.admin = identity.id + ":" + identity.secret;
+    if (!std::exchange(is_first, false) || !is_usual) ca.identities.push_back(std::move(identity));
+  }
+}
+
 }  // namespace
 
-std::optional<ComposeNode> NodeOf(const ComposeService& service) {
-  const std::string own_name = FirstGiven({service.container_name, service.name});
-  const bool is_peer = service.image.contains("fabric-peer") ||
-                       fmt::format("{}", fmt::join(service.command, " ")).contains("peer node start");
-  if (const std::string id = service.Variable("CORE_PEER_LOCALMSPID"); is_peer && !id.empty()) {
-    const std::uint16_t inner = PortOr(service.Variable("CORE_PEER_LISTENADDRESS"), kUsualPeerPort);
-    return ComposeNode{.node = {FirstGiven({service.Variable("CORE_PEER_ID"), own_name}), service.HostPort(inner)},
-                       .msp_id = id,
-                       .has_tls = SwitchOf(service.Variable("CORE_PEER_TLS_ENABLED")),
-                       .has_couchdb = service.Variable("CORE_LEDGER_STATE_STATEDATABASE") == "CouchDB"};
-  }
-  const std::string id = service.Variable("ORDERER_GENERAL_LOCALMSPID");
-  if (id.empty() || service.image.contains("fabric-tools")) return std::nullopt;
-  const std::uint16_t inner = PortOr(service.Variable("ORDERER_GENERAL_LISTENPORT"), kUsualOrdererPort);
-  return ComposeNode{.node = {own_name, service.HostPort(inner)},
-                     .msp_id = id,
-                     .is_orderer = true,
-                     .has_tls = SwitchOf(service.Variable("ORDERER_GENERAL_TLS_ENABLED"))};
+std::optional<ComposeNode> NodeOf(const ComposeService& service, const ProjectFiles& files) {
+  const std::string image = CutAt(LastPartOf(service.image), ':').first;
+  const bool is_peer = fmt::format("{}", fmt::join(service.command, " ")).contains("node start") ||
+                       (service.command.empty() && image.contains("grapevine")) ||
+                       (image.contains("fabric-peer") && !service.name.starts_with("cli"));
+  if (!is_peer && (image.contains("fabric-tools") ||
+                   (!image.contains("fabric-orderer") && service.Variable("ORDERER_GENERAL_LOCALMSPID").empty())))
+    return std::nullopt;
+  const std::string file = MountedAt(service,
+                                     FirstGiven({service.Variable("FABRIC_CFG_PATH"), "/etc/hyperledger/fabric"}) +
+                                         (is_peer ? "/core.yaml" : "/orderer.yaml"),
+                                     files);
+  const auto read = [&](const YamlNode& root) {
+    const auto setting = [&](const std::string& path) {
+      return FirstGiven({service.Variable((is_peer ? "CORE_" : "ORDERER_") + UpperCase(ReplaceAll(path, ".", "_"))),
+                         AtPath(root, path).Text()});
+    };
+    const std::string section = is_peer ? "peer." : "general.";
+    const std::uint16_t inner = is_peer ? PortOr(setting("peer.listenaddress"), kUsualPeerPort)
+                                        : PortOr(setting("general.listenport"), kUsualOrdererPort);
+    return ComposeNode{
+        .node = {FirstGiven({is_peer ? service.Variable("CORE_PEER_ID") : "", service.container_name, service.name}),
+                 service.HostPort(inner)},
+        .msp_id = setting(section + "localmspid"),
+        .is_orderer = !is_peer,
+        .has_tls = SwitchOf(setting(section + "tls.enabled")),
+        .has_couchdb = setting("ledger.state.statedatabase") == "CouchDB"};
+  };
+  const auto node = ReadYaml(files.TextOf(file), file, read);
+  if (!node) files.problems.insert(node.error().message);
+  return node ? *node : read({});
 }
 
 bool IsCaService(const ComposeService& service) {
@@ -142,16 +200,22 @@ bool IsCaService(const ComposeService& service) {
 }
 
 base::Result<FoundCa> CaOf(const ComposeService& service, const ProjectFiles& files) {
-  const std::vector<std::string> arguments = ArgumentsOfCa(service.command);
-  const std::string home = HomeOfCa(service, arguments, files);
+  const std::vector<std::string> arguments = ArgumentsOfCa(ExpandedCommand(service));
+  const std::string home = MountedAt(
+      service,
+      FirstGiven({OptionOf(arguments, "--home"), OptionOf(arguments, "-H"), service.Variable("FABRIC_CA_SERVER_HOME"),
+                  service.Variable("FABRIC_CA_HOME"), "/etc/hyperledger/fabric-ca-server"}),
+      files);
   std::string file = home + "/fabric-ca-server-config.yaml";
   for (const ComposeService::Volume& volume : service.volumes) {
     if (volume.target.ends_with("/fabric-ca-server-config.yaml")) file = volume.source;
   }
+  if (const std::string named = FirstGiven({OptionOf(arguments, "--config"), OptionOf(arguments, "-c")});
+      IsYamlFile(named))
+    file = MountedAt(service, named, files);
   return ReadYaml(files.TextOf(file), file, [&](const YamlNode& root) {
     const auto setting = [&](const std::string& path, const char* short_option, bool is_switch = false) {
-      std::string variable = "FABRIC_CA_SERVER_" + path;
-      for (char& c : variable) c = c == '.' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+      const std::string variable = "FABRIC_CA_SERVER_" + UpperCase(ReplaceAll(path, ".", "_"));
       return FirstGiven({OptionOf(arguments, "--" + path, is_switch),
                          is_switch ? "" : OptionOf(arguments, short_option), service.Variable(variable),
                          AtPath(root, path).Text()});
@@ -163,9 +227,17 @@ base::Result<FoundCa> CaOf(const ComposeService& service, const ProjectFiles& fi
                .home = home,
                .allows_removal = is_on("cfg.identities.allowremove") || is_on("cfg.affiliations.allowremove")};
     if (const std::string boot = setting("boot", "-b"); boot.contains(':')) ca.admin = boot;
-    // The server uses -b only to write the file if there is none.
-    if (const auto identities = AtPath(root, "registry.identities").Elements(); !identities.empty()) {
-      ca.admin = AtPath(*identities.front(), "name").Text() + ":" + AtPath(*identities.front(), "pass").Text();
+    ReadCaIdentities(AtPath(root, "registry.identities"), ca);
+    if (!IsKnown(ca.admin) || ca.admin.starts_with(':') || ca.admin.ends_with(':')) {
+      ca.notes.emplace_back("GAP: the CA's administrator comes from a variable that nothing sets; correct `admin`.");
+      ca.admin = FoundCa{}.admin;
+    }
+    if (!IsKnown(ca.name))
+      ca.notes.push_back(fmt::format("GAP: the CA's name is {}; correct it.", std::exchange(ca.name, "")));
+    ca.max_enrollments = base::ParseNumber<int>(setting("registry.maxenrollments", "")).value_or(-1);
+    if (!setting("ca.certfile", "").contains('/')) ca.subject = RootSubject(root, setting("csr.cn", ""));
+    if (is_on("ldap.enabled") || !setting("intermediate.parentserver.url", "-u").empty()) {
+      ca.notes.emplace_back("GAP: the CA uses LDAP or a parent server. Here it is a root with its own registry.");
     }
     if (root) AddAffiliations(AtPath(root, "affiliations"), "", ca.affiliations.emplace());
     return ca;

@@ -20,8 +20,9 @@ struct ComposeNode {
   bool has_couchdb = false;
 };
 
-// Returns nothing if the service is neither a peer nor an orderer.
-std::optional<ComposeNode> NodeOf(const ComposeService& service);
+// Returns nothing if the service is neither a peer nor an orderer. Variables win over a mounted core.yaml or
+// orderer.yaml.
+std::optional<ComposeNode> NodeOf(const ComposeService& service, const ProjectFiles& files);
 
 bool IsCaService(const ComposeService& service);
 // Returns the CA's settings. Options win over variables, and these over the fabric-ca-server-config.yaml in its home.

@@ -36,7 +36,8 @@ class NetworkFinder {
     network_.source = network_.configtx = configtx.file;
   }
 
-  FoundNetwork Find(const std::vector<Profile>& profiles, const std::vector<Configtx>& later) {
+  FoundNetwork Find(const std::vector<Profile>& profiles, const std::vector<Configtx>& later,
+                    const ComposeChoice& compose) {
     for (const Profile& profile : profiles) {
       for (const auto& one : profile.orderer.organizations) Add(one, configtx_.file).orders = true;
       ordering_nodes_.insert(ordering_nodes_.end(), profile.orderer.nodes.begin(), profile.orderer.nodes.end());
@@ -45,10 +46,13 @@ class NetworkFinder {
       for (const auto& one : profile.application.organizations) Add(one, configtx_.file).endorses = true;
     }
     for (const Configtx& other : later) AddLater(other);
-    ReadCompose();
+    network_.root = compose.root;
+    for (const std::string& note : compose.notes) AddOnce(network_.notes, note);
+    TakeNodes(compose);
     ReadCryptogenFiles();
     for (FoundOrganization& organization : network_.organizations) Complete(organization);
-    for (const ComposeService& service : services_) AddCa(service);
+    for (const ComposeService& service : compose.started) AddCa(service, true);
+    for (const ComposeService& service : compose.spare) AddCa(service, false);
     return std::move(network_);
   }
 
@@ -63,6 +67,10 @@ class NetworkFinder {
   std::optional<std::string> FolderOf(const ConfigtxOrganization& organization, const std::string& file) const {
     const auto msp = files_.Resolve(ParentOf(file), organization.msp_dir);
     if (!msp || LastPartOf(*msp) != "msp" || ParentOf(*msp).empty()) return std::nullopt;
+    // The tail of another machine's path may add only TREE/peerOrganizations/DOMAIN/msp to the project.
+    const std::string above_tree = ParentOf(ParentOf(ParentOf(ParentOf(*msp))));
+    if (IsAbsolutePath(organization.msp_dir) && !above_tree.empty() && !files_.HasFolder(above_tree))
+      return std::nullopt;
     if (std::ranges::count(network_.organizations, ParentOf(*msp), &FoundOrganization::folder) > 0) return std::nullopt;
     return ParentOf(*msp);
   }
@@ -77,7 +85,7 @@ class NetworkFinder {
     FoundOrganization organization{.msp_id = definition.id, .folder = FolderOf(definition, file).value_or("")};
     if (organization.folder.empty()) {
       // The domain is still that of the MSPDir, by which cryptogen's files know the organisation.
-      const std::string above = LastPartOf(ParentOf(base::Trim(definition.msp_dir, "/")));
+      const std::string above = LastPartOf(ParentOf(base::Trim(ReplaceAll(definition.msp_dir, "\\", "/"), "/")));
       const std::string domain = above.contains('.') && !above.starts_with('.') ? above : "";
       const std::string prefix = "organizations/peerOrganizations/";
       const bool is_free = std::ranges::count(network_.organizations, prefix + domain, &FoundOrganization::folder) == 0;
@@ -85,6 +93,9 @@ class NetworkFinder {
       organization.notes.push_back(
           fmt::format("GUESS: the folder. The MSPDir '{}' does not lie in a folder of its own in the project.",
                       definition.msp_dir));
+    } else if (IsAbsolutePath(definition.msp_dir)) {
+      organization.notes.push_back(
+          fmt::format("GUESS: the folder is the tail of the MSPDir '{}'.", definition.msp_dir));
     }
     network_.organizations.push_back(std::move(organization));
     return place->second;
@@ -114,51 +125,35 @@ class NetworkFinder {
     return paths;
   }
 
-  // Goes up from the folder of configtx.yaml to the first one below which Compose files have one of its peers.
-  void ReadCompose() {
-    std::map<std::string, base::Result<std::vector<ComposeService>>> read;
-    for (std::string root = ParentOf(configtx_.file);; root = ParentOf(root)) {
-      std::vector<ComposeService> all;
-      Notes problems;
-      for (const std::string& path : FilesWith(root, "services:", "\"services\"")) {
-        if (!read.contains(path)) read.emplace(path, ReadComposeFile(files_, path));
-        const auto& services = read.at(path);
-        services ? void(all.insert(all.end(), services->begin(), services->end()))
-                 : problems.push_back("GAP: a file is ignored. " + services.error().message);
+  void TakeNodes(const ComposeChoice& compose) {
+    std::map<bool, bool> tls;  // that of the first peer (false) and of the first orderer (true) that says it
+    std::set<std::pair<std::string, bool>> started;
+    for (const bool is_started : {true, false}) {
+      for (const ComposeService& service : is_started ? compose.started : compose.spare) {
+        const auto node = NodeOf(service, files_);
+        if (!node || (!is_started && started.contains({node->msp_id, node->is_orderer}))) continue;
+        const auto owner = std::ranges::find(network_.organizations, node->msp_id, &FoundOrganization::msp_id);
+        if (!is_started && owner == network_.organizations.end()) continue;
+        for (const std::string& note : service.notes) AddOnce(network_.notes, note);
+        if (owner == network_.organizations.end()) {
+          if (!service.ports.empty())
+            AddOnce(network_.notes,
+                    fmt::format("GAP: {} has a node of '{}', which is in no channel's profile and is left out.",
+                                service.file, node->msp_id));
+          continue;
+        }
+        if (is_started) started.emplace(node->msp_id, node->is_orderer);
+        AddNode(node->is_orderer ? owner->orderers : owner->peers, node->node);
+        if (node->node.port == 0)
+          owner->notes.push_back(
+              fmt::format("GUESS: {} publishes no port for {}, so it gets a free one.", service.file, node->node.name));
+        if (node->has_tls) tls.emplace(node->is_orderer, *node->has_tls);
+        network_.has_couchdb |= is_started && node->has_couchdb;
       }
-      services_ = MergeServices(all);
-      const bool has_peer = std::ranges::any_of(services_, [&](const ComposeService& service) {
-        const auto node = NodeOf(service);
-        return node && !node->is_orderer && written_.contains(node->msp_id);
-      });
-      if (!has_peer && !root.empty()) continue;
-      network_.root = root;
-      network_.notes.insert(network_.notes.end(), problems.begin(), problems.end());
-      break;
     }
-    TakeNodes();
-  }
-
-  void TakeNodes() {
-    std::optional<bool> peers_tls;
-    std::optional<bool> orderers_tls;
-    bool has_peer = false;
-    for (const ComposeService& service : services_) {
-      const auto node = NodeOf(service);
-      if (!node) continue;
-      const auto owner = std::ranges::find(network_.organizations, node->msp_id, &FoundOrganization::msp_id);
-      if (owner == network_.organizations.end()) continue;
-      AddNode(node->is_orderer ? owner->orderers : owner->peers, node->node);
-      if (const std::string& name = node->node.name; name.ends_with('.') || name.contains("..")) {
-        owner->notes.push_back(fmt::format("GAP: the name {} lacks a variable that no .env sets; complete it.", name));
-      }
-      std::optional<bool>& tls = node->is_orderer ? orderers_tls : peers_tls;
-      if (!tls) tls = node->has_tls;
-      has_peer |= !node->is_orderer;
-      network_.has_couchdb |= node->has_couchdb;
-    }
-    network_.has_tls = peers_tls.value_or(orderers_tls.value_or(!has_peer));
-    if (!has_peer) network_.notes.emplace_back("GUESS: tls and couchdb. No Compose file has a peer of this network.");
+    network_.has_tls = tls.empty() ? !compose.has_peer : tls.begin()->second;
+    if (!compose.has_peer)
+      network_.notes.emplace_back("GUESS: tls and couchdb. No Compose file has a peer of this network.");
   }
 
   void ReadCryptogenFiles() {
@@ -224,7 +219,13 @@ class NetworkFinder {
     }
     organization.users = made ? made->users : std::vector<std::string>{"Admin"};
     if (!made && !organization.peers.empty()) organization.users.emplace_back("User1");
-    if (!made || made->has_node_ous) return;
+    if (!made) return;
+    organization.tls_names = made->tls_names;
+    organization.root_name = made->root_name;
+    if (made->has_own_subject)
+      organization.notes.emplace_back(
+          "GAP: the country, province, locality and unit of cryptogen's `CA` are not in the certificates.");
+    if (made->has_node_ous) return;
     organization.has_node_ous = EndorsesByRole(*written.definition);
     if (organization.has_node_ous) {
       organization.notes.emplace_back(
@@ -232,22 +233,20 @@ class NetworkFinder {
     }
   }
 
-  void AddCa(const ComposeService& service) {
+  void AddCa(const ComposeService& service, bool is_started) {
     if (!IsCaService(service)) return;
     auto ca = CaOf(service, files_);
     if (!ca) {
-      return network_.notes.push_back(fmt::format("GAP: the CA {} is left out. {}", service.name, ca.error().message));
+      return AddOnce(network_.notes, fmt::format("GAP: the CA {} is left out. {}", service.name, ca.error().message));
     }
     FoundOrganization* const owner = OwnerOfCa(service, *ca, network_.organizations);
+    if (!is_started && owner != nullptr && owner->ca) return;
+    for (const std::string& note : service.notes) AddOnce(network_.notes, note);
     if (owner == nullptr) {
-      return network_.notes.push_back(
+      return AddOnce(
+          network_.notes,
           fmt::format("GAP: the CA {} (port {}) fits no organisation. If it is needed, add `ca:` to its organisation.",
                       service.name, ca->port));
-    }
-    if (ca->admin.starts_with(':') || ca->admin.ends_with(':')) {
-      owner->notes.emplace_back(
-          "GAP: the CA's administrator comes from a variable that no .env sets; correct `admin`.");
-      ca->admin = FoundCa{}.admin;
     }
     // The network's keys lie in the organisation's folder, and a CA's home must not mix with them.
     if (IsWithin(ca->home, owner->folder)) ca->home.clear();
@@ -265,15 +264,15 @@ class NetworkFinder {
   FoundNetwork network_;
   std::map<std::string, Written> written_;  // by MSP id
   std::vector<NodeAddress> ordering_nodes_;
-  std::vector<ComposeService> services_;
   std::map<std::string, CryptogenOrganization> cryptogen_;  // by domain
 };
 
 }  // namespace
 
 FoundNetwork NetworkOfConfigtx(const ProjectFiles& files, const Configtx& configtx,
-                               const std::vector<Profile>& profiles, const std::vector<Configtx>& later) {
-  return NetworkFinder(files, configtx).Find(profiles, later);
+                               const std::vector<Profile>& profiles, const std::vector<Configtx>& later,
+                               const ComposeChoice& compose) {
+  return NetworkFinder(files, configtx).Find(profiles, later, compose);
 }
 
 }  // namespace grapevine::app::project

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "project/compose_choice.h"
 #include "project/configtx.h"
 #include "project/found_network.h"
 #include "project/project_files.h"
@@ -14,6 +15,7 @@ namespace grapevine::app::project {
 // `profiles` are those of the channels, and `later` are organisations that other files define for adding to a channel,
 // with the file of each. The result has no channels yet. A Compose or cryptogen file that is wrong becomes a note.
 FoundNetwork NetworkOfConfigtx(const ProjectFiles& files, const Configtx& configtx,
-                               const std::vector<Profile>& profiles, const std::vector<Configtx>& later);
+                               const std::vector<Profile>& profiles, const std::vector<Configtx>& later,
+                               const ComposeChoice& compose);
 
 }  // namespace grapevine::app::project

@@ -9,6 +9,8 @@
 
 #include "base/ascii.h"
 #include "project/found_network.h"
+#include "project/names.h"
+#include "project/texts.h"
 #include "project/yaml_tree.h"
 
 namespace grapevine::app::project {
@@ -45,20 +47,36 @@ CryptogenOrganization ReadCryptogenOrganization(const YamlNode& node, bool is_of
   if (organization.domain.empty() || organization.domain.size() > kMaxHostName) {
     node.Fail("an organisation needs a Domain, such as org1.example.com");
   }
-  const auto add = [&](const YamlNode& common_name, const std::string& host) {
+  const auto add = [&](const YamlNode& common_name, const YamlNode& alternatives, const std::string& host) {
     YamlNode at = common_name;
     if (!at) at = {.line = node.line, .key = "Hostname", .text = {}, .children = {}};
     organization.nodes.push_back(
         FillTemplate(at, "{{.Hostname}}.{{.Domain}}", {{".Hostname", host}, {".Domain", organization.domain}}));
+    for (const YamlNode* one : alternatives.Elements()) {
+      const std::string& own = organization.nodes.back();
+      const std::string name =
+          FillTemplate(*one, "", {{".Hostname", host}, {".CommonName", own}, {".Domain", organization.domain}});
+      if (IsOneOf(name, {"", "localhost", "127.0.0.1", own, host})) continue;
+      if (!IsTlsName(name) || organization.tls_names.size() == kMaxFoundCount)
+        one->Fail(fmt::format("takes up to {} host names and addresses", kMaxFoundCount));
+      AddOnce(organization.tls_names, name);
+    }
   };
-  for (const YamlNode* spec : node["Specs"].Elements()) add((*spec)["CommonName"], (*spec)["Hostname"].Text());
+  const YamlNode& ca = node["CA"];
+  const std::string root = FillTemplate(ca["CommonName"], "{{.Hostname}}.{{.Domain}}",
+                                        {{".Hostname", ca["Hostname"].TextOr("ca")}, {".Domain", organization.domain}});
+  if (root != "ca." + organization.domain) organization.root_name = root;
+  organization.has_own_subject = ca["Country"] || ca["Province"] || ca["Locality"] || ca["OrganizationalUnit"];
+  for (const YamlNode* spec : node["Specs"].Elements())
+    add((*spec)["CommonName"], (*spec)["SANS"], (*spec)["Hostname"].Text());
   const YamlNode& pattern = node["Template"];
   const std::uint64_t start = pattern["Start"].Number(std::numeric_limits<std::uint32_t>::max());
   for (std::uint64_t i = 0; i < pattern["Count"].Number(kMaxFoundCount); ++i) {
-    add({}, FillTemplate(pattern["Hostname"], "{{.Prefix}}{{.Index}}",
-                         {{".Prefix", is_of_orderers ? "orderer" : "peer"},
-                          {".Index", std::to_string(start + i)},
-                          {".Domain", organization.domain}}));
+    add({}, pattern["SANS"],
+        FillTemplate(pattern["Hostname"], "{{.Prefix}}{{.Index}}",
+                     {{".Prefix", is_of_orderers ? "orderer" : "peer"},
+                      {".Index", std::to_string(start + i)},
+                      {".Domain", organization.domain}}));
   }
   const std::uint64_t users = is_of_orderers ? 0 : node["Users"]["Count"].Number(kMaxFoundCount);
   for (std::uint64_t i = 1; i <= users; ++i) organization.users.push_back(fmt::format("User{}", i));

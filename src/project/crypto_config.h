@@ -13,8 +13,11 @@ struct CryptogenOrganization {
   std::string domain;
   bool is_of_orderers = false;  // it stands in OrdererOrgs
   bool has_node_ous = false;
-  std::vector<std::string> nodes;  // their common names
-  std::vector<std::string> users;  // Admin, User1, ...
+  std::vector<std::string> nodes;        // their common names
+  std::vector<std::string> users;        // Admin, User1, ...
+  std::vector<std::string> tls_names{};  // the SANS of all nodes, without those that every node gets
+  std::string root_name{};               // empty: ca.DOMAIN
+  bool has_own_subject = false;          // CA has Country, Province or the like
 };
 
 // kInvalid says "FILE:LINE: ...".

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
@@ -48,6 +49,10 @@ class FabloReader {
     const std::string& version = root["global"]["fabricVersion"].Text();
     is_fabric_3_ = base::ParseNumber<int>(version.substr(0, version.find('.'))).value_or(0) >= 3;
     for (const YamlNode* node : BoundedElements(root["orgs"])) ReadOrganization(*node);
+    // Before release 1.1, Fablo gave its CAs no configuration file.
+    if (ContainsAny(root["$schema"].Text(), {"/download/0.", "/download/1.0."})) {
+      for (FoundOrganization& organization : network_.organizations) organization.ca->affiliations.reset();
+    }
     if (network_.organizations.empty()) root.Fail("has no orgs; is it a file of Fablo?");
     for (const YamlNode* node : BoundedElements(root["channels"])) ReadChannel(*node);
     for (const YamlNode* node : BoundedElements(root["chaincodes"])) ReadChaincode(*node);
@@ -139,7 +144,7 @@ class FabloReader {
                              .channel = NameAt(node, "channel"),
                              .version = node["version"].Text(),
                              .policy = node["endorsement"].Text(),
-                             .is_init_required = node["initRequired"].Flag()};
+                             .is_init_required = node["initRequired"].Flag() && !is_fabric_3_};
     const auto channel = std::ranges::find(network_.channels, chaincode.channel, &FoundChannel::name);
     if (channel == network_.channels.end()) {
       node["channel"].Fail(fmt::format("'{}' is not in channels; correct it", chaincode.channel));
@@ -176,10 +181,31 @@ class FabloReader {
   std::map<std::string, std::size_t> anchors_;  // the number of anchor peers by MSP id
 };
 
+// JSON escapes a character above U+FFFF as two halves, which YAML refuses.
+std::string WithoutSurrogates(const std::string& text) {
+  constexpr std::size_t kPairBytes = 12;
+  std::string plain;
+  for (std::size_t at = 0; at < text.size();) {
+    const std::string two = text.substr(at, text[at] == '\\' ? 2 : 1);
+    const bool is_pair = two == "\\u" && MatchesGlob("?u[dD][89abAB]???u????", text.substr(at, kPairBytes));
+    const auto decoded =
+        is_pair ? nlohmann::json::parse('"' + text.substr(at, kPairBytes) + '"', nullptr, false) : nlohmann::json();
+    plain += decoded.is_string() ? decoded.get<std::string>() : two;
+    at += decoded.is_string() ? kPairBytes : two.size();
+  }
+  return plain;
+}
+
 }  // namespace
 
 base::Result<FoundNetwork> ReadFablo(const std::string& text, const std::string& file) {
-  return ReadYaml(text, file, [&](const YamlNode& root) { return FabloReader(file).Read(root); });
+  int number = 0;
+  for (const std::string_view line : LinesOf(text)) {
+    ++number;
+    if (file.ends_with(".json") && base::Trim(line).starts_with("//"))
+      return base::Fail(base::ErrorCode::kInvalid, "{}:{}: JSON has no comments; remove this line", file, number);
+  }
+  return ReadYaml(WithoutSurrogates(text), file, [&](const YamlNode& root) { return FabloReader(file).Read(root); });
 }
 
 }  // namespace grapevine::app::project

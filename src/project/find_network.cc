@@ -8,14 +8,13 @@
 #include <tuple>
 #include <utility>
 
-#include "base/ascii.h"
+#include "project/chaincode_folders.h"
 #include "project/configtx.h"
 #include "project/configtx_network.h"
+#include "project/decide/decisions.h"
 #include "project/fablo.h"
-#include "project/find_chaincodes.h"
 #include "project/profile_config.h"
-#include "project/script_hints.h"
-#include "runtime/storage/data_folder.h"
+#include "project/script_commands.h"
 
 namespace grapevine::app::project {
 namespace {
@@ -23,9 +22,6 @@ namespace {
 using base::Result;
 
 constexpr std::size_t kMaxConfigtxFiles = 50;
-constexpr std::size_t kMaxProposedCopies = 30;
-
-std::ptrdiff_t DepthOf(const std::string& path) { return std::ranges::count(path, '/'); }
 
 // Returns the YAML and JSON files with this name, the least deep first.
 std::vector<std::string> FilesCalled(const ProjectFiles& files, const std::string& stem) {
@@ -67,12 +63,45 @@ struct ConfigtxChoice {
   Notes notes;
 };
 
-Result<ConfigtxChoice> ChooseConfigtx(const ProjectFiles& files, const std::string& source) {
+// Returns the best tier at which a script gives the file to configtxgen.
+Rank TierOfUse(const Evidence& evidence, const std::string& file) {
+  for (const ScriptCommand& command : evidence.commands) {
+    if (command.words[0] != "configtxgen") continue;
+    std::string folder = command.Option({"-configPath", "--configPath"});
+    if (folder.empty()) folder = command.Variable("FABRIC_CFG_PATH");
+    if (command.Locate(JoinPath(folder, LastPartOf(file)),
+                       [&](const std::string& path) { return evidence.files.paths.contains(path); }) == file)
+      return command.place.tier();
+  }
+  return Rank::kDistant;
+}
+
+// Lowers the rank of all that lies nearer to another network's configtx.yaml than to the chosen one.
+void SetOtherNetworksAside(const std::vector<Configtx>& networks, Evidence& evidence) {
+  const auto weigh = [&](auto& list) {
+    for (auto& one : list) {
+      const auto nearest = std::ranges::max_element(
+          networks, {}, [&](const Configtx& network) { return SharedDepth(network.file, one.place.file); });
+      if (nearest != networks.begin()) one.place.rank = Rank::kDistant;
+    }
+    SortBy(list, [](const auto& one) { return one.place.rank; });
+  };
+  weigh(evidence.commands);
+  weigh(evidence.application.channels);
+  weigh(evidence.application.chaincodes);
+  weigh(evidence.application.paths);
+}
+
+Result<ConfigtxChoice> ChooseConfigtx(const Evidence& evidence, const std::string& source) {
+  const ProjectFiles& files = evidence.files;
   std::vector<std::string> paths = FilesCalled(files, "configtx");
   std::erase_if(paths, [&](const std::string& path) { return path == source || !IsYamlFile(path); });
+  ConfigtxChoice choice;
+  if (paths.size() > kMaxConfigtxFiles)
+    choice.notes.push_back("GAP: these files exceed a limit, and are not read: " +
+                           SomeOf(WordsFrom(paths, kMaxConfigtxFiles)));
   paths.resize(std::min(paths.size(), kMaxConfigtxFiles));
   if (!source.empty()) paths.insert(paths.begin(), source);
-  ConfigtxChoice choice;
   for (const std::string& path : paths) {
     auto configtx = files.Parse(path, ReadConfigtx);
     const bool is_network = configtx && !ChannelProfiles(*configtx).empty();
@@ -82,7 +111,7 @@ Result<ConfigtxChoice> ChooseConfigtx(const ProjectFiles& files, const std::stri
       const bool is_template = text.contains("{{") || text.contains("#@") || text.contains("<%");
       const bool has_choice = !std::ranges::all_of(choice.networks, IsUnchangedTestNetwork);
       if (path == source || (source.empty() && !is_template && !has_choice)) return std::unexpected(configtx.error());
-      choice.notes.push_back("A file is ignored. " + configtx.error().message);
+      choice.notes.push_back("GAP: a file is ignored. " + configtx.error().message);
     } else if (path == source && !is_network) {
       return base::Fail(base::ErrorCode::kInvalid,
                         "{} has no profile with application organisations; name the file that makes your channel",
@@ -91,7 +120,12 @@ Result<ConfigtxChoice> ChooseConfigtx(const ProjectFiles& files, const std::stri
       (is_network ? choice.networks : choice.later).push_back(std::move(*configtx));
     }
   }
-  if (source.empty()) SortBy(choice.networks, IsUnchangedTestNetwork);
+  if (!source.empty() || choice.networks.size() < 2) return choice;
+  SortBy(choice.networks, [&](const Configtx& one) {
+    const Rank use = TierOfUse(evidence, one.file);
+    return std::tuple(IsInSamples(files, one.file), !ChooseCompose(files, one, evidence.commands).has_peer,
+                      use == Rank::kDistant, IsUnchangedTestNetwork(one), use);
+  });
   return choice;
 }
 
@@ -106,62 +140,15 @@ Result<ChannelConfiguration> TryProfile(const Configtx& configtx, const Profile&
   return MakeChannelConfiguration(configtx, profile, setup);
 }
 
-std::string NameAfterProfile(const std::string& profile) {
-  std::string name = base::ToLower(profile);
-  std::erase_if(name, [](char letter) { return letter != '-' && !runtime::IsChannelName(std::string("a") + letter); });
-  return runtime::IsChannelName(name) ? name : "channel";
+// Tells whether a command is like `./addOrg3.sh up`, with which the test network and its copies add an organisation.
+bool IsAddition(const ScriptCommand& command, const std::string& script) {
+  return command.words[0] == script + ".sh" && command.Has("up") && command.place.tier() == Rank::kScript;
 }
 
-bool IsSystemChannel(const ChannelHint& hint) {
-  std::string name = hint.name;
-  std::erase(name, '-');
-  return name.ends_with("syschannel") || name.ends_with("systemchannel");
-}
-
-// Gives each channel the name that a script uses with its profile, or else the most likely one.
-void NameChannels(const ScriptHints& hints, const std::vector<Profile>& all_profiles,
-                  std::vector<FoundChannel>& channels) {
-  std::set<std::string> taken;
-  const auto name = [&](FoundChannel& channel, auto fits) {
-    const auto hint = std::ranges::find_if(hints.channels, [&](const ChannelHint& one) {
-      return !one.place.is_distant() && !taken.contains(one.name) && fits(one);
-    });
-    if (!channel.name.empty() || hint == hints.channels.end()) return;
-    channel.name = *taken.insert(hint->name).first;
-    channel.notes.push_back(fmt::format("GUESS: the name is that of {}.", hint->place.Text()));
-  };
-  // A system channel's name is given with a profile that has consortiums, or is recognisable.
-  std::set<std::string> of_system;
-  for (const ChannelHint& hint : hints.channels) {
-    const auto profile = std::ranges::find(all_profiles, hint.profile, &Profile::name);
-    const bool is_listed = std::ranges::count(channels, hint.profile, &FoundChannel::profile) > 0;
-    if ((profile != all_profiles.end() && !is_listed) || IsSystemChannel(hint)) of_system.insert(hint.name);
-  }
-  if (channels.size() > 1) {
-    for (FoundChannel& channel : channels) {
-      name(channel, [&](const ChannelHint& hint) {
-        return hint.profile == channel.profile || hint.name == NameAfterProfile(channel.profile);
-      });
-    }
-  }
-  if (taken.empty()) {
-    name(channels.front(), [&](const ChannelHint& hint) {
-      return !of_system.contains(hint.name) && (hint.profile.empty() || hint.profile == channels.front().profile);
-    });
-  }
-  for (FoundChannel& channel : channels) {
-    if (!channel.name.empty()) continue;
-    const std::string usual = channels.size() == 1 ? "mychannel" : NameAfterProfile(channel.profile);
-    channel.name = usual;
-    for (int number = 2; !taken.insert(channel.name).second; ++number)
-      channel.name = fmt::format("{}{}", usual, number);
-    channel.notes.emplace_back("GUESS: no file says the name. Write the one that the application uses.");
-  }
-}
-
-FoundNetwork TestNetwork(const ScriptHints& hints) {
+FoundNetwork TestNetwork(const Evidence& evidence) {
   FoundNetwork network;
-  network.has_couchdb = hints.has_couchdb;
+  network.has_couchdb =
+      std::ranges::any_of(evidence.commands, [](const ScriptCommand& one) { return one.Option({"-s"}) == "couchdb"; });
   network.notes.emplace_back(
       "GUESS: the project describes no network, so this is the test network of fabric-samples. If the application "
       "looks for its keys elsewhere, change the folders.");
@@ -179,7 +166,9 @@ FoundNetwork TestNetwork(const ScriptHints& hints) {
   using Ports = std::tuple<int, std::uint16_t, std::uint16_t>;
   for (const auto& [number, peer_port, ca_port] :
        {Ports(1, 7051, 7054), Ports(2, 9051, 8054), Ports(3, 11051, 11054)}) {
-    if (number == 3 && std::ranges::count(hints.additions, "addOrg3", &AdditionHint::script) == 0) break;
+    if (number == 3 &&
+        std::ranges::none_of(evidence.commands, [](const auto& one) { return IsAddition(one, "addOrg3"); }))
+      break;
     const std::string label = fmt::format("org{}", number);
     FoundOrganization& organization =
         *add(fmt::format("Org{}MSP", number), "peerOrganizations/" + label + ".example.com", label, ca_port);
@@ -188,21 +177,23 @@ FoundNetwork TestNetwork(const ScriptHints& hints) {
     if (number == 3) organization.notes.emplace_back("GUESS: a script adds this organisation with addOrg3.sh.");
     channel.members.push_back(organization.msp_id);
   }
-  NameChannels(hints, {}, network.channels);
+  DecideChannels(evidence, {}, network);
   return network;
 }
 
 // Makes an organisation that no profile has a member where a script adds it. That script is named after the folder of
 // the organisation's configtx.yaml.
-void AddToChannels(const ScriptHints& hints, FoundOrganization& organization, std::vector<FoundChannel>& channels) {
+void AddToChannels(const Evidence& evidence, FoundOrganization& organization, std::vector<FoundChannel>& channels) {
   const std::size_t notes = organization.notes.size();
-  for (const AdditionHint& hint : hints.additions) {
-    if (hint.place.is_distant() || hint.script != LastPartOf(ParentOf(organization.later_file))) continue;
+  for (const ScriptCommand& command : evidence.commands) {
+    if (!IsAddition(command, LastPartOf(ParentOf(organization.later_file)))) continue;
+    const std::string name = command.Option({"-c"});
     const auto channel =
-        hint.channel.empty() ? channels.begin() : std::ranges::find(channels, hint.channel, &FoundChannel::name);
+        name.empty() || !IsKnown(name) ? channels.begin() : std::ranges::find(channels, name, &FoundChannel::name);
     if (channel == channels.end() || std::ranges::count(channel->members, organization.msp_id) > 0) continue;
     channel->members.push_back(organization.msp_id);
-    organization.notes.push_back(fmt::format("GUESS: {} adds it to the channel {}.", hint.place.Text(), channel->name));
+    organization.notes.push_back(
+        fmt::format("GUESS: {} adds it to the channel {}.", command.place.Text(), channel->name));
   }
   if (organization.notes.size() > notes) return;
   organization.notes.push_back(
@@ -211,11 +202,11 @@ void AddToChannels(const ScriptHints& hints, FoundOrganization& organization, st
                   organization.msp_id, organization.later_file));
 }
 
-Result<FoundNetwork> NetworkOfChoice(const ProjectFiles& files, const ConfigtxChoice& choice, ScriptHints& hints) {
+Result<FoundNetwork> NetworkOfChoice(const Evidence& evidence, const ConfigtxChoice& choice) {
   const Configtx& configtx = choice.networks.front();
   const std::vector<Profile> profiles = ChannelProfiles(configtx);
-  FoundNetwork network = NetworkOfConfigtx(files, configtx, profiles, choice.later);
-  hints = ReadScriptHints(files, network.root);
+  FoundNetwork network = NetworkOfConfigtx(evidence.files, configtx, profiles, choice.later,
+                                           ChooseCompose(evidence.files, configtx, evidence.commands));
   std::set<std::string> warnings(configtx.warnings.begin(), configtx.warnings.end());
   for (const Profile& profile : profiles) {
     const auto tried = TryProfile(configtx, profile);
@@ -232,14 +223,14 @@ Result<FoundNetwork> NetworkOfChoice(const ProjectFiles& files, const ConfigtxCh
       if (!one.is_idemix && std::ranges::count(channel.members, one.id) == 0) channel.members.push_back(one.id);
     }
   }
-  for (const ChannelHint& hint : hints.channels) {
-    if (!IsSystemChannel(hint) || network.channels.size() == 1) continue;
-    std::erase_if(network.channels, [&](const FoundChannel& channel) { return channel.profile == hint.profile; });
+  std::set<std::string> other_profiles;
+  for (const Profile& profile : configtx.profiles) {
+    if (std::ranges::count(network.channels, profile.name, &FoundChannel::profile) == 0)
+      other_profiles.insert(profile.name);
   }
-  SortBy(network.channels, [&](const FoundChannel& one) { return !hints.profiles.contains(one.profile); });
-  NameChannels(hints, configtx.profiles, network.channels);
+  DecideChannels(evidence, other_profiles, network);
   for (FoundOrganization& organization : network.organizations) {
-    if (!organization.later_file.empty()) AddToChannels(hints, organization, network.channels);
+    if (!organization.later_file.empty()) AddToChannels(evidence, organization, network.channels);
   }
   network.notes.insert(network.notes.end(), warnings.begin(), warnings.end());
   std::vector<std::string> others;
@@ -284,6 +275,12 @@ void AvoidForeignKeys(const ProjectFiles& files, FoundNetwork& network) {
         fmt::format("GAP: {} has the keys of another network, which are never overwritten. If the application looks "
                     "there, move them away and name that folder here.",
                     organization.folder));
+    for (FoundCopy& copy : network.copies) {
+      const std::string& profile = organization.connection_profile;
+      if (IsWithin(copy.from, organization.folder) || (!profile.empty() && copy.from.starts_with(profile + ".")))
+        copy.from = JoinPath(kSpareKeysFolder, copy.from);
+      if (IsWithin(copy.to, organization.folder)) copy.to = JoinPath(kSpareKeysFolder, copy.to);
+    }
     organization.folder = JoinPath(kSpareKeysFolder, organization.folder);
     if (organization.ca) organization.ca->home.clear();
     std::string& profile = organization.connection_profile;
@@ -291,46 +288,16 @@ void AvoidForeignKeys(const ProjectFiles& files, FoundNetwork& network) {
   }
 }
 
-// Says whether a script makes connection profiles from this template for an application. The templates of the network's
-// own scripts lie in `organizations`, above its keys, or beside a configtx.yaml.
-bool IsTemplateOfApplication(const ProjectFiles& files, const FoundNetwork& network, const std::string& path) {
-  const std::string folder = ParentOf(path);
-  const auto is_below = [&](const FoundOrganization& one) { return IsWithin(one.folder, folder); };
-  return (LastPartOf(path) == "ccp-template.json" || LastPartOf(path) == "ccp-template.yaml") &&
-         LastPartOf(folder) != "organizations" && !files.paths.contains(JoinPath(folder, "configtx.yaml")) &&
-         std::ranges::none_of(network.organizations, is_below);
-}
-
-// Applications often have their own copy of a connection profile, or only the template from which a script makes it.
-void ProposeCopies(const ProjectFiles& files, FoundNetwork& network) {
-  for (const std::string& path : files.paths) {
-    const bool is_template = IsTemplateOfApplication(files, network, path);
-    if (!is_template && !LastPartOf(path).starts_with("connection-")) continue;
-    if (!path.ends_with(".json") && !path.ends_with(".yaml")) continue;
-    for (const FoundOrganization& organization : network.organizations) {
-      const std::string domain = LastPartOf(organization.folder);
-      const std::string name = "connection-" + domain.substr(0, domain.find('.')) + path.substr(path.rfind('.'));
-      const std::string copy = JoinPath(ParentOf(path), name);
-      if ((is_template ? !files.paths.contains(copy) : path == copy) && !organization.peers.empty() &&
-          !ParentOf(path).ends_with(domain) && network.copies.size() < kMaxProposedCopies) {
-        network.copies.push_back({organization.folder + "/" + name, copy});
-      }
-    }
-  }
-}
-
-Result<FoundNetwork> NetworkWithoutFablo(const ProjectFiles& files, const std::string& source) {
-  const auto choice = ChooseConfigtx(files, source);
+Result<FoundNetwork> NetworkWithoutFablo(Evidence& evidence, const std::string& source) {
+  const auto choice = ChooseConfigtx(evidence, source);
   if (!choice) return std::unexpected(choice.error());
-  ScriptHints hints = choice->networks.empty() ? ReadScriptHints(files, "") : ScriptHints{};
-  auto network = choice->networks.empty() ? TestNetwork(hints) : NetworkOfChoice(files, *choice, hints);
+  SetOtherNetworksAside(choice->networks, evidence);
+  evidence.scripts = ReadScriptEvidence(evidence.files, evidence.commands, evidence.chaincode_folders);
+  auto network = choice->networks.empty() ? TestNetwork(evidence) : NetworkOfChoice(evidence, *choice);
   if (!network) return network;
   network->notes.insert(network->notes.end(), choice->notes.begin(), choice->notes.end());
-  FindChaincodes(files, hints, *network);
-  // Indexes are a sign of rich queries.
-  network->has_couchdb |= std::ranges::any_of(network->chaincodes, [&](const FoundChaincode& chaincode) {
-    return chaincode.is_started && files.HasFolder(files.Resolve(chaincode.path, "META-INF/statedb").value_or("."));
-  });
+  DecideUsers(evidence, *network);
+  DecideChaincodes(evidence, *network);
   return network;
 }
 
@@ -339,8 +306,23 @@ Result<FoundNetwork> NetworkWithoutFablo(const ProjectFiles& files, const std::s
 Result<FoundNetwork> FindNetwork(const ProjectFiles& files, const std::string& source) {
   std::vector<std::string> fablo = FilesCalled(files, "fablo-config");
   if (!source.empty()) fablo.assign(source.ends_with(".json") || LastPartOf(source).contains("fablo") ? 1 : 0, source);
-  auto network = fablo.empty() ? NetworkWithoutFablo(files, source) : files.Parse(fablo[0], ReadFablo);
+  Notes limits;
+  Evidence evidence{
+      .files = files, .chaincode_folders = FindChaincodeFolders(files), .commands = ReadScriptCommands(files, limits)};
+  evidence.application = ReadApplications(files, evidence.chaincode_folders, limits);
+  auto network = fablo.empty() ? NetworkWithoutFablo(evidence, source) : files.Parse(fablo[0], ReadFablo);
   if (!network) return network;
+  if (!fablo.empty()) {
+    // Scripts beside a configtx.yaml belong to another network than Fablo's.
+    std::vector<Configtx> networks(1);
+    networks[0].file = fablo[0];
+    for (const std::string& path : FilesCalled(files, "configtx")) {
+      networks.emplace_back().file = path;
+      if (source.empty()) fablo.push_back(path);
+    }
+    SetOtherNetworksAside(networks, evidence);
+    DecideUsers(evidence, *network);
+  }
   if (fablo.size() > 1) {
     network->notes.push_back(
         fmt::format("GUESS: {} is the network. `grapevine dev init --force --from FILE` takes another: {}.", fablo[0],
@@ -355,8 +337,12 @@ Result<FoundNetwork> FindNetwork(const ProjectFiles& files, const std::string& s
     chaincode.notes.push_back(fmt::format("GAP: the project has no folder {}.", chaincode.path));
   }
   ResolveConflicts(*network);
+  DecidePaths(evidence, *network);
+  NoteUnmetNames(evidence, *network);
   AvoidForeignKeys(files, *network);
-  ProposeCopies(files, *network);
+  network->notes.insert(network->notes.end(), limits.begin(), limits.end());
+  if (!files.problems.empty())
+    network->notes.push_back("GAP: files are ignored. " + SomeOf({files.problems.begin(), files.problems.end()}));
   return network;
 }
 

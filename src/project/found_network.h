@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "project/enrollment.h"
+
 namespace grapevine::app::project {
 
 // The readers refuse a count of nodes or users above this one.
@@ -30,6 +32,10 @@ struct FoundCa {
   std::string home{};
   std::optional<std::vector<std::string>> affiliations{};  // nothing: those of a new Fabric CA
   bool allows_removal = false;
+  std::int64_t max_enrollments = -1;
+  SubjectParts subject{};                // of the root that the server would make; empty if it uses cryptogen's
+  std::vector<Enrollment> identities{};  // those of its file, without the first one
+  Notes notes{};
 };
 
 struct FoundOrganization {
@@ -45,6 +51,9 @@ struct FoundOrganization {
   std::string connection_profile{};
   Notes notes{};
   std::string later_file{};  // the configtx.yaml that defines it for adding to a channel, if it is in no profile
+  std::vector<Enrollment> identities{};
+  std::string root_name{};
+  std::vector<std::string> tls_names{};
 };
 
 struct FoundChannel {
@@ -63,6 +72,12 @@ struct FoundCollection {
   std::size_t max_peers = 0;
 };
 
+struct FoundCall {
+  std::vector<std::string> arguments;  // the function first
+  std::string msp_id{};
+  std::string user{};
+};
+
 struct FoundChaincode {
   std::string name;
   std::string channel{};
@@ -71,16 +86,18 @@ struct FoundChaincode {
   std::string policy{};
   std::string collections_file{};
   std::vector<FoundCollection> collections{};
-  std::vector<std::string> init_call{};  // function and arguments
+  bool ignores_collections = false;  // The file in its folder must not be taken by default.
+  std::vector<FoundCall> calls{};
   bool is_init_required = false;
   bool is_started = true;  // otherwise its lines are comments
   Notes notes{};
 };
 
-// Copies overwrite files, so they are only proposed, as comments.
-struct ProposedCopy {
+struct FoundCopy {
   std::string from;
   std::string to;
+  bool is_made = false;  // A copy that would overwrite files of the project is only proposed, as a comment.
+  std::string note{};
 };
 
 struct FoundNetwork {
@@ -92,7 +109,7 @@ struct FoundNetwork {
   std::vector<FoundOrganization> organizations;
   std::vector<FoundChannel> channels;
   std::vector<FoundChaincode> chaincodes;
-  std::vector<ProposedCopy> copies;
+  std::vector<FoundCopy> copies;
   Notes notes;
 };
 

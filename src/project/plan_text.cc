@@ -12,11 +12,13 @@
 #include "base/ascii.h"
 #include "client/printable.h"
 #include "project/project_files.h"
+#include "project/shell/utilities.h"
 
 namespace grapevine::app::project {
 namespace {
 
 constexpr std::size_t kCommentWidth = 116;
+constexpr std::size_t kMaxNoteBytes = 2000;
 
 std::string Scalar(const std::string& text) {
   const auto is_plain = [](unsigned char letter) {
@@ -31,6 +33,30 @@ std::string List(const std::vector<std::string>& texts) {
   std::vector<std::string> scalars;
   for (const std::string& text : texts) scalars.push_back(Scalar(text));
   return fmt::format("[{}]", fmt::join(scalars, ", "));
+}
+
+std::string SubjectMap(const SubjectParts& parts) {
+  std::vector<std::string> entries;
+  for (const auto& [key, value] : parts) entries.push_back(key + ": " + Scalar(value));
+  return fmt::format("{{{}}}", fmt::join(entries, ", "));
+}
+
+std::string IdentityMap(const Enrollment& identity) {
+  std::string text =
+      (identity.user.empty() ? "{" : "{name: " + Scalar(identity.user) + ", ") + "id: " + Scalar(identity.id);
+  if (!identity.secret.empty()) text += ", secret: " + Scalar(identity.secret);
+  text += ", type: " + Scalar(identity.type);
+  if (!identity.affiliation.empty()) text += ", affiliation: " + Scalar(identity.affiliation);
+  if (identity.max_enrollments != 0) text += fmt::format(", max_enrollments: {}", identity.max_enrollments);
+  if (!identity.subject.empty()) text += ", subject: " + SubjectMap(identity.subject);
+  if (!identity.has_hf_attributes) text += ", hf_attributes: false";
+  std::vector<std::string> attributes;
+  for (const Enrollment::Attribute& one : identity.attributes) {
+    attributes.push_back(Scalar(one.name) + ": " +
+                         (one.ecert ? Scalar(one.value) : "{value: " + Scalar(one.value) + ", ecert: false}"));
+  }
+  if (!attributes.empty()) text += fmt::format(", attributes: {{{}}}", fmt::join(attributes, ", "));
+  return text + "}";
 }
 
 class PlanWriter {
@@ -57,13 +83,12 @@ class PlanWriter {
       Chaincode(chaincode);
     }
     if (network.chaincodes.empty()) text_ += "  # - {name: basic, path: chaincode}\n";
-    if (!network.copies.empty()) {
-      Section("copies");
-      indent_ = "  ";
-      Comment("GAP: if the application reads one of these files, remove the # to have it overwritten at each start.");
-    }
-    for (const ProposedCopy& copy : network.copies) {
-      Line(fmt::format("# - {{from: {}, to: {}}}", Scalar(copy.from), Scalar(copy.to)));
+    if (!network.copies.empty()) Section("copies");
+    indent_ = "  ";
+    std::string last_note;
+    for (const FoundCopy& copy : network.copies) {
+      if (std::exchange(last_note, copy.note) != copy.note) Comment(copy.note);
+      Line(fmt::format("{}- {{from: {}, to: {}}}", copy.is_made ? "" : "# ", Scalar(copy.from), Scalar(copy.to)));
     }
     return std::move(text_);
   }
@@ -77,7 +102,8 @@ class PlanWriter {
 
   void Comment(const std::string& note) {
     std::string line = "#";
-    for (const std::string& word : SplitAt(Printable(note), " ")) {
+    for (const std::string& word :
+         SplitAt(Printable(ShownWord(ReplaceAll(note.substr(0, kMaxNoteBytes), kShellRoot, "."))), " ")) {
       if (line.size() > 3 && line.size() + word.size() >= kCommentWidth) Line(std::exchange(line, "#  "));
       line += " " + word;
     }
@@ -98,18 +124,30 @@ class PlanWriter {
     for (const FoundNode& node : nodes) Line(fmt::format("  {}: {}", Scalar(node.name), node.port));
   }
 
+  void Users(const FoundOrganization& organization) {
+    if (organization.identities.empty()) return Line("users: " + List(organization.users));
+    Line("users:");
+    for (const std::string& user : organization.users) {
+      const auto identity = std::ranges::find(organization.identities, user, &Enrollment::user);
+      Line("  - " + (identity == organization.identities.end() ? Scalar(user) : IdentityMap(*identity)));
+    }
+  }
+
   void Organization(const FoundOrganization& organization) {
     Begin(organization.notes, "msp_id", organization.msp_id);
     if (organization.name + "MSP" != organization.msp_id) Optional("name", organization.name);
     Optional("folder", organization.folder);
     if (!organization.has_node_ous) Line("node_ous: false");
     if (organization.key_file != FoundOrganization{}.key_file) Optional("key_file", organization.key_file);
-    Line("users: " + List(organization.users));
+    Optional("root_name", organization.root_name);
+    if (!organization.tls_names.empty()) Line("tls_names: " + List(organization.tls_names));
+    Users(organization);
     Nodes("orderers", organization.orderers);
     Nodes("peers", organization.peers);
     Optional("connection_profile", organization.connection_profile);
     if (!organization.ca) return Comment("The project has no CA for it, so it gets one at a free port.");
     const FoundCa& ca = *organization.ca;
+    for (const std::string& note : ca.notes) Comment(note);
     Line("ca:");
     indent_ += "  ";
     Line("name: " + Scalar(ca.name));
@@ -119,6 +157,10 @@ class PlanWriter {
     Optional("home", ca.home);
     if (ca.affiliations) Line("affiliations: " + List(*ca.affiliations));
     if (ca.allows_removal) Line("allow_remove: true");
+    if (ca.max_enrollments >= 0) Line(fmt::format("max_enrollments: {}", ca.max_enrollments));
+    if (!ca.subject.empty()) Line("subject: " + SubjectMap(ca.subject));
+    if (!ca.identities.empty()) Line("identities:");
+    for (const Enrollment& identity : ca.identities) Line("  - " + IdentityMap(identity));
   }
 
   void Channel(const FoundChannel& channel) {
@@ -140,6 +182,7 @@ class PlanWriter {
     Optional("version", chaincode.version);
     Optional("policy", chaincode.policy);
     Optional("collections", chaincode.collections_file);
+    if (chaincode.ignores_collections) Line("collections: []");
     if (!chaincode.collections.empty()) Line("collections:");
     for (const FoundCollection& collection : chaincode.collections) {
       Line(fmt::format("  - {{name: {}, policy: {},", Scalar(collection.name), Scalar(collection.policy)));
@@ -149,7 +192,12 @@ class PlanWriter {
                       collection.required_peers, collection.max_peers));
     }
     if (chaincode.is_init_required) Line("init_required: true");
-    if (!chaincode.init_call.empty()) Line(fmt::format("calls: [{}]", List(chaincode.init_call)));
+    if (!chaincode.calls.empty()) Line("calls:");
+    for (const FoundCall& call : chaincode.calls) {
+      Line(fmt::format("  - {{args: {}{}{}}}", List(call.arguments),
+                       call.msp_id.empty() ? "" : ", org: " + Scalar(call.msp_id),
+                       call.user.empty() ? "" : ", user: " + Scalar(call.user)));
+    }
   }
 
   std::string text_;

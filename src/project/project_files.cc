@@ -6,7 +6,10 @@
 namespace grapevine::app::project {
 
 std::string ProjectFiles::TextOf(const std::string& path) const {
-  return paths.contains(path) ? read(path).value_or("") : "";
+  if (!HasFile(path)) return "";
+  auto text = read(path);
+  if (!text) problems.insert(text.error().message);
+  return std::move(text).value_or("");
 }
 
 std::vector<std::string> ProjectFiles::Below(const std::string& folder) const {
@@ -20,21 +23,61 @@ bool ProjectFiles::HasFolder(const std::string& folder) const {
 }
 
 std::optional<std::string> ProjectFiles::Resolve(const std::string& folder, const std::string& written) const {
-  std::string path =
-      std::filesystem::path(written.starts_with('/') ? written : JoinPath(folder, written)).lexically_normal().string();
+  const bool is_absolute = IsAbsolutePath(written);
+  std::string path = std::filesystem::path(ReplaceAll(is_absolute ? written : JoinPath(folder, written), "\\", "/"))
+                         .lexically_normal();
   if (path.ends_with('/')) path.pop_back();
-  if (!written.starts_with('/')) {
-    if (IsWithin(path, "..") || path.contains('\0')) return std::nullopt;
-    return path == "." ? "" : path;
-  }
-  for (std::size_t slash = 0; slash < path.size(); slash = path.find('/', slash + 1)) {
-    const std::string first = path.substr(slash + 1, path.find('/', slash + 1) - slash - 1);
-    for (std::string start = folder;; start = ParentOf(start)) {
-      if (HasFolder(JoinPath(start, first))) return JoinPath(start, path.substr(slash + 1));
-      if (start.empty()) break;
+  if (IsWithin(path, "..") || path.contains('\0') || path.size() > kMaxProjectPath) return std::nullopt;
+  if (!is_absolute) return path == "." ? "" : path;
+  // The best tail leaves the least that does not exist.
+  std::optional<std::string> best;
+  std::size_t least = path.size();
+  while (!(path = CutAt(path, '/').second).empty()) {
+    for (const std::string& start : FoldersAbove(JoinPath(folder, "."))) {
+      const std::string whole = JoinPath(start, path);
+      std::string present = whole;
+      while (present.size() > start.size() && !HasFolder(present) && !paths.contains(present))
+        present = ParentOf(present);
+      if (present.size() <= start.size() || whole.size() - present.size() >= least) continue;
+      least = whole.size() - present.size();
+      best = whole;
     }
   }
-  return std::nullopt;
+  return best;
+}
+
+bool IsAbsolutePath(std::string_view path) {
+  return path.starts_with('/') || path.starts_with('\\') || path.starts_with('~') || path.starts_with('$') ||
+         (path.size() > 1 && path[1] == ':');
+}
+
+std::ptrdiff_t DepthOf(std::string_view path) { return std::count(path.begin(), path.end(), '/'); }
+
+std::ptrdiff_t SharedDepth(std::string_view a, std::string_view b) {
+  return std::count(a.begin(), std::ranges::mismatch(a, b).in1, '/');
+}
+
+std::vector<std::string> FoldersAbove(std::string path) {
+  std::vector<std::string> folders;
+  do {
+    path = ParentOf(path);
+    folders.push_back(path);
+  } while (!path.empty());
+  return folders;
+}
+
+bool IsInSamples(const ProjectFiles& files, const std::string& path) {
+  for (const char* sample :
+       {"asset-transfer-", "token-", "auction", "commercial-paper", "fabcar", "high-throughput", "interest_rate",
+        "off_chain_data", "test-network-", "test-application", "full-stack-asset", "hardware-security", "ci/",
+        "chaincode/abstore", "chaincode/fabcar", "chaincode/marbles", "chaincode/sacc"}) {
+    const std::size_t at = path.find(sample);
+    if (at == std::string::npos || (at > 0 && path[at - 1] != '/')) continue;
+    if (files.HasFolder(path.substr(0, at) + "high-throughput") ||
+        files.HasFolder(path.substr(0, at) + "asset-transfer-sbe"))
+      return true;
+  }
+  return false;
 }
 
 std::string ParentOf(std::string_view path) {

@@ -10,6 +10,7 @@ namespace {
 namespace x509 = crypto::x509;
 
 std::string CryptogenName(const DistinguishedName& name) {
+  if (!name.der.empty()) return name.der;
   x509::Name parts{.countries = {"US"}, .states = {"California"}, .localities = {"San Francisco"}};
   if (!name.organization.empty()) parts.organizations = {name.organization};
   if (!name.unit.empty()) parts.units = {name.unit};
@@ -36,7 +37,8 @@ std::string IssueCertificate(const CertificateRequest& request, const EcKey& sub
       .is_ca = is_ca,
       .subject_key_id = is_ca ? subject_key.Ski() : "",
       .authority_key_id = is_ca ? "" : issuer.key.Ski(),
-      .alternative_names = {.dns_names = request.dns_names, .ip_addresses = request.ip_addresses}});
+      .alternative_names = {.dns_names = request.dns_names, .ip_addresses = request.ip_addresses},
+      .fabric_attributes = request.fabric_attributes});
   return x509::SignedPem("CERTIFICATE", content, issuer.key.Sign(content));
 }
 

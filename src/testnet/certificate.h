@@ -15,6 +15,7 @@ struct DistinguishedName {
   std::string organization;
   std::string unit;
   std::string common_name;
+  std::string der{};  // If it is not empty, it is the whole name, and the parts are ignored.
 };
 
 enum class CertificateKind {
@@ -31,6 +32,7 @@ struct CertificateRequest {
   base::WallTime not_after{};
   std::vector<std::string> dns_names;
   std::vector<std::string> ip_addresses;  // each has 4 or 16 bytes
+  std::string fabric_attributes{};        // the JSON of Fabric CA's extension
 };
 
 struct Issuer {

@@ -10,14 +10,18 @@ namespace {
 
 using Files = std::map<std::string, std::string>;
 
+std::string RootNameOf(const Organization& organization) {
+  return organization.root_name.empty() ? "ca." + organization.domain : organization.root_name;
+}
+
 std::string NodeOus(const Organization& organization) {
   std::string yaml = "NodeOUs:\n  Enable: true\n";
   for (const char* unit : {"Client", "Peer", "Admin", "Orderer"}) {
     std::string lower = unit;
     lower[0] = static_cast<char>(lower[0] - 'A' + 'a');
-    yaml += fmt::format(
-        "  {}OUIdentifier:\n    Certificate: cacerts/ca.{}-cert.pem\n    OrganizationalUnitIdentifier: {}\n", unit,
-        organization.domain, lower);
+    yaml +=
+        fmt::format("  {}OUIdentifier:\n    Certificate: cacerts/{}-cert.pem\n    OrganizationalUnitIdentifier: {}\n",
+                    unit, RootNameOf(organization), lower);
   }
   return yaml;
 }
@@ -25,8 +29,8 @@ std::string NodeOus(const Organization& organization) {
 // What every MSP folder of the organisation has.
 MspFolder VerifyingMspFolder(const Organization& organization) {
   MspFolder folder;
-  folder["cacerts"][fmt::format("ca.{}-cert.pem", organization.domain)] = organization.ca.certificate;
-  folder["tlscacerts"][fmt::format("tlsca.{}-cert.pem", organization.domain)] = organization.tls_ca.certificate;
+  folder["cacerts"][RootNameOf(organization) + "-cert.pem"] = organization.ca.certificate;
+  folder["tlscacerts"]["tls" + RootNameOf(organization) + "-cert.pem"] = organization.tls_ca.certificate;
   if (organization.has_node_ous) {
     folder[""]["config.yaml"] = NodeOus(organization);
   } else {
@@ -78,8 +82,8 @@ std::map<std::string, std::string> OrganizationTree(const Organization& organiza
                                                     const std::string& orderers_folder) {
   Files files;
   AddMspFolder(VerifyingMspFolder(organization), "msp", files);
-  AddAuthority(organization.ca, "ca", "ca." + organization.domain, files);
-  AddAuthority(organization.tls_ca, "tlsca", "tlsca." + organization.domain, files);
+  AddAuthority(organization.ca, "ca", RootNameOf(organization), files);
+  AddAuthority(organization.tls_ca, "tlsca", "tls" + RootNameOf(organization), files);
   for (const Member& node : organization.nodes) {
     AddMember(organization, node, (node.role == Role::kOrderer ? orderers_folder : "peers") + "/" + node.name, files);
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "crypto/hash.h"
+#include "crypto/x509_writer.h"
 #include "msp/identities.pb.h"
 
 namespace grapevine::testnet {
@@ -25,9 +26,11 @@ CertificateRequest RequestOf(const NetworkConfig& config, CertificateKind kind, 
   return request;
 }
 
-Authority MakeAuthority(const NetworkConfig& config, const std::string& prefix, const std::string& domain) {
+Authority MakeAuthority(const NetworkConfig& config, const std::string& prefix, const std::string& domain,
+                        const std::string& subject = {}) {
   const std::string name = prefix + "." + domain;
-  const Issuer self{{.organization = domain, .unit = {}, .common_name = name}, EcKey::Derive(config.seed, name)};
+  const Issuer self{{.organization = domain, .unit = {}, .common_name = name, .der = subject},
+                    EcKey::Derive(config.seed, name)};
   return {self, IssueCertificate(RequestOf(config, CertificateKind::kAuthority, self.name, name), self.key, self)};
 }
 
@@ -84,6 +87,9 @@ Member IssueMember(const NetworkConfig& config, const Organization& organization
   if (role == Role::kPeer || role == Role::kOrderer) {
     tls_request.dns_names = {name, name.substr(0, name.find('.')), "localhost"};
     tls_request.ip_addresses = {std::string(kLoopback)};
+    const auto more = crypto::x509::AlternativeNames::FromHosts(organization.tls_names);
+    for (const std::string& host : more.dns_names) tls_request.dns_names.push_back(host);
+    for (const std::string& address : more.ip_addresses) tls_request.ip_addresses.push_back(address);
   }
   const EcKey key = EcKey::Derive(config.seed, name);
   const EcKey tls_key = EcKey::Derive(config.seed, "tls " + name);
@@ -98,7 +104,7 @@ Member IssueMember(const NetworkConfig& config, const Organization& organization
 }
 
 Organization MakeOrganization(const NetworkConfig& config, const OrganizationShape& shape) {
-  const Authority root = MakeAuthority(config, "ca", shape.domain);
+  const Authority root = MakeAuthority(config, "ca", shape.domain, shape.root_subject);
   Organization organization{.domain = shape.domain,
                             .msp_id = shape.msp_id,
                             .of_orderers = false,
@@ -106,7 +112,9 @@ Organization MakeOrganization(const NetworkConfig& config, const OrganizationSha
                             .tls_ca = shape.has_one_root ? root : MakeAuthority(config, "tlsca", shape.domain),
                             .nodes = {},
                             .users = {},
-                            .has_node_ous = shape.has_node_ous};
+                            .has_node_ous = shape.has_node_ous,
+                            .root_name = shape.root_name,
+                            .tls_names = shape.tls_names};
   const auto add = [&](std::vector<Member>& members, Role role, const std::string& name) {
     members.push_back(IssueMember(config, organization, role, name));
   };

@@ -63,9 +63,11 @@ struct Organization {
   bool of_orderers = false;
   Authority ca;
   Authority tls_ca;
-  std::vector<Member> nodes;  // peers or orderers
-  std::vector<Member> users;  // Admin first, then User1, User2, ...
-  bool has_node_ous = true;   // false: certificates name no role, and the MSP lists its administrator
+  std::vector<Member> nodes;             // peers or orderers
+  std::vector<Member> users;             // Admin first, then User1, User2, ...
+  bool has_node_ous = true;              // false: certificates name no role, and the MSP lists its administrator
+  std::string root_name{};               // The roots' files are NAME-cert.pem and tlsNAME-cert.pem; empty: ca.DOMAIN.
+  std::vector<std::string> tls_names{};  // further hosts and addresses in the TLS certificates of nodes
 
   const Member& admin() const { return users.front(); }
 };
@@ -78,7 +80,10 @@ struct OrganizationShape {
   std::vector<std::string> orderers{};
   std::vector<std::string> users{};  // besides Admin, and without the domain: "User1"
   bool has_node_ous = true;
-  bool has_one_root = false;  // the root for identities signs TLS certificates, too, as with a Fabric CA
+  bool has_one_root = false;   // the root for identities signs TLS certificates, too, as with a Fabric CA
+  std::string root_subject{};  // DER; empty: cryptogen's. The root's key does not depend on it.
+  std::string root_name{};
+  std::vector<std::string> tls_names{};
 };
 
 // Both use only the seed and the validity of `config`. A member's keys follow from the seed and its name.

@@ -18,6 +18,7 @@
 #include "project/crypto_config.h"
 #include "project/find_network.h"
 #include "project/plan_text.h"
+#include "app/invented_projects.h"
 
 namespace grapevine::app::project {
 namespace {
@@ -28,54 +29,6 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
-
-using Texts = std::map<std::string, std::string>;
-
-const std::filesystem::path kExampleProjects = testing::TestData() / "projects";
-const char kGoModule[] = "require github.com/hyperledger/fabric-contract-api-go v1.2.2\n";
-const char kGoMain[] = "package main\nfunc main() { chaincode.Start() }\n";
-const char kNodePackage[] = R"({"scripts": {"start": "fabric-chaincode-node start"}})";
-
-Texts FilesOfExample(const std::string& name, Texts changes = {}) {
-  const std::filesystem::path folder = kExampleProjects / name / "project";
-  const auto files = ListProject(folder);
-  for (const std::string& path : files.value().paths) changes.emplace(path, ContentOf(folder / path));
-  return changes;
-}
-
-Texts Replaced(Texts texts, const std::string& path, const std::string& old_text, const std::string& new_text) {
-  std::string& text = texts.at(path);
-  text.replace(text.find(old_text), old_text.size(), new_text);
-  return texts;
-}
-
-ProjectFiles InMemory(const Texts& texts) {
-  ProjectFiles files{.paths = {},
-                     .read = [texts](const std::string& path) { return base::Result<std::string>(texts.at(path)); }};
-  for (const auto& entry : texts) files.paths.insert(entry.first);
-  return files;
-}
-
-// Returns the file that is written for a project, or the error.
-std::string WrittenFor(const Texts& texts, const std::string& source = "") {
-  const auto network = FindNetwork(InMemory(texts), source);
-  return network ? PlanText(*network) : network.error().message;
-}
-
-DevPlan PlanFor(const Texts& texts) {
-  const std::string text = WrittenFor(texts);
-  const auto plan = ParsePlanFile(text, kPlanFileName);
-  if (!plan) throw std::runtime_error(plan.error().message + "\n" + text);
-  return *plan;
-}
-
-// Returns "NAME@CHANNEL=PATH" for each chaincode that is started.
-std::vector<std::string> ChaincodesFor(const Texts& texts) {
-  std::vector<std::string> chaincodes;
-  for (const auto& one : PlanFor(texts).chaincodes)
-    chaincodes.push_back(one.name + "@" + one.channel + "=" + one.source);
-  return chaincodes;
-}
 
 json OrNull(const std::string& text) { return text.empty() ? json() : json(text); }
 
@@ -183,14 +136,15 @@ TEST(DevInit, AChannelIsNamedByALiteralInAScriptOrElseAfterItsProfile) {
                                            {"clinic", "records"},
                                            {"harbour", "cargo"},
                                            {"ballot", "mychannel"},
-                                           {"auditors", "reports"}}) {
+                                           {"auditors", "reports-2026"}}) {
     EXPECT_EQ(PlanFor(FilesOfExample(example)).channels.at(0).name, name);
   }
-  EXPECT_THAT(WrittenFor(FilesOfExample("bakery")), HasSubstr("# GUESS: the name is that of network/up.sh:2.\n"));
-  const DevPlan plan = PlanFor(FilesOfExample("auditors", {{"up.sh",
+  EXPECT_THAT(WrittenFor(FilesOfExample("bakery")), HasSubstr("# GUESS: the name is that of network/up.sh:4.\n"));
+  const DevPlan plan = PlanFor(FilesOfExample("auditors", {{"deploy/channels.sh",
                                                             "configtxgen -profile Fees \\\n  -channelID money\n"
                                                             "# configtxgen -profile Reports -channelID old\n"}}));
-  EXPECT_EQ(plan.channels.at(0).name + " " + plan.channels.at(1).name, "money reports");
+  ASSERT_EQ(plan.channels.size(), 1U);
+EXPECT_EQ(plan.channels[0].name + " " + plan.channels[0].profile, "money Fees");
 }
 
 TEST(DevInit, ChaincodesAreFoundByTheirLibrariesAndNamedByScripts) {
@@ -220,6 +174,7 @@ TEST(DevInit, APolicyOrCollectionsThatCouldNotBeCommittedAreLeftOut) {
   const DevDefinition chaincode = PlanFor(texts).chaincodes.at(0);
   EXPECT_FALSE(chaincode.policy);
   EXPECT_EQ(chaincode.collections_file, "");
+EXPECT_EQ(chaincode.collections, "") << "the start must not take the file by default";
   EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: the policy OR('Org7MSP.peer') does not fit"));
 }
 
@@ -240,7 +195,7 @@ TEST(DevInit, AMistakeInTheNetworksFileIsAnErrorAndOneInAnotherFileAComment) {
 
 TEST(DevInit, VariablesThatOnlyAScriptSetsAreGaps) {
   const Texts texts = FilesOfExample("auditors", {{"deploy/.env", "WEST_PORT=8051"}});
-  EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: the name peer1.east. lacks a variable"));
+  EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: nothing sets the variable"));
   EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: the CA's administrator comes from a variable"));
   EXPECT_EQ(PlanFor(texts).organizations.at(1).ca.value().admin, "admin:adminpw");
 }
@@ -287,8 +242,8 @@ TEST(DevInit, CopiesAreProposedWhereAnApplicationHasAProfileOrItsTemplate) {
                                              {"test-network/addOrg3/configtx.yaml", "Organizations: []"},
                                              {"test-network/ccp-template.yaml", ""}}));
   std::vector<std::string> copies;
-  for (const ProposedCopy& copy : network.value().copies) copies.push_back(LastPartOf(copy.from) + " " + copy.to);
-  EXPECT_THAT(copies, ElementsAre("connection-org1.json api/connection-org1.json",
+  for (const FoundCopy& copy : network.value().copies) copies.push_back(LastPartOf(copy.from) + " " + copy.to);
+  EXPECT_THAT(copies, ::testing::UnorderedElementsAre("connection-org1.json api/connection-org1.json",
                                   "connection-org2.json api/connection-org2.json",
                                   "connection-org1.yaml cli/connection-org1.yaml"));
 }
@@ -305,13 +260,13 @@ TEST(DevInit, NoFolderLiesOutsideTheProjectAndTextsStayTexts) {
 }
 
 TEST(ComposeFiles, VariablesPortsAndServicesOfOneNameAreReadAsComposeDoes) {
-  const auto files = InMemory({{".env", "export A=1 # one\r\nB='$A'\nC=\"${A}0\"\nEMPTY=\n"},
+  const auto files = InMemory({{"n/.env", "export A=1 # one\r\nB='$A'\nC=\"${A}0\"\nEMPTY=\n"},
                                {"n/c.yaml",
                                 "services:\n"
                                 "  s:\n"
                                 "    image: $B $$A ${C} ${EMPTY-x}${EMPTY:-${NO:-y}} ${A:+z}\n"
                                 "    ports: [7051, '[::1]:8000-8002:7000-7002', 1:2/udp]\n"}});
-  const ComposeService service = ReadComposeFile(files, "n/c.yaml").value().at(0);
+  const ComposeService service = ReadCompose(files, {{"n/c.yaml"}}).value().at(0);
   EXPECT_EQ(service.image, "$A $A 10 y z");
   EXPECT_EQ(std::tuple(service.HostPort(7051), service.HostPort(7002), service.HostPort(2)), std::tuple(0, 8002, 0));
   ComposeService other = service;
@@ -322,7 +277,7 @@ TEST(ComposeFiles, VariablesPortsAndServicesOfOneNameAreReadAsComposeDoes) {
 }
 
 TEST(ComposeFiles, CirclesAndGrowingVariablesAreRefused) {
-  const auto problem = [](const Texts& texts) { return ReadComposeFile(InMemory(texts), "c.yaml").error().message; };
+  const auto problem = [](const Texts& texts) { return ReadCompose(InMemory(texts), {{"c.yaml"}}).error().message; };
   EXPECT_THAT(problem({{"c.yaml", "services: {a: {extends: b}, b: {extends: a}}"}}), StartsWith("c.yaml:1: extends"));
   std::string doubling = "A=xxxxxxxx\n";
   for (int i = 0; i < 40; ++i) doubling += "A=$A$A\n";
@@ -404,6 +359,14 @@ TEST_F(DevInitCommand, LinksAndLibrariesAreNeitherReadNorWrittenThrough) {
   EXPECT_THAT(Run({.overwrites = true}), HasSubstr("chaincodes     none\n"));
   EXPECT_EQ(ContentOf(outside.path() / "package.json"), kNodePackage);
   EXPECT_THAT(Run({.source = outside.path() / "package.json"}), HasSubstr("the project has no such file"));
+}
+
+TEST_F(DevInitCommand, ALinkedEnvFileIsReadAndALargeFileIsNamed) {
+  Put(".settings/ports", "PORT: 7777\n");
+  std::filesystem::create_symlink("../.settings/ports", folder_.path() / "network/.env");
+  Put("network/docker-compose.yaml", "services: {p: {image: grapevine, ports: ['$PORT:7051'], environment: [CORE_PEER_LOCALMSPID=MillMSP]}}");
+  Put("large.sh", std::string(2 << 20, '#'));
+  EXPECT_THAT(Run({.only_prints = true}), ::testing::AllOf(HasSubstr("p: 7777\n"), HasSubstr("large.sh: is larger than 1 MB")));
 }
 
 TEST_F(DevInitCommand, AFolderWithTheKeysOfAnotherNetworkIsAvoidedEveryTime) {

@@ -18,6 +18,7 @@
 #include "dev/plan_file.h"
 #include "support/paths.h"
 #include "testnet/transactions.h"
+#include "msp/certificate.h"
 
 namespace grapevine::app {
 namespace {
@@ -184,6 +185,54 @@ TEST_F(DevNetworkTest, ItGetsReadyWithoutAnOrganisationThatWasRemoved) {
   ASSERT_EQ(Start({.chaincodes = {.chaincodes = {"store=" + store_}}}), "");
   EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("Org2MSP is no longer a member; --fresh"));
   EXPECT_EQ(Submit("Org1", {"mychannel", "store", {"put", "a", "b"}}), "code 0");
+}
+
+TEST_F(DevNetworkTest, UsersHaveTheirIdentitiesCanBeRevokedAndKeepTheirKeys) {
+  using ::testing::HasSubstr;
+  const auto describe = [&](const std::string& more) {
+    Put(kPlanFileName, "organizations: [{msp_id: A, folder: a.test, peers: [p], " + more + "}]\nchannels: [bread]\ncopies: [{from: a.test/users, to: app}]");
+  };
+  const auto read = [&](const std::string& path) { return ReadPlainFile(folder_->path() + "/" + path, "a file").value(); };
+  const auto is_served = [&](const std::string& user) {
+    return network_->Connect("A", user).value()->Evaluate({.channel = "bread", .chaincode = "qscc", .arguments = {"GetChainInfo", "bread"}}).has_value();
+  };
+  const std::string home = "a.test/users/User1@a.test/msp/";
+  describe("users: [User1, User2]");
+  ASSERT_EQ(Start(), "");
+  const std::string key = read(home + "keystore/priv_sk");
+  EXPECT_THAT(read("a.test/.gitignore"), HasSubstr("\n/users/\n"));
+  EXPECT_THAT(read("app/User1@a.test/msp/.gitignore"), HasSubstr("\n/keystore/priv_sk\n"));
+  Query("A", {.channel = "cake", .chaincode = "slices", .arguments = {"Get"}});
+  Query("A", {.channel = "bread", .chaincode = "slices", .arguments = {"Get"}});
+  EXPECT_THAT(terminal_.str(), HasSubstr("grapevine-dev.yaml:2: write `name: cake` in place of bread"));
+  EXPECT_THAT(terminal_.str(), HasSubstr("add `- {name: slices, channel: bread, path: FOLDER}`"));
+  EXPECT_THAT(CorrectAuthority(network_->setup().plan.organizations[0], "", "sales"), HasSubstr("yaml:1: write `affiliations: [org1,"));
+  ASSERT_TRUE(network_->AddUser({.name = "alice"}));
+  for (const char* user : {"alice", "User2"}) {
+    EXPECT_TRUE(is_served(user));
+    ASSERT_TRUE(network_->RevokeUser({.name = user}));
+    EXPECT_FALSE(is_served(user));
+  }
+  EXPECT_FALSE(network_->RevokeUser({.name = "Admin"}));
+  EXPECT_FALSE(network_->RevokeUser({.name = "nobody"}));
+
+  const std::string users = "root_name: root, users: [{name: Admin}, {name: User1, id: baker, attributes: {role: x, b: {ecert: false}}}, User2]";
+  describe(users);
+  ASSERT_EQ(Start(), "");
+  const auto certificate = [&] { return msp::Certificate::FromPem(read(home + "signcerts/cert.pem")).value(); };
+  EXPECT_EQ(certificate()->common_name(), "baker");
+  EXPECT_THAT(certificate()->der(), HasSubstr(R"({"hf.Affiliation":"","hf.EnrollmentID":"baker","hf.Type":"client","role":"x"})"));
+  EXPECT_FALSE(is_served("User2"));
+  EXPECT_TRUE(is_served("User1"));
+  ASSERT_TRUE(network_->RevokeUser({.name = "baker"}));
+  EXPECT_FALSE(is_served("User1"));
+
+  describe(users + ", ca: {subject: {CN: bakers-root}}");
+  EXPECT_THAT(Start(), HasSubstr("--fresh"));
+  ASSERT_EQ(Start({.is_fresh = true}), "");
+  EXPECT_THAT(certificate()->issuer(), HasSubstr("bakers-root"));
+  EXPECT_EQ(read(home + "keystore/priv_sk"), key);
+  EXPECT_TRUE(is_served("User1"));
 }
 
 }  // namespace

@@ -278,6 +278,9 @@ TEST_F(DevPlanTest, AChainGoesOnUnlessWhatItsChannelsNameHasChanged) {
   other.organizations[0].ca.reset();
   other.peers[0].operations_port = 1;
   EXPECT_EQ(FindDifference(stored, other), "");
+  other.channels[0].peers.pop_back();
+  EXPECT_EQ(FindDifference(stored, other), "it has peer peer0.org2.example.com in channel " + plan.channels[0].name);
+  other.channels = plan.channels;
   other.channels.push_back({.name = "e"});
   EXPECT_EQ(FindDifference(stored, other), "it has no channel e");
   other.peers[1].port = 1;

@@ -20,7 +20,7 @@ ProjectFiles ProjectWithService(const std::string& keys) {
           .read = [keys](const std::string&) { return base::Result<std::string>("services: {s: {" + keys + "}}"); }};
 }
 
-ComposeService OnlyServiceOf(const ProjectFiles& files) { return ReadComposeFile(files, "c.yaml").value().at(0); }
+ComposeService OnlyServiceOf(const ProjectFiles& files) { return ReadCompose(files, {{"c.yaml"}}).value().at(0); }
 
 FoundCa CaOfService(const std::string& keys) {
   const ProjectFiles files = ProjectWithService(keys);

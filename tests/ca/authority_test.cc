@@ -276,6 +276,53 @@ TEST_F(CaTest, AddsAndChangesUsersForTheOperator) {
   EXPECT_EQ(AddUser({.id = "alice"}).error().code, base::ErrorCode::kDenied);
 }
 
+TEST_F(CaTest, ARevokerIsBoundToItsTypesAndItsAffiliation) {
+  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" + Attributes({{"hf.Revoker", "true"}, {"hf.Registrar.Roles", "client"}})), kSuccess);
+  ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
+  ASSERT_TRUE(AddUser({.id = "far", .affiliation = "org2"}));
+  ASSERT_TRUE(AddUser({.id = "node", .type = "peer", .affiliation = "org1"}));
+  ASSERT_TRUE(AddUser({.id = "near", .affiliation = "org1"}));
+  const std::string aki = Issuer::Load(client.settings.certificate, client.settings.key).value().aki();
+  const auto issued = client.authority->registry().records().certificates;
+  for (const auto& [serial, certificate] : issued) {
+    if (certificate.owner == "reg") continue;
+    const int expected = certificate.owner == "near" ? kSuccess : 71;
+    EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"serial", serial}, {"aki", aki}}.dump()), expected);
+    EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"id", certificate.owner}}.dump()), expected);
+  }
+}
+
+TEST_F(CaTest, RefusesAUserWithoutRightsEveryTime) {
+  ASSERT_EQ(Register("alice"), kSuccess);
+  ASSERT_EQ(Enroll("alice", "pw"), kSuccess);
+  const std::vector<std::pair<std::string, std::string>> routes = {
+      {"POST", "/register"}, {"POST", "/revoke"}, {"POST", "/gencrl"}, {"GET", "/certificates"}, {"GET", "/identities"}, {"POST", "/identities"},
+      {"GET", "/identities/admin"}, {"PUT", "/identities/admin"}, {"DELETE", "/identities/admin"}, {"GET", "/affiliations"}, {"POST", "/affiliations"},
+      {"GET", "/affiliations/org1"}, {"PUT", "/affiliations/org1"}, {"DELETE", "/affiliations/org1"}};
+  for (const char* body : {R"({"id":"unknown","name":"a"})", R"({"id":"admin","name":"b"})"}) {
+    for (const auto& [method, target] : routes) EXPECT_EQ(As("alice", method, target, body), 71) << method << target;
+    EXPECT_EQ(Enroll("alice", "pw", R"(,"profile":"ca")"), 71);
+  }
+}
+
+TEST_F(CaTest, ReadsListsOfRightsAsStrictlyAsFabric) {
+  EXPECT_EQ(Register("reg", Attributes({{"hf.Registrar.Attributes", "hf.Registrar.*"}})), 71);
+  ASSERT_EQ(Register("reg", Attributes({{"hf.Registrar.Roles", "peer, client"}})), kSuccess);
+  ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
+  EXPECT_EQ(Register("x", R"(,"type":"client")", "reg"), 71);
+  EXPECT_EQ(Register("x", R"(,"type":"peer")", "reg"), kSuccess);
+}
+
+TEST_F(CaTest, KeepsTheOrderOfAttributes) {
+  ASSERT_EQ(Register("x", R"(,"attrs":[{"name":"role","value":"1"},{"name":"b","value":"2"}])"), kSuccess);
+  ASSERT_EQ(As("admin", "PUT", "/identities/x", R"({"type":"peer")" + Attributes({{"a", "3"}, {"role", "4"}}) + "}"), kSuccess);
+  client.Restart();
+  ASSERT_EQ(As("admin", "GET", "/identities/x"), kSuccess);
+  std::string names;
+  for (const nlohmann::json& one : answer["result"]["attrs"]) names += one["name"].get<std::string>() + " ";
+  EXPECT_EQ(names, "role b hf.EnrollmentID hf.Type hf.Affiliation a ");
+}
+
 TEST_F(CaTest, NeedsTheKeyOfItsRoot) {
   client.settings.key = client.ReadFile("keys/a.key");
   EXPECT_THAT(Authority::Open(client.settings, client.disk, "ca").error().message, HasSubstr("not that of the root"));

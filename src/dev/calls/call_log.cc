@@ -279,7 +279,8 @@ void CallLog::AskedLate(const std::string& peer, const chaincode::Message& reque
 void CallLog::Fail(LoggedCall& call, std::string_view error, const std::string& peer) {
   call.state = CallState::kFailed;
   call.error = ShownError(error, call.id);
-  call.remedy = FindRemedy(error);
+  call.remedy = options_.find_correction ? options_.find_correction(call, error) : "";
+  if (call.remedy.empty()) call.remedy = FindRemedy(error);
   if (call.remedy.empty() && call.execution != nullptr && !call.execution->error.empty()) {
     call.remedy = FindRemedy(FindCurableRefusal(*call.execution));
   }

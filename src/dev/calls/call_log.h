@@ -23,6 +23,8 @@ namespace grapevine::app {
 struct CallLogOptions {
   bool shows_successes = true;
   bool shows_channels = false;
+  // Optional: returns a remedy that replaces the general one, or an empty text.
+  std::function<std::string(const LoggedCall&, std::string_view error)> find_correction = {};
   std::size_t max_calls = 1000;
   std::size_t max_bytes = std::size_t{64} << 20;  // of proposals and executions; the oldest ones are dropped first
   // An endorsed call gets a line of its own if it is neither submitted nor in a block after this time.

@@ -78,6 +78,9 @@ std::string_view FindRemedy(std::string_view error) {
   return {};
 }
 
+bool IsAboutUnknownChannel(std::string_view error) { return FindRemedy(error) == kAddChannel; }
+bool IsAboutUnknownChaincode(std::string_view error) { return FindRemedy(error) == kAddChaincode; }
+
 std::string ShownError(std::string_view error, std::string_view transaction_id) {
   const std::array<std::string, 4> prefixes = {"error in simulation: ", "transaction returned with failure: ",
                                                fmt::format("failed to execute transaction {}: ", transaction_id),

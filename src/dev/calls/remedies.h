@@ -8,6 +8,8 @@ namespace grapevine::app {
 
 // Returns the option or command of `grapevine dev` that cures an error, in a sentence; empty if none is known.
 std::string_view FindRemedy(std::string_view error);
+bool IsAboutUnknownChannel(std::string_view error);
+bool IsAboutUnknownChaincode(std::string_view error);
 
 // Removes the prefixes that each layer of a peer adds to an error, and the transaction's id. The result is printable,
 // and its length is bounded.

@@ -54,6 +54,7 @@ ControlSocket::ControlSocket(DevNetwork& network, Options options, std::unique_p
     : network_(network), options_(std::move(options)), server_(std::move(server)) {
   Queue(kDevSave, &ControlSocket::Save);
   Queue(kDevRestore, &ControlSocket::Restore);
+  Queue(kDevRevokeUser, &ControlSocket::RevokeUser);
   Queue(kDevHold, &ControlSocket::Hold);
   Queue(kDevCut, &ControlSocket::Cut);
   Queue(kDevRelease, &ControlSocket::Release);
@@ -80,6 +81,14 @@ Result<void> ControlSocket::ServeNext() {
   next.call->Respond(ControlAnswer(outcome));
   if (!outcome && network_.is_broken()) return std::unexpected(outcome.error());
   return {};
+}
+
+Result<std::string> ControlSocket::RevokeUser(const std::string& encoded) {
+  const auto request = DecodeUserRequest(encoded);
+  if (!request) return std::unexpected(request.error());
+  const auto revoked = network_.RevokeUser(*request);
+  if (!revoked) return std::unexpected(revoked.error());
+  return Tell(*revoked);
 }
 
 Result<std::string> ControlSocket::Save(const std::string& name) {

@@ -38,6 +38,7 @@ class ControlSocket {
 
   ControlSocket(DevNetwork& network, Options options, std::unique_ptr<rpc::GrpcServer> server);
   void Queue(const char* method, Action action);
+  base::Result<std::string> RevokeUser(const std::string& encoded);
   base::Result<std::string> Save(const std::string& name);
   base::Result<std::string> Restore(const std::string& name);
   base::Result<std::string> Hold(const std::string& request);

@@ -1,0 +1,263 @@
+#include "project/application_evidence.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/ascii.h"
+#include "project/names.h"
+#include "project/source_tokens.h"
+#include "runtime/storage/data_folder.h"
+#include "validation/system_chaincodes.h"
+
+namespace grapevine::app::project {
+namespace {
+
+constexpr std::size_t kMaxExpressionTokens = 80;
+
+bool IsSettingsFile(const std::string& path) {
+  const std::string name = base::ToLower(LastPartOf(path));
+  if (name.contains(".env") || name.starts_with("env.") || name.ends_with(".properties") || name.ends_with(".toml"))
+    return true;
+  return (IsYamlFile(name) || name.ends_with(".json")) &&
+         ContainsAny(name, {"application", "config", "settings", "compose", "constants", "default"}) &&
+         !ContainsAny(name, {"configtx", "tsconfig", "fabric-ca", "fablo", "update", "block", "modified", "mspconfig"});
+}
+
+class ApplicationReader {
+ public:
+  ApplicationReader(ApplicationEvidence& evidence, Place place) : evidence_(evidence), place_(std::move(place)) {}
+
+  void ReadSettings(const std::string& text) {
+    std::string section;
+    for (const std::string_view whole : LinesOf(text)) {
+      ++place_.line;
+      const std::string_view line = base::Trim(whole.substr(0, whole.find('#')), " \t\r-,{");
+      const std::size_t sign = line.find_first_of("=:");
+      if (sign == line.npos) continue;
+      const std::string key = Folded(std::string(line.substr(0, sign)));
+      std::string value(base::Trim(line.substr(sign + 1), " \t\"'"));
+      if (value.starts_with("${") && value.ends_with('}')) value = base::Trim(CutAt(value, ':').second, "-}");
+      if (value.empty()) section = key;
+      AddNamed(key == "name" || section == "fabric" ? section + key : key, value);
+      if (!place_.file.contains("compose")) AddPath(value);
+    }
+  }
+
+  void ReadSource(const std::string& text) {
+    evidence_.uses_ca |= place_.rank != Rank::kDistant && ContainsAny(text, {"FabricCAServices(", "HFCAClient"});
+    tokens_ = SourceTokensOf(text);
+    for (std::size_t at = 0; at + 2 < tokens_.size(); ++at) {
+      const SourceToken& token = tokens_[at];
+      if (token.kind == Kind::kSign) continue;
+      place_.line = token.line;
+      if (token.kind == Kind::kString) ReadString(std::string(token.text));
+      if (tokens_[at + 1].Is('(')) ReadCall(at);
+      if (tokens_[at + 1].Is('=') || tokens_[at + 1].Is(':')) ReadAssignment(at);
+    }
+  }
+
+ private:
+  using Kind = SourceToken::Kind;
+
+  static std::string LastName(std::string_view dotted) { return std::string(dotted.substr(dotted.rfind('.') + 1)); }
+  bool IsAt(std::size_t at, char sign) const { return at < tokens_.size() && tokens_[at].Is(sign); }
+
+  void AddName(bool is_channel, const std::string& name, bool is_weak) {
+    std::vector<NameCandidate>& list = is_channel ? evidence_.channels : evidence_.chaincodes;
+    const bool is_name = is_channel ? runtime::IsChannelName(name) : validation::IsChaincodeName(name);
+    if (!is_name || list.size() == kMaxCandidates ||
+        IsOneOf(name, {"qscc", "cscc", "lscc", "string", "true", "false", "null"}) || name.starts_with("your"))
+      return;
+    list.push_back({{place_, name},
+                    is_weak || ContainsAny(place_.file, {".test.", ".spec.", "_test.", "/test/", "/tests/", "caliper",
+                                                         "frontend"})});
+  }
+
+  void AddNamed(const std::string& key, const std::string& value) {
+    if (!ContainsAny(key, {"channel", "chaincode", "contract", "ccname"}) ||
+        ContainsAny(key, {"sys", "version", "lang", "path", "label", "type", "dir", "core"}) || Folded(value) == key)
+      return;
+    const bool is_clear = ContainsAny(key, {"channelname", "chaincodename", "chaincodeid", "ccname"}) ||
+                          key.ends_with("chaincode") ||
+                          (key.ends_with("channel") && ContainsAny(key, {"fabric", "hlf", "blockchain", "ledger"}));
+    AddName(key.contains("channel"), value, !is_clear);
+  }
+
+  void AddPath(const std::string& path) {
+    if (path.contains(' ') || path.size() > kMaxProjectPath || evidence_.paths.size() == kMaxCandidates ||
+        ContainsAny(place_.file, {"caliper", "explorer", "benchmark"}))
+      return;
+    if (ContainsAny(path, {"peerOrganizations", "keystore/", "signcerts"}) || IsProfileName(path))
+      evidence_.paths.push_back({place_, path});
+  }
+
+  void ReadString(const std::string& text) {
+    // Spring writes a setting with its default as ${KEY:VALUE}.
+    if (text.starts_with("${") && text.ends_with('}')) {
+      const auto [key, value] = CutAt(base::Trim(text, "${}"), ':');
+      AddNamed(Folded(key), value);
+      AddPath(value);
+    }
+    if (!text.contains('-') || evidence_.unread_options.size() == kMaxCandidates) return;
+    for (const char* option :
+         {"--signature-policy", "--collections-config", "--init-required", "--id.attrs", "-ccep"}) {
+      if (text.contains(option)) evidence_.unread_options.push_back({place_, option});
+    }
+  }
+
+  void ReadCall(std::size_t at) {
+    const std::string function = base::ToLower(LastName(tokens_[at].text));
+    const bool is_channel = IsOneOf(function, {"getnetwork", "channelcontext", "newchannel", "getchannel"});
+    if (!is_channel && !IsOneOf(function, {"getcontract", "getcontractwithname", "readfilesync", "readfile", "fromfile",
+                                           "readdirsync"}))
+      return;
+    // A function of the application with such a name may take other arguments.
+    const bool is_method = (tokens_[at].text.contains('.') &&
+                            ContainsAny(base::ToLower(tokens_[at].text.substr(0, tokens_[at].text.rfind('.'))),
+                                        {"net", "gateway", "gw", "channel", "sdk", "client"})) ||
+                           (at > 0 && IsAt(at - 1, '.'));
+    const std::string value = ValueFrom(at + 2);
+    is_channel || function.starts_with("get") ? AddName(is_channel, value, !is_method) : AddPath(value);
+  }
+
+  void ReadAssignment(std::size_t at) {
+    const std::string name =
+        LastName(tokens_[tokens_[at].text == "string" && at > 1 ? at - (IsAt(at - 1, ':') ? 2 : 1) : at].text);
+    const std::string value = ValueFrom(at + (IsAt(at + 1, ':') && IsAt(at + 2, '=') ? 3 : 2));
+    if (value == "*") return;
+    constants_[name] = value;
+    AddNamed(Folded(name), value);
+    AddPath(value);
+  }
+
+  std::string Constant(std::string_view name) const {
+    if (name == "__dirname") return ".";
+    const auto found = constants_.find(LastName(name));
+    return found == constants_.end() ? "*" : found->second;
+  }
+
+  std::string Interpolated(std::string_view text) const {
+    std::string value;
+    text = text.substr(0, kMaxProjectPath);
+    for (std::size_t open = 0; (open = text.find("${")) != text.npos && text.find('}', open) != text.npos;) {
+      const std::size_t close = text.find('}', open);
+      value.append(text.substr(0, open)).append(Constant(text.substr(open + 2, close - open - 2)));
+      text.remove_prefix(close + 1);
+    }
+    return ReplaceAll(ReplaceAll(value.append(text), "%s", "*"), "%d", "*");
+  }
+
+  std::string ValueFrom(std::size_t at) {
+    next_ = at;
+    end_ = std::min(tokens_.size(), at + kMaxExpressionTokens);
+    return Expression();
+  }
+
+  // Reads a concatenation. The value of `a || b` is the default b.
+  std::string Expression() {
+    std::string value = Term();
+    while (next_ < end_) {
+      if ((IsAt(next_, '|') && IsAt(next_ + 1, '|')) || (IsAt(next_, '?') && IsAt(next_ + 1, '?'))) {
+        next_ += 2;
+        value = Term();
+      } else if (IsAt(next_, '+')) {
+        ++next_;
+        value += Term();
+      } else {
+        break;
+      }
+    }
+    return value.size() > kMaxProjectPath ? "*" : value;
+  }
+
+  std::string Term() {
+    if (next_ >= end_ || tokens_[next_].kind == Kind::kSign) return "*";
+    const SourceToken& token = tokens_[next_++];
+    if (token.kind == Kind::kString) return Interpolated(token.text);
+    if (IsAt(next_, '<') && IsAt(next_ + 2, '>')) next_ += 3;
+    if (!IsAt(next_, '(')) return Constant(token.text);
+    std::vector<std::string> arguments;
+    do {
+      if (!IsAt(++next_, ')')) arguments.push_back(Expression());
+    } while (next_ < end_ && IsAt(next_, ','));
+    if (!IsAt(next_, ')')) return "*";
+    ++next_;
+    return ValueOfCall(token.text, arguments);
+  }
+
+  std::string ValueOfCall(std::string_view dotted, const std::vector<std::string>& arguments) const {
+    const std::string whole = base::ToLower(dotted);
+    const std::string function = LastName(whole);
+    if (function == "cwd") return ".";
+    if (arguments.empty()) return "*";
+    if (IsOneOf(function, {"sprintf", "format", "clean", "abs", "require"})) return arguments[0];
+    if (!IsOneOf(function, {"join", "resolve"}) && !IsOneOf(whole, {"paths.get", "path.of"})) {
+      return arguments.size() == 2 && ContainsAny(whole, {"env", "default", "config", "property", "optional"})
+                 ? arguments[1]
+                 : "*";
+    }
+    const bool is_of_module = IsOneOf(CutAt(whole, '.').first, {"path", "paths", "filepath", "os", function});
+    std::string path = is_of_module ? "" : Constant(dotted.substr(0, dotted.rfind('.')));
+    for (const std::string& part : arguments) path = JoinPath(path, part);
+    return path;
+  }
+
+  ApplicationEvidence& evidence_;
+  Place place_;
+  std::vector<SourceToken> tokens_;
+  std::size_t next_ = 0;
+  std::size_t end_ = 0;
+  std::map<std::string, std::string> constants_;
+};
+
+}  // namespace
+
+bool IsSourceFile(const std::string& path) {
+  return IsOneOf(std::string_view(path).substr(path.rfind('.') + 1),
+                 {"js", "ts", "mjs", "cjs", "go", "java", "kt", "py"});
+}
+
+bool IsProfileName(const std::string& path) {
+  if (!IsYamlFile(path) && !path.ends_with(".json")) return false;
+  return ContainsAny(base::ToLower(LastPartOf(path)), {"connection", "ccp"}) && !path.contains("template");
+}
+
+ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<std::string>& chaincode_folders,
+                                     Notes& notes) {
+  std::vector<std::string> paths;
+  for (const std::string& path : files.paths) {
+    if ((!IsSourceFile(path) && !IsSettingsFile(path)) ||
+        ContainsAny(path, {"/dist/", "/build/", "/target/", "/static/", "/public/", ".min.", ".d.ts", ".pb."}))
+      continue;
+    if (std::ranges::none_of(FoldersAbove(path),
+                             [&](const std::string& one) { return !one.empty() && chaincode_folders.contains(one); }))
+      paths.push_back(path);
+  }
+  // Settings come first, because they replace the defaults in the source.
+  SortBy(paths, [](const std::string& path) {
+    return std::tuple(IsSourceFile(path),
+                      !ContainsAny(base::ToLower(path), {"fabric", "gateway", "ledger", "chain", "config", "connect"}),
+                      DepthOf(path));
+  });
+  ApplicationEvidence evidence;
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < std::min(paths.size(), kMaxSourceFiles) && bytes < kMaxSourceBytes; ++count) {
+    const std::string& path = paths[count];
+    const std::string text = files.TextOf(path);
+    bytes += text.size();
+    if (!ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "Contract", "Network(", "Organizations",
+                            "keystore", "connection", "ccp", "FabricCA"}))
+      continue;
+    ApplicationReader reader(evidence,
+                             {.file = path, .rank = IsInSamples(files, path) ? Rank::kDistant : Rank::kApplication});
+    IsSourceFile(path) ? reader.ReadSource(text) : reader.ReadSettings(text);
+  }
+  if (count < paths.size())
+    notes.push_back(fmt::format("GAP: the source exceeds a limit, and these files are not read: {}.",
+                                SomeOf(WordsFrom(paths, count))));
+  return evidence;
+}
+
+}  // namespace grapevine::app::project

@@ -1,0 +1,303 @@
+// Decides where keys and connection profiles have to be, from the paths that applications open and scripts copy to.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ascii.h"
+#include "project/decide/decisions.h"
+#include "project/names.h"
+#include "project/shell/utilities.h"
+
+namespace grapevine::app::project {
+namespace {
+
+constexpr std::size_t kMaxFoundCopies = 60;
+constexpr char kPeersTree[] = "peerOrganizations";
+
+// Says whether a script makes connection profiles from this template for an application. The templates of the network's
+// own scripts lie in `organizations`, above its keys, or beside a configtx.yaml.
+bool IsTemplateOfApplication(const ProjectFiles& files, const FoundNetwork& network, const std::string& path) {
+  const std::string folder = ParentOf(path);
+  const auto is_below = [&](const FoundOrganization& one) { return IsWithin(one.folder, folder); };
+  return (LastPartOf(path) == "ccp-template.json" || LastPartOf(path) == "ccp-template.yaml") &&
+         LastPartOf(folder) != "organizations" && !files.paths.contains(JoinPath(folder, "configtx.yaml")) &&
+         std::ranges::none_of(network.organizations, is_below);
+}
+
+std::string LabelOf(const FoundOrganization& organization) { return CutAt(LastPartOf(organization.folder), '.').first; }
+
+// Returns the profile that the network writes, in the format of the file `like`.
+std::string ProfileOf(const FoundOrganization& organization, const std::string& like) {
+  const std::string& own = organization.connection_profile;
+  return (own.empty() ? organization.folder + "/connection-" + LabelOf(organization) : own) +
+         (like.ends_with(".json") ? ".json" : ".yaml");
+}
+
+// Returns the files and folders of an organisation that scripts usually copy.
+Words WrittenPaths(const FoundOrganization& organization) {
+  const std::string& folder = organization.folder;
+  const std::string domain = LastPartOf(folder);
+  Words paths = {folder, folder + "/users", folder + "/msp"};
+  if (organization.root_name.empty())
+    paths.insert(paths.end(),
+                 {folder + "/tlsca/tlsca." + domain + "-cert.pem", folder + "/ca/ca." + domain + "-cert.pem"});
+  if (!organization.peers.empty())
+    paths.insert(paths.end(), {ProfileOf(organization, ".json"), ProfileOf(organization, ".yaml")});
+  for (const FoundNode& peer : organization.peers) paths.push_back(folder + "/peers/" + peer.name + "/tls/ca.crt");
+  for (const std::string& user : organization.users) {
+    const std::string home = fmt::format("{}/users/{}@{}", folder, user, domain);
+    paths.insert(paths.end(),
+                 {home, home + "/msp", home + "/msp/keystore/" + organization.key_file,
+                  home + "/msp/signcerts/cert.pem", home + "/msp/signcerts/" + LastPartOf(home) + "-cert.pem"});
+  }
+  return paths;
+}
+
+class PathDecision {
+ public:
+  PathDecision(const Evidence& evidence, FoundNetwork& network) : files_(evidence.files), network_(network) {
+    for (const Candidate& path : evidence.application.paths) {
+      if (path.place.rank != Rank::kDistant) opened_.push_back(path);
+    }
+    for (const std::string& path : files_.paths) {
+      if (IsProfileName(path) && !IsOwn(path) && !IsInSamples(files_, path) &&
+          !ContainsAny(path, {"explorer", "caliper", kPeersTree}))
+        profiles_.push_back(path);
+    }
+  }
+
+  void Decide(const std::vector<ScriptCommand>& commands) {
+    for (const Candidate& path : opened_) TakeUserAndKeyName(path);
+    for (const ScriptCommand& command : commands) {
+      if (IsOneOf(command.words[0], {"cp", "mv"}) && command.place.tier() == Rank::kScript) TakeCopy(command);
+    }
+    TakeTrees();
+    for (const Candidate& path : opened_) {
+      if (IsProfileName(path.value)) TakeProfile(path);
+    }
+    ProposeForCommittedFiles();
+    if (!unmet_.empty())
+      network_.notes.push_back(fmt::format(
+          "GAP: the network writes nothing to these paths; change them, a `folder`, or `copies`: {}.", SomeOf(unmet_)));
+  }
+
+ private:
+  bool IsOwn(const std::string& path) const {
+    return std::ranges::any_of(network_.organizations,
+                               [&](const FoundOrganization& one) { return IsWithin(path, one.folder); });
+  }
+
+  void NoteUnmet(const Candidate& path) {
+    if (told_.insert(path.value).second) unmet_.push_back(path.value + " in " + path.place.Text());
+  }
+
+  void Copy(const std::string& from, const std::string& to, const std::string& note, bool is_wanted = true) {
+    if (to.empty() || IsWithin(to, from) || ContainsAny("/" + to, {"*", "/.git", "/grapevine-dev"}) ||
+        std::ranges::count(network_.copies, to, &FoundCopy::to) > 0)
+      return;
+    if (network_.copies.size() >= kMaxFoundCopies)
+      return AddOnce(network_.notes, fmt::format("GAP: only the first {} copies are listed.", kMaxFoundCopies));
+    const bool is_made = is_wanted && !files_.HasFile(to) && !files_.HasFolder(to);
+    network_.copies.push_back(
+        {from, to, is_made,
+         is_made ? note
+                 : "GAP: if the application reads one of these, remove the # to have it overwritten at each start."});
+  }
+
+  void TakeUserAndKeyName(const Candidate& path) {
+    const Words parts = SplitAt(path.value, "/");
+    const auto after = [&](const char* part) {
+      const auto found = std::ranges::find(parts, part);
+      return parts.end() - found > 1 ? found[1] : "*";
+    };
+    for (FoundOrganization& one : network_.organizations) {
+      if (one.peers.empty() || !MatchesGlob(after(kPeersTree), LastPartOf(one.folder))) continue;
+      if (const std::string key = after("keystore"); IsPlainName(key) && named_keys_.insert(one.msp_id).second) {
+        one.key_file = key;
+      } else if (IsPlainName(key) && key != one.key_file) {
+        NoteUnmet(path);
+      }
+      const auto [user, domain] = CutAt(after("users"), '@');
+      if (!IsPlainName(user) || !MatchesGlob(domain, LastPartOf(one.folder)) || std::ranges::count(one.users, user) > 0)
+        continue;
+      one.users.push_back(user);
+      one.notes.push_back(fmt::format("GUESS: {} opens the keys of {}, a user that no script was seen to make.",
+                                      path.place.Text(), user));
+    }
+  }
+
+  void TakeCopy(const ScriptCommand& command) {
+    Words paths = WordsFrom(command.words, 1);
+    std::erase_if(paths, [](const std::string& word) { return word.starts_with('-'); });
+    if (paths.size() < 2) return;
+    const auto target = InProject(ShellPath(command.folder, paths.back()));
+    if ((target && IsOwn(*target)) || ContainsAny(paths.back(), {"explorer", "backup"})) return;
+    const bool is_into = paths.back().ends_with('/') || (target && (target->empty() || files_.HasFolder(*target)));
+    for (std::size_t i = 0; i + 1 < paths.size(); ++i) {
+      const std::string source = InProject(ShellPath(command.folder, paths[i])).value_or("");
+      bool is_taken = false;
+      for (const FoundOrganization& organization : network_.organizations) {
+        for (const std::string& written : WrittenPaths(organization)) {
+          // A folder above an organisation's is copied as far as the network writes it.
+          std::string match = written;
+          while (written == organization.folder && DepthOf(match) > DepthOf(source)) match = ParentOf(match);
+          if (!target || DepthOf(match) != DepthOf(source) || !MatchesGlob(source, match)) continue;
+          const bool keeps_name =
+              !paths[i].ends_with("/.") &&
+              (is_into || (source.contains('*') && !ContainsAny(LastPartOf(*target), {".", "_sk"})));
+          Copy(written, (keeps_name ? JoinPath(*target, LastPartOf(match)) : *target) + written.substr(match.size()),
+               command.place.file + " makes these copies.");
+          is_taken = true;
+        }
+      }
+      if (!is_taken && IsOwn(source)) NoteUnmet({command.place, paths.back()});
+    }
+  }
+
+  // A relative path begins at its file or at the working folder, which may be any folder above. The most likely
+  // meaning comes first: the one of which most exists.
+  Words Meanings(const Candidate& path) const {
+    if (path.value.starts_with('*'))
+      return {"*" + ReplaceAll(ReplaceAll(CutAt(path.value, '/').second, "../", ""), "//", "/")};
+    Words meanings;
+    for (const std::string& folder : FoldersAbove(path.place.file)) {
+      if (const auto found = files_.Resolve(folder, path.value); found && !IsAbsolutePath(path.value))
+        meanings.push_back(*found);
+    }
+    SortBy(meanings, [&](const std::string& one) {
+      return std::ranges::count_if(FoldersAbove(one),
+                                   [&](const std::string& folder) { return !files_.HasFolder(folder); });
+    });
+    return meanings;
+  }
+
+  bool Reaches(const Candidate& path, const std::string& target) const {
+    return std::ranges::any_of(Meanings(path), [&](const std::string& one) { return MatchesGlob(one, target); });
+  }
+
+  void TakeTrees() {
+    std::vector<Candidate> missing;
+    bool is_any_met = false;
+    for (const Candidate& path : opened_) {
+      const std::size_t at = path.value.find(kPeersTree);
+      if (at == std::string::npos) continue;
+      const Candidate tree{path.place, (at == 0 ? "*/" : path.value.substr(0, at)) + kPeersTree};
+      const std::string domain = CutAt(CutAt(path.value.substr(at), '/').second, '/').first;
+      const auto has_domain = [&](const FoundOrganization& one) {
+        return domain.empty() || MatchesGlob(domain, LastPartOf(one.folder));
+      };
+      if (std::ranges::none_of(network_.organizations, has_domain)) {
+        NoteUnmet({path.place, tree.value + "/" + domain});
+      } else if (std::ranges::any_of(
+                     network_.organizations,
+                     [&](const FoundOrganization& one) { return Reaches(tree, ParentOf(one.folder)); }) ||
+                 std::ranges::any_of(network_.copies,
+                                     [&](const FoundCopy& one) { return Reaches(tree, ParentOf(one.to)); })) {
+        is_any_met |= !tree.value.starts_with('*');
+      } else {
+        missing.push_back(tree);
+      }
+    }
+    std::string chosen;
+    for (const Candidate& tree : missing) {
+      if (Reaches(tree, chosen)) continue;
+      const Words meanings = Meanings(tree);
+      if (is_any_met || !chosen.empty() || meanings.empty() || meanings[0].contains('*')) {
+        NoteUnmet(tree);
+        continue;
+      }
+      chosen = meanings[0];
+      for (const FoundOrganization& one : network_.organizations) {
+        if (!one.peers.empty())
+          Copy(one.folder, chosen + "/" + LastPartOf(one.folder),
+               fmt::format("GUESS: {} opens {}.", tree.place.Text(), tree.value));
+      }
+    }
+  }
+
+  // Returns the organisation after which a profile is named, else the first one with peers.
+  const FoundOrganization& OwnerOfProfile(const std::string& path) const {
+    return *std::ranges::max_element(network_.organizations, {}, [&](const FoundOrganization& one) {
+      const std::string name = Folded(LastPartOf(path));
+      return std::tuple(!one.peers.empty(), IsWithin(path, one.folder),
+                        name.contains(Folded(LabelOf(one))) ? LabelOf(one).size() : 0,
+                        name.contains(ReplaceAll(Folded(one.msp_id), "msp", "")));
+    });
+  }
+
+  void TakeProfile(const Candidate& path) {
+    const auto reaches = [&](const std::string& target) {
+      return path.value.contains('/') ? Reaches(path, target) : MatchesGlob(path.value, LastPartOf(target));
+    };
+    if (std::ranges::any_of(profiles_, reaches) || std::ranges::any_of(network_.copies, reaches, &FoundCopy::to))
+      return;
+    for (const FoundOrganization& one : network_.organizations) {
+      const std::string own = ProfileOf(one, path.value);
+      if (reaches(own) || (path.value.contains(kPeersTree) && MatchesGlob(LastPartOf(path.value), LastPartOf(own))))
+        return;
+    }
+    const Words meanings = Meanings(path);
+    if (meanings.empty() || !path.value.contains('/') || ParentOf(meanings[0]).contains('*') ||
+        path.value.starts_with('*') || (path.value.contains(kPeersTree) && !IsOwn(meanings[0])))
+      return NoteUnmet(path);
+    const std::string name = LastPartOf(path.value);
+    for (const FoundOrganization& one : network_.organizations) {
+      if (one.peers.empty() || (!name.contains('*') && &one != &OwnerOfProfile(meanings[0]))) continue;
+      const std::string own = ProfileOf(one, name);
+      Copy(own,
+           JoinPath(ParentOf(meanings[0]),
+                    MatchesGlob(name, LastPartOf(own)) ? LastPartOf(own) : ReplaceAll(name, "*", LabelOf(one))),
+           fmt::format("GUESS: {} opens {}.", path.place.Text(), path.value));
+    }
+  }
+
+  // A committed profile works if it names this machine and refers to the network's certificates by their paths.
+  bool IsUsableProfile(const std::string& path) const {
+    const std::string text = files_.TextOf(path);
+    if (text.contains("dial_timeout")) return true;  // This is the connection.json of a chaincode.
+    return ContainsAny(text, {"://localhost", "://127.0.0.1", "entityMatchers"}) &&
+           !ContainsAny(text, {"BEGIN CERTIFICATE", ": /", ": \"/", ":\"/", "${"});
+  }
+
+  void ProposeForCommittedFiles() {
+    for (const std::string& path : profiles_) {
+      if (!IsUsableProfile(path)) Copy(ProfileOf(OwnerOfProfile(path), path), path, "", false);
+    }
+    std::set<std::string> wallets;
+    for (const std::string& path : files_.paths) {
+      if ((path.ends_with(".id") && files_.TextOf(path).contains("CERTIFICATE")) ||
+          (path.ends_with("_sk") && !IsOwn(path) && !ContainsAny(path, {"fabric-ca", "explorer", "ordererOrg"}))) {
+        if (!IsInSamples(files_, path)) wallets.insert(ParentOf(path.substr(0, path.find(kPeersTree))));
+      }
+      if (!path.contains("ccp-template") || IsInSamples(files_, path) ||
+          !IsTemplateOfApplication(files_, network_, path))
+        continue;
+      for (const FoundOrganization& one : network_.organizations) {
+        if (!one.peers.empty())
+          Copy(ProfileOf(one, path), JoinPath(ParentOf(path), LastPartOf(ProfileOf(one, path))), "", false);
+      }
+    }
+    if (!wallets.empty())
+      network_.notes.push_back(
+          fmt::format("GAP: the peers refuse identities of another network. If the application has such in these "
+                      "folders, remove them and enrol again: {}.",
+                      SomeOf({wallets.begin(), wallets.end()})));
+  }
+
+  const ProjectFiles& files_;
+  FoundNetwork& network_;
+  std::vector<Candidate> opened_;
+  Words profiles_;  // those that the project has
+  Words unmet_;
+  std::set<std::string> told_;
+  std::set<std::string> named_keys_;  // the MSP ids for which the application names the key's file
+};
+
+}  // namespace
+
+void DecidePaths(const Evidence& evidence, FoundNetwork& network) {
+  PathDecision(evidence, network).Decide(evidence.commands);
+}
+
+}  // namespace grapevine::app::project
