@@ -35,9 +35,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     static_cast<void>(files.Parse(path, project::ReadConfigtx));
     static_cast<void>(files.Parse(path, project::ReadCryptoConfig));
     static_cast<void>(project::ReadCompose(files, {{path}}));
- for (const char* name : {"fuzz.sh", "fuzz.js", "README.md"}) {
- texts.emplace(name, texts.at(path));
- files.paths.insert(name);}
+    for (const char* name : {"fuzz.sh", "fuzz.js", "README.md"}) {
+      texts.emplace(name, texts.at(path));
+      files.paths.insert(name);
+    }
   }
   const auto network = project::FindNetwork(files);
   if (!network) return 0;

@@ -68,11 +68,12 @@ class ApplicationReader {
     std::vector<NameCandidate>& list = is_channel ? evidence_.channels : evidence_.chaincodes;
     const bool is_name = is_channel ? runtime::IsChannelName(name) : validation::IsChaincodeName(name);
     if (!is_name || list.size() == kMaxCandidates ||
-        IsOneOf(name, {"qscc", "cscc", "lscc", "string", "true", "false", "null"}) || name.starts_with("your"))
+        IsOneOf(name, {"qscc", "cscc", "lscc", "channelName", "chaincodeName", "string", "true", "false", "null"}) ||
+        name.starts_with("your"))
       return;
     list.push_back({{place_, name},
-                    is_weak || ContainsAny(place_.file, {".test.", ".spec.", "_test.", "/test/", "/tests/", "caliper",
-                                                         "frontend"})});
+                    is_weak || ContainsAny(place_.file, {".test.", "Test", "backup", ".spec.", "_test", "/test/",
+                                                         "/tests/", "caliper", "frontend"})});
   }
 
   void AddNamed(const std::string& key, const std::string& value) {
@@ -82,7 +83,10 @@ class ApplicationReader {
     const bool is_clear = ContainsAny(key, {"channelname", "chaincodename", "chaincodeid", "ccname"}) ||
                           key.ends_with("chaincode") ||
                           (key.ends_with("channel") && ContainsAny(key, {"fabric", "hlf", "blockchain", "ledger"}));
-    AddName(key.contains("channel"), value, !is_clear);
+    // Settings that were copied from a sample often keep its names, unused.
+    const bool is_left_over =
+        place_.file.ends_with(".json") && IsOneOf(value, {"mychannel", "mycc", "basic", "fabcar"});
+    AddName(key.contains("channel"), value, !is_clear || is_left_over);
   }
 
   void AddPath(const std::string& path) {

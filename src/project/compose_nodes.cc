@@ -250,7 +250,7 @@ FoundOrganization* OwnerOfCa(const ComposeService& service, const FoundCa& ca,
     return HasWord(service.name, word) || HasWord(ca.name, word) || HasWord(LastPartOf(ca.home), word);
   };
   // Rank 0 is the surest sign. The label of example.com is also a word of ca.org1.example.com, so it comes last.
-  constexpr int kNoMatch = 5;
+  constexpr int kNoMatch = 6;
   const auto rank = [&](const FoundOrganization& organization) {
     for (const ComposeService::Volume& volume : service.volumes) {
       if (IsWithin(volume.source, organization.folder)) return 0;
@@ -261,7 +261,13 @@ FoundOrganization* OwnerOfCa(const ComposeService& service, const FoundCa& ca,
     if (has_label && !organization.peers.empty()) return 1;
     if (is_named(base::ToLower(id).ends_with("msp") ? id.substr(0, id.size() - 3) : id)) return 2;
     if (!organization.orderers.empty() && (is_named("orderer") || is_named("ordererOrg"))) return 3;
-    return has_label && !organization.ca ? 4 : kNoMatch;
+    const auto is_part = [&](const std::string& word) {
+      return word.size() > 2 && Folded(id + CutAt(domain, '.').first).contains(word);
+    };
+    if (organization.ca && organization.ca->name != ca.name) return kNoMatch;
+    if (!organization.peers.empty() && std::ranges::any_of(SplitAt(base::ToLower(service.name), "._-"), is_part))
+      return 4;
+    return has_label ? 5 : kNoMatch;
   };
   const auto best = std::ranges::min_element(organizations, {}, rank);
   return best == organizations.end() || rank(*best) == kNoMatch ? nullptr : &*best;

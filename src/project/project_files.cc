@@ -67,6 +67,7 @@ std::vector<std::string> FoldersAbove(std::string path) {
 }
 
 bool IsInSamples(const ProjectFiles& files, const std::string& path) {
+  if (ContainsAny(path, {"blockchain-explorer/", "ci/scripts/run-test-network"})) return true;
   for (const char* sample :
        {"asset-transfer-", "token-", "auction", "commercial-paper", "fabcar", "high-throughput", "interest_rate",
         "off_chain_data", "test-network-", "test-application", "full-stack-asset", "hardware-security", "ci/",

@@ -60,7 +60,7 @@ std::ptrdiff_t DepthOf(std::string_view path);
 std::ptrdiff_t SharedDepth(std::string_view a, std::string_view b);
 // Returns the folder of a file and all above it, ending with "".
 std::vector<std::string> FoldersAbove(std::string path);
-// Tells whether a path belongs to one of the samples in a copy of fabric-samples.
+// Tells whether a path belongs to one of the samples in a copy of fabric-samples, or to a copy of Hyperledger Explorer.
 bool IsInSamples(const ProjectFiles& files, const std::string& path);
 bool IsYamlFile(std::string_view path);
 // Returns the parts of `text` between any of the separators, without the empty ones.

@@ -42,7 +42,7 @@ std::vector<ScriptCommand> ReadScriptCommands(const ProjectFiles& files, Notes& 
     // Copies of the test network come with its manuals.
     if (IsDocument(path) && DepthOf(path) > 0 &&
         ContainsAny(text, {"Running the test network", "Running Chaincode as Service",
-                           "Adding Org3 to the test network", "prometheus-grafana"}))
+                           "script to add another organization", "-ccp ../asset-transfer-", "prometheus-grafana"}))
       continue;
     const Rank rank = IsInSamples(files, path) ? Rank::kDistant : IsDocument(path) ? Rank::kDocumented : Rank::kScript;
     if (rank == Rank::kScript) AddMentionedScripts(path, text, mentioned);
@@ -50,8 +50,9 @@ std::vector<ScriptCommand> ReadScriptCommands(const ProjectFiles& files, Notes& 
   }
   for (auto& [rank, path] : entries) {
     // The test network comes with scripts for a third organisation, which most projects never call.
-    if (rank == Rank::kScript && (mentioned.contains(LastPartOf(path)) ||
-                                  ContainsAny(path, {"addOrg3", "org3-scripts", "add_new_orderer", "/orderer"})))
+    if (rank == Rank::kScript &&
+        (mentioned.contains(LastPartOf(path)) ||
+         ContainsAny(path, {"addOrg3", "deployCCAAS", "org3-scripts", "add_new_orderer", "/orderer"})))
       rank = Rank::kUnreached;
   }
   SortBy(entries, [](const auto& entry) { return entry.first; });

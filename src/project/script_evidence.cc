@@ -129,7 +129,9 @@ class CommandReader {
       most = score;
       best = package;
     }
-    if (best != nullptr) SetPath(*best, best->Option({"-p", "--path"}), deployment);
+    const auto is_namesake = [&](const std::string& folder) { return LastPartOf(folder) == deployment.value; };
+    if (best != nullptr && (most > 1 || std::ranges::none_of(folders_, is_namesake)))
+      SetPath(*best, best->Option({"-p", "--path"}), deployment);
     Add(command, std::move(deployment));
   }
 

@@ -9,6 +9,7 @@
 
 #include "app/commands.h"
 #include "app/init_command.h"
+#include "app/invented_projects.h"
 #include "client/collections_file.h"
 #include "dev/chaincode_choice.h"
 #include "dev/dev_files.h"
@@ -18,7 +19,6 @@
 #include "project/crypto_config.h"
 #include "project/find_network.h"
 #include "project/plan_text.h"
-#include "app/invented_projects.h"
 
 namespace grapevine::app::project {
 namespace {
@@ -144,7 +144,7 @@ TEST(DevInit, AChannelIsNamedByALiteralInAScriptOrElseAfterItsProfile) {
                                                             "configtxgen -profile Fees \\\n  -channelID money\n"
                                                             "# configtxgen -profile Reports -channelID old\n"}}));
   ASSERT_EQ(plan.channels.size(), 1U);
-EXPECT_EQ(plan.channels[0].name + " " + plan.channels[0].profile, "money Fees");
+  EXPECT_EQ(plan.channels[0].name + " " + plan.channels[0].profile, "money Fees");
 }
 
 TEST(DevInit, ChaincodesAreFoundByTheirLibrariesAndNamedByScripts) {
@@ -174,7 +174,7 @@ TEST(DevInit, APolicyOrCollectionsThatCouldNotBeCommittedAreLeftOut) {
   const DevDefinition chaincode = PlanFor(texts).chaincodes.at(0);
   EXPECT_FALSE(chaincode.policy);
   EXPECT_EQ(chaincode.collections_file, "");
-EXPECT_EQ(chaincode.collections, "") << "the start must not take the file by default";
+  EXPECT_EQ(chaincode.collections, "") << "the start must not take the file by default";
   EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: the policy OR('Org7MSP.peer') does not fit"));
 }
 
@@ -244,8 +244,8 @@ TEST(DevInit, CopiesAreProposedWhereAnApplicationHasAProfileOrItsTemplate) {
   std::vector<std::string> copies;
   for (const FoundCopy& copy : network.value().copies) copies.push_back(LastPartOf(copy.from) + " " + copy.to);
   EXPECT_THAT(copies, ::testing::UnorderedElementsAre("connection-org1.json api/connection-org1.json",
-                                  "connection-org2.json api/connection-org2.json",
-                                  "connection-org1.yaml cli/connection-org1.yaml"));
+                                                      "connection-org2.json api/connection-org2.json",
+                                                      "connection-org1.yaml cli/connection-org1.yaml"));
 }
 
 TEST(DevInit, NoFolderLiesOutsideTheProjectAndTextsStayTexts) {
@@ -364,9 +364,11 @@ TEST_F(DevInitCommand, LinksAndLibrariesAreNeitherReadNorWrittenThrough) {
 TEST_F(DevInitCommand, ALinkedEnvFileIsReadAndALargeFileIsNamed) {
   Put(".settings/ports", "PORT: 7777\n");
   std::filesystem::create_symlink("../.settings/ports", folder_.path() / "network/.env");
-  Put("network/docker-compose.yaml", "services: {p: {image: grapevine, ports: ['$PORT:7051'], environment: [CORE_PEER_LOCALMSPID=MillMSP]}}");
+  Put("network/docker-compose.yaml",
+      "services: {p: {image: grapevine, ports: ['$PORT:7051'], environment: [CORE_PEER_LOCALMSPID=MillMSP]}}");
   Put("large.sh", std::string(2 << 20, '#'));
-  EXPECT_THAT(Run({.only_prints = true}), ::testing::AllOf(HasSubstr("p: 7777\n"), HasSubstr("large.sh: is larger than 1 MB")));
+  EXPECT_THAT(Run({.only_prints = true}),
+              ::testing::AllOf(HasSubstr("p: 7777\n"), HasSubstr("large.sh: is larger than 1 MB")));
 }
 
 TEST_F(DevInitCommand, AFolderWithTheKeysOfAnotherNetworkIsAvoidedEveryTime) {

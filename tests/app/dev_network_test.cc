@@ -16,9 +16,9 @@
 #include "common/configtx.pb.h"
 #include "dev/dev_files.h"
 #include "dev/plan_file.h"
+#include "msp/certificate.h"
 #include "support/paths.h"
 #include "testnet/transactions.h"
-#include "msp/certificate.h"
 
 namespace grapevine::app {
 namespace {
@@ -190,11 +190,17 @@ TEST_F(DevNetworkTest, ItGetsReadyWithoutAnOrganisationThatWasRemoved) {
 TEST_F(DevNetworkTest, UsersHaveTheirIdentitiesCanBeRevokedAndKeepTheirKeys) {
   using ::testing::HasSubstr;
   const auto describe = [&](const std::string& more) {
-    Put(kPlanFileName, "organizations: [{msp_id: A, folder: a.test, peers: [p], " + more + "}]\nchannels: [bread]\ncopies: [{from: a.test/users, to: app}]");
+    Put(kPlanFileName, "organizations: [{msp_id: A, folder: a.test, peers: [p], " + more +
+                           "}]\nchannels: [bread]\ncopies: [{from: a.test/users, to: app}]");
   };
-  const auto read = [&](const std::string& path) { return ReadPlainFile(folder_->path() + "/" + path, "a file").value(); };
+  const auto read = [&](const std::string& path) {
+    return ReadPlainFile(folder_->path() + "/" + path, "a file").value();
+  };
   const auto is_served = [&](const std::string& user) {
-    return network_->Connect("A", user).value()->Evaluate({.channel = "bread", .chaincode = "qscc", .arguments = {"GetChainInfo", "bread"}}).has_value();
+    return network_->Connect("A", user)
+        .value()
+        ->Evaluate({.channel = "bread", .chaincode = "qscc", .arguments = {"GetChainInfo", "bread"}})
+        .has_value();
   };
   const std::string home = "a.test/users/User1@a.test/msp/";
   describe("users: [User1, User2]");
@@ -206,7 +212,8 @@ TEST_F(DevNetworkTest, UsersHaveTheirIdentitiesCanBeRevokedAndKeepTheirKeys) {
   Query("A", {.channel = "bread", .chaincode = "slices", .arguments = {"Get"}});
   EXPECT_THAT(terminal_.str(), HasSubstr("grapevine-dev.yaml:2: write `name: cake` in place of bread"));
   EXPECT_THAT(terminal_.str(), HasSubstr("add `- {name: slices, channel: bread, path: FOLDER}`"));
-  EXPECT_THAT(CorrectAuthority(network_->setup().plan.organizations[0], "", "sales"), HasSubstr("yaml:1: write `affiliations: [org1,"));
+  EXPECT_THAT(CorrectAuthority(network_->setup().plan.organizations[0], "", "sales"),
+              HasSubstr("yaml:1: write `affiliations: [org1,"));
   ASSERT_TRUE(network_->AddUser({.name = "alice"}));
   for (const char* user : {"alice", "User2"}) {
     EXPECT_TRUE(is_served(user));
@@ -216,12 +223,15 @@ TEST_F(DevNetworkTest, UsersHaveTheirIdentitiesCanBeRevokedAndKeepTheirKeys) {
   EXPECT_FALSE(network_->RevokeUser({.name = "Admin"}));
   EXPECT_FALSE(network_->RevokeUser({.name = "nobody"}));
 
-  const std::string users = "root_name: root, users: [{name: Admin}, {name: User1, id: baker, attributes: {role: x, b: {ecert: false}}}, User2]";
+  const std::string users =
+      "root_name: root, users: [{name: Admin}, {name: User1, id: baker, attributes: {role: x, b: {ecert: false}}}, "
+      "User2]";
   describe(users);
   ASSERT_EQ(Start(), "");
   const auto certificate = [&] { return msp::Certificate::FromPem(read(home + "signcerts/cert.pem")).value(); };
   EXPECT_EQ(certificate()->common_name(), "baker");
-  EXPECT_THAT(certificate()->der(), HasSubstr(R"({"hf.Affiliation":"","hf.EnrollmentID":"baker","hf.Type":"client","role":"x"})"));
+  EXPECT_THAT(certificate()->der(),
+              HasSubstr(R"({"hf.Affiliation":"","hf.EnrollmentID":"baker","hf.Type":"client","role":"x"})"));
   EXPECT_FALSE(is_served("User2"));
   EXPECT_TRUE(is_served("User1"));
   ASSERT_TRUE(network_->RevokeUser({.name = "baker"}));

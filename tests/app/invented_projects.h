@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <string>
 #include <vector>
+
 #include "app/commands.h"
 #include "app/init_command.h"
 #include "dev/plan_file.h"

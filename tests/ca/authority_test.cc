@@ -216,11 +216,14 @@ TEST_F(CaTest, TheServerLimitsEnrolments) {
 }
 
 TEST_F(CaTest, ARegistrarPassesOnNoMoreThanItHas) {
-  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" + Attributes({{"hf.Registrar.Roles", "client,User"},
-                                                                     {"hf.Registrar.DelegateRoles", "client,user"},
-                                                                     {"hf.Registrar.Attributes", "app.*,hf.*"},
-                                                                     {"hf.AffiliationMgr", "true"},
-                                                                     {"hf.GenCRL", "false"}})),
+  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" +
+                                Attributes({{"hf.Registrar.Roles", "client,User"},
+                                            {"hf.Registrar.DelegateRoles", "client,user"},
+                                            {"hf.Registrar.Attributes",
+                                             "app.*, hf.GenCRL, hf.AffiliationMgr, hf.Registrar.Roles, "
+                                             "hf.Registrar.DelegateRoles, hf.Registrar.Attributes"},
+                                            {"hf.AffiliationMgr", "true"},
+                                            {"hf.GenCRL", "false"}})),
             kSuccess);
   ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
   const std::vector<std::map<std::string, std::string>> refused = {
@@ -277,7 +280,9 @@ TEST_F(CaTest, AddsAndChangesUsersForTheOperator) {
 }
 
 TEST_F(CaTest, ARevokerIsBoundToItsTypesAndItsAffiliation) {
-  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" + Attributes({{"hf.Revoker", "true"}, {"hf.Registrar.Roles", "client"}})), kSuccess);
+  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" +
+                                Attributes({{"hf.Revoker", "true"}, {"hf.Registrar.Roles", "client"}})),
+            kSuccess);
   ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
   ASSERT_TRUE(AddUser({.id = "far", .affiliation = "org2"}));
   ASSERT_TRUE(AddUser({.id = "node", .type = "peer", .affiliation = "org1"}));
@@ -295,10 +300,20 @@ TEST_F(CaTest, ARevokerIsBoundToItsTypesAndItsAffiliation) {
 TEST_F(CaTest, RefusesAUserWithoutRightsEveryTime) {
   ASSERT_EQ(Register("alice"), kSuccess);
   ASSERT_EQ(Enroll("alice", "pw"), kSuccess);
-  const std::vector<std::pair<std::string, std::string>> routes = {
-      {"POST", "/register"}, {"POST", "/revoke"}, {"POST", "/gencrl"}, {"GET", "/certificates"}, {"GET", "/identities"}, {"POST", "/identities"},
-      {"GET", "/identities/admin"}, {"PUT", "/identities/admin"}, {"DELETE", "/identities/admin"}, {"GET", "/affiliations"}, {"POST", "/affiliations"},
-      {"GET", "/affiliations/org1"}, {"PUT", "/affiliations/org1"}, {"DELETE", "/affiliations/org1"}};
+  const std::vector<std::pair<std::string, std::string>> routes = {{"POST", "/register"},
+                                                                   {"POST", "/revoke"},
+                                                                   {"POST", "/gencrl"},
+                                                                   {"GET", "/certificates"},
+                                                                   {"GET", "/identities"},
+                                                                   {"POST", "/identities"},
+                                                                   {"GET", "/identities/admin"},
+                                                                   {"PUT", "/identities/admin"},
+                                                                   {"DELETE", "/identities/admin"},
+                                                                   {"GET", "/affiliations"},
+                                                                   {"POST", "/affiliations"},
+                                                                   {"GET", "/affiliations/org1"},
+                                                                   {"PUT", "/affiliations/org1"},
+                                                                   {"DELETE", "/affiliations/org1"}};
   for (const char* body : {R"({"id":"unknown","name":"a"})", R"({"id":"admin","name":"b"})"}) {
     for (const auto& [method, target] : routes) EXPECT_EQ(As("alice", method, target, body), 71) << method << target;
     EXPECT_EQ(Enroll("alice", "pw", R"(,"profile":"ca")"), 71);
@@ -315,7 +330,8 @@ TEST_F(CaTest, ReadsListsOfRightsAsStrictlyAsFabric) {
 
 TEST_F(CaTest, KeepsTheOrderOfAttributes) {
   ASSERT_EQ(Register("x", R"(,"attrs":[{"name":"role","value":"1"},{"name":"b","value":"2"}])"), kSuccess);
-  ASSERT_EQ(As("admin", "PUT", "/identities/x", R"({"type":"peer")" + Attributes({{"a", "3"}, {"role", "4"}}) + "}"), kSuccess);
+  ASSERT_EQ(As("admin", "PUT", "/identities/x", R"({"type":"peer")" + Attributes({{"a", "3"}, {"role", "4"}}) + "}"),
+            kSuccess);
   client.Restart();
   ASSERT_EQ(As("admin", "GET", "/identities/x"), kSuccess);
   std::string names;

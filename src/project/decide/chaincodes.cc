@@ -112,7 +112,8 @@ class ChaincodeDecision {
     }
   }
 
-  // The best tier counts, and whatever the application confirms. A folder gets a second name only from the same run.
+  // Names that the application confirms come first, then better tiers. A folder gets a second name only from the same
+  // run.
   void TakeScripted() {
     std::vector<const Deployment*> ordered;
     for (const Deployment& one : deployments_) {
@@ -128,8 +129,8 @@ class ChaincodeDecision {
       const auto excludes = [&](const Choice& other) {
         const Place& place = other.deployment->place;
         if (other.name == one->value) return place.tier() < one->place.tier();
-        return !IsAsked(one->value) &&
-               (place.tier() < one->place.tier() || (other.folder == *folder && place.entry != one->place.entry));
+        return !IsAsked(one->value) && ((!one->folder && place.tier() < one->place.tier()) ||
+                                        (other.folder == *folder && place.entry != one->place.entry));
       };
       if (std::ranges::none_of(chosen_, excludes)) Add({one->value, *folder, one});
     }
@@ -219,12 +220,13 @@ class ChaincodeDecision {
 void DecideChaincodes(const Evidence& evidence, FoundNetwork& network) {
   ChaincodeDecision(evidence, network).Decide();
   for (const FoundChaincode& one : network.chaincodes) {
-    if (network.has_couchdb || !one.is_started ||
+    if (network.has_couchdb || !one.is_started) continue;
+    if (!evidence.files.HasFolder(one.path + "/META-INF/statedb") &&
         !SourceMentions(evidence.files, one.path, {"getqueryresult", "getprivatedataqueryresult"}))
       continue;
     network.has_couchdb = true;
-    network.notes.push_back(
-        fmt::format("GUESS: couchdb. Nothing was seen to start CouchDB, but {} has rich queries.", one.name));
+    network.notes.push_back(fmt::format(
+        "GUESS: couchdb. Nothing was seen to start CouchDB, but {} has rich queries or indexes.", one.name));
   }
 }
 

@@ -64,6 +64,17 @@ class ChannelDecision {
       if (one.folder && !one.channel.empty() && one.place.rank != Rank::kDistant)
         scripted_.push_back({{one.place, one.channel}, ""});
     }
+    // A channel whose profile does not exist is left over from an earlier network.
+    const auto is_made = [&](const ChannelCandidate& one) {
+      return !one.profile.empty() && std::ranges::count(kinds_, one.profile, &FoundChannel::profile) > 0;
+    };
+    const bool is_any_made = std::ranges::any_of(scripted_, is_made);
+    for (const ChannelCandidate& one : scripted_) {
+      if (is_any_made && !one.profile.empty() && IsKnown(one.profile)) outdated_.insert(one.value);
+    }
+    for (const ChannelCandidate& one : scripted_) {
+      if (is_made(one)) outdated_.erase(one.value);
+    }
     SortBy(scripted_, [](const ChannelCandidate& one) { return one.place.rank; });
   }
 
@@ -106,6 +117,7 @@ class ChannelDecision {
     for (const ChannelCandidate& one : scripted_) {
       if (!runtime::IsChannelName(one.value) || (skips_default && one.value == "mychannel" && !IsAsked(one.value)))
         continue;
+      if (outdated_.contains(one.value)) continue;
       if (!best) best = one.place.tier();
       if (one.place.tier() != best && (is_confirmed || !IsAsked(one.value))) continue;
       Add(one.value, one.value);
@@ -119,7 +131,8 @@ class ChannelDecision {
     const auto is_met = [&](const Candidate& one) {
       return std::ranges::count(channels, one.value, &FoundChannel::name) > 0;
     };
-    if (asked.empty() || std::ranges::any_of(asked, is_met)) return;
+    // The test network makes any channel on demand.
+    if (asked.empty() || (!network_.configtx.empty() && std::ranges::any_of(asked, is_met))) return;
     const std::string model = channels.size() == 1 && !IsAsked(channels[0].name) ? channels[0].name : "";
     if (!model.empty()) channels.clear();
     for (const Candidate& one : asked) Add(one.value, model.empty() ? one.value : model);
@@ -148,6 +161,7 @@ class ChannelDecision {
   FoundNetwork& network_;
   std::vector<FoundChannel> kinds_;  // one for each profile
   std::vector<ChannelCandidate> scripted_;
+  std::set<std::string> outdated_;
 };
 
 }  // namespace

@@ -144,7 +144,7 @@ class PathDecision {
           while (written == organization.folder && DepthOf(match) > DepthOf(source)) match = ParentOf(match);
           if (!target || DepthOf(match) != DepthOf(source) || !MatchesGlob(source, match)) continue;
           const bool keeps_name =
-              !paths[i].ends_with("/.") &&
+              !paths[i].ends_with("/.") && LastPartOf(*target) != LastPartOf(match) &&
               (is_into || (source.contains('*') && !ContainsAny(LastPartOf(*target), {".", "_sk"})));
           Copy(written, (keeps_name ? JoinPath(*target, LastPartOf(match)) : *target) + written.substr(match.size()),
                command.place.file + " makes these copies.");

@@ -159,7 +159,8 @@ void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
         continue;
       FoundOrganization* const organization = OrganizationOfCommand(command, network);
       bool is_read = command.Has("list") || command.Has("getcainfo") || command.words.size() <= 2;
-      if (!uses_cas || command.place.tier() > tier) {
+      // A test registers its users itself.
+      if (LastPartOf(command.place.file).starts_with("test") || !uses_cas || command.place.tier() > tier) {
         is_read = command.Options({"--id.attrs"}).empty();
       } else if (organization != nullptr && (enrolls || command.Has("register"))) {
         is_read = enrolls ? ReadEnrollment(evidence.files, command, *organization, network)

@@ -105,6 +105,7 @@ class ShellParser {
     if (is_word_ || !(token_.starts_with('<') || token_.starts_with('>'))) return false;
     const std::string sign = TakeWord();
     if (!is_word_) return true;
+    if (sign == "<" && node.kind == Kind::kWhile) node.input = token_;
     if (sign.starts_with("<<")) node.input = sign == "<<<" ? std::string(token_) : HereDocument();
     Next();
     return true;

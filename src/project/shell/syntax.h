@@ -29,7 +29,7 @@ struct ShellNode {
   bool is_negated = false;
   std::vector<std::string> words{};  // as written, with their quotes
   std::vector<ShellNode> children{};
-  std::string input{};  // the word behind <<<, or a here-document as a word
+  std::string input{};  // the word behind <<<, a here-document as a word, or the file that a loop reads
 };
 
 ShellNode ParseShell(std::string_view text, int first_line = 1);

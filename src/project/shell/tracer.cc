@@ -134,6 +134,7 @@ Truth ScriptTracer::RunKind(const ShellNode& node) {
       InSubshell([&] { Run(node.children[0]); });
       break;
     case kWhile:
+      ReadSettingsIn(node.input);
       RunWhile(node);
       break;
     case kFor:

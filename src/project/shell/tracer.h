@@ -18,8 +18,8 @@ namespace grapevine::app::project {
 
 // Work is counted in bytes of expanded text, and each statement adds kWorkOfStatement.
 inline constexpr std::size_t kWorkOfStatement = 50;
-inline constexpr std::size_t kMaxWorkOfScript = 6 << 20;
-inline constexpr std::size_t kMaxWorkOfProject = 30 << 20;
+inline constexpr std::size_t kMaxWorkOfScript = 20 << 20;
+inline constexpr std::size_t kMaxWorkOfProject = 60 << 20;
 
 class ScriptTracer {
  public:
@@ -61,6 +61,7 @@ class ScriptTracer {
   Truth RunCommand(const ShellNode& node);
   Truth Dispatch(const Words& words);
   void Declare(const Words& written);
+  void ReadSettingsIn(const std::string& word);
   void ChangeFolder(const Words& words);
   void ReadInput(const Words& words);
   Truth NextOption(const Words& words);

@@ -79,6 +79,8 @@ Truth ScriptTracer::Dispatch(const Words& words) {
       values_.SetArguments(WordsFrom(*given, base::ParseNumber<std::size_t>(words.back()).value_or(1)));
   } else if (name == "unset") {
     for (const std::string& variable : rest) values_.Set(variable, "");
+  } else if (name == "let") {
+    for (const std::string& expression : rest) values_.Calculate(expression);
   } else if (name == "getopts") {
     return NextOption(words);
   } else if (name == "read") {
@@ -88,7 +90,8 @@ Truth ScriptTracer::Dispatch(const Words& words) {
     RunText(fmt::format("{}", fmt::join(rest, " ")));
     return std::nullopt;
   } else if (name == "." || name == "source") {
-    if (!rest.empty()) RunScript(rest, true);
+    if (!rest.empty())
+      rest[0].starts_with('<') ? ReadSettingsIn(fmt::format("{}", fmt::join(rest, " "))) : RunScript(rest, true);
   } else if (!IsOneOf(name, {":", "true", "false", "set"})) {
     if (output_ && output_->size() <= kMaxShellValue) *output_ += OutputOf(words, input_, values_.Get("PWD"));
     InSubshell([&] { RunProgram(words); });
@@ -104,10 +107,15 @@ void ScriptTracer::Declare(const Words& written) {
     if (is_local) locals_.back().emplace(name, values_.Find(name));
     if (values_.Assign(word)) continue;
     if (is_local) values_.Set(name, "");
-    // `export $(grep -v '^#' .env | xargs)` reads that file.
-    for (const std::string& part : SplitAt(word, " |)")) {
-      if (part.contains(".env")) RunScript({values_.Text(part)}, true);
-    }
+    ReadSettingsIn(word);
+  }
+}
+
+// `export $(xargs < .env)`, `source <(grep = .env)` and `while read ... done < .env` set the variables of that file.
+void ScriptTracer::ReadSettingsIn(const std::string& word) {
+  for (const std::string& part : SplitAt(word, " |()<")) {
+    const std::string path = values_.Text(part);
+    if (ContainsAny(path, {".env", ".properties", ".conf"})) RunScript({path}, true);
   }
 }
 
@@ -168,6 +176,12 @@ Words ScriptTracer::WithoutWrappers(Words words) {
     if (words[0] == "docker" && words.size() > 1 && WithoutDoubt(words[1]) == "compose") {
       words.erase(words.begin());
       words[0] = "docker-compose";
+    }
+    if (words[0] == "docker" && words.size() > 3 && words[1] == "stack" && words[2] == "deploy") {
+      std::ranges::replace_if(
+          words, [](const std::string& word) { return IsOneOf(word, {"-c", "--compose-file"}); }, "-f");
+      words[0] = "docker-compose";
+      words.emplace_back("up");
     }
     std::size_t skipped = words[0] == "timeout" ? 2 : 1;
     if (IsOneOf(words[0], {"docker", "docker-compose", "kubectl"})) {

@@ -36,6 +36,16 @@ std::string OutputOfCut(const Words& words, const std::string& input) {
   return index < fields.size() ? fields[index] : UnknownValue("cut");
 }
 
+// Knows only s/TEXT/TEXT/ without special characters.
+std::string OutputOfSed(const std::string& script, std::string input) {
+  if (!MatchesGlob("s/?*/*/*", script) || script.find_first_of("\\[*^$&;") != script.npos) return UnknownValue("sed");
+  const auto [from, rest] = CutAt(script.substr(2), '/');
+  const auto [to, flags] = CutAt(rest, '/');
+  if (from.empty() || !IsKnown(from) || to.size() * input.size() > kMaxShellValue) return UnknownValue("sed");
+  if (flags == "g" || !input.contains(from)) return ReplaceAll(input, from, to);
+  return input.replace(input.find(from), from.size(), to);
+}
+
 }  // namespace
 
 std::string ShellPath(const std::string& folder, const std::string& written) {
@@ -90,6 +100,7 @@ std::string OutputOf(const Words& words, const std::string& input, const std::st
   if (program == "realpath" || program == "readlink") return ShellPath(folder, last);
   if (program == "which" || (program == "command" && words[1] == "-v")) return last + kDoubtMark;
   if (program == "git" && last == "--show-toplevel") return std::string(kShellRoot);
+  if (program == "sed" && words.size() == 2 && !input.empty()) return OutputOfSed(last, input);
   if (program == "seq") return OutputOfSeq(words);
   if (program == "cut" && IsKnown(input)) return OutputOfCut(words, input);
   if (program == "tr" && IsOneOf(last, {"[:lower:]", "a-z"})) return base::ToLower(input);
