@@ -26,9 +26,9 @@ namespace {
 constexpr char kNetworkDataFolder[] = "grapevine-dev";
 
 bool IsSkippedFolder(const std::string& name) {
-  static const std::set<std::string> kSkipped = {"node_modules", "vendor",           "__MACOSX",      "site-packages",
+  static const std::set<std::string> kSkipped = {"vendor",           "__MACOSX",      "site-packages",
                                                  "fablo-target", kNetworkDataFolder, kSpareKeysFolder};
-  return name.starts_with('.') || kSkipped.contains(name);
+  return name.starts_with('.') || name.starts_with("node_modules") || kSkipped.contains(name);
 }
 
 base::Result<std::string> ReadProjectFile(const std::filesystem::path& root, const std::string& path) {
@@ -77,6 +77,16 @@ void PrintSummary(const FoundNetwork& network, const std::string& text, std::ost
     if (line.starts_with("# GUESS:") || line.starts_with("# GAP:")) lines.push_back(std::to_string(number));
   }
   if (!lines.empty()) row("check lines", lines);
+}
+
+// What the network has copied is no part of the project, and must not change the result of a second search.
+void ForgetCopies(ProjectFiles& files) {
+  const auto plan = ParsePlanFile(files.TextOf(kPlanFileName), kPlanFileName);
+  if (!plan) return;
+  for (const DevCopy& copy : plan->copies) {
+    files.paths.erase(copy.to);
+    for (const std::string& path : files.Below(copy.to)) files.paths.erase(path);
+  }
 }
 
 base::Result<std::string> SourceInProject(const InitOptions& options, ProjectFiles& files) {
@@ -134,6 +144,7 @@ base::Result<ProjectFiles> ListProject(const std::string& folder) {
 base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
   auto files = ListProject(options.folder);
   if (!files) return std::unexpected(files.error());
+  ForgetCopies(*files);
   const auto source = SourceInProject(options, *files);
   if (!source) return std::unexpected(source.error());
   const auto network = FindNetwork(*files, *source);

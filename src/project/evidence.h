@@ -24,6 +24,8 @@ struct Place {
 
   // Documented commands and scripts complete each other, so they are one tier.
   Rank tier() const { return rank == Rank::kDocumented ? Rank::kScript : rank; }
+  // A document below the top folder often describes a side experiment, or has come with a sample.
+  bool is_in_side_document() const { return rank == Rank::kDocumented && entry.contains('/'); }
   std::string Text() const {
     const std::string own = file + ":" + std::to_string(line);
     return entry.empty() || entry == file ? own : own + " (from " + entry + ":" + std::to_string(entry_line) + ")";

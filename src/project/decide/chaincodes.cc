@@ -128,6 +128,7 @@ class ChaincodeDecision {
         continue;
       const auto excludes = [&](const Choice& other) {
         const Place& place = other.deployment->place;
+if (one->place.is_in_side_document() && place.entry != one->place.entry && IsAsked(other.name) && !IsAsked(one->value)) return true;
         if (other.name == one->value) return place.tier() < one->place.tier();
         return !IsAsked(one->value) && ((!one->folder && place.tier() < one->place.tier()) ||
                                         (other.folder == *folder && place.entry != one->place.entry));
@@ -143,6 +144,11 @@ class ChaincodeDecision {
       if (const auto folder = FolderFor(asked, "")) {
         Add({asked.value, *folder, GeneralDeployment(*folder)});
         continue;
+      }
+      // Two applications may call the project's only chaincode by different names.
+      if (is_met && folders_.size() == 1 && !IsOneOf(asked.value, {"basic", "fabcar", "mycc"}) && !ChannelsInApplication(asked.value).empty() &&
+          std::ranges::count(deployments_, asked.value, &Deployment::value) == 0) {
+        Add({asked.value, folders_[0], GeneralDeployment(folders_[0])});
       }
       if (is_met || chosen_.empty()) continue;
       // The application calls the chaincode by another name than the scripts do.

@@ -98,7 +98,7 @@ class PathDecision {
       return;
     if (network_.copies.size() >= kMaxFoundCopies)
       return AddOnce(network_.notes, fmt::format("GAP: only the first {} copies are listed.", kMaxFoundCopies));
-    const bool is_made = is_wanted && !files_.HasFile(to) && !files_.HasFolder(to);
+    const bool is_made = is_wanted && !files_.paths.contains(to) && !files_.HasFolder(to);
     network_.copies.push_back(
         {from, to, is_made,
          is_made ? note
@@ -132,7 +132,7 @@ class PathDecision {
     std::erase_if(paths, [](const std::string& word) { return word.starts_with('-'); });
     if (paths.size() < 2) return;
     const auto target = InProject(ShellPath(command.folder, paths.back()));
-    if ((target && IsOwn(*target)) || ContainsAny(paths.back(), {"explorer", "backup"})) return;
+    if ((target && IsOwn(*target)) || ContainsAny(target.value_or(paths.back()), {"explorer", "backup"})) return;
     const bool is_into = paths.back().ends_with('/') || (target && (target->empty() || files_.HasFolder(*target)));
     for (std::size_t i = 0; i + 1 < paths.size(); ++i) {
       const std::string source = InProject(ShellPath(command.folder, paths[i])).value_or("");
@@ -151,7 +151,8 @@ class PathDecision {
           is_taken = true;
         }
       }
-      if (!is_taken && IsOwn(source)) NoteUnmet({command.place, paths.back()});
+      const bool may_be_key = !IsKnown(paths[i]) && ContainsAny(paths.back(), {".pem", "key", "wallet", "connection"}) && !paths.back().contains("Organizations/");
+if (!is_taken && (IsOwn(source) || may_be_key)) NoteUnmet({command.place, paths.back()});
     }
   }
 
@@ -165,6 +166,7 @@ class PathDecision {
       if (const auto found = files_.Resolve(folder, path.value); found && !IsAbsolutePath(path.value))
         meanings.push_back(*found);
     }
+    if (LastPartOf(path.place.file).starts_with(".env")) return meanings;  // It lies in the working folder.
     SortBy(meanings, [&](const std::string& one) {
       return std::ranges::count_if(FoldersAbove(one),
                                    [&](const std::string& folder) { return !files_.HasFolder(folder); });

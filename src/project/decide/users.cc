@@ -8,6 +8,7 @@
 #include "project/decide/decisions.h"
 #include "project/names.h"
 #include "project/shell/utilities.h"
+#include "project/shell/script_sources.h"
 
 namespace grapevine::app::project {
 namespace {
@@ -141,9 +142,12 @@ void SettleIdentities(FoundOrganization& organization) {
 }  // namespace
 
 void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
+  // A test registers its users itself, and a document shows examples if a script makes the keys.
+  const bool has_script = std::ranges::any_of(evidence.commands, [](const ScriptCommand& one) { return IsOneOf(one.words[0], {"cryptogen", "fabric-ca-client"}) && !IsDocument(one.place.file); });
+  const auto is_example = [&](const ScriptCommand& one) { return LastPartOf(one.place.file).starts_with("test") || (has_script && IsDocument(one.place.file)); };
   const auto tier_of = [&](const char* program, const char* verb) {
     const auto first = std::ranges::find_if(
-        evidence.commands, [&](const ScriptCommand& one) { return one.words[0] == program && one.Has(verb); });
+        evidence.commands, [&](const ScriptCommand& one) { return one.words[0] == program && one.Has(verb) && !is_example(one); });
     return first == evidence.commands.end() ? Rank::kDistant : first->place.tier();
   };
   const Rank tier = tier_of("fabric-ca-client", "register");
@@ -159,8 +163,9 @@ void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
         continue;
       FoundOrganization* const organization = OrganizationOfCommand(command, network);
       bool is_read = command.Has("list") || command.Has("getcainfo") || command.words.size() <= 2;
-      // A test registers its users itself.
-      if (LastPartOf(command.place.file).starts_with("test") || !uses_cas || command.place.tier() > tier) {
+      if (is_example(command)) {
+is_read = !command.Has("register");
+} else if (!uses_cas || command.place.tier() > tier) {
         is_read = command.Options({"--id.attrs"}).empty();
       } else if (organization != nullptr && (enrolls || command.Has("register"))) {
         is_read = enrolls ? ReadEnrollment(evidence.files, command, *organization, network)

@@ -100,7 +100,11 @@ std::string OutputOf(const Words& words, const std::string& input, const std::st
   if (program == "realpath" || program == "readlink") return ShellPath(folder, last);
   if (program == "which" || (program == "command" && words[1] == "-v")) return last + kDoubtMark;
   if (program == "git" && last == "--show-toplevel") return std::string(kShellRoot);
-  if (program == "sed" && words.size() == 2 && !input.empty()) return OutputOfSed(last, input);
+  if (program == "sed" && words.size() == 2) return OutputOfSed(last, input);
+  // A keystore has one file, so a pattern can stand for its name.
+  if (program == "ls" && last.contains("keystore")) return last.contains('*') ? last : "*";
+  if (program == "find" && words[1].contains("keystore")) return words[1] + "/*";
+  if (program == "head" && input.contains('*')) return input;
   if (program == "seq") return OutputOfSeq(words);
   if (program == "cut" && IsKnown(input)) return OutputOfCut(words, input);
   if (program == "tr" && IsOneOf(last, {"[:lower:]", "a-z"})) return base::ToLower(input);

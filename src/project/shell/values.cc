@@ -304,6 +304,7 @@ std::optional<std::int64_t> ShellValues::Calculate(std::string_view expression, 
   expression = base::Trim(expression);
   work_ += expression.size();
   if (expression.empty() || expression.size() > kMaxShellPattern || depth > kMaxShellNesting) return std::nullopt;
+  if (expression.starts_with("++")) return Calculate(std::string(expression.substr(2)) + "++", depth + 1);
   const std::string name(expression.substr(0, NameLength(expression)));
   const std::string_view rest = base::Trim(expression.substr(name.size()));
   if (rest.empty()) return base::ParseNumber<std::int64_t>(name[0] <= '9' ? name : Get(name));
