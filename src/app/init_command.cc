@@ -26,7 +26,7 @@ namespace {
 constexpr char kNetworkDataFolder[] = "grapevine-dev";
 
 bool IsSkippedFolder(const std::string& name) {
-  static const std::set<std::string> kSkipped = {"vendor",           "__MACOSX",      "site-packages",
+  static const std::set<std::string> kSkipped = {"vendor",       "__MACOSX",         "site-packages",
                                                  "fablo-target", kNetworkDataFolder, kSpareKeysFolder};
   return name.starts_with('.') || name.starts_with("node_modules") || kSkipped.contains(name);
 }

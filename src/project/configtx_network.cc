@@ -65,7 +65,11 @@ class NetworkFinder {
 
   // Returns the folder above the MSPDir, if it is one of the project that no other organisation has.
   std::optional<std::string> FolderOf(const ConfigtxOrganization& organization, const std::string& file) const {
-    const auto msp = files_.Resolve(ParentOf(file), organization.msp_dir);
+    auto msp = files_.Resolve(ParentOf(file), organization.msp_dir);
+    // Some files name the MSP of a node in place of its organisation's.
+    if (msp &&
+        (MatchesGlob("*Organizations/*/orderers/*/msp", *msp) || MatchesGlob("*Organizations/*/peers/*/msp", *msp)))
+      msp = ParentOf(ParentOf(ParentOf(*msp))) + "/msp";
     if (!msp || LastPartOf(*msp) != "msp" || ParentOf(*msp).empty()) return std::nullopt;
     // The tail of another machine's path may add only TREE/peerOrganizations/DOMAIN/msp to the project.
     const std::string above_tree = ParentOf(ParentOf(ParentOf(ParentOf(*msp))));

@@ -71,7 +71,9 @@ class CommandReader {
         ReadDefinition(command);
       } else if (program == "peer" && command.Has("invoke")) {
         ReadInvocation(command);
-      } else if (command.Has("deployCC") || command.Has("deployCCAAS")) {
+      } else if (command.Has("-ccn") && std::ranges::any_of(command.words, [](const std::string& word) {
+                   return word.starts_with("deploy");
+                 })) {
         ReadTestNetworkCall(command);
       }
     }

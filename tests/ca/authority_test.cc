@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "ca/call.h"
 #include "ca/recorded_client.h"
 #include "ca/request_parts.h"
 #include "support/paths.h"
@@ -333,9 +334,10 @@ TEST_F(CaTest, KeepsTheOrderOfAttributes) {
   ASSERT_EQ(As("admin", "PUT", "/identities/x", R"({"type":"peer")" + Attributes({{"a", "3"}, {"role", "4"}}) + "}"),
             kSuccess);
   client.Restart();
-  ASSERT_EQ(As("admin", "GET", "/identities/x"), kSuccess);
+  // The recorded client sorts all lists of an answer.
+  const nlohmann::json described = DescribeIdentity(*client.authority->registry().Find("x"));
   std::string names;
-  for (const nlohmann::json& one : answer["result"]["attrs"]) names += one["name"].get<std::string>() + " ";
+  for (const nlohmann::json& one : described["attrs"]) names += one["name"].get<std::string>() + " ";
   EXPECT_EQ(names, "role b hf.EnrollmentID hf.Type hf.Affiliation a ");
 }
 

@@ -37,6 +37,7 @@ class ChaincodeDecision {
       Add({name, folder, GeneralDeployment(folder)});
     }
     Write();
+    NoteIdleChannels();
     ListTheRest();
   }
 
@@ -128,7 +129,9 @@ class ChaincodeDecision {
         continue;
       const auto excludes = [&](const Choice& other) {
         const Place& place = other.deployment->place;
-if (one->place.is_in_side_document() && place.entry != one->place.entry && IsAsked(other.name) && !IsAsked(one->value)) return true;
+        if (one->place.is_in_side_document() && place.entry != one->place.entry && IsAsked(other.name) &&
+            !IsAsked(one->value))
+          return true;
         if (other.name == one->value) return place.tier() < one->place.tier();
         return !IsAsked(one->value) && ((!one->folder && place.tier() < one->place.tier()) ||
                                         (other.folder == *folder && place.entry != one->place.entry));
@@ -146,7 +149,8 @@ if (one->place.is_in_side_document() && place.entry != one->place.entry && IsAsk
         continue;
       }
       // Two applications may call the project's only chaincode by different names.
-      if (is_met && folders_.size() == 1 && !IsOneOf(asked.value, {"basic", "fabcar", "mycc"}) && !ChannelsInApplication(asked.value).empty() &&
+      if (is_met && folders_.size() == 1 && !IsOneOf(asked.value, {"basic", "fabcar", "mycc"}) &&
+          !ChannelsInApplication(asked.value).empty() &&
           std::ranges::count(deployments_, asked.value, &Deployment::value) == 0) {
         Add({asked.value, folders_[0], GeneralDeployment(folders_[0])});
       }
@@ -180,6 +184,13 @@ if (one->place.is_in_side_document() && place.entry != one->place.entry && IsAsk
       }
       DecideDefinition(evidence_, one.deployment, network_, chaincode);
       network_.chaincodes.push_back(std::move(chaincode));
+    }
+  }
+
+  void NoteIdleChannels() {
+    for (FoundChannel& channel : network_.channels) {
+      if (!chosen_.empty() && std::ranges::count(chosen_, channel.name, &Choice::channel) == 0)
+        channel.notes.emplace_back("GAP: nothing was seen to deploy a chaincode on this channel.");
     }
   }
 

@@ -112,14 +112,19 @@ class ChannelDecision {
     };
     const bool skips_default =
         std::ranges::any_of(scripted_, is_own) && std::ranges::none_of(evidence_.scripts.deployments, uses_default);
-const bool has_confirmed = std::ranges::any_of(scripted_, [&](const ChannelCandidate& one) { return IsAsked(one.value); });
+    const bool has_confirmed =
+        std::ranges::any_of(scripted_, [&](const ChannelCandidate& one) { return IsAsked(one.value); });
     std::optional<Rank> best;
     bool is_confirmed = false;
     for (const ChannelCandidate& one : scripted_) {
       if (!runtime::IsChannelName(one.value) || (skips_default && one.value == "mychannel" && !IsAsked(one.value)))
         continue;
-      const auto is_confirmed_there = [&](const ChannelCandidate& other) { return other.place.entry == one.place.entry && IsAsked(other.value); };
-if (outdated_.contains(one.value) || (has_confirmed && one.place.is_in_side_document() && std::ranges::none_of(scripted_, is_confirmed_there))) continue;
+      const auto is_confirmed_there = [&](const ChannelCandidate& other) {
+        return other.place.entry == one.place.entry && IsAsked(other.value);
+      };
+      if (outdated_.contains(one.value) ||
+          (has_confirmed && one.place.is_in_side_document() && std::ranges::none_of(scripted_, is_confirmed_there)))
+        continue;
       if (!best) best = one.place.tier();
       if (one.place.tier() != best && (is_confirmed || !IsAsked(one.value))) continue;
       Add(one.value, one.value);

@@ -72,7 +72,10 @@ void DecideCalls(const Evidence& evidence, const Deployment& deployment, const F
   SortBy(invocations, [](const Invocation& one) { return !one.is_init; });
   for (const Invocation& one : invocations) {
     if (one.value != deployment.value || one.channel != deployment.channel) continue;
-    const bool is_same_run = one.place.tier() == deployment.place.tier() && std::ranges::any_of(evidence.scripts.deployments, [&](const Deployment& other) { return other.value == one.value && other.place.entry == one.place.entry; });
+    const bool is_same_run = one.place.tier() == deployment.place.tier() &&
+                             std::ranges::any_of(evidence.scripts.deployments, [&](const Deployment& other) {
+                               return other.value == one.value && other.place.entry == one.place.entry;
+                             });
     const std::string function = one.call.arguments.empty() ? "" : one.call.arguments[0];
     const std::string plain = base::ToLower(function.substr(function.rfind(':') + 1));
     if (std::ranges::count(functions, function) > 0) continue;

@@ -151,8 +151,10 @@ class PathDecision {
           is_taken = true;
         }
       }
-      const bool may_be_key = !IsKnown(paths[i]) && ContainsAny(paths.back(), {".pem", "key", "wallet", "connection"}) && !paths.back().contains("Organizations/");
-if (!is_taken && (IsOwn(source) || may_be_key)) NoteUnmet({command.place, paths.back()});
+      const bool may_be_key = !IsKnown(paths[i]) &&
+                              ContainsAny(paths.back(), {".pem", "key", "wallet", "connection"}) &&
+                              !paths.back().contains("Organizations/");
+      if (!is_taken && (IsOwn(source) || may_be_key)) NoteUnmet({command.place, paths.back()});
     }
   }
 

@@ -7,8 +7,8 @@
 #include "base/ascii.h"
 #include "project/decide/decisions.h"
 #include "project/names.h"
-#include "project/shell/utilities.h"
 #include "project/shell/script_sources.h"
+#include "project/shell/utilities.h"
 
 namespace grapevine::app::project {
 namespace {
@@ -143,11 +143,16 @@ void SettleIdentities(FoundOrganization& organization) {
 
 void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
   // A test registers its users itself, and a document shows examples if a script makes the keys.
-  const bool has_script = std::ranges::any_of(evidence.commands, [](const ScriptCommand& one) { return IsOneOf(one.words[0], {"cryptogen", "fabric-ca-client"}) && !IsDocument(one.place.file); });
-  const auto is_example = [&](const ScriptCommand& one) { return LastPartOf(one.place.file).starts_with("test") || (has_script && IsDocument(one.place.file)); };
+  const bool has_script = std::ranges::any_of(evidence.commands, [](const ScriptCommand& one) {
+    return IsOneOf(one.words[0], {"cryptogen", "fabric-ca-client"}) && !IsDocument(one.place.file);
+  });
+  const auto is_example = [&](const ScriptCommand& one) {
+    return LastPartOf(one.place.file).starts_with("test") || (has_script && IsDocument(one.place.file));
+  };
   const auto tier_of = [&](const char* program, const char* verb) {
-    const auto first = std::ranges::find_if(
-        evidence.commands, [&](const ScriptCommand& one) { return one.words[0] == program && one.Has(verb) && !is_example(one); });
+    const auto first = std::ranges::find_if(evidence.commands, [&](const ScriptCommand& one) {
+      return one.words[0] == program && one.Has(verb) && !is_example(one);
+    });
     return first == evidence.commands.end() ? Rank::kDistant : first->place.tier();
   };
   const Rank tier = tier_of("fabric-ca-client", "register");
@@ -164,8 +169,8 @@ void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
       FoundOrganization* const organization = OrganizationOfCommand(command, network);
       bool is_read = command.Has("list") || command.Has("getcainfo") || command.words.size() <= 2;
       if (is_example(command)) {
-is_read = !command.Has("register");
-} else if (!uses_cas || command.place.tier() > tier) {
+        is_read = !command.Has("register");
+      } else if (!uses_cas || command.place.tier() > tier) {
         is_read = command.Options({"--id.attrs"}).empty();
       } else if (organization != nullptr && (enrolls || command.Has("register"))) {
         is_read = enrolls ? ReadEnrollment(evidence.files, command, *organization, network)

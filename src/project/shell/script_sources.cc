@@ -73,8 +73,10 @@ ShellNode CommandsOfFile(const std::string& path, std::string text) {
                        : IsDocument(path)       ? CommandOfDocument
                                                 : nullptr;
   if (convert == nullptr)
-    return name.contains('.') || (text.starts_with("#!") && CutAt(text, '\n').first.contains("sh")) ? ParseShell(text)
-                                                                                                    : ShellNode();
+    return name.contains('.') || ContainsAny(text, {"\nconfigtxgen ", "\npeer "}) ||
+                   (text.starts_with("#!") && CutAt(text, '\n').first.contains("sh"))
+               ? ParseShell(text)
+               : ShellNode();
   ShellNode script;
   std::string joined;
   int number = 0;

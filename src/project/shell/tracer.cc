@@ -206,14 +206,14 @@ bool ScriptTracer::RunRound(const ShellNode& body) {
 void ScriptTracer::RunFor(const ShellNode& node) {
   if (const Words parts = SplitAt(base::Trim(node.words[0], "()"), ";"); parts.size() == 3) {
     const std::string counter(base::Trim(CutAt(parts[0], '=').first));
-values_.Calculate(values_.Text(parts[0]));
+    values_.Calculate(values_.Text(parts[0]));
     for (int round = 0; round < kMaxShellRounds; ++round) {
       const auto holds = values_.Calculate(values_.Text(parts[1]));
       if (!holds) values_.Set(counter, std::nullopt);
       if (holds == 0 || !RunRound(node.children[0]) || !holds) return;
-if (!values_.Calculate(values_.Text(parts[2]))) values_.Set(counter, std::nullopt);
-}
-is_cut_short_ = true;
+      if (!values_.Calculate(values_.Text(parts[2]))) values_.Set(counter, std::nullopt);
+    }
+    is_cut_short_ = true;
     return;
   }
   Words items;

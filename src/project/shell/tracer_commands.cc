@@ -214,7 +214,9 @@ void ScriptTracer::RunProgram(Words words) {
       if (words[0].ends_with('c') && words.size() > 1) return RunText(words[1]);
     }
     if (words.empty()) return RunText(std::exchange(input_, ""));
-  } else if (!words[0].contains('/') && (!program.ends_with(".sh") || (words.size() == 1 && IsDocument(place_.file)))) {
+  } else if (!words[0].contains('/') &&
+             ((!program.ends_with(".sh") && !(IsDocument(place_.file) && scripts_.contains(program))) ||
+              (words.size() == 1 && IsDocument(place_.file)))) {
     return;
   }
   if (IsDocument(place_.file)) {
