@@ -53,6 +53,10 @@ class ApplicationReader {
       if (token.kind == Kind::kSign) continue;
       place_.line = token.line;
       if (token.kind == Kind::kString) ReadString(std::string(token.text));
+      if (token.text.ends_with("certificateAuthorities") && IsAt(at + 1, '[') &&
+          evidence_.ca_keys.size() < kMaxCandidates) {
+        evidence_.ca_keys.push_back({place_, ValueFrom(at + 2)});
+      }
       if (tokens_[at + 1].Is('(')) ReadCall(at);
       if (tokens_[at + 1].Is('=') || tokens_[at + 1].Is(':')) ReadAssignment(at);
     }

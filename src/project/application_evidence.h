@@ -25,6 +25,7 @@ struct ApplicationEvidence {
   std::vector<NameCandidate> chaincodes;
   std::vector<Candidate> paths;           // of keys and connection profiles, with * for each unknown part
   std::vector<Candidate> unread_options;  // those of Fabric's programs, in source that is no shell script
+  std::vector<Candidate> ca_keys;         // under which it looks for a CA in a connection profile
   bool uses_ca = false;
 };
 

@@ -90,6 +90,7 @@ void SetOtherNetworksAside(const std::vector<Configtx>& networks, Evidence& evid
   weigh(evidence.application.channels);
   weigh(evidence.application.chaincodes);
   weigh(evidence.application.paths);
+  weigh(evidence.application.ca_keys);
 }
 
 Result<ConfigtxChoice> ChooseConfigtx(const Evidence& evidence, const std::string& source) {

@@ -32,6 +32,7 @@ struct FoundCa {
   std::string home{};
   std::optional<std::vector<std::string>> affiliations{};  // nothing: those of a new Fabric CA
   bool allows_removal = false;
+  std::string host{};  // its key in connection profiles; empty: ca.DOMAIN
   std::int64_t max_enrollments = -1;
   SubjectParts subject{};                // of the root that the server would make; empty if it uses cryptogen's
   std::vector<Enrollment> identities{};  // those of its file, without the first one

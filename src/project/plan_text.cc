@@ -153,6 +153,7 @@ class PlanWriter {
     Line("name: " + Scalar(ca.name));
     Line(fmt::format("port: {}", ca.port));
     Line(fmt::format("tls: {}", ca.has_tls));
+    Optional("host", ca.host);
     Optional("admin", ca.admin);
     Optional("home", ca.home);
     if (ca.affiliations) Line("affiliations: " + List(*ca.affiliations));

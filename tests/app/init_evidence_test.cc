@@ -28,7 +28,7 @@ TEST(InitScripts, LiteralValuesAreFollowedAndOthersStayUnknown) {
       {"A='x y'; peer $A \"$A\" '$A' ${B:-d} $B 2>&1 >log # no", "x,y,x y,$A,d,${B},"},
       {"f() { local A=$1; shift; peer $A \"$@\"; }; A=o; f a 'b c'; peer $A", "a,b c,o,"},
       {"for i in {1..2}; do peer $((7051 + (i - 1) * 2000)); done", "7051,9051,"},
-      {"for ((i=0; i<3; i++)); do [ $i -eq 1 ] && continue; peer $i; done", "0,2,"},
+      {"for ((i=0; i<3; ++i)); do [ $i -eq 1 ] && continue; peer $i; done", "0,2,"},
       {"L=(a:1\n b:2); for e in \"${L[@]}\"; do IFS=: read -r n p <<< \"$e\"; peer ${n^} ${e##*:}$p; done",
        "A,11,B,22,"},
       {"f() { while [[ $# -ge 1 ]]; do case $1 in -c|-C) C=$2; shift;; esac; shift; done; }; f -x -c n; peer $C", "n,"},
@@ -124,6 +124,11 @@ TEST(InitEvidence, KeysAndProfilesGoWhereTheApplicationOpensThem) {
                 {"\n  - {from: network/crypto-config/peerOrganizations/shop.bakery.test, to: app/shop}",
                  "connection-mill.json, to: app/connection-profile-mill.json}", "key_file: key.pem",
                  "/home/me/peerOrganizations in app/a.js:3"});
+}
+
+TEST(InitEvidence, ACaIsListedUnderTheKeyThatTheApplicationLooksFor) {
+  ExpectWritten({{"a.js", "ccp.certificateAuthorities['ca.Org1.test']; ccp.certificateAuthorities['other'];"}},
+                {"host: ca.Org1.test", "other in a.js:1"});
 }
 
 TEST(InitEvidence, CryptogensNamesAndFablosReleasesCount) {

@@ -54,6 +54,32 @@ Words WrittenPaths(const FoundOrganization& organization) {
   return paths;
 }
 
+// Lists a CA under the key that the application looks for, if that key has the organisation's label.
+void DecideCaKeys(const std::vector<Candidate>& keys, FoundNetwork& network) {
+  Words unmet;
+  for (const Candidate& key : keys) {
+    const auto has_key = [&](const FoundOrganization& one) {
+      return key.value == "ca." + LastPartOf(one.folder) ||
+             (one.ca && IsOneOf(key.value, {one.ca->name, one.ca->host}));
+    };
+    if (key.place.rank == Rank::kDistant || !IsPlainName(key.value) ||
+        std::ranges::any_of(network.organizations, has_key))
+      continue;
+    const auto owner = std::ranges::find_if(network.organizations, [&](const FoundOrganization& one) {
+      return one.ca && one.ca->host.empty() && !one.peers.empty() && Folded(key.value).contains(Folded(LabelOf(one))) &&
+             std::ranges::count(keys, "ca." + LastPartOf(one.folder), &Candidate::value) == 0;
+    });
+    if (owner == network.organizations.end()) {
+      unmet.push_back(key.value + " in " + key.place.Text());
+      continue;
+    }
+    owner->ca->host = key.value;
+    owner->ca->notes.push_back(fmt::format("GUESS: `host` is the key that {} looks for.", key.place.Text()));
+  }
+  if (!unmet.empty())
+    network.notes.push_back(fmt::format("GAP: no CA has these keys as its `host`: {}.", SomeOf(unmet)));
+}
+
 class PathDecision {
  public:
   PathDecision(const Evidence& evidence, FoundNetwork& network) : files_(evidence.files), network_(network) {
@@ -302,6 +328,7 @@ class PathDecision {
 
 void DecidePaths(const Evidence& evidence, FoundNetwork& network) {
   PathDecision(evidence, network).Decide(evidence.commands);
+  DecideCaKeys(evidence.application.ca_keys, network);
 }
 
 }  // namespace grapevine::app::project
