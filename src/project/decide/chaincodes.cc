@@ -149,8 +149,8 @@ class ChaincodeDecision {
         continue;
       }
       // Two applications may call the project's only chaincode by different names.
-      if (is_met && folders_.size() == 1 && !IsOneOf(asked.value, {"basic", "fabcar", "mycc"}) &&
-          !ChannelsInApplication(asked.value).empty() &&
+      if (is_met && folders_.size() == 1 && !HasChannel(asked.value) &&
+          !IsOneOf(asked.value, {"basic", "fabcar", "mycc"}) && !ChannelsInApplication(asked.value).empty() &&
           std::ranges::count(deployments_, asked.value, &Deployment::value) == 0) {
         Add({asked.value, folders_[0], GeneralDeployment(folders_[0])});
       }

@@ -82,7 +82,10 @@ void DecideCalls(const Evidence& evidence, const Deployment& deployment, const F
     const bool is_wanted = chaincode.is_init_required && functions.empty()
                                ? one.is_init
                                : is_same_run && IsOneOf(plain, {"init", "initledger", "initialize", "instantiate"});
-    if (is_wanted && !function.empty() && (one.is_init || SourceMentions(evidence.files, chaincode.path, {plain}))) {
+    const bool is_of_member = one.call.msp_id.empty() || !IsKnown(one.call.msp_id) ||
+                              std::ranges::count(channel.members, one.call.msp_id) > 0;
+    if (is_wanted && !function.empty() && (one.is_init || is_of_member) &&
+        (one.is_init || SourceMentions(evidence.files, chaincode.path, {plain}))) {
       functions.push_back(function);
       chaincode.calls.push_back(WithKnownCaller(one.call, network, channel));
     } else if ((is_same_run || plain == "initledger") && one.place.tier() == Rank::kScript) {
