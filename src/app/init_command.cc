@@ -26,9 +26,9 @@ namespace {
 constexpr char kNetworkDataFolder[] = "grapevine-dev";
 
 bool IsSkippedFolder(const std::string& name) {
-  static const std::set<std::string> kSkipped = {"node_modules", "vendor", "fablo-target", kNetworkDataFolder,
-                                                 kSpareKeysFolder};
-  return name.starts_with('.') || kSkipped.contains(name);
+  static const std::set<std::string> kSkipped = {"vendor",       "__MACOSX",         "site-packages",
+                                                 "fablo-target", kNetworkDataFolder, kSpareKeysFolder};
+  return name.starts_with('.') || name.starts_with("node_modules") || kSkipped.contains(name);
 }
 
 base::Result<std::string> ReadProjectFile(const std::filesystem::path& root, const std::string& path) {
@@ -79,6 +79,16 @@ void PrintSummary(const FoundNetwork& network, const std::string& text, std::ost
   if (!lines.empty()) row("check lines", lines);
 }
 
+// What the network has copied is no part of the project, and must not change the result of a second search.
+void ForgetCopies(ProjectFiles& files) {
+  const auto plan = ParsePlanFile(files.TextOf(kPlanFileName), kPlanFileName);
+  if (!plan) return;
+  for (const DevCopy& copy : plan->copies) {
+    files.paths.erase(copy.to);
+    for (const std::string& path : files.Below(copy.to)) files.paths.erase(path);
+  }
+}
+
 base::Result<std::string> SourceInProject(const InitOptions& options, ProjectFiles& files) {
   if (options.source.empty()) return "";
   std::string path = std::filesystem::path(FullPath(options.source)).lexically_relative(FullPath(options.folder));
@@ -100,6 +110,10 @@ base::Result<ProjectFiles> ListProject(const std::string& folder) {
   ProjectFiles files{.paths = {},
                      .read = [root](const std::string& path) { return ReadProjectFile(root, path); },
                      .has_foreign_keys = [root](const std::string& path) { return HasForeignKeys(root, path); }};
+  files.has_unlisted = [root](const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::is_regular_file(root / path, ignored) && IsWithin(FullPath(root / path), FullPath(root));
+  };
   std::vector<std::string> pending = {""};
   for (std::size_t count = 0; !pending.empty();) {
     const std::string inner = std::move(pending.back());
@@ -130,6 +144,7 @@ base::Result<ProjectFiles> ListProject(const std::string& folder) {
 base::Result<void> InitProject(const InitOptions& options, std::ostream& out) {
   auto files = ListProject(options.folder);
   if (!files) return std::unexpected(files.error());
+  ForgetCopies(*files);
   const auto source = SourceInProject(options, *files);
   if (!source) return std::unexpected(source.error());
   const auto network = FindNetwork(*files, *source);

@@ -9,8 +9,9 @@ inline constexpr const char* kDevSave = "/grapevine.Dev/Save";
 inline constexpr const char* kDevRestore = "/grapevine.Dev/Restore";
 // The request is the start of a transaction id, and the answer is the JSON of CallLog::DescribeById.
 inline constexpr const char* kDevFindCall = "/grapevine.Dev/FindCall";
-// The request is the result of EncodeUserRequest.
+// The request of these two is the result of EncodeUserRequest.
 inline constexpr const char* kDevAddUser = "/grapevine.Dev/AddUser";
+inline constexpr const char* kDevRevokeUser = "/grapevine.Dev/RevokeUser";
 // The following requests are empty.
 inline constexpr const char* kDevHold = "/grapevine.Dev/Hold";
 // These two answer when the blocks are committed: {"blocks": [{"channel": "trade", "number": 7, "transactions": 2}]}.

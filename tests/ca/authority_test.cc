@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "ca/call.h"
 #include "ca/recorded_client.h"
 #include "ca/request_parts.h"
 #include "support/paths.h"
@@ -216,11 +217,14 @@ TEST_F(CaTest, TheServerLimitsEnrolments) {
 }
 
 TEST_F(CaTest, ARegistrarPassesOnNoMoreThanItHas) {
-  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" + Attributes({{"hf.Registrar.Roles", "client,User"},
-                                                                     {"hf.Registrar.DelegateRoles", "client,user"},
-                                                                     {"hf.Registrar.Attributes", "app.*,hf.*"},
-                                                                     {"hf.AffiliationMgr", "true"},
-                                                                     {"hf.GenCRL", "false"}})),
+  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" +
+                                Attributes({{"hf.Registrar.Roles", "client,User"},
+                                            {"hf.Registrar.DelegateRoles", "client,user"},
+                                            {"hf.Registrar.Attributes",
+                                             "app.*, hf.GenCRL, hf.AffiliationMgr, hf.Registrar.Roles, "
+                                             "hf.Registrar.DelegateRoles, hf.Registrar.Attributes"},
+                                            {"hf.AffiliationMgr", "true"},
+                                            {"hf.GenCRL", "false"}})),
             kSuccess);
   ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
   const std::vector<std::map<std::string, std::string>> refused = {
@@ -274,6 +278,67 @@ TEST_F(CaTest, AddsAndChangesUsersForTheOperator) {
   ASSERT_EQ(As("admin", "POST", "/revoke", R"({"id":"alice"})"), kSuccess);
   EXPECT_EQ(answer["result"]["RevokedCerts"].size(), 3U);
   EXPECT_EQ(AddUser({.id = "alice"}).error().code, base::ErrorCode::kDenied);
+}
+
+TEST_F(CaTest, ARevokerIsBoundToItsTypesAndItsAffiliation) {
+  ASSERT_EQ(Register("reg", R"(,"affiliation":"org1")" +
+                                Attributes({{"hf.Revoker", "true"}, {"hf.Registrar.Roles", "client"}})),
+            kSuccess);
+  ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
+  ASSERT_TRUE(AddUser({.id = "far", .affiliation = "org2"}));
+  ASSERT_TRUE(AddUser({.id = "node", .type = "peer", .affiliation = "org1"}));
+  ASSERT_TRUE(AddUser({.id = "near", .affiliation = "org1"}));
+  const std::string aki = Issuer::Load(client.settings.certificate, client.settings.key).value().aki();
+  const auto issued = client.authority->registry().records().certificates;
+  for (const auto& [serial, certificate] : issued) {
+    if (certificate.owner == "reg") continue;
+    const int expected = certificate.owner == "near" ? kSuccess : 71;
+    EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"serial", serial}, {"aki", aki}}.dump()), expected);
+    EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"id", certificate.owner}}.dump()), expected);
+  }
+}
+
+TEST_F(CaTest, RefusesAUserWithoutRightsEveryTime) {
+  ASSERT_EQ(Register("alice"), kSuccess);
+  ASSERT_EQ(Enroll("alice", "pw"), kSuccess);
+  const std::vector<std::pair<std::string, std::string>> routes = {{"POST", "/register"},
+                                                                   {"POST", "/revoke"},
+                                                                   {"POST", "/gencrl"},
+                                                                   {"GET", "/certificates"},
+                                                                   {"GET", "/identities"},
+                                                                   {"POST", "/identities"},
+                                                                   {"GET", "/identities/admin"},
+                                                                   {"PUT", "/identities/admin"},
+                                                                   {"DELETE", "/identities/admin"},
+                                                                   {"GET", "/affiliations"},
+                                                                   {"POST", "/affiliations"},
+                                                                   {"GET", "/affiliations/org1"},
+                                                                   {"PUT", "/affiliations/org1"},
+                                                                   {"DELETE", "/affiliations/org1"}};
+  for (const char* body : {R"({"id":"unknown","name":"a"})", R"({"id":"admin","name":"b"})"}) {
+    for (const auto& [method, target] : routes) EXPECT_EQ(As("alice", method, target, body), 71) << method << target;
+    EXPECT_EQ(Enroll("alice", "pw", R"(,"profile":"ca")"), 71);
+  }
+}
+
+TEST_F(CaTest, ReadsListsOfRightsAsStrictlyAsFabric) {
+  EXPECT_EQ(Register("reg", Attributes({{"hf.Registrar.Attributes", "hf.Registrar.*"}})), 71);
+  ASSERT_EQ(Register("reg", Attributes({{"hf.Registrar.Roles", "peer, client"}})), kSuccess);
+  ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
+  EXPECT_EQ(Register("x", R"(,"type":"client")", "reg"), 71);
+  EXPECT_EQ(Register("x", R"(,"type":"peer")", "reg"), kSuccess);
+}
+
+TEST_F(CaTest, KeepsTheOrderOfAttributes) {
+  ASSERT_EQ(Register("x", R"(,"attrs":[{"name":"role","value":"1"},{"name":"b","value":"2"}])"), kSuccess);
+  ASSERT_EQ(As("admin", "PUT", "/identities/x", R"({"type":"peer")" + Attributes({{"a", "3"}, {"role", "4"}}) + "}"),
+            kSuccess);
+  client.Restart();
+  // The recorded client sorts all lists of an answer.
+  const nlohmann::json described = DescribeIdentity(*client.authority->registry().Find("x"));
+  std::string names;
+  for (const nlohmann::json& one : described["attrs"]) names += one["name"].get<std::string>() + " ";
+  EXPECT_EQ(names, "role b hf.EnrollmentID hf.Type hf.Affiliation a ");
 }
 
 TEST_F(CaTest, NeedsTheKeyOfItsRoot) {
