@@ -29,6 +29,11 @@ bool Sources::Has(const Record& record, std::uint64_t number, base::SteadyTime n
   return record.height > number && (number >= record.lacks_below || now >= record.lacks_until);
 }
 
+std::size_t Sources::MaxRequests(const Record& record, base::SteadyTime now) {
+  const bool is_proven = record.latency > base::Duration::zero() && now >= record.few_requests_until;
+  return is_proven ? kMaxRequests : kMaxUnprovenRequests;
+}
+
 base::Duration Sources::Expectation(const Record& record) const {
   if (record.latency > base::Duration::zero()) return record.latency * (record.requests + 1);
   return response_timeout_ * record.requests;  // not two requests to a stranger while others answer
@@ -41,6 +46,7 @@ std::optional<Sources::Choice> Sources::Choose(std::uint64_t first, const std::s
   std::pair<bool, base::Duration> best_rank;
   for (const auto& [pki_id, record] : records_) {
     if (!Has(record, first, now) || now < record.alone_until || (excluded && excluded(pki_id))) continue;
+    if (record.requests >= MaxRequests(record, now)) continue;
     const std::pair rank(avoid.contains(pki_id), Expectation(record));
     if (best.empty() || rank < best_rank) {
       best.clear();
@@ -120,6 +126,7 @@ void Sources::Failed(const wire::PkiId& peer, base::SteadyTime now) {
   if (found == records_.end() || now < found->second.alone_until) return;  // one cause, many blocks
   Record& record = found->second;
   record.alone_until = now + response_timeout_ * (1U << std::min(record.failures, kMaxPauseDoublings));
+  record.few_requests_until = now + memory_;
   ++record.failures;
 }
 

@@ -66,6 +66,10 @@ class Sources {
 
  private:
   static constexpr std::uint64_t kMaxBlocks = 16;  // more are never asked for
+  // The most requests under way to one member. A Fabric peer queues 100 of all requesters together.
+  static constexpr std::size_t kMaxRequests = 64;
+  // The bound for a member that has not answered yet, or has failed lately. Earlier releases queue no more than this.
+  static constexpr std::size_t kMaxUnprovenRequests = 8;
 
   struct Record {
     comm::RemotePeer peer;
@@ -77,9 +81,11 @@ class Sources {
     base::SteadyTime alone_until{};
     std::uint64_t lacks_below = 0;
     base::SteadyTime lacks_until{};
+    base::SteadyTime few_requests_until{};
   };
 
   static bool Has(const Record& record, std::uint64_t number, base::SteadyTime now);
+  static std::size_t MaxRequests(const Record& record, base::SteadyTime now);
   base::Duration Expectation(const Record& record) const;
 
   base::Random& random_;

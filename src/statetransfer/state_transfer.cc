@@ -21,6 +21,10 @@ constexpr base::Duration kRoomPause = std::chrono::milliseconds(10);
 constexpr base::Duration kOfferPause = std::chrono::milliseconds(100);
 // More blocks are never asked for at once: the responder's limit is its own configuration, and this its default.
 constexpr std::uint64_t kMaxRangeBlocks = 11;
+// Verifying and storing a range takes at least this long, so more ranges per round trip would be of no use.
+constexpr base::Duration kShortestRangeTime = std::chrono::milliseconds(1);
+// Below this round trip, TCP evens out the shares of connections within a few seconds.
+constexpr base::Duration kUnfairRoundTrip = std::chrono::milliseconds(100);
 // A member counts as lacking what it said it lacks for this many check intervals.
 constexpr int kMemoryIntervals = 10;
 
@@ -131,6 +135,7 @@ void StateTransfer::Begin() {
     offered_.clear();
     put_off_.clear();
     troubles_.clear();
+    far_budgets_.clear();
     budget_ = gossip::RequestBudget(limits_.first_request_blocks);
   }
   goal_ = sources_.highest();
@@ -163,7 +168,9 @@ void StateTransfer::Step() {
   }
   step_.Reset();
   step_at_ = base::SteadyTime::max();
-  for (const std::uint64_t number : std::exchange(put_off_, {})) Offer(number);
+  while (!put_off_.empty() && *put_off_.begin() < parts_.blocks.limit())
+    Offer(put_off_.extract(put_off_.begin()).value());
+  if (!put_off_.empty()) StepLater(kOfferPause);
   while (active() && AskForMore()) {
   }
 }
@@ -183,6 +190,41 @@ std::uint64_t StateTransfer::MaxRangeBlocks() const {
   return std::clamp<std::uint64_t>(std::min(by_memory, by_rate), 1, most);
 }
 
+std::size_t StateTransfer::MaxRequests() const {
+  const auto per_round_trip = static_cast<std::size_t>(round_trip_ / kShortestRangeTime);
+  return std::max(limits_.max_requests, std::min(per_round_trip, limits_.max_far_requests));
+}
+
+// Connections on a far line get very unequal shares of it, and all blocks wait for the range of the slowest one. So
+// each far peer has a budget of its own as well.
+std::uint64_t StateTransfer::MaxRangeBlocksOf(const Sources::Choice& source) {
+  const wire::PkiId& peer = *source.peer.pki_id;
+  // The distance is unknown until a stream is open, and that of the last answer is the best guess.
+  const base::Duration measured = parts_.gossip.comm().RoundTrip(peer);
+  if ((measured > base::Duration::zero() ? measured : round_trip_) < kUnfairRoundTrip) return source.max_blocks;
+  return far_budgets_.try_emplace(peer, limits_.first_request_blocks).first->second.items() / limits_.max_requests + 1;
+}
+
+bool StateTransfer::HasEnoughRequests(const wire::PkiId& peer) const {
+  const auto far = far_budgets_.find(peer);
+  if (far == far_budgets_.end()) return false;
+  std::uint64_t blocks = 0;
+  for (const auto& [nonce, request] : requests_) {
+    if (request.peer == peer) blocks += request.range.size();
+  }
+  return blocks >= far->second.items();
+}
+
+void StateTransfer::Measure(const Request& request, std::uint64_t blocks, std::uint64_t bytes) {
+  const base::SteadyTime now = environment_.executor.Now();
+  round_trip_ = parts_.gossip.comm().RoundTrip(request.peer);
+  budget_.Answered(request.mark, blocks, bytes, now, round_trip_);
+  const auto far = far_budgets_.find(request.peer);
+  if (far == far_budgets_.end() || request.source_mark.sent != request.mark.sent) return;
+  // Half as many round trips keep the connection busy, and shorten the wait for the last range.
+  far->second.Answered(request.source_mark, blocks, bytes, now, round_trip_ / 2);
+}
+
 std::uint64_t StateTransfer::BlocksInFlight() const {
   std::uint64_t blocks = 0;
   for (const auto& [nonce, request] : requests_) blocks += request.range.size();
@@ -191,7 +233,10 @@ std::uint64_t StateTransfer::BlocksInFlight() const {
 
 // Blocks that gossip has brought are not asked for.
 std::uint64_t StateTransfer::EndOfWanted() const {
-  const std::uint64_t end = std::min(goal_, parts_.blocks.limit());
+  // A far line holds more blocks than the sink takes. That bound moves by whole ranges, or requests would become small.
+  const std::uint64_t limit = std::min(goal_, parts_.blocks.limit());
+  const std::uint64_t far_limit = (limit / kMaxRangeBlocks + MaxRequests() - limits_.max_requests) * kMaxRangeBlocks;
+  const std::uint64_t end = std::clamp(far_limit, limit, goal_);
   channel::Channel* joined = parts_.gossip.FindChannel(channel_);
   return joined == nullptr ? end : std::min(end, joined->blocks().NextHeld(parts_.blocks.next()));
 }
@@ -205,7 +250,7 @@ bool StateTransfer::ShouldWait() {
 // Blocks may be larger than was expected, and what waits for the next one makes no room before it has come.
 bool StateTransfer::HasRoomFor(const BlockRange& range) const {
   const std::uint64_t blocks = range.size() + BlocksInFlight();
-  const std::size_t pending = parts_.blocks.pending_bytes();
+  const std::size_t pending = parts_.blocks.pending_bytes() + put_off_.size() * budget_.item_bytes();
   return pending + blocks * budget_.item_bytes() <= limits_.max_pending_bytes ||
          (requests_.empty() && (pending == 0 || range.first == parts_.blocks.next()));
 }
@@ -213,7 +258,7 @@ bool StateTransfer::HasRoomFor(const BlockRange& range) const {
 // Sends one request, if there is something to ask for, room for the answer, and a peer to ask.
 bool StateTransfer::AskForMore() {
   // How large blocks are must be known before several answers may come at once.
-  if (requests_.size() >= (budget_.item_bytes() == 0 ? 1 : limits_.max_requests)) return false;
+  if (requests_.size() >= (budget_.item_bytes() == 0 ? 1 : MaxRequests())) return false;
   if (BlocksInFlight() >= budget_.items()) return false;
   const auto range = plan_.Next(EndOfWanted(), MaxRangeBlocks());
   if (!range || !HasRoomFor(*range)) {
@@ -230,15 +275,16 @@ bool StateTransfer::AskForMore() {
     return false;
   }
   const base::SteadyTime now = environment_.executor.Now();
-  const auto choice = sources_.Choose(range->first, trouble.sources, now,
-                                      [this](const wire::PkiId& peer) { return transfers_->IsOccupied(peer); });
+  const auto choice = sources_.Choose(range->first, trouble.sources, now, [this](const wire::PkiId& peer) {
+    return transfers_->IsOccupied(peer) || HasEnoughRequests(peer);
+  });
   if (!choice) {
     if (const auto free = sources_.FreeAt(range->first, now)) {
       StepLater(*free > now ? *free - now : gossip::TransferWatch::kLookInterval);
     }
     return false;  // else a peer that has the block must come
   }
-  const std::uint64_t last = std::min({range->last, choice->height - 1, range->first + choice->max_blocks - 1});
+  const std::uint64_t last = std::min({range->last, choice->height - 1, range->first + MaxRangeBlocksOf(*choice) - 1});
   Ask({range->first, last}, choice->peer);
   return true;
 }
@@ -249,6 +295,9 @@ void StateTransfer::Ask(const BlockRange& range, const comm::RemotePeer& peer) {
       nonce,
       Request{.range = range, .peer = *peer.pki_id, .mark = budget_.Sent(environment_.executor.Now()), .step = {}});
   if (!added) return;
+  if (const auto far = far_budgets_.find(*peer.pki_id); far != far_budgets_.end()) {
+    request->second.source_mark = far->second.Sent(environment_.executor.Now());
+  }
   plan_.Take(range);
   sources_.Asked(*peer.pki_id);
   sent_.Add();
@@ -268,6 +317,7 @@ void StateTransfer::ReplaceTimeout(std::uint64_t nonce, Request& request) {
 void StateTransfer::TimedOut(std::uint64_t nonce) {
   const Request& request = requests_.at(nonce);
   sources_.TimedOut(request.peer, request.range.size());
+  far_budgets_.erase(request.peer);
   late_.emplace(nonce, Request{.range = request.range, .peer = request.peer, .mark = request.mark, .step = {}});
   if (late_.size() > limits_.max_late_requests) {
     late_.erase(std::ranges::min_element(late_, {}, [](const auto& late) { return late.second.mark.sent; }));
@@ -352,8 +402,8 @@ void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse
   if (response.payloads.empty()) empty_.Add();
   if (!received.empty()) {
     received_.Add(received.size());
-    budget_.Answered(request.mark, received.size(), bytes, environment_.executor.Now(),
-                     parts_.gossip.comm().RoundTrip(request.peer));
+    Measure(request, received.size(), bytes);
+    DropExcess();
   }
   const bool useless = received.empty() && !response.payloads.empty();
   if (useless) {
@@ -421,9 +471,26 @@ void StateTransfer::AskElsewhere(std::uint64_t number, const wire::PkiId& source
 
 // ---- Verdicts
 
+// Many ranges were requested as small ones, and may turn out to be large. The last blocks are then asked for again
+// later.
+void StateTransfer::DropExcess() {
+  std::size_t bytes = 0;
+  std::erase_if(offered_, [&](const auto& offered) {
+    bytes += offered.second.block.size();
+    if (bytes <= limits_.max_requests * limits_.max_answer_bytes || offered.first <= parts_.blocks.next()) return false;
+    put_off_.erase(offered.first);
+    plan_.Return(offered.first);
+    return true;
+  });
+}
+
 void StateTransfer::Offer(std::uint64_t number) {
   const auto offered = offered_.find(number);
   if (offered == offered_.end()) return;
+  if (number >= parts_.blocks.limit()) {
+    put_off_.insert(number);
+    return;
+  }
   offered->second.verdict =
       parts_.blocks.Offer(number, offered->second.block, ledger::BlockOrigin::kStateTransfer,
                           [this, number](const Result<void>& verdict) { Judged(number, verdict); });

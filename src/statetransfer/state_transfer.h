@@ -57,8 +57,9 @@ class StateTransfer {
     BlockRange range;
     wire::PkiId peer;
     gossip::RequestBudget::Mark mark;
-    bool answered = false;  // and the answerer is being checked
-    base::Handle step;      // the timeout, then the check
+    bool answered = false;                      // and the answerer is being checked
+    base::Handle step;                          // the timeout, then the check
+    gossip::RequestBudget::Mark source_mark{};  // in the budget of a far peer
   };
   // A block that waits for the sink's verdict.
   struct Offered {
@@ -88,6 +89,10 @@ class StateTransfer {
   std::uint64_t BlocksInFlight() const;
   bool HasRoomFor(const BlockRange& range) const;
   std::uint64_t MaxRangeBlocks() const;
+  std::size_t MaxRequests() const;
+  bool HasEnoughRequests(const wire::PkiId& peer) const;
+  std::uint64_t MaxRangeBlocksOf(const Sources::Choice& source);
+  void Measure(const Request& request, std::uint64_t blocks, std::uint64_t bytes);
   void Ask(const BlockRange& range, const comm::RemotePeer& peer);
   void StepLater(base::Duration delay);
 
@@ -102,6 +107,7 @@ class StateTransfer {
   void AskElsewhere(std::uint64_t number, const wire::PkiId& source, const char* cause);
   void ReplaceTimeout(std::uint64_t nonce, Request& request);
 
+  void DropExcess();
   void Offer(std::uint64_t number);
   void Judged(std::uint64_t number, const base::Result<void>& verdict);
   void Distrust(const wire::PkiId& source);
@@ -121,6 +127,8 @@ class StateTransfer {
   Sources sources_;
   std::shared_ptr<gossip::TransferWatch> transfers_;  // the channel's; null if switched off
   gossip::RequestBudget budget_;
+  base::Duration round_trip_{};                               // to the peer that gave blocks last
+  std::map<wire::PkiId, gossip::RequestBudget> far_budgets_;  // for each far peer that this transfer has asked
   BlockPlan plan_;
   std::uint64_t goal_ = 0;  // the height that is being fetched; 0: none
   std::map<std::uint64_t, Request> requests_;

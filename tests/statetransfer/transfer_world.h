@@ -156,7 +156,7 @@ class TransferWorld : public ::testing::Test {
  protected:
   // Servers of Org1MSP, then of Org2MSP; afterwards all know each other and that everybody's height is 1.
   void Build(std::size_t own, std::size_t foreign = 0) {
-    world_.network().SetDefaultLink({.latency_min = kLinkLatency, .latency_max = kLinkLatency});
+    world_.network().SetDefaultLink({.latency_min = latency_, .latency_max = latency_});
     authority_.SetReaders(kChannel, {kOrg1, kOrg2});
     join_.organizations = {kOrg1, kOrg2};
     node_ = std::make_unique<simulation::GossipPeer>(world_, authority_, Options("node", kOrg1));
@@ -231,6 +231,7 @@ class TransferWorld : public ::testing::Test {
   void RunFor(base::Duration duration) { world_.scheduler().RunFor(duration); }
   base::SteadyTime Now() { return world_.scheduler().Now(); }
 
+  base::Duration latency_ = kLinkLatency;
   simulation::World world_{1};
   simulation::Authority authority_{1};
   channel::JoinMessage join_;
