@@ -19,7 +19,7 @@ bool BlockAnnouncer::MayAnnounce(const wire::Envelope& block) const {
   if (!config_.announces_blocks || block.encoded().size() < comm::kLargeMessageBytes) return false;
   return std::ranges::all_of(parts_.peers.Alive(), [this](const gossip::Peer& peer) {
     if (peer.organization != parts_.peers.Self().organization || !state_infos_.IsEligible(peer.pki_id)) return true;
-    const std::uint64_t nonce = NonceOf(peer.pki_id);
+    const std::uint64_t nonce = NonceOf(peer.pki_id) & kMarkBits;
     return nonce == kAnnouncementNonce || nonce == kStateTransferNonce;
   });
 }
@@ -34,7 +34,11 @@ void BlockAnnouncer::Announce(std::uint64_t number, const wire::Envelope& block,
   const wire::PullDigest digest{
       .nonce = kAnnouncementNonce, .digests = {EncodeBlockId(number)}, .type = wire::PullType::kBlock};
   Send(wire::UnsignedEnvelope(wire::NewMessage(digest, channel_)), peer);
-  if (NonceOf(peer) == kStateTransferNonce) return;
+  Owe(number, block, peer);
+}
+
+void BlockAnnouncer::Owe(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer) {
+  if ((NonceOf(peer) & kMarkBits) == kStateTransferNonce) return;
   Owed& owed = owed_[number];
   owed.block = block;
   owed.peers.insert(peer);

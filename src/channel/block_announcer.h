@@ -2,6 +2,7 @@
 // (docs/protocol/slow-links.md#large-blocks).
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -18,6 +19,10 @@ namespace grapevine::channel {
 inline constexpr std::uint64_t kAnnouncementNonce = 0x4756;
 // The nonce of such a state info if its author also uses state transfer.
 inline constexpr std::uint64_t kStateTransferNonce = 0x4757;
+// These marks are in the lowest bits of a state info's nonce. The other bits name its author's site.
+inline constexpr std::uint64_t kMarkBits = 0xffff;
+// A peer with a shorter round trip counts as being at the same site.
+inline constexpr base::Duration kFarRoundTrip = std::chrono::milliseconds(20);
 
 inline std::uint64_t StateInfoNonce(const ChannelConfig& config) {
   if (!config.announces_blocks) return 0;
@@ -35,6 +40,8 @@ class BlockAnnouncer {
   // Whether second copies of this data message may be announced.
   bool MayAnnounce(const wire::Envelope& block) const;
   void Announce(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer);
+  // Notes that the peer was not sent its copy of the block.
+  void Owe(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer);
   // Call this after the window has moved, or has dropped blocks.
   void WindowChanged();
 
@@ -42,14 +49,16 @@ class BlockAnnouncer {
   void Heard(std::uint64_t number);
   bool TakeHeard(std::uint64_t number) { return heard_.erase(number) > 0; }
 
+  // Returns the nonce of the peer's state info; 0 if there is none.
+  std::uint64_t NonceOf(const wire::PkiId& peer) const;
+  // Sends the message if the peer is alive.
+  void Send(const wire::Envelope& message, const wire::PkiId& peer);
+
  private:
   struct Owed {
     wire::Envelope block;
     std::set<wire::PkiId> peers;
   };
-
-  std::uint64_t NonceOf(const wire::PkiId& peer) const;
-  void Send(const wire::Envelope& message, const wire::PkiId& peer);
 
   ChannelParts parts_;
   const StateInfoExchange& state_infos_;

@@ -6,6 +6,7 @@
 
 #include "channel/block_announcer.h"
 #include "channel/refusal.h"
+#include "channel/site_relay.h"
 #include "gossip/select_peers.h"
 #include "msp/block.h"
 #include "wire/message.h"
@@ -35,7 +36,13 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
                                                   })),
       pull_(environment_, parts.comm, parts.rounds, *this, wire::PullType::kBlock, channel, config.pull),
       repair_(environment_, parts, state_infos, window_, candidates_, pull_, *transfers_, channel, config_),
-      announcer_(std::make_shared<BlockAnnouncer>(parts, state_infos, window_, channel, config_)) {}
+      announcer_(std::make_shared<BlockAnnouncer>(parts, state_infos, window_, channel, config_)),
+      relay_(std::make_shared<SiteRelay>(environment_, parts, state_infos, window_, *announcer_, channel)) {
+  transfers_->SetBusy([weak = std::weak_ptr(relay_)](const wire::PkiId& peer) {
+    const auto relay = weak.lock();
+    return relay != nullptr && relay->IsBusy(peer);
+  });
+}
 
 void BlockExchange::Refuse(const char* type, const char* reason) { CountRefusal(environment_.metrics, type, reason); }
 
@@ -50,6 +57,7 @@ void BlockExchange::Leave() {
   beyond_.clear();
   offered_again_.clear();
   repair_.End();
+  relay_.reset();
   announcer_.reset();
   sink_ = nullptr;
 }
@@ -64,7 +72,7 @@ void BlockExchange::Publish(std::uint64_t number, const msp::Block& block) {
   // A node that catches up with the others has old blocks for nobody: it keeps them as they are, for peers that ask.
   const HeldBlock held = DoesSomebodyLack(number) ? Pack(number, block) : HeldBlock{{}, {}, false, block};
   Hold(number, held);
-  if (held.passed_on) Emit(number, held, std::nullopt);
+  if (held.passed_on && !relay_->Push(number, held)) Emit(number, held, std::nullopt);
   repair_.Changed();
 }
 
@@ -124,12 +132,17 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
   if (left_) return Refuse(wire::TypeName(message->message().content), "left");
   if (const auto* digest = message->message().As<wire::PullDigest>()) {
     if (digest->nonce == kAnnouncementNonce) return HandleAnnouncement(*digest, message->connection().pki_id);
+    if (digest->nonce == kRelayNoticeNonce) {
+      if (!relay_->HandleNotice(*digest, message->connection().pki_id)) Refuse("data_dig", "malformed");
+      return;
+    }
     std::uint64_t height = 0;
     for (std::size_t i = 0; i < std::min(digest->digests.size(), config_.pull.max_digest_items); ++i) {
       const auto number = ParseBlockId(digest->digests[i]);
       if (number && window_.WouldAccept(*number)) height = std::max(height, *number + 1);
     }
     repair_.SourceHint(message->connection().pki_id, height);
+    if (relay_->IsBusy(message->connection().pki_id)) return;
   }
   pull_.Handle(message, ticket);
 }
@@ -205,6 +218,7 @@ void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
   window_.Add(number, block, environment_.executor.Now());
   if (number < window_.next()) transfers_->Advanced();
   if (announcer_) announcer_->WindowChanged();
+  if (relay_) relay_->Held(number);
   news_ = true;
   ArmExpiry();
 }

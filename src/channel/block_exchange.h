@@ -26,6 +26,7 @@
 namespace grapevine::channel {
 
 class BlockAnnouncer;
+class SiteRelay;
 
 // Keeps the newest blocks that were verified, passes each on once, and makes up for what push missed. One executor.
 class BlockExchange final : public gossip::PullItems {
@@ -126,6 +127,7 @@ class BlockExchange final : public gossip::PullItems {
   gossip::PullEngine pull_;
   BlockRepair repair_;
   std::shared_ptr<BlockAnnouncer> announcer_;  // null once the channel is left
+  std::shared_ptr<SiteRelay> relay_;           // likewise
   // Held, but further above the ledger than the sink takes: offered again when its height comes near.
   std::set<std::uint64_t> beyond_;
   std::map<std::uint64_t, base::Handle> offered_again_;

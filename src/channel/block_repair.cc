@@ -1,5 +1,6 @@
 #include "channel/block_repair.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -116,7 +117,8 @@ void BlockRepair::Step() {
       missing.push_back(number);
     }
   }
-  if (!missing.empty() && transfers_.ShouldWait()) {
+  const auto is_busy = [this](const Source& source) { return transfers_.IsBusy(source.peer->pki_id); };
+  if (!missing.empty() && (transfers_.ShouldWait() || std::ranges::all_of(sources, is_busy))) {
     state_ = State::kJitter;
     timer_ = environment_.executor.After(gossip::TransferWatch::kLookInterval, [this] { Step(); });
     return;

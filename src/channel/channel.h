@@ -44,7 +44,10 @@ class Channel {
   void Leave();
   // Call this after members of the network came, died or were forgotten. Cheap: what follows from it, the gauge, the
   // log line and forgetting the state infos of peers that nobody knows any more, happens once per tracker_interval.
-  void MembershipChanged() { tracker_.Changed(); }
+  void MembershipChanged() {
+    tracker_.Changed();
+    state_infos_.MembershipChanged();
+  }
 
   // A channel-restricted message with legal tag that is about this channel.
   void Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);

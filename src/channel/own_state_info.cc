@@ -57,6 +57,10 @@ void OwnStateInfo::SetLeft() {
   Changed();
 }
 
+void OwnStateInfo::SetNonce(std::uint64_t nonce) {
+  if (std::exchange(nonce_, nonce) != nonce) Changed();
+}
+
 bool OwnStateInfo::Outrank(const wire::PeerTime& timestamp) {
   if (!IsOutrankedBy(timestamp)) return true;
   if (timestamp.incarnation == std::numeric_limits<std::uint64_t>::max()) return false;

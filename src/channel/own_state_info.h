@@ -39,6 +39,7 @@ class OwnStateInfo {
   // Published at once, also if nobody is there.
   void SetChaincodes(std::vector<wire::Chaincode> chaincodes);
   void SetLeft();
+  void SetNonce(std::uint64_t nonce);
   // Publishes the same again under a new timestamp.
   void Renew() { Changed(); }
   // Whether this peer's own words of that time would be believed rather than those of now.

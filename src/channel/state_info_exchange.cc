@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "channel/block_announcer.h"
+#include "channel/site_relay.h"
 #include "gossip/select_peers.h"
 #include "msp/channel_mac.h"
 
@@ -299,8 +300,10 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
   const std::uint64_t version_before = std::exchange(cache_version_, cache_.version());
   const bool ask_one = quiet && answered && version_before == cache_version_;
   asked_.clear();
+  asked_early_ = false;
   VerifyAgain();
   if (!InChannel()) return;
+  if (config_.announces_blocks) own_.SetNonce(StateInfoNonce(config_) | FindOwnSite(parts_, *this));
   const std::size_t count = ask_one ? std::min<std::size_t>(1, config_.state_info_peers) : config_.state_info_peers;
   const auto chosen = gossip::SelectPeers(random, count, parts_.peers.Alive(), [this](const gossip::Peer& peer) {
     return organizations_.contains(peer.organization);
@@ -308,6 +311,16 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
   std::vector<comm::RemotePeer> peers;
   for (const gossip::Peer* peer : chosen) peers.push_back(peer->remote());
   if (!peers.empty()) parts_.comm.Send(request_, peers);
+}
+
+// Meeting a far peer has already taken a dozen round trips, and catching up cannot begin before its height is known.
+void StateInfoExchange::MembershipChanged() {
+  if (asked_early_ || cache_.size() > 1 || config_.state_info_peers == 0 || !InChannel()) return;
+  for (const gossip::Peer& peer : parts_.peers.Alive()) {
+    if (!organizations_.contains(peer.organization) || parts_.comm.RoundTrip(peer.pki_id) < kFarRoundTrip) continue;
+    asked_early_ = true;
+    return parts_.comm.Send(request_, peer.pki_id, peer.endpoint);
+  }
 }
 
 // --- forgetting ------------------------------------------------------------------------------------------------------

@@ -83,6 +83,8 @@ class StateInfoExchange {
   // Forgets the state infos of peers that membership no longer knows, alive or dead. To be called after the
   // membership has changed.
   void ForgetUnknownPeers();
+  // Asks a far peer for state infos at once, if this node knows no member of the channel yet.
+  void MembershipChanged();
 
   // This very envelope is cached: a duplicate, recognised without its MAC.
   bool Holds(const wire::Envelope& state_info) const { return cache_.Holds(state_info); }
@@ -165,6 +167,7 @@ class StateInfoExchange {
   mutable StateInfoCache cache_;     // Find refreshes what membership says of a peer
   std::uint64_t cache_version_ = 0;  // when others were last asked
   bool answered_ = false;            // since then
+  bool asked_early_ = false;         // since then
   OwnStateInfo own_;
   std::set<std::string> organizations_;
   std::uint64_t configuration_ = 0;           // counts SetOrganizations

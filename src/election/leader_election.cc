@@ -36,6 +36,14 @@ void LeaderElection::Yield(Term term) {
   if (elector_ && leads_ && term == term_) elector_->Yield();
 }
 
+void LeaderElection::SetIgnored(const wire::PkiId& peer, bool is_ignored) {
+  if (is_ignored) {
+    ignored_.insert(peer);
+  } else {
+    ignored_.erase(peer);
+  }
+}
+
 wire::PkiId LeaderElection::leader() const {
   if (elector_) return elector_->leader();
   return leads_ ? gossip_.Self().pki_id : wire::PkiId();
@@ -44,6 +52,7 @@ wire::PkiId LeaderElection::leader() const {
 // --- view ------------------------------------------------------------------------------------------------------------
 
 bool LeaderElection::IsInView(const wire::PkiId& peer) const {
+  if (ignored_.contains(peer)) return false;
   const auto& alive = gossip_.Peers();
   const auto found = std::ranges::lower_bound(alive, peer, {}, &gossip::Peer::pki_id);
   if (found == alive.end() || found->pki_id != peer || !gossip_.IsInMyOrg(*found)) return false;
@@ -56,7 +65,7 @@ std::vector<Candidate> LeaderElection::View() const {
   channel::Channel* channel = gossip_.FindChannel(channel_);
   if (channel == nullptr || channel->left()) return view;
   for (const gossip::Peer& peer : gossip_.Peers()) {
-    if (!gossip_.IsInMyOrg(peer)) continue;
+    if (!gossip_.IsInMyOrg(peer) || ignored_.contains(peer.pki_id)) continue;
     if (const auto height = channel->HeightOf(peer.pki_id)) view.push_back({peer.pki_id, *height});
   }
   return view;
@@ -86,6 +95,7 @@ void LeaderElection::Handle(const ReceivedMessagePtr& received) {
     return;
   }
   if (leadership.is_declaration) {
+    last_declaration_ = environment_.executor.Now();
     elector_->HandleDeclaration(leadership.pki_id);
   } else {
     elector_->HandleProposal(leadership.pki_id);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/environment.h"
@@ -47,6 +48,11 @@ class LeaderElection final : private ElectorHost {
     if (elector_) elector_->WithdrawOffer();
   }
 
+  // While a peer is ignored, this node neither follows it nor waits for it.
+  void SetIgnored(const wire::PkiId& peer, bool is_ignored);
+  // Returns when another peer's declaration was last heard.
+  base::SteadyTime last_declaration() const { return last_declaration_; }
+
   bool is_leader() const { return leads_; }
   // PKI-ID of the leader whose declaration was heard last, or the own one; empty: unknown.
   wire::PkiId leader() const;
@@ -58,7 +64,9 @@ class LeaderElection final : private ElectorHost {
   bool OrganizationIsAlive() const override;
   std::uint64_t OwnHeight() const override { return own_height_(); }
   base::Handle Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) override;
-  bool IsArriving(const wire::PkiId& peer) const override { return gossip_.comm().IsArriving(peer); }
+  bool IsArriving(const wire::PkiId& peer) const override {
+    return !ignored_.contains(peer) && gossip_.comm().IsArriving(peer);
+  }
   void SendProposal() override { Send(false); }
   void SendDeclaration() override { Send(true); }
   void Gained() override;
@@ -76,6 +84,8 @@ class LeaderElection final : private ElectorHost {
   wire::PeerTime timestamp_;  // the last own message's timestamp
   bool leads_ = false;
   Term term_ = 0;
+  std::set<wire::PkiId> ignored_;
+  base::SteadyTime last_declaration_{};
   std::optional<Elector> elector_;  // dynamic mode only
   base::Handle messages_;
   base::Lifetime lifetime_;

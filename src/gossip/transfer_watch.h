@@ -37,6 +37,10 @@ class TransferWatch {
   // Also watches the stream from an orderer, until the handle is destroyed. The handle may outlive this object.
   base::Handle WatchOrderer(std::function<base::StreamProgress()> progress);
 
+  // Sets the test for peers whose line is busy with a copy that will reach this node by way of another peer.
+  void SetBusy(std::function<bool(const wire::PkiId&)> is_busy) { is_busy_ = std::move(is_busy); }
+  bool IsBusy(const wire::PkiId& peer) const { return is_busy_ && is_busy_(peer); }
+
   // Whether a new request should wait, because data other than `except` is arriving or about to arrive.
   bool ShouldWait(comm::Cargo except = comm::Cargo::kOther);
   // Whether the next request is a trial, and should be the only one.
@@ -48,8 +52,8 @@ class TransferWatch {
   bool IsWaitingFor(const wire::PkiId& peer) const {
     return IsSending(peer) && !WantsChallenger() && !slow_.contains(peer);
   }
-  // Whether a request to the peer would queue behind a message that is not waited for.
-  bool IsOccupied(const wire::PkiId& peer) const { return IsSending(peer) && !IsWaitingFor(peer); }
+  // Whether a request to the peer would queue behind a message that is not waited for, or the peer is busy.
+  bool IsOccupied(const wire::PkiId& peer) const { return (IsSending(peer) && !IsWaitingFor(peer)) || IsBusy(peer); }
 
   // Notes that a request has gone to the peer.
   void Requested(const wire::PkiId& peer, comm::Cargo cargo);
@@ -91,6 +95,7 @@ class TransferWatch {
   base::Executor& executor_;
   comm::Comm& comm_;
   Filter filter_;
+  std::function<bool(const wire::PkiId&)> is_busy_;
   std::function<base::StreamProgress()> orderer_;
   std::map<wire::PkiId, Flow> flows_;                 // the orderer's has an empty PKI-ID
   std::map<wire::PkiId, base::SteadyTime> slow_;      // senders that are not waited for, and until when

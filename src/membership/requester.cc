@@ -1,5 +1,6 @@
 #include "membership/requester.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "membership/disclosure.h"
@@ -45,8 +46,11 @@ void Requester::Ask(const std::vector<gossip::Peer>& peers, News news) {
 base::Handle Requester::Introduce(const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
                                   std::move_only_function<void(bool answered)> done) {
   const std::uint64_t nonce = environment_.random.Next();
-  introductions_[nonce] = {remote.pki_id,
-                           environment_.executor.After(config_.response_wait, [this, nonce] { Finish(nonce, false); }),
+  // The request needs a stream of its own: TCP, TLS, HTTP/2, Ping and the handshake come first, on a line that may be
+  // busy.
+  constexpr int kIntroductionRoundTrips = 12;
+  const base::Duration wait = std::max(config_.response_wait, kIntroductionRoundTrips * remote.round_trip);
+  introductions_[nonce] = {remote.pki_id, environment_.executor.After(wait, [this, nonce] { Finish(nonce, false); }),
                            std::move(done)};
   const bool own_organization = !self_.organization.empty() && remote.organization == self_.organization;
   own_.Sign(lifetime_.Guard([this, nonce, own_organization, peer = comm::RemotePeer{endpoint, remote.pki_id}](

@@ -11,6 +11,7 @@
 #include "node/hand_over.h"
 #include "node/judged_chain.h"
 #include "node/lag_watch.h"
+#include "node/leader_watch.h"
 
 namespace grapevine::node {
 
@@ -136,6 +137,16 @@ void ChannelPeer::WatchSupply() {
   }
   hand_over_ = std::make_unique<HandOver>(environment_, setup_.name, config_.supply, *election_);
   lag_ = std::make_unique<LagWatch>(environment_, setup_.name, config_.supply, parts_.gossip);
+  if (config_.election.use_leader_election) {
+    leader_watch_ = std::make_unique<LeaderWatch>(
+        LeaderWatch::Parts{.context = {environment_, parts_.orderers, parts_.crypto, setup_.name, parts_.identity,
+                                       config_.deliver.conn_timeout},
+                           .gossip = parts_.gossip,
+                           .election = *election_,
+                           .blocks = committer_,
+                           .find_orderers = [this] { return FindOrderers().orderers; }},
+        config_.supply.interval, config_.election.leader_alive_threshold);
+  }
   if (parts_.relay != nullptr && setup_.configuration.config != nullptr) {
     OfferToPeers();
   } else {
@@ -209,6 +220,7 @@ Supply ChannelPeer::LookAtSupply() {
   }
   if (!committer_.health()) supply.has_source = false;
   hand_over_->Look(supply, deliver_.get());
+  if (leader_watch_) leader_watch_->Look();
   lag_->Look(supply.height, std::max(claimed.own_organization, claimed.half_of_others), deliver_.get());
   return supply;
 }

@@ -33,6 +33,7 @@ namespace grapevine::node {
 
 class HandOver;
 class LagWatch;
+class LeaderWatch;
 
 // What an applied channel configuration means for the parts of a node.
 struct AppliedConfiguration {
@@ -189,7 +190,8 @@ class ChannelPeer {
   std::unique_ptr<election::LeaderElection> election_;
   std::unique_ptr<HandOver> hand_over_;
   std::unique_ptr<LagWatch> lag_;
-  std::unique_ptr<OrderedLedger> ordered_;  // null: not offered
+  std::unique_ptr<LeaderWatch> leader_watch_;  // null without election
+  std::unique_ptr<OrderedLedger> ordered_;     // null: not offered
   base::Handle relayed_;
   std::unique_ptr<SupplyMonitor> supply_;  // null: ordered_ has its own
 };

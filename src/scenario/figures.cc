@@ -15,6 +15,7 @@ constexpr std::array kFigureKinds = {
     FigureKind{"standStill", Unit::kTime, "longest stand-still of a peer"},
     FigureKind{"comeBack", Unit::kTime, "longest catching up of a peer that came (back)"},
     FigureKind{"catchUp", Unit::kTime, "until all have all, after the last block or event"},
+    FigureKind{"privateCatchUp", Unit::kTime, "until all have all private data, too"},
     FigureKind{"recovery", Unit::kTime, "until all was well, after the last block or event"},
     FigureKind{"leaderless", Unit::kTime, "longest time without a leader"},
     FigureKind{"rivals", Unit::kTime, "longest time with two leaders"},

@@ -62,6 +62,10 @@ class OneRun {
     for (const Meter* meter : meters_) meter->AddTo(outcome_.figures);
     outcome_.figures["recovery"] = {.value = (well_since_.value_or(stage_.Now()) - last_change_).count(),
                                     .is_open = !well_since_};
+    if (outcome_.figures.contains("missingPrivate")) {
+      outcome_.figures["privateCatchUp"] = {.value = (complete_since_.value_or(stage_.Now()) - last_change_).count(),
+                                            .is_open = !complete_since_};
+    }
     outcome_.simulated = stage_.Now() - started;
     if (!outcome_.interrupted) Judge();
     return std::move(outcome_);
@@ -86,6 +90,7 @@ class OneRun {
 
   bool IsOver() {
     if (!director_.is_over()) return false;
+    if (!complete_since_ && blocks_.AllHaveAll() && states_.AllIsJudged()) complete_since_ = stage_.Now();
     if (!well_since_ && AllIsWell()) well_since_ = stage_.Now();
     if (stage_.Now() - begun_ < scenario_.at_least) return false;
     return well_since_ || stage_.Now() - last_change_ >= scenario_.patience;
@@ -128,7 +133,8 @@ class OneRun {
   Outcome outcome_;
   base::SteadyTime begun_{};
   base::SteadyTime last_change_{};
-  std::optional<base::SteadyTime> well_since_;  // behind the last change
+  std::optional<base::SteadyTime> well_since_;      // behind the last change
+  std::optional<base::SteadyTime> complete_since_;  // all peers have all blocks and private data
   Stage stage_;
   BlockMeter blocks_{stage_};
   LeaderMeter leaders_{stage_};

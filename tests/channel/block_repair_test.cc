@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "channel/block_world.h"
+#include "channel/site_relay.h"
 
 namespace grapevine::channel {
 namespace {
@@ -282,6 +283,26 @@ TEST_F(BlockRepairTest, DestroyingTheExchangeWhileAnAnswerIsAwaitedIsSafe) {
   node_.blocks.reset();
   RunFor(5s);
   EXPECT_TRUE(node_.delivered.empty());
+}
+
+TEST_F(BlockRepairTest, OnlyTheFirstWellFormedNoticeMakesAForwarderSend) {
+  PushAndWait(alice_, node_, 0);
+  const auto copies_after = [&](std::vector<base::Bytes> items) {
+    const wire::PullDigest notice{
+        .nonce = kRelayNoticeNonce, .digests = std::move(items), .type = wire::PullType::kBlock};
+    node_.blocks->HandlePull(From(alice_, wire::UnsignedEnvelope(wire::NewMessage(notice, kMyChannel))), {});
+    RunFor(100ms);
+    return bob_.Got<wire::DataMessage>().size();
+  };
+  const base::Bytes zero = EncodeBlockId(0);
+  const base::Bytes node = base::Bytes::Copy(node_.pki_id().view());
+  const base::Bytes bob = base::Bytes::Copy(bob_.pki_id().view());
+  EXPECT_EQ(copies_after({zero, zero}), 0U);
+  EXPECT_EQ(copies_after({zero, bob, node, bob}), 0U);
+  EXPECT_EQ(copies_after({zero, zero, node, bob, zero}), 0U);
+  EXPECT_EQ(copies_after({zero, zero, node, bob, bob}), 0U);
+  EXPECT_EQ(copies_after({zero, zero, node, bob}), 1U);
+  EXPECT_EQ(copies_after({zero, zero, node, bob}), 1U);
 }
 
 }  // namespace

@@ -113,5 +113,55 @@ TEST_F(BadSupplyTest, AFollowerNamesThePeerThatSends) {
   EXPECT_THAT(net_->Leaders(0), ::testing::ElementsAre(leader));
 }
 
+// The leader needs three minutes for the large block. Between the small ones, its declarations get through.
+TEST_F(BadSupplyTest, AnOrdererWinsAgainstALeaderThatTrickles) {
+  for (const std::size_t blocks : {1U, 50U}) {
+    Start({.peers = {2}});
+    const std::size_t leader = net_->Leaders(0).at(0);
+    net_->network().SetLink(net_->peer(leader).host(), net_->peer(1 - leader).host(), {.bytes_per_second = 6000});
+    for (std::size_t i = 0; i < blocks; ++i) {
+      net_->Order(1, 1'000'000 / blocks);
+      net_->RunFor(1s);
+    }
+    EXPECT_TRUE(AllCatchUpWithin(45s)) << blocks;
+    net_->RunFor(15s);
+    EXPECT_THAT(net_->Leaders(0), ::testing::Contains(1 - leader));
+    EXPECT_TRUE(net_->RunUntil([&] { return net_->Leaders(0).size() == 1; }, 10min));
+  }
+}
+
+// One of five peers leads from behind a line that carries a block in 2 s.
+class LeaderAtASiteTest : public BadSupplyTest {
+ protected:
+  void SetUp() override {
+    Start({.peers = {5}});
+    leader_ = net_->Leaders(0).at(0);
+    simulation::Host& host = net_->peer(leader_).host();
+    net_->network().AddSite({&host}, {.download = 100'000, .upload = 100'000, .latency = 20ms});
+    for (std::size_t i = 1; i < 5; ++i) net_->network().ResetConnections(host, Follower(i));
+    net_->RunFor(20s);
+  }
+  simulation::Host& Follower(std::size_t i) { return net_->peer((leader_ + i) % 5).host(); }
+
+  std::size_t leader_ = 0;
+};
+
+TEST_F(LeaderAtASiteTest, OneCopyLeavesTheSite) {
+  const std::uint64_t before = net_->network().line_bytes();
+  net_->Order(5, 200'000);
+  EXPECT_TRUE(AllCatchUpWithin(15s));
+  net_->RunFor(5s);
+  EXPECT_LT(net_->network().line_bytes() - before, 2'400'000U);
+}
+
+TEST_F(LeaderAtASiteTest, AForwarderThatReadsSlowlyIsNotWaitedFor) {
+  for (std::size_t i = 1; i < 5; ++i) {
+    net_->network().SetLink(net_->peer(leader_).host(), Follower(i), {.bytes_per_second = 1000});
+    net_->Order(1, 100'000);
+    EXPECT_TRUE(AllCatchUpWithin(15s));
+    net_->network().SetLink(net_->peer(leader_).host(), Follower(i), {});
+  }
+}
+
 }  // namespace
 }  // namespace grapevine::node

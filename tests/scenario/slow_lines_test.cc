@@ -62,9 +62,9 @@ expect: {comeBack: 40s})");
 TEST(SlowLines, TheSenderOfALargeBlockStaysAliveAndLeader) {
   RunAsExpected(R"(
 organizations: {org1: 2}
-links: [{between: [peer0.org1, peer1.org1], bandwidth: 0.5 Mbit/s, latency: 20ms}]
+links: [{bandwidth: 0.5 Mbit/s, latency: 20ms}]
 blocks: {count: 1, size: 4 MB}
-expect: {catchUp: 80s, peerBytes: 5 MB, falseDeaths: 0, ordererCopies: 1})");
+expect: {catchUp: 160s, peerBytes: 5 MB, falseDeaths: 0, rivals: 0s})");
 }
 
 TEST(SlowLines, RepairBringsEachBlockOnce) {
@@ -109,7 +109,7 @@ privateData: org1
 lines: [{site: peer2.org1, bandwidth: 0.5 Mbit/s, latency: 20ms}]
 blocks: {count: 17, size: 1 kB, privateSize: 250 kB}
 events: [{at: 0s, stop: peer2.org1, for: 40s}]
-expect: {recovery: 80s, lineBytes: 5 MB, falseDeaths: 0})");
+expect: {recovery: 80s, privateCatchUp: 80s, lineBytes: 5 MB, falseDeaths: 0})");
   }
 }
 
@@ -142,6 +142,22 @@ TEST(SlowLines, APeerThatOnlyOthersReachIsReportedOnceWithTheReason) {
   stage.world().scheduler().RunFor(2min);
   EXPECT_EQ(lines.warnings, 1);
   EXPECT_EQ(lines.all, 6);  // each of the two logs two deaths and the warning
+}
+
+TEST(SlowLines, AFarBootstrapPeerIsNotReportedAsSilent) {
+  struct Lines : StageObserver {
+    void Said(MachineIndex /*machine*/, base::LogLevel /*level*/, const std::string& line) override {
+      EXPECT_FALSE(line.contains("no contact")) << line;
+      if (line.contains("made for bootstrap")) ++contacts;
+    }
+    int contacts = 0;
+  } lines;
+  const Scenario scenario = ReadScenario("{organizations: {org1: 2}, links: [{latency: 600ms}]}", "test.yaml").value();
+  Stage stage(scenario, 1);
+  stage.Observe(lines);
+  stage.StartAll();
+  stage.world().scheduler().RunFor(20s);
+  EXPECT_GT(lines.contacts, 0);
 }
 
 }  // namespace
