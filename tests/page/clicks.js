@@ -33,6 +33,11 @@
     await pause();
     check('the source is named', text('source').includes('a peer that dies'));
     check('there is a row for each peer', rows('peers').length === 9);
+    const behind = [0, 0, 'error', 'delivery: channel a is behind and does not advance: height 5 of 9'];
+    showSupplyTroubles([behind]);
+    check('a peer that is behind says so', !document.getElementById('supply').hidden && text('supply').includes('5 of 9'));
+    showSupplyTroubles([behind, [1, 0, 'info', 'is over: delivery: channel a is behind']]);
+    check('until that is over', document.getElementById('supply').hidden);
     check('it plays', text('play') === 'Pause');
     press(' ');
     await pause();

@@ -37,7 +37,7 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (!status.supply.trouble.empty()) {
       failed.push_back({.component = "delivery",
                         .reason = "channel " + name + " " + status.supply.trouble,
-                        .subject = "channel " + name + " does not advance"});
+                        .subject = "channel " + name + " is behind"});
     }
     if (status.judgement && status.judgement->is_trouble()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});

@@ -207,10 +207,23 @@ function showTraffic(moment) {
 
 // --- events and expectations ---
 
+// A peer that gets no blocks says so at the top, until an event repeats the beginning of the trouble's text as over.
+function showSupplyTroubles(events) {
+  let open = [];
+  for (const [time, , severity, text] of events) {
+    if (severity === 'error' && text.startsWith('delivery: ')) open.push({time, text});
+    if (text.startsWith('is over: ')) open = open.filter((trouble) => !`is over: ${trouble.text}`.startsWith(text));
+  }
+  const banner = document.getElementById('supply');
+  banner.hidden = open.length === 0;
+  setText(banner, open.map(({time, text}) => `${formatTime(time)} ${text}`).join('\n'));
+}
+
 function showEvents(moment) {
   const serious = document.getElementById('serious').checked;
   const end = placeAfter(record.events, moment.time);
   showIfNew('events', [record.generation, end, serious].join(), (list) => {
+    showSupplyTroubles(record.events.slice(0, end));
     const shown = [];
     for (let i = end; i-- > 0 && shown.length < MAX_EVENTS_SHOWN;) {
       const [time, peer, severity, text, isFault] = record.events[i];
