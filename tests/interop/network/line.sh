@@ -6,7 +6,7 @@
 # Lines change the routing, so they need a network namespace that has nothing but loopback and other lines.
 can_have_lines() {
   [ -n "${OWN_NETWORK:-}" ] && [ -w /dev/net/tun ] && command -v python3 > /dev/null &&
-    ! ip -brief link | grep -qvE '^(lo|line[0-9]) '
+    [ "$(ip -brief link | grep -cvE '^(lo|line[0-9]) ')" = 0 ]
 }
 
 at_site() { # at_site SITE COMMAND...
