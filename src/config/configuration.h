@@ -119,6 +119,7 @@ struct Configuration {
   std::string shared_folder{};      // peer.fileSystemPath, if data_folder has become a subfolder of it
   DockerConfig docker = {};
   std::uint64_t storage_megabytes = 64;  // grapevine.storage.memoryMegabytes
+  base::Duration gateway_dial_timeout = 30s;
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

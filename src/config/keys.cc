@@ -164,6 +164,8 @@ constexpr ConfigKey kKeys[] = {
      "maximum of concurrent gateway calls; 0: no limit"},
     {"peer.gateway.endorsementTimeout", kUnlessPositive, "services", &At<&C::gateway_endorsement_timeout>,
      "how long the gateway waits for another peer to endorse before it asks the next one"},
+    {"peer.gateway.dialTimeout", kUnlessPositive, "services", &At<&C::gateway_dial_timeout>,
+     "how long the gateway goes on connecting to a peer or orderer; calls try the next one after 3 s"},
     {"grapevine.relay.enabled", kWhenAbsent, "services", &At<&C::relay_enabled>,
      "other peers may use this one as an orderer: they get blocks, and their transactions are passed on"},
     // Identity, endpoints, bootstrap, connections.
@@ -486,7 +488,6 @@ constexpr NotApplicablePart kNotApplicable[] = {
     {"peer.client", "concerns Fabric's command line only"},
     {"peer.events", "applications get blocks at peer.listenAddress, as from Fabric since 1.3"},
     {"peer.gateway.broadcastTimeout", "an orderer that does not answer for 10 s is followed by the next one"},
-    {"peer.gateway.dialTimeout", "a peer that cannot be reached for 3 s is followed by the next one"},
     {"peer.gateway.enabled", "the gateway is always served"},
     {"peer.gomaxprocs", "it concerns Go's runtime"},
     {"peer.handlers.decorators", "proposals reach chaincodes as they are"},

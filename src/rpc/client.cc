@@ -37,6 +37,7 @@ struct GrpcTransport::Shared : std::enable_shared_from_this<GrpcTransport::Share
   std::shared_ptr<RpcMetrics> metrics;
   TlsContext tls{TlsContext::Role::kClient};
   std::shared_ptr<SharedBuffers> buffers = std::make_shared<SharedBuffers>(loop);
+  Duration farthest{};  // the longest round trip to a server that TLS has authenticated
   std::uint64_t next_dial = 0;
   std::map<std::uint64_t, std::shared_ptr<PendingDial>> dials;
 };
@@ -79,11 +80,16 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
     });
   }
 
-  // A host that has answered gets the time that its distance takes, once in a dial.
+  // A host cannot gain time by answering slowly: only distances count that authenticated servers have shown.
   void AllowForDistance() {
-    const auto due = std::exchange(due_, std::nullopt);
-    const base::SteadyTime now = shared_->loop.Now();
-    if (due) GiveUpAfter(*due - now + kHandshakeRoundTrips * (now - attempted_));
+    if (attempted_ >= due_) return;
+    GiveUpAfter(due_ - shared_->loop.Now() + kHandshakeRoundTrips * std::min(round_trip_, shared_->farthest));
+  }
+
+  void OnSecured() {
+    if (!shared_->options.tls || is_unix_) return;
+    shared_->farthest = std::max(shared_->farthest, round_trip_);
+    AllowForDistance();
   }
 
   void LookUp() {
@@ -194,6 +200,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   }
 
   void OpenConnection() {
+    round_trip_ = shared_->loop.Now() - attempted_;
     AllowForDistance();
     std::unique_ptr<TlsConnection> tls;
     if (shared_->options.tls && !is_unix_) {
@@ -212,7 +219,7 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
                                       .keepalive = shared_->options.keepalive};
     connection_ = std::make_shared<HttpConnection>(shared_->loop, settings, std::move(socket_), std::move(tls),
                                                    shared_->buffers, shared_->metrics);
-    connection_->Start({.secured = nullptr,
+    connection_->Start({.secured = [this] { OnSecured(); },
                         .ready = [this] { OnReady(); },
                         .request = nullptr,
                         .closed = [this](const Error& error) { Failed(error); }});
@@ -263,7 +270,8 @@ class PendingDial : public std::enable_shared_from_this<PendingDial> {
   std::unique_ptr<base::IoWatch> watch_;
   std::shared_ptr<HttpConnection> connection_;
   std::optional<Error> last_error_;
-  std::optional<base::SteadyTime> due_;  // empty once the timeout has been extended
+  base::SteadyTime due_;  // without any allowance for the distance
+  Duration round_trip_{};
   base::SteadyTime attempted_;
   Handle step_;
   Handle limit_;

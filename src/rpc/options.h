@@ -22,6 +22,8 @@ using namespace std::chrono_literals;  // NOLINT
 // The bytes by which the receive windows of several streams may still grow. Its connections share one executor.
 struct WindowBudget {
   std::size_t free_bytes = 64UL << 20;
+  // If set, it is told how many bytes a window has taken; a negative number, when they come back.
+  std::function<void(std::ptrdiff_t)> on_taken = nullptr;
 };
 
 // Bounds of one HTTP/2 connection, both roles.

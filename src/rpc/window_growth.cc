@@ -9,6 +9,11 @@ namespace grapevine::rpc {
 namespace {
 // A window is renewed only when half of it is used, and TCP may double its rate in the next round trip.
 constexpr std::size_t kRoundTripsPerWindow = 4;
+
+void ChangeShare(WindowBudget& budget, std::size_t before, std::size_t after) {
+  budget.free_bytes = budget.free_bytes + before - after;
+  if (budget.on_taken) budget.on_taken(static_cast<std::ptrdiff_t>(after) - static_cast<std::ptrdiff_t>(before));
+}
 }  // namespace
 
 WindowGrowth::WindowGrowth(base::Executor& executor, const SessionLimits& limits, std::function<void()> changed)
@@ -18,7 +23,7 @@ WindowGrowth::WindowGrowth(base::Executor& executor, const SessionLimits& limits
       budget_(limits.window_budget ? limits.window_budget : std::make_shared<WindowBudget>()),
       changed_(std::move(changed)) {}
 
-WindowGrowth::~WindowGrowth() { budget_->free_bytes += taken_; }
+WindowGrowth::~WindowGrowth() { ChangeShare(*budget_, taken_, 0); }
 
 void WindowGrowth::Consumed(std::size_t bytes, base::Duration round_trip) {
   if (round_trip < kShortestRoundTrip) return;
@@ -29,8 +34,8 @@ void WindowGrowth::Consumed(std::size_t bytes, base::Duration round_trip) {
   }
   in_round_ += bytes;
   busiest_round_ = std::max(busiest_round_, in_round_);
-  // A stream leaves as much as it takes, so that the next one can grow too.
-  const std::size_t allowed = std::min(Needed(), (taken_ + budget_->free_bytes) / 2);
+  // A stream leaves a quarter, so that the next one can grow too.
+  const std::size_t allowed = std::min(Needed(), (taken_ + budget_->free_bytes) / 4 * 3);
   if (allowed > taken_) Resize(allowed);
 }
 
@@ -39,7 +44,7 @@ std::size_t WindowGrowth::Needed() const {
 }
 
 void WindowGrowth::Resize(std::size_t taken) {
-  budget_->free_bytes = budget_->free_bytes + taken_ - taken;
+  ChangeShare(*budget_, taken_, taken);
   if (std::exchange(taken_, taken) != taken) changed_();
   if (taken_ == 0) return;
   review_ = executor_.After(kReviewPeriod, [this] {

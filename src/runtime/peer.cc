@@ -239,7 +239,8 @@ Result<void> Peer::Listen() {
   }
   options.limits = LimitsOf(configuration_);
   if (window_budget_ == nullptr) {
-    window_budget_ = std::make_shared<rpc::WindowBudget>(rpc::WindowBudget{StorageMemory::total_bytes()});
+    window_budget_ = std::make_shared<rpc::WindowBudget>(
+        rpc::WindowBudget{StorageMemory::window_bytes(), StorageMemory::LendToWindows});
   }
   options.limits.window_budget = window_budget_;
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
@@ -322,7 +323,8 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                           .gateway = {.mutual_tls = mutual_tls,
                                       .max_calls = LimitOf(configuration_.limits.gateway),
                                       .endorsement_timeout = configuration_.gateway_endorsement_timeout,
-                                      .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp},
+                                      .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp,
+                                      .long_dial_timeout = configuration_.gateway_dial_timeout},
                           .discovery = {.enabled = configuration_.discovery.enabled,
                                         .members_see_peers = configuration_.discovery.org_members_allowed,
                                         .mutual_tls = mutual_tls},

@@ -52,7 +52,7 @@ struct NetworkConfig {
   base::Duration client_keepalive = std::chrono::seconds(80);
   base::Duration server_keepalive = std::chrono::seconds(7220);
   // Where a rate is set, a stream's window grows with bandwidth times delay, up to this size.
-  std::uint64_t max_window_bytes = 32 * 1024 * 1024;
+  std::uint64_t max_window_bytes = 18 * 1024 * 1024;
   // TCP probes an idle connection at this interval, and gives up a forgotten one after two intervals.
   base::Duration tcp_keepalive = std::chrono::seconds(15);
 };

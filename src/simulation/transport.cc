@@ -9,7 +9,8 @@ using base::StatusCode;
 namespace {
 // TCP's handshake, TLS 1.3 and HTTP/2's settings.
 constexpr int kDialRoundTrips = 3;
-// Once TCP has connected, the real transport extends a dial by this many round trips.
+// Once TLS has authenticated the server, after two round trips, the real transport extends a dial by this many round
+// trips.
 constexpr int kExtraDialRoundTrips = 4;
 
 // What the dialling process holds of a connection.
@@ -132,7 +133,7 @@ void SimulatedTransport::Attempt(std::uint64_t id) {
     needed += network_.Latency(*target, host_);
   }
   const base::Duration round_trip = needed / kDialRoundTrips;
-  if (const base::Duration left = dial.ends - host_.executor().Now(); round_trip < left && needed >= left) {
+  if (const base::Duration left = dial.ends - host_.executor().Now(); 2 * round_trip < left && needed >= left) {
     dial.deadline = host_.executor().After(left + kExtraDialRoundTrips * round_trip, [this, id] { GiveUp(id); });
   }
   dial.attempt = network_.scheduler_.Schedule(network_.scheduler_.Now() + needed, &host_.executor(),

@@ -64,6 +64,7 @@ const std::vector<Row> kRows = {
     {'i', 'Z', "peer.gossip.maxConnectionAttempts", "120"},
     {'i', 'Z', "peer.gossip.msgExpirationFactor", "20"},
     {'d', 'Z', "peer.gateway.endorsementTimeout", "10s"},
+    {'d', 'Z', "peer.gateway.dialTimeout", "30s"},
     {'b', 'S', "grapevine.relay.enabled", "true"},
     {'d', 'Z', "metrics.statsd.writeInterval", "10s"},
     {'d', 'Z', "chaincode.executetimeout", "30s"},

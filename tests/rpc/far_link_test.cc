@@ -19,7 +19,7 @@ namespace {
 class FarSessionTest : public RpcFixture, public SessionEvents {
  protected:
   static constexpr std::size_t kOrdinary = 256UL << 10;
-  static constexpr std::size_t kBudget = 12UL << 20;
+  static constexpr std::size_t kBudget = 8UL << 20;
 
   void OnOutput() override {}
   void OnSettings() override {}
@@ -96,12 +96,16 @@ TEST_F(FarSessionTest, ProgressShowsTheMessageUnderWay) {
   EXPECT_EQ(receiver_->progress().last_received, manual_time_.Now());
 }
 
-TEST_F(FarSessionTest, TheWindowGrowsToHalfOfTheBudget) {
+TEST_F(FarSessionTest, TheWindowGrowsToThreeQuartersOfTheBudget) {
+  const auto lent = std::make_shared<std::ptrdiff_t>();
+  budget_->on_taken = [lent](std::ptrdiff_t bytes) { *lent += bytes; };
   ConnectAuthenticated();
   const std::uint64_t most = Pour();
   EXPECT_GT(most, SessionLimits().connection_window_bytes);
-  EXPECT_LE(most, kOrdinary + kBudget / 2);
+  EXPECT_LE(most, kOrdinary + kBudget / 4 * 3);
+  EXPECT_EQ(static_cast<std::size_t>(*lent), kBudget / 4 * 3);
   receiver_.reset();
+  EXPECT_EQ(*lent, 0);
   EXPECT_EQ(budget_->free_bytes, kBudget);
 }
 
@@ -110,7 +114,7 @@ TEST_F(FarSessionTest, AnIdleStreamReturnsItsShareAndGrowsAgain) {
   for (int i = 0; i < 3; ++i) {
     const std::uint64_t most = Pour();
     EXPECT_GT(most, kBudget / 4);
-    EXPECT_LE(most, kOrdinary + kBudget / 2);
+    EXPECT_LE(most, kOrdinary + kBudget / 4 * 3);
     manual_time_.Advance(2 * WindowGrowth::kReviewPeriod);
     EXPECT_EQ(budget_->free_bytes, kBudget);
   }
@@ -161,13 +165,13 @@ TEST_F(FarSocketTest, AConnectionHasKeepaliveAndLittleUnsent) {
   EXPECT_EQ(option(IPPROTO_TCP, TCP_NOTSENT_LOWAT), 64 << 10);
 }
 
-// Lets a round trip pass before it reports that the first socket has connected.
+// Lets a round trip pass before it reports that a socket has connected.
 class SlowConnectLoop final : public base::IoLoop {
  public:
   explicit SlowConnectLoop(base::IoLoop& inner) : inner_(inner) {}
 
   base::Handle After(base::Duration delay, base::Task task) override { return inner_.After(delay, std::move(task)); }
-  base::SteadyTime Now() const override { return inner_.Now() + (watches > 0 ? 1200ms : 0ms); }
+  base::SteadyTime Now() const override { return inner_.Now() + (watches + 1) / 2 * 1200ms; }
   base::WallTime WallNow() const override { return inner_.WallNow(); }
   void Post(base::Task task) override { inner_.Post(std::move(task)); }
   base::Handle BeforeWait(base::Task task) override { return inner_.BeforeWait(std::move(task)); }
@@ -176,25 +180,32 @@ class SlowConnectLoop final : public base::IoLoop {
     return inner_.Watch(descriptor, std::move(ready));
   }
 
-  int watches = 0;
+  int watches = 0;  // two for each connection
 
  private:
   base::IoLoop& inner_;
 };
 
-TEST_F(FarSocketTest, ADialGetsFourRoundTripsMoreOnceTcpHasConnected) {
+TEST_F(FarSocketTest, OnlyAuthenticatedServersMakeDialsLonger) {
   const Socket silent = rpc::Listen("127.0.0.1:0").value();
   SlowConnectLoop far(manual_time_);
-  GrpcTransport transport(far, workers_, PlainClient(), nullptr);
-  const base::SteadyTime began = far.Now();
-  base::Duration took{};
-  const auto dial = transport.Dial(LocalAddress(silent).ToString(), 3s, [&](const auto& connection) {
-    EXPECT_FALSE(connection);
-    took = far.Now() - began;
-  });
-  ASSERT_TRUE(Wait([&] { return far.watches == 2; }, "TCP to connect"));
-  manual_time_.Advance(1min);
-  EXPECT_EQ(took, 3s + 4 * 1200ms);
+  GrpcTransport transport(far, workers_, SecureClient(), nullptr);
+  const auto time_to_fail = [&] {
+    const base::SteadyTime began = far.Now();
+    const int watches = far.watches;
+    base::Duration took{};
+    const auto dial = transport.Dial(LocalAddress(silent).ToString(), 3s, [&](const auto& connection) {
+      EXPECT_FALSE(connection);
+      took = far.Now() - began;
+    });
+    EXPECT_TRUE(Wait([&] { return far.watches == watches + 2; }, "TCP to connect"));
+    manual_time_.Advance(1min);
+    return took;
+  };
+  EXPECT_EQ(time_to_fail(), 3s);
+  const auto server = Listen(SecureServer());
+  ASSERT_TRUE(TryDial(transport, server->address()));
+  EXPECT_EQ(time_to_fail(), 3s + 4 * 1200ms);
 }
 
 }  // namespace

@@ -179,5 +179,19 @@ TEST_F(LevelDbMemory, MoreTablesThanDescriptorsCanBeRead) {
   EXPECT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
+TEST_F(LevelDbMemory, WindowsBorrowFromTheWriteBuffers) {
+  const auto loan = static_cast<std::ptrdiff_t>(StorageMemory::window_bytes());
+  const auto index = Open();
+  Write(*index, 0, 5);
+  WaitForBackgroundThread();
+  EXPECT_TRUE(Files(".ldb").empty());
+  StorageMemory::LendToWindows(loan);
+  Write(*index, 1, 2);
+  StorageMemory::LendToWindows(-loan);
+  WaitForBackgroundThread();
+  EXPECT_FALSE(Files(".ldb").empty());
+  EXPECT_EQ(StorageMemory::unlent_write_buffer_bytes(), StorageMemory::write_buffer_bytes());
+}
+
 }  // namespace
 }  // namespace grapevine::runtime

@@ -72,7 +72,9 @@ TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   GivenOrderer& orderer = world.AddOrderer();
   orderer.is_silent = true;
   FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
-  EXPECT_THAT(world.Ask("Submit", AnySubmission())->messages(), ElementsAre("answer of fabric"));
+  const auto first = world.Call("Submit", AnySubmission());
+  world.world.scheduler().RunFor(std::chrono::seconds(13));
+  EXPECT_THAT(first->messages(), ElementsAre("answer of fabric"));
   EXPECT_THAT(world.Ask("Submit", AnySubmission())->messages(), ElementsAre("answer of fabric"));
   EXPECT_EQ(orderer.envelopes.size(), 1U);
   orderer.is_silent = false;
@@ -99,14 +101,14 @@ TEST(GatewayAlone, AnUploadThatAdvancesIsNeitherCutNorRepeated) { EXPECT_EQ(Deto
 
 TEST(GatewayAlone, AnOrdererThatReadsTooSlowlyIsNotWaitedFor) { EXPECT_EQ(DetoursOfAnUpload(1000), 1U); }
 
-TEST(GatewayAlone, ALateAnswerOfTheOrdererCounts) {
+TEST(GatewayAlone, AnEnvelopeThatAnOrdererHasIsNotSubmittedAgain) {
   EndorseWorld world;
   GivenOrderer& orderer = world.AddOrderer();
   orderer.delay = std::chrono::seconds(4);
   FabricPeer& fabric = world.AddFabricPeer("fabric", 4);
   fabric.answer = Failing({.code = StatusCode::kUnavailable, .message = "no orderers", .details = {}});
   EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kOk);
-  EXPECT_EQ(fabric.asked.size(), 1U);
+  EXPECT_EQ(fabric.asked.size(), 0U);
   orderer.status = common::SERVICE_UNAVAILABLE;
   EXPECT_EQ(world.Ask("Submit", AnySubmission())->code(), StatusCode::kUnavailable);
   EXPECT_EQ(orderer.envelopes.size(), 2U);

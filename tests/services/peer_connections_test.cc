@@ -33,7 +33,7 @@ struct ConnectedWorld {
   base::Handle serving;
   PeerConnections peers{own.environment(),
                         own.transport(),
-                        {.dial_timeout = 3s, .idle_timeout = 5min, .avoid_time = 10s},
+                        {.dial_timeout = 3s, .idle_timeout = 5min, .avoid_time = 10s, .long_dial_timeout = 30s},
                         [this](const std::string& organization, const base::PeerInfo&) -> base::Result<void> {
                           if (organization == trusted) return {};
                           return base::Fail(base::ErrorCode::kDenied, "not of {}", organization);
@@ -66,6 +66,15 @@ TEST(PeerConnections, ADialOutlastsACallerThatGivesUp) {
   EXPECT_EQ(world.Ask(), "");
   world.world.scheduler().RunFor(2s);
   EXPECT_EQ(world.Ask(), "answered");
+}
+
+TEST(PeerConnections, ADialThatHasTimedOutGoesOnForLaterCalls) {
+  ConnectedWorld world;
+  world.world.network().SetDefaultLink({.latency_min = 2s, .latency_max = 2s});
+  EXPECT_EQ(world.Ask(), "");
+  world.world.scheduler().RunFor(20s);
+  world.world.network().SetDefaultLink({.latency_min = 400ms, .latency_max = 400ms});
+  EXPECT_EQ(world.Ask(), "answered") << "a new connection would take 2.4 s";
 }
 
 }  // namespace

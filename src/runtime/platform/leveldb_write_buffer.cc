@@ -19,7 +19,7 @@ struct AllWriteBuffers {
     return *kInstance;
   }
 
-  bool exceed_bound() const { return std::cmp_greater(bytes.load(), StorageMemory::write_buffer_bytes()); }
+  bool exceed_bound() const { return std::cmp_greater(bytes.load(), StorageMemory::unlent_write_buffer_bytes()); }
 
   std::atomic<std::ptrdiff_t> bytes = 0;
   std::mutex mutex;  // guards all below

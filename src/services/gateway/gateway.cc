@@ -31,12 +31,16 @@ class Gateway::Impl {
                  .peers = PeerConnections(environment, parts.transport,
                                           {.dial_timeout = config.dial_timeout,
                                            .idle_timeout = config.idle_timeout,
-                                           .avoid_time = config.avoid_time},
+                                           .avoid_time = config.avoid_time,
+                                           .long_dial_timeout = config.long_dial_timeout},
                                           [this](const std::string& organization, const base::PeerInfo& peer) {
                                             return CheckPeer(organization, peer);
                                           }),
-                 .orderers = parts.orderers == nullptr ? nullptr
-                                                       : std::make_unique<OrdererLinks>(environment, *parts.orderers)},
+                 .orderers = parts.orderers == nullptr
+                                 ? nullptr
+                                 : std::make_unique<OrdererLinks>(
+                                       environment, *parts.orderers,
+                                       OrdererLinksConfig{.long_dial_timeout = config.long_dial_timeout})},
         server_(parts.server) {
     for (const RelayedMethod* method : {&kRelayedEvaluate, &kRelayedSubmit}) {
       Serve(method->path, context_.running,

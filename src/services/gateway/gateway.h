@@ -48,6 +48,8 @@ struct GatewayConfig {
   // seen.
   base::Duration warm_up = 0s;
   GatewayObserver* observer = nullptr;  // borrowed; only a development network has one
+  // peer.gateway.dialTimeout: a peer or orderer whose dial has timed out gets so long to connect, for later calls.
+  base::Duration long_dial_timeout = 0s;
 };
 
 // What it is made from; borrowed, and must outlive it.

@@ -38,6 +38,7 @@ bool PeerConnections::IsTrusted(const PeerAddress& address, Peer& peer) {
 }
 
 void PeerConnections::Dialled(const PeerAddress& address, base::Result<std::unique_ptr<base::Connection>> connection) {
+  if (!connection && connection.error().code == base::ErrorCode::kTimeout) DialLonger(address);
   if (!connection) return Lose(address, connection.error().message);
   if (const auto trusted = check_(address.organization, (*connection)->peer()); !trusted)
     return Lose(address, trusted.error().message);
@@ -52,7 +53,22 @@ void PeerConnections::Dialled(const PeerAddress& address, base::Result<std::uniq
         environment_.executor.After({}, [this, address, reason = status.message] { Lose(address, reason); });
   });
   avoided_until_.erase(address);
+  long_dials_.erase(address);
   for (const auto& [id, call] : peer.calls) Start(address, id);
+}
+
+// No call waits for this dial, because the peer may be down.
+void PeerConnections::DialLonger(const PeerAddress& address) {
+  if (config_.long_dial_timeout <= config_.dial_timeout || long_dials_.contains(address)) return;
+  long_dials_[address] = transport_.Dial(address.endpoint, config_.long_dial_timeout,
+                                         [this, address](base::Result<std::unique_ptr<base::Connection>> connection) {
+                                           const auto ended = long_dials_.extract(address);
+                                           if (!connection) return;
+                                           Peer& peer = peers_[address];
+                                           peer.dial.Reset();
+                                           if (peer.calls.empty()) CloseWhenIdle(address, peer);
+                                           Dialled(address, std::move(connection));
+                                         });
 }
 
 void PeerConnections::Start(const PeerAddress& address, std::uint64_t id) {
@@ -92,7 +108,11 @@ void PeerConnections::Forget(const PeerAddress& address, std::uint64_t id) {
     peers_.erase(peer);
     return;
   }
-  peer->second.idle =
+  CloseWhenIdle(address, peer->second);
+}
+
+void PeerConnections::CloseWhenIdle(const PeerAddress& address, Peer& peer) {
+  peer.idle =
       environment_.executor.After(config_.idle_timeout, [this, address] { const auto idle = peers_.extract(address); });
 }
 

@@ -18,6 +18,7 @@ struct PeerConnectionsConfig {
   base::Duration dial_timeout;
   base::Duration idle_timeout;
   base::Duration avoid_time;
+  base::Duration long_dial_timeout{};  // see GatewayConfig
 };
 
 // Where a peer is, and whose it should be.
@@ -75,10 +76,12 @@ class PeerConnections {
 
   bool IsTrusted(const PeerAddress& address, Peer& peer);
   void Dialled(const PeerAddress& address, base::Result<std::unique_ptr<base::Connection>> connection);
+  void DialLonger(const PeerAddress& address);
   void Start(const PeerAddress& address, std::uint64_t id);
   void Answered(const PeerAddress& address, std::uint64_t id, base::UnaryResult result);
   void Complete(const PeerAddress& address, std::uint64_t id, Answer answer);
   void Forget(const PeerAddress& address, std::uint64_t id);
+  void CloseWhenIdle(const PeerAddress& address, Peer& peer);
   void Lose(PeerAddress address, std::string reason);
 
   base::Environment environment_;
@@ -88,6 +91,7 @@ class PeerConnections {
   std::uint64_t next_id_ = 0;
   std::map<PeerAddress, Peer> peers_;
   std::map<PeerAddress, base::SteadyTime> avoided_until_;
+  std::map<PeerAddress, base::Handle> long_dials_;
 };
 
 }  // namespace grapevine::services

@@ -119,22 +119,30 @@ void RelayedCall::AskHere() {
   method_.has_proposal ? AskEndorser(members_->self) : AskOrderers();
 }
 
-// Others may reach an ordering service that this peer does not: they are asked as well when the upload does not
-// advance, and the first answer counts.
 void RelayedCall::AskOrderers() {
   submission_.emplace(context_.environment, *context_.orderers, channel_->find_orderers(), envelope_,
                       [this](const base::Result<BroadcastAnswer>& answer) { TakeOrderersAnswer(answer); });
-  if (peers_.empty()) return;
+  if (!peers_.empty()) WatchUpload();
+}
+
+void RelayedCall::WatchUpload() {
   pending_ = base::ProgressDeadline(
       context_.environment.executor, context_.config.dial_timeout, [this] { return submission_->sent(); },
-      [this] {
-        channel_->orderers_avoided_until = context_.environment.executor.Now() + kOrderersAvoided;
-        is_racing_ = true;
-        AskNext();
-      });
+      [this] { UploadIsLate(); });
+}
+
+// Other peers may reach an ordering service that this one does not. They get the envelope only while the upload can
+// still be cancelled, or it could be ordered twice.
+void RelayedCall::UploadIsLate() {
+  if (submission_->is_connecting()) return WatchUpload();  // the dial has a timeout of its own
+  channel_->orderers_avoided_until = context_.environment.executor.Now() + kOrderersAvoided;
+  if (submission_->sent() >= envelope_.size()) return WatchUpload();
+  may_answer_ = true;  // after the other peers, without a time limit
+  TakeOrderersAnswer(base::Fail(base::ErrorCode::kTimeout, "the upload does not advance"));
 }
 
 void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer) {
+  pending_.Reset();
   if (answer && answer->status == common::SUCCESS) {
     channel_->orderers_avoided_until = {};
     return call_.Finish({});
@@ -151,8 +159,6 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
   failure.status = Unreachable(answer.error());
   failures_.push_back(std::move(failure));
   submission_.reset();
-  if (is_racing_) return;
-  pending_.Reset();
   AskNext();
 }
 
@@ -171,10 +177,6 @@ void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) 
 }
 
 void RelayedCall::AskNext() {
-  if (peers_.empty() && submission_) {  // its answer ends the call
-    is_racing_ = false;
-    return;
-  }
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
   const bool is_gateway = TakesCalls(*peers_.back()) && peers_.back()->organization == context_.identity.msp->id();
   if (is_gateway) return AskGateway();
@@ -196,8 +198,7 @@ void RelayedCall::AskGateway() {
 // What the best peer has said stands unless another one knows better.
 void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
   // A peer that does not serve the channel cannot say what became of an earlier attempt to submit.
-  if (answer && answer->status.code == StatusCode::kFailedPrecondition && !method_.has_proposal &&
-      (is_racing_ || !failures_.empty())) {
+  if (answer && answer->status.code == StatusCode::kFailedPrecondition && !method_.has_proposal && !failures_.empty()) {
     answer->status.code = StatusCode::kUnavailable;
   }
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));

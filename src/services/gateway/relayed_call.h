@@ -77,6 +77,8 @@ class RelayedCall final : public GatewayTask {
 
   void AskHere();
   void AskOrderers();
+  void WatchUpload();
+  void UploadIsLate();
   void TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer);
   void AskEndorser(const Member& endorser);
   void TakeEvaluation(const Member& endorser, EndorserAnswer answer);
@@ -103,7 +105,6 @@ class RelayedCall final : public GatewayTask {
   std::unique_ptr<EndorserQuestion> endorser_;
   std::unique_ptr<PeerQuestion> gateway_;
   std::optional<Submission> submission_;
-  bool is_racing_ = false;  // other peers are being asked while the submission goes on
   base::Handle pending_;
 };
 

@@ -41,6 +41,8 @@ class OrdererLinks::Link {
 
   base::Executor& executor() const { return links_.environment_.executor; }
   void Connected(Result<std::unique_ptr<base::Connection>> connection);
+  void DialLonger();
+  void CloseWhenIdle();
   void Forget(std::uint64_t id);
   void Break(const base::Error& reason);
 
@@ -48,6 +50,7 @@ class OrdererLinks::Link {
   const delivery::OrdererAddress address_;
   std::optional<base::SteadyTime> failed_;
   std::optional<base::Handle> dial_;
+  std::optional<base::Handle> long_dial_;
   std::unique_ptr<base::Connection> connection_;
   base::Handle idle_;
   std::uint64_t next_id_ = 0;
@@ -136,7 +139,10 @@ OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, Done<Broadca
 
 void OrdererLinks::Link::Connected(Result<std::unique_ptr<base::Connection>> connection) {
   dial_.reset();
+  if (!connection && connection.error().code == ErrorCode::kTimeout) DialLonger();
   if (!connection) return Break(connection.error());
+  long_dial_.reset();
+  CloseWhenIdle();
   connection_ = std::move(*connection);
   connection_->OnClosed([this](const base::Status& status) {
     Break({ErrorCode::kUnavailable, fmt::format("the connection is lost: {}", status.message)});
@@ -144,8 +150,22 @@ void OrdererLinks::Link::Connected(Result<std::unique_ptr<base::Connection>> con
   for (const auto& [id, exchange] : exchanges_) exchange->Begin(*connection_);
 }
 
+// No envelope waits for this dial, because the orderer may be down.
+void OrdererLinks::Link::DialLonger() {
+  if (links_.config_.long_dial_timeout <= links_.config_.dial_timeout || long_dial_) return;
+  long_dial_ = links_.dialer_.Dial(address_, links_.config_.long_dial_timeout,
+                                   [this](Result<std::unique_ptr<base::Connection>> connection) {
+                                     const auto ended = std::exchange(long_dial_, std::nullopt);
+                                     if (connection) Connected(std::move(connection));
+                                   });
+}
+
 void OrdererLinks::Link::Forget(std::uint64_t id) {
   exchanges_.erase(id);
+  CloseWhenIdle();
+}
+
+void OrdererLinks::Link::CloseWhenIdle() {
   if (!exchanges_.empty()) return;
   idle_ = executor().After(links_.config_.idle_timeout, [this] { connection_.reset(); });
 }

@@ -24,6 +24,8 @@ struct OrdererLinksConfig {
   base::Duration idle_timeout = std::chrono::minutes(5);
   // An orderer that could not be reached, or did not answer, is the last choice for so long.
   base::Duration distrust = std::chrono::seconds(10);
+  // An orderer whose dial has timed out gets so long to connect, for later envelopes.
+  base::Duration long_dial_timeout{};
 };
 
 // An orderer's answer to an envelope.

@@ -28,6 +28,8 @@ class Submission {
 
   // Returns the bytes that have left in the uploads that are under way.
   std::uint64_t sent() const;
+  // Whether nothing has left yet, and no orderer has failed.
+  bool is_connecting() const { return last_failure_.empty() && sent() == 0; }
 
  private:
   base::Handle Send(const delivery::OrdererAddress& orderer, Done<BroadcastAnswer> done);
