@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, gofmt and go vet. `scripts/api.sh --self-test` lints the Python.
+# clang-format and clang-tidy for C++, ShellCheck, ESLint, tsc, flake8, gofmt and go vet. `scripts/api.sh --self-test` lints its own Python.
 #   scripts/lint.sh              all sources
 #   scripts/lint.sh FILE...      these
 #   scripts/lint.sh --changed    what differs from the commit in $BASE, else from the merge base with main; on main itself, from the last release
@@ -56,6 +56,7 @@ fi
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.
 check() { sed -nE "\,$1,p" | xargs -r -d '\n' "${@:2}"; }
 printf '%s\n' "${scripts[@]}" | check '\.sh$|^\.ci/run$' shellcheck --external-sources
+printf '%s\n' "${scripts[@]}" | check '^tests/interop/.*\.py$' /usr/bin/python3 -m flake8 --max-line-length 120
 npm_ci() { npm ci --prefix "$1" --prefer-offline --no-audit --no-fund --loglevel=error >/dev/null; }
 npm_ci scripts/eslint
 printf '%s\n' "${scripts[@]}" | check '\.[cm]?[jt]s$' scripts/eslint/node_modules/.bin/eslint --config scripts/eslint/eslint.config.mjs
@@ -68,17 +69,17 @@ if [ $# -eq 0 ] || [ -n "$base" ] || [[ "$* " =~ \.(m?[jt]s|json)\  ]]; then
   done
 fi
 
+declare -A go_modules=()
 for file in "${files[@]}"; do
   [[ $file == *.go ]] || continue
   gofmt "$file" | diff -u "$file" -
-  if [ -f "${file%/*}/go.mod" ]; then (cd "${file%/*}" && go vet .); fi
+  if [ -f "${file%/*}/go.mod" ]; then go_modules[${file%/*}]=1; fi
 done
 # Users copy these modules, so they are checked in every run that names no files.
 if [ $# -eq 0 ] || [ -n "$base" ]; then
-  for module in packaging/go/grapevinetest examples/assets-go{,/test}; do
-    (cd "$module" && gofmt -l . | diff /dev/null - && go vet .)
-  done
+  for module in packaging/go/grapevinetest examples/assets-go{,/test}; do go_modules[$module]=1; done
 fi
+for module in "${!go_modules[@]}"; do (cd "$module" && gofmt -l . | diff /dev/null - && go vet .); done
 
 mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\n')
 [ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"
