@@ -2,7 +2,7 @@
 add_test(NAME dev COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 set_tests_properties(dev PROPERTIES LABELS loopback TIMEOUT 1800 COST 30)
 add_test(NAME dev-earlier-folder COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/earlier_folder_test.sh $<TARGET_FILE:grapevine>
-         $<TARGET_FILE:store_chaincode> ${PROJECT_SOURCE_DIR}/tests/data/data-folder-4.tar.gz)
+         $<TARGET_FILE:store_chaincode> ${PROJECT_SOURCE_DIR}/tests/data)
 set_tests_properties(dev-earlier-folder PROPERTIES LABELS loopback TIMEOUT 600 SKIP_RETURN_CODE 77)
 if(NOT GRAPEVINE_SANITIZE)
   foreach(part JavaScript Go page)

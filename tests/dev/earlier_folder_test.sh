@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
-# earlier_folder_test.sh GRAPEVINE STORE_CHAINCODE ARCHIVE: opens the folder of a development network as an earlier release left it.
-# Its channel names the ports 7050, 7051 and 9051, so the test has a network namespace of its own.
+# earlier_folder_test.sh GRAPEVINE STORE_CHAINCODE DATA: opens folders of development networks as earlier releases left them.
+# Their channels name the ports 7050, 7051 and 9051, so the test has a network namespace of its own.
 set -euo pipefail
 if [ "${4:-}" != inside ]; then
   unshare -rn busybox ip link set lo up || { echo "skipped: no network namespace can be made"; exit 77; }
   exec unshare -rn "$0" "$@" inside
 fi
 busybox ip link set lo up
+data=$(realpath "$3")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/bin" "$work/network" "$work/before"
 ln -s "$(realpath "$1")" "$work/bin/grapevine"
-tar -C "$work/network" -xf "$3"
-tar -C "$work/before" -xf "$3"
+tar -C "$work/network" -xf "$data/data-folder-4.tar.gz"
+tar -C "$work/before" -xf "$data/data-folder-4.tar.gz"
 cat > "$work/read.sh" <<'END'
 set -e
 show() { grapevine chaincode query assets get bicycle; grapevine chaincode query assets get boat; grapevine chaincode query assets getpvt prices bicycle --org Org2; }
@@ -39,3 +40,26 @@ END
 # No key and no certificate has changed.
 cd before
 find organizations -type f -not -name 'connection-*' -print0 | xargs -0 sha256sum | (cd ../network && sha256sum --check --quiet)
+
+mkdir "$work/project"
+cd "$work/project"
+tar -xf "$data/data-folder-5.tar.gz"
+find keys organizations -type f -not -name 'connection-*' -print0 | xargs -0 sha256sum > ../sums
+sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
+cat > read.sh <<'END'
+set -e
+grapevine chaincode query assets get bicycle --user alice
+grapevine chaincode query assets getpvt prices bicycle --org ShopMSP --user bob
+# Only the stored registry knows which certificate is alice's.
+grapevine dev user revoke alice > /dev/null
+grapevine chaincode query assets get bicycle --user alice 2>&1 | grep -o -m 1 'access denied'
+grapevine dev restore toms > /dev/null
+grapevine chaincode query assets get bicycle --user alice
+END
+grapevine dev --run 'sha256sum --check --quiet ../sums && sh read.sh' > answers
+diff -u - answers <<'END'
+{"id":"bicycle","owner":"Eve"}
+250
+access denied
+{"id":"bicycle","owner":"Tom"}
+END
