@@ -83,8 +83,8 @@ class Shelf final : public PullItems {
 // A station with an engine.
 struct Puller : Station {
   Puller(simulation::Host& on, simulation::Authority& authority, const Ids& ids, PullConfig config,
-         wire::PullType type = wire::PullType::kBlock)
-      : Station(on, authority, kOrg1),
+         wire::PullType type = wire::PullType::kBlock, comm::CommConfig comm_config = {})
+      : Station(on, authority, kOrg1, comm_config),
         shelf(ids),
         rounds(on.environment(), [this] { return unchanged_since; }),
         engine(on.environment(), comm, rounds, shelf, type, type == wire::PullType::kBlock ? kChannel : "", config),
@@ -466,7 +466,9 @@ TEST_F(PullEngineTest, AnUpdateMustBeAskedForAndComesOnce) {
 // The round trip is longer than both the digest wait and the partner's memory of the nonce.
 TEST_F(PullEngineTest, ARoundWorksOverAFarLink) {
   world_->network().SetDefaultLink({.latency_min = 800ms, .latency_max = 800ms});
-  Puller& puller = AddPuller();
+  comm::CommConfig far;
+  far.dial_timeout = 4s;  // A first dial gets no extra time for the two round trips before authentication.
+  Puller puller(AddHost(), authority_, {}, {}, wire::PullType::kBlock, far);
   Puller& partner = AddPuller({"1"});
   puller.shelf.partners = {partner.AsPeer()};
   puller.engine.Start();
