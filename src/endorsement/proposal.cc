@@ -77,15 +77,17 @@ std::string Period(base::Duration period) {
 }
 
 // Whether the certificate has expired; of one that cannot be read it is said later what is wrong.
-Problem CheckExpiry(ByteView creator, const KnownCreator& known, base::WallTime now) {
+Problem CheckExpiry(ByteView creator, const ProposalTerms& terms) {
   constexpr char kExpired[] = "proposal client identity expired";
-  if (known.identity != nullptr && known.serialized == creator) {
-    return known.identity->not_after() < now ? Refuse(kExpired) : Problem();
+  msp::IdentityPtr known = terms.known.serialized == creator ? terms.known.identity : nullptr;
+  if (known == nullptr && terms.config != nullptr) {
+    known = validation::DeserializeKnown(terms.config->msp_manager(), creator).value_or(nullptr);
   }
+  if (known != nullptr) return known->not_after() < terms.now ? Refuse(kExpired) : Problem();
   const auto identity = msp::ParseSerializedIdentity(creator);
   if (!identity) return {};
   const auto certificate = msp::Certificate::FromPem(identity->id_bytes);
-  if (certificate && (*certificate)->not_after() < now) return Refuse(kExpired);
+  if (certificate && (*certificate)->not_after() < terms.now) return Refuse(kExpired);
   return {};
 }
 
@@ -115,7 +117,7 @@ Problem DecodeHeaders(const base::Bytes& bytes, const ProposalTerms* terms, Part
     read = Split(parts.signature_header, parts.creator, parts.nonce, "SignatureHeader",
                  "failed parsing signature header: ");
   }
-  if (read && terms != nullptr && terms->refuses_expired) read = CheckExpiry(parts.creator, terms->known, terms->now);
+  if (read && terms != nullptr && terms->refuses_expired) read = CheckExpiry(parts.creator, *terms);
   if (!read) return read;
   const bool has_window = terms != nullptr && terms->time_window > base::Duration::zero();
   if (auto good = Decode(parts.channel_header, parts.channel, "ChannelHeader",
