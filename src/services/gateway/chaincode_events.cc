@@ -1,5 +1,8 @@
 #include "services/gateway/chaincode_events.h"
 
+#include <string>
+#include <utility>
+
 #include "delivery/resumable_stream.h"
 #include "gateway/gateway.pb.h"
 
@@ -72,9 +75,10 @@ void ChaincodeEvents::Begin() {
   read_ = channel_->outcomes.Find(after_transaction_, [this, resumed](const base::Result<BlockOutcomePtr>& outcome) {
     busy_ = false;
     if (outcome) {
+      const std::string transaction = std::exchange(after_transaction_, {});
       if (resumed && *resumed != (*outcome)->number) return Continue();
       next_block_ = (*outcome)->number;
-      next_position_ = (*outcome)->transactions.at(after_transaction_).position + 1;
+      next_position_ = (*outcome)->transactions.at(transaction).position + 1;
     } else if (outcome.error().code != base::ErrorCode::kNotFound) {
       return call_.Fail(StatusCode::kUnavailable, outcome.error().message);
     }
@@ -107,6 +111,10 @@ void ChaincodeEvents::Continue() {
 }
 
 void ChaincodeEvents::Send(const BlockOutcome& outcome) {
+  // A peer that was behind the client's checkpoint finds the named transaction only now.
+  if (!after_transaction_.empty() && outcome.transactions.contains(after_transaction_)) {
+    next_position_ = outcome.transactions.at(std::exchange(after_transaction_, {})).position + 1;
+  }
   base::Bytes events = EventsFrom(outcome, chaincode_, next_position_);
   ++next_block_;
   next_position_ = 0;
