@@ -11,11 +11,16 @@ namespace grapevine::privatedata {
 namespace {
 
 constexpr base::Duration kMinPause = std::chrono::seconds(10);
-constexpr int kPausesPerWork = 10;
+// A pass rewrites whole tables, however little was removed. Under steady expiry, short pauses would wear out the disk.
+constexpr int kPausesPerWork = 300;
+// Each pass erases only one part of a copy, so the next part follows sooner.
+constexpr int kPausesPerWorkOnCopy = 10;
 // Purged data must not wait for hours in a large store, so a pause is longer than this only if the work was.
 constexpr base::Duration kLongPause = std::chrono::minutes(1);
 // Compacting one more range costs about as much as rewriting so many bytes between two ranges.
 constexpr std::uint64_t kBytesPerCompactedRange = std::uint64_t{32} << 20;
+// This gap stands for a store that is smaller than that.
+constexpr std::uint64_t kAnyGap = UINT64_MAX;
 
 std::vector<BlockRange> JoinNearRanges(std::vector<BlockRange> ranges, std::uint64_t max_gap) {
   std::ranges::sort(ranges, {}, &BlockRange::first);
@@ -29,14 +34,20 @@ std::vector<BlockRange> JoinNearRanges(std::vector<BlockRange> ranges, std::uint
 
 // Returns whether a copy of the store has more to erase.
 base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channel,
-                           const std::vector<BlockRange>& blocks, const IndexGarbage& entries) {
+                           const std::vector<BlockRange>& blocks, const IndexGarbage& entries, bool is_small) {
+  const ImportedSets imported(index, channel);
   std::vector<KeyRange> ranges;
   for (const auto& [prefix, keys] : entries.ranges) ranges.push_back(keys);
   if (!blocks.empty()) {  // What was pushed or imported has left copies, too.
     ranges.push_back(ContentKeys(channel));
-    ranges.push_back(ImportedSets(index, channel).KeysOf({blocks.front().first, blocks.back().last}));
+    ranges.push_back(imported.KeysOf({blocks.front().first, blocks.back().last}));
   }
   for (const BlockRange& range : blocks) ranges.push_back(ContentKeys(channel, range));
+  // All ranges of a small store lie in the same few tables. The size of imported sets is not known.
+  if (const auto waiting = imported.FindBlock(0); is_small && !ranges.empty() && waiting && !*waiting) {
+    const KeyRange all(std::ranges::min(ranges).first, std::ranges::max(ranges, {}, &KeyRange::second).second);
+    ranges.assign(1, all);
+  }
   for (const auto& [first, end] : ranges) {
     if (auto compacted = index.Compact(first, end); !compacted) return std::unexpected(compacted.error());
   }
@@ -55,7 +66,7 @@ Compaction::Compaction(base::Environment environment, base::KeyValueIndex& index
 }
 
 void Compaction::SetSize(std::uint64_t bytes, std::uint64_t blocks) {
-  max_gap_ = blocks / std::max<std::uint64_t>(bytes / kBytesPerCompactedRange, 1);
+  max_gap_ = bytes < kBytesPerCompactedRange ? kAnyGap : blocks / (bytes / kBytesPerCompactedRange);
 }
 
 void Compaction::Removed(const BlockRange& blocks) {
@@ -79,13 +90,16 @@ void Compaction::Work() {
   const IndexGarbage entries = std::exchange(entries_, {});
   step_ = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [index = &index_, channel = channel_, blocks, entries] { return Compact(*index, channel, blocks, entries); },
+      [index = &index_, channel = channel_, blocks, entries, is_small = max_gap_ == kAnyGap] {
+        return Compact(*index, channel, blocks, entries, is_small);
+      },
       [this, blocks, entries, since = environment_.executor.Now()](const base::Result<bool>& has_more) {
         const base::Duration work = environment_.executor.Now() - since;
-        pause_ = std::clamp(kPausesPerWork * work, kMinPause, std::max(kLongPause, work));
         pending_ = false;
         is_compacting_ = false;
         copy_has_more_ = has_more.value_or(true);
+        const int pauses = copy_has_more_ ? kPausesPerWorkOnCopy : kPausesPerWork;
+        pause_ = std::clamp(pauses * work, kMinPause, std::max(kLongPause, work));
         if (!has_more.has_value()) {
           garbage_.insert(garbage_.end(), blocks.begin(), blocks.end());
           entries_.Add(entries);

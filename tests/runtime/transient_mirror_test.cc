@@ -182,7 +182,8 @@ TEST_F(TransientMirrorTest, APurgeErasesEntriesThatTheFabricPeerHasTakenOrThatAr
   world_.erased.clear();
   ASSERT_TRUE(world_.Endorse(late));
   ASSERT_TRUE(world_.CommitLatePush(late));
-  ASSERT_TRUE(Compact());
+  // The range of a small store begins before the committed sets.
+  ASSERT_TRUE(world_.mirrored->Compact("mychannel", privatedata::ContentKeys("mychannel", {}).second));
   EXPECT_EQ(world_.erased.size(), 1U);
   EXPECT_EQ(world_.fabric().Content(), "");
 }

@@ -47,7 +47,7 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
 
   Result<void> Compact(ByteView first, ByteView end) override {
     if (auto compacted = source_.private_data.Compact(first, end); !compacted) return compacted;
-    if (!first.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
+    if (!end.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
     return mirror_.EraseUrgent(source_.stop_asked);
   }
   Result<bool> EraseNextPart() override { return mirror_.EraseNextSlice(); }
