@@ -84,6 +84,14 @@ if(PROJECT_IS_TOP_LEVEL)
       set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/joined/gossip.cc PROPERTIES COMPILE_OPTIONS -O1)
     endif()
   endif()
+  if(GRAPEVINE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    include(${PROJECT_SOURCE_DIR}/cmake/GrapevinePrecompile.cmake)
+    # The headers that take longest to parse come first.
+    grapevine_precompile(runtime/peer.h node/channel_peer.h endorsement/endorser.h channel/gossip_service.h
+      app/peer/peer_session.h client/peer_client.h comm/comm.h privatedata/committed_store.h ledger/ledger.h
+      msp/channel_config.h msp/certificate.h base/transport.h base/log.h base/files.h project/project_files.h
+      base/executor.h base/result.h base/bytes.h)
+  endif()
   install(TARGETS grapevine COMPONENT program)
   grapevine_install(base view wire crypto msp comm gossip membership channel ledger state query validation chaincode
                     follower endorsement services statetransfer privatedata election delivery ordering config node
