@@ -1,8 +1,9 @@
 #include "runtime/call_gate.h"
 
 #include <chrono>
-#include <optional>
 #include <utility>
+
+#include "runtime/forwarding_stream.h"
 
 namespace grapevine::runtime {
 
@@ -51,38 +52,24 @@ class CallGate::GatedCall final : public Call, public base::UnaryCall {
 };
 
 // Handles the events of its stream until a service does. No message comes before that, since nobody grants credit.
-class CallGate::GatedStream final : public Call, public base::Stream, private base::StreamHandler {
+class CallGate::GatedStream final : public Call, public ForwardingStream, private base::StreamHandler {
  public:
-  explicit GatedStream(std::unique_ptr<base::Stream> stream) : stream_(std::move(stream)) {
-    stream_->SetHandler(*this);
+  explicit GatedStream(std::unique_ptr<base::Stream> stream) : ForwardingStream(std::move(stream)) {
+    SetHandler(*this);
   }
 
-  void Refuse() override { stream_->Finish(NotServedNow()); }
+  void Refuse() override { Finish(NotServedNow()); }
   bool is_over() const override { return is_over_; }
-
-  void SetHandler(base::StreamHandler& handler) override { stream_->SetHandler(handler); }
-  void Send(base::Bytes message) override { stream_->Send(std::move(message)); }
-  std::size_t unsent() const override { return stream_->unsent(); }
-  void Read(std::size_t messages) override { stream_->Read(messages); }
-  void SetReceiveLimit(std::size_t bytes) override { stream_->SetReceiveLimit(bytes); }
-  void HalfClose() override { stream_->HalfClose(); }
-  void Finish(base::Status status) override { stream_->Finish(std::move(status)); }
-  const base::PeerInfo& peer() const override { return stream_->peer(); }
-  const base::Metadata& metadata() const override { return stream_->metadata(); }
-  std::optional<base::SteadyTime> deadline() const override { return stream_->deadline(); }
-  base::StreamProgress progress() const override { return stream_->progress(); }
-  void AllowLargeWindow() override { stream_->AllowLargeWindow(); }
 
  private:
   void OnMessage(base::Bytes /*message*/) override {}
   void OnSent(std::size_t /*count*/) override {}
   void OnHalfClose() override {
     is_over_ = true;
-    stream_->Finish({.code = base::StatusCode::kInvalidArgument, .message = "the call has no request", .details = {}});
+    Finish({.code = base::StatusCode::kInvalidArgument, .message = "the call has no request", .details = {}});
   }
   void OnEnd(const base::Status& /*status*/) override { is_over_ = true; }
 
-  std::unique_ptr<base::Stream> stream_;
   bool is_over_ = false;
 };
 

@@ -7,6 +7,7 @@
 
 #include "dev/control/socket_owner.h"
 #include "endorsement/proposal.h"
+#include "runtime/forwarding_stream.h"
 #include "services/gateway/proposal_request.h"
 #include "services/gateway/relayed_call.h"
 #include "validation/chaincode_definitions.h"
@@ -23,28 +24,18 @@ bool MayInstall(const base::Bytes& request) { return request.view().contains(kIn
 }  // namespace
 
 // A gateway passes proposals on to other peers from the owner's process, so its requests are checked when they arrive.
-class InstallGuard::GatewayStream final : public base::Stream, private base::StreamHandler {
+class InstallGuard::GatewayStream final : public runtime::ForwardingStream, private base::StreamHandler {
  public:
   GatewayStream(const InstallGuard& guard, std::unique_ptr<base::Stream> stream)
-      : guard_(guard), stream_(std::move(stream)) {}
+      : ForwardingStream(std::move(stream)), guard_(guard) {}
 
   void SetHandler(base::StreamHandler& handler) override {
     handler_ = &handler;
-    stream_->SetHandler(*this);
+    ForwardingStream::SetHandler(*this);
   }
-  void Send(base::Bytes message) override { stream_->Send(std::move(message)); }
-  std::size_t unsent() const override { return stream_->unsent(); }
-  void Read(std::size_t messages) override { stream_->Read(messages); }
-  void SetReceiveLimit(std::size_t bytes) override { stream_->SetReceiveLimit(bytes); }
-  void HalfClose() override { stream_->HalfClose(); }
   void Finish(base::Status status) override {
-    if (!std::exchange(is_finished_, true)) stream_->Finish(std::move(status));
+    if (!std::exchange(is_finished_, true)) ForwardingStream::Finish(std::move(status));
   }
-  const base::PeerInfo& peer() const override { return stream_->peer(); }
-  const base::Metadata& metadata() const override { return stream_->metadata(); }
-  std::optional<base::SteadyTime> deadline() const override { return stream_->deadline(); }
-  base::StreamProgress progress() const override { return stream_->progress(); }
-  void AllowLargeWindow() override { stream_->AllowLargeWindow(); }
 
  private:
   void OnMessage(base::Bytes message) override {
@@ -60,7 +51,6 @@ class InstallGuard::GatewayStream final : public base::Stream, private base::Str
   void OnEnd(const base::Status& status) override { handler_->OnEnd(status); }
 
   const InstallGuard& guard_;
-  const std::unique_ptr<base::Stream> stream_;
   base::StreamHandler* handler_ = nullptr;
   bool is_finished_ = false;
 };
