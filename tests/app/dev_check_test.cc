@@ -124,6 +124,25 @@ TEST(CheckReplay, TheOrderAndTheRepetitionOfRequestsDoNotCount) {
   EXPECT_THAT(replay.Compare({}).list, IsEmpty()) << LinesOf(replay);
 }
 
+TEST(CheckReplay, TheOrderInWhichPublicRangesAreFirstOpenedCounts) {
+  const auto compare = [](const std::vector<std::string>& starts, const std::string& collection) {
+    const auto from = [&](const std::string& start) {
+      protos::GetStateByRange range;
+      range.set_start_key(start);
+      range.set_collection(collection);
+      return MessageOf(Message::GET_STATE_BY_RANGE, range);
+    };
+    const Part part = PartsOf({Answered(from("a")), Answered(from("b")), Answered(from("c"))})->front();
+    Replay replay(part);
+    for (const std::string& start : starts) AnswerOf(replay, from(start));
+    replay.End(Completed());
+    return LinesOf(replay);
+  };
+  EXPECT_THAT(compare({"a", "c", "b"}, ""), HasSubstr("order of the range queries\n      first   range 'b'"));
+  EXPECT_EQ(compare({"a", "b", "a", "c"}, ""), "");
+  EXPECT_EQ(compare({"a", "c", "b"}, "deals"), "");
+}
+
 TEST(CheckReplay, ARefusalAndThePagesOfAQueryAreRepeated) {
   const Message next = MessageOf(Message::QUERY_STATE_NEXT, protos::QueryState());
   Exchange refused = Answered(Put("x", "4"));
@@ -316,10 +335,11 @@ TEST(CheckLeaks, OnlyValuesThatAreWorthKeepingSecretCountAndTheyAreNotShown) {
   const auto find = [](const std::string& secret, const std::string& published) {
     endorsement::Proposal proposal;
     proposal.seconds = 1'798'345'621;
-    const auto finding = FindPrivateLeak(proposal, {},
-                                         EffectsOf({.exchanges = {Answered(Get("catalogue"), "Blue bicycle 28"),
-                                                                  Answered(Put("deal-4711", secret, "deals")),
-                                                                  Answered(Put("log", "<" + published + ">"))}}));
+    const auto finding =
+        FindPrivateLeak(proposal, {},
+                        EffectsOf({.exchanges = {Answered(Get("catalogue"), R"(Blue bicycle 28, Nuts \u0026 bolts)"),
+                                                 Answered(Put("deal-4711", secret, "deals")),
+                                                 Answered(Put("log", "<" + published + ">"))}}));
     return finding ? finding->text : "";
   };
   for (const char* value :
@@ -333,6 +353,15 @@ TEST(CheckLeaks, OnlyValuesThatAreWorthKeepingSecretCountAndTheyAreNotShown) {
     EXPECT_EQ(find(value, "something else"), "");
   }
   EXPECT_NE(find(R"({"buyer":{"accounts":["DE89 3704 0044"]}})", "DE89 3704 0044"), "");
+  for (const char* time : {"2027-01-15 08:00:00.25 +0000 UTC", "Fri, 15 Jan 2027 08:00:00 GMT", "1/15/2027, 8:00:00 AM",
+                           "Fri Jan 15 2027 08:00:00 GMT+0000 (Coordinated Universal Time)"}) {
+    EXPECT_EQ(find(time, time), "") << time;
+  }
+  EXPECT_NE(find("surgery at 08:00:00", "surgery at 08:00:00"), "");
+  EXPECT_EQ(find(R"({"docType":"org.clinic.Patient","at":{"nanos":123456789}})", "org.clinic.Patient 123456789"), "");
+  EXPECT_NE(find("Inn & Sons", R"(Inn \u0026 Sons)"), "");
+  EXPECT_NE(find(R"({"to":"Inn & Sons\nDock 4"})", R"(Inn & Sons\nDock 4)"), "");
+  EXPECT_EQ(find("Nuts & bolts", "Nuts & bolts"), "");
 }
 
 // `respond` stands for the chaincode. It gets the conditions, and the numbers of the process and of the step in it.
@@ -428,6 +457,8 @@ TEST_F(CheckPackage, NpmMustBeAbleToInstallTheLibraries) {
   Write("cc/package.json", R"({"scripts":{"start":"x"},"dependencies":{"a":"file:a.tgz","b":"file:../b","c":"1.0"}})");
   Write("cc/package-lock.json", R"({"packages":{"node_modules/a":{},"node_modules/b":{}}})");
   EXPECT_THAT(Problems("node"), ElementsAre(HasSubstr("file:../b"), HasSubstr("lacks the library c")));
+  Write("cc/package.json", R"({"scripts":{"start":"x"},"devDependencies":{"b":"file:../b","d":"1.0"}})");
+  EXPECT_THAT(Problems("node"), ElementsAre(HasSubstr("lacks the library d")));
   for (const char* odd : {"", "[]", R"({"scripts":7,"dependencies":{"a":null}})"}) {
     Write("cc/package.json", odd);
     EXPECT_THAT(Problems("node"), ElementsAre(HasSubstr("no start script")));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -57,6 +58,16 @@ class ExecutionComparer {
     }
   }
 
+  // An endorsement sorts its keys, but lists the public ranges of a chaincode in the order in which they were opened.
+  void CompareOrderOfRanges(const std::vector<LedgerAccess>& first, const std::vector<LedgerAccess>& second) {
+    const std::vector<const LedgerAccess*> ones = EndorsedRanges(first);
+    const std::vector<const LedgerAccess*> others = EndorsedRanges(second);
+    const auto [one, other] = std::ranges::mismatch(ones, others, {}, BoundsOf, BoundsOf);
+    if (one == ones.end() || other == others.end()) return;
+    Add({.what = "order of the range queries", .first = TargetAndPlace(**one), .second = TargetAndPlace(**other)});
+    found_.guess = Cause::kOrder;
+  }
+
   void Add(Difference difference) {
     if (!IsFull()) found_.list.push_back(std::move(difference));
   }
@@ -71,6 +82,21 @@ class ExecutionComparer {
 
  private:
   using AccessMap = std::map<std::tuple<ByteView, ByteView, ByteView, LedgerAccess::Kind>, const LedgerAccess*>;
+  using Bounds = std::tuple<ByteView, ByteView, ByteView>;
+
+  static Bounds BoundsOf(const LedgerAccess* range) { return {range->chaincode, range->key, range->value}; }
+
+  static std::vector<const LedgerAccess*> EndorsedRanges(const std::vector<LedgerAccess>& reads) {
+    std::map<ByteView, std::vector<const LedgerAccess*>> by_chaincode;
+    std::set<Bounds> seen;
+    for (const LedgerAccess& read : reads) {
+      if (read.kind != LedgerAccess::Kind::kRange || !read.collection.empty() || !read.has_succeeded()) continue;
+      if (seen.insert(BoundsOf(&read)).second) by_chaincode[read.chaincode].push_back(&read);
+    }
+    std::vector<const LedgerAccess*> ranges;
+    for (const auto& [chaincode, own] : by_chaincode) ranges.insert(ranges.end(), own.begin(), own.end());
+    return ranges;
+  }
 
   // The last access to a key counts.
   static AccessMap ByTarget(const std::vector<LedgerAccess>& accesses) {
@@ -149,6 +175,7 @@ Differences Compare(const Execution& first, const Execution& second, base::WallT
     comparer.CompareValues("status", std::to_string(response.status()), std::to_string(other_response.status()));
   }
   comparer.CompareAccesses(one.reads, other.reads, false);
+  if (comparer.is_empty()) comparer.CompareOrderOfRanges(one.reads, other.reads);
   if (comparer.is_empty() && first.payload != second.payload && !first.payload.empty() && !second.payload.empty()) {
     comparer.Add(
         {.what = Printable(services::DescribeDifference(first.payload, second.payload)), .first = {}, .second = {}});

@@ -265,7 +265,8 @@ void Checker::Report(const Job& job, const Result<CheckResult>& result) {
     summary_.Settle(transaction.verdict, {.detail = Printable(result->same_date_reason)});
     if (++transaction.reproduced > 1) {
       const std::string_view cause = transaction.endorsers_guess != Cause::kPeer
-                                         ? kUnconfirmedCause
+                                         ? "not known: new processes repeat the result of each peer. Look for the MSP "
+                                           "id of the peer, and for chance"
                                          : "the MSP id of the peer: new processes repeat the result of the peer whose "
                                            "id they get. Use that of the client";
       return ReportDifference(transaction, "the peers' results differ", {.cause = std::string(cause)});

@@ -97,7 +97,7 @@ class PackageInspection {
       problems_.emplace_back(
           R"(package.json has no start script, but Fabric runs `npm start`. Add "scripts": {"start": "fabric-chaincode-node start"})");
     }
-    CheckDependencies(ObjectOrEmpty(manifest, "dependencies"));
+    CheckDependencies(manifest);
     for (const std::string& name : ListedAs(chaincode_.output + "/imports", "library ")) {
       problems_.push_back(fmt::format("it loads the library {}, which {}. Add it to the dependencies in package.json",
                                       name,
@@ -112,11 +112,18 @@ class PackageInspection {
     }
   }
 
-  void CheckDependencies(const nlohmann::json& dependencies) {
+  // `npm ci` compares the lock file with the devDependencies too, although Fabric does not install them.
+  void CheckDependencies(const nlohmann::json& manifest) {
     const char* const lock_name = Has("npm-shrinkwrap.json") ? "npm-shrinkwrap.json" : "package-lock.json";
     const auto lock = nlohmann::json::parse(TextOrNothing(source_ / lock_name), nullptr, false);
     const nlohmann::json& locked = ObjectOrEmpty(lock, "packages");
-    for (auto one = dependencies.begin(); one != dependencies.end(); ++one) {
+    const nlohmann::json& installed = ObjectOrEmpty(manifest, "dependencies");
+    const auto check_lock = [&](const std::string& name) {
+      if (locked.empty() || locked.contains("node_modules/" + name)) return;
+      problems_.push_back(
+          fmt::format("{} lacks the library {}, so Fabric's `npm ci` fails. Run `npm install`", lock_name, name));
+    };
+    for (auto one = installed.begin(); one != installed.end(); ++one) {
       const std::string version = one->is_string() ? one->get<std::string>() : "";
       const bool is_path = version.starts_with("file:") || version.starts_with("../") || version.starts_with('/');
       if (version.starts_with("workspace:") || version.starts_with("link:") ||
@@ -125,10 +132,13 @@ class PackageInspection {
             fmt::format("the library {} is at \"{}\", where Fabric's npm cannot get it. Put the result of `npm pack` "
                         "into the chaincode's folder, and depend on that",
                         one.key(), version));
-      } else if (!locked.empty() && !locked.contains("node_modules/" + one.key())) {
-        problems_.push_back(fmt::format("{} lacks the library {}, so Fabric's `npm ci` fails. Run `npm install`",
-                                        lock_name, one.key()));
+      } else {
+        check_lock(one.key());
       }
+    }
+    const nlohmann::json& tools = ObjectOrEmpty(manifest, "devDependencies");
+    for (auto one = tools.begin(); one != tools.end(); ++one) {
+      if (!installed.contains(one.key())) check_lock(one.key());
     }
   }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <bitset>
 #include <cctype>
 #include <cstring>
@@ -25,6 +26,44 @@ constexpr std::size_t kMaxCommonWordBytes = 20;  // "approved", "IN_TRANSIT", "a
 constexpr std::size_t kMinAmountDigits = 3;      // of a number that makes a document worth keeping secret
 constexpr std::size_t kMinDocumentFields = 3;    // So many fields do that, too, whatever they are.
 constexpr std::size_t kSameTimeDigits = 7;       // Two Unix times that begin with them are minutes apart.
+constexpr std::size_t kMaxEscapedBytes = 4096;   // A longer value is searched for only as it is.
+constexpr std::size_t kMaxTimeBytes = 80;
+constexpr std::size_t kMaxTimeWordBytes = 4;  // "Mon", "CEST"
+
+// These fields have the type of a document or a part of a timestamp, which its public half often has, too.
+constexpr std::array kCommonFields = {"docType",    "DocType",     "doc_type", "objectType",
+                                      "ObjectType", "object_type", "$class",   "nanos"};
+
+// Recognises a time of day among numbers and abbreviations, as in "Mon, 02 Jan 2027 15:04:05 UTC". JavaScript adds the
+// name of the zone in parentheses.
+bool IsFormattedTime(ByteView value) {
+  if (value.size() > kMaxTimeBytes) return false;
+  std::string form;
+  for (const char byte : value.substr(0, value.ends_with(" Time)") ? value.rfind('(') : ByteView::npos)) {
+    const auto code = static_cast<unsigned char>(byte);
+    form += std::isdigit(code) != 0 ? '9' : std::isalpha(code) != 0 ? 'a' : byte;
+  }
+  return form.contains("9:99:99") && !form.contains(std::string(kMaxTimeWordBytes + 1, 'a'));
+}
+
+// Returns the value as it is, and as it appears in a string of JSON. Go also escapes the characters of HTML there.
+std::vector<std::string> SpellingsOf(ByteView value) {
+  constexpr ByteView kEscaped = "\"\\\n\r\t";
+  constexpr ByteView kEscapes = R"("\nrt)";
+  if (value.size() > kMaxEscapedBytes) return {std::string(value)};
+  std::string in_json;
+  std::string in_go;
+  for (const char byte : value) {
+    const std::size_t escape = kEscaped.find(byte);
+    const std::string text = escape == ByteView::npos ? std::string{byte} : std::string{'\\', kEscapes[escape]};
+    in_json += text;
+    in_go += ByteView("<>&").contains(byte) ? fmt::format("\\u{:04x}", int{byte}) : text;
+  }
+  std::vector<std::string> spellings = {std::string(value)};
+  if (in_json != spellings.back()) spellings.push_back(std::move(in_json));
+  if (in_go != spellings.back()) spellings.push_back(std::move(in_go));
+  return spellings;
+}
 
 bool IsCommonValue(ByteView value) {
   std::bitset<256> distinct;
@@ -35,7 +74,8 @@ bool IsCommonValue(ByteView value) {
   const bool is_date =
       value[4] == '-' && value[7] == '-' && value.find_first_not_of("0123456789-+:.TZ ") == ByteView::npos;
   // A client's id begins with "x509::", which Go's library encodes in base64.
-  return is_date || value.ends_with("MSP") || value.starts_with("x509::") || value.starts_with("eDUwOTo6");
+  return is_date || IsFormattedTime(value) || value.ends_with("MSP") || value.starts_with("x509::") ||
+         value.starts_with("eDUwOTo6");
 }
 
 class LeakSearch {
@@ -77,7 +117,9 @@ class LeakSearch {
       const nlohmann::json& node = *left.back();
       left.pop_back();
       if (node.is_structured()) {
-        for (const nlohmann::json& child : node) left.push_back(&child);
+        for (auto child = node.begin(); child != node.end(); ++child) {
+          if (node.is_array() || std::ranges::count(kCommonFields, child.key()) == 0) left.push_back(&*child);
+        }
         continue;
       }
       const std::string text = node.is_string() ? node.get<std::string>() : node.dump();
@@ -99,13 +141,16 @@ class LeakSearch {
   }
 
   bool IsSecret(ByteView value) {
-    return !IsCommonValue(value) && value.substr(0, kSameTimeDigits) != time_ && !Contains(known_, value);
+    return !IsCommonValue(value) && value.substr(0, kSameTimeDigits) != time_ &&
+           std::ranges::none_of(SpellingsOf(value), [this](ByteView one) { return Contains(known_, one); });
   }
 
   std::string FindPlace(ByteView value) {
-    for (const auto& [name, text] : places_) {
-      if (searched_ > kMaxLeakSearchBytes) break;
-      if (Contains(text, value)) return name;
+    for (const std::string& spelling : SpellingsOf(value)) {
+      for (const auto& [name, text] : places_) {
+        if (searched_ > kMaxLeakSearchBytes) break;
+        if (Contains(text, spelling)) return name;
+      }
     }
     return {};
   }

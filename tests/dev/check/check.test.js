@@ -61,14 +61,15 @@ test('Go: what is not deterministic is found with one peer, with its cause', lim
 
 // One call misses the order in 2 of 1,000 runs, so three of them do in 1 of 100 million.
 test('Go: the order of a map is found, and nothing else is blamed for it', limited, () => {
-  const { output } = runChecked(['--orgs', '1', ...inGo], Array(3).fill(['MapOfTwo ann bob', 'MapOfThree ann bob eve']).flat());
-  for (const name of ['MapOfTwo', 'MapOfThree']) assert.match(output, new RegExp(`cc ${name}; likely cause: (chance.*)?the order of a map`));
+  const { output } = runChecked(['--orgs', '1', ...inGo], Array(3).fill(['MapOfTwo ann bob', 'MapOfThree ann bob eve', 'MapOfRanges']).flat());
+  for (const name of ['MapOfTwo', 'MapOfThree', 'MapOfRanges']) assert.match(output, new RegExp(`cc ${name}; likely cause: (chance.*)?the order of a map`));
 });
 
 test('Go: endorsements that differ get one cause, which the check has confirmed', limited, () => {
-  const { status, output } = runChecked(inGo, ['Peer || true']);
+  const { status, output } = runChecked(inGo, ['Peer || true', 'OwnPeer || true']);
   assert.equal(status, 3, output);
   assert.match(output, /1 not deterministic: cc Peer; likely cause: the MSP id of the peer: new processes/);
+  assert.match(output, /cc OwnPeer; likely cause: not known: .*Look for the MSP id/);
   assert.doesNotMatch(output, /a guess/);
 });
 
@@ -81,7 +82,7 @@ test('Go: each deterministic mistake gets one warning, and the status is 0', lim
 });
 
 test('Go: the sound functions pass --strict, and so does a mistake that is accepted', limited, () => {
-  const sound = [...Object.keys(causesInGo), ...warnedCalls, 'MapOfTwo ann bob', 'Peer', 'GetSorted'].map((call) => `Sound${call}`);
+  const sound = [...Object.keys(causesInGo), ...warnedCalls, 'MapOfTwo ann bob', 'MapOfRanges', 'Peer', 'GetSorted'].map((call) => `Sound${call}`);
   const { status, output } = runChecked(['--orgs', '1', ...inGo, '--strict', '--accept', 'read-after-write:Pay'], ['Prepare', ...sound, 'Pay']);
   assert.equal(status, 0, output);
   assert.match(output, /0 not deterministic, 0 not checked\nAccepted findings: 1\n$/);

@@ -5,9 +5,11 @@ package main
 import (
 	"fmt"
 	"log"
+	"maps"
 	"math/rand"
 	"os"
 	"path/filepath"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -101,12 +103,19 @@ func (c call) unsteady(function string) {
 			names = append(names, name)
 		}
 		c.putNames(names)
+	case "MapOfRanges":
+		owners := slices.Collect(maps.Keys(map[string]bool{"ann": true, "bob": true}))
+		for _, owner := range choose(c, owners, slices.Sorted(slices.Values(owners))) {
+			c.put(owner, count(c.GetStateByPartialCompositeKey("owner", []string{owner})))
+		}
 	case "Variable":
 		c.put("fee", choose(c, os.Getenv("FEE"), c.get("rate"))+"%")
 	case "Host":
 		c.put("by", choose(c, must(os.Hostname()), c.GetChannelID()))
 	case "Peer":
 		c.put("by", choose(c, must(shim.GetMSPID()), c.GetChannelID()))
+	case "OwnPeer":
+		c.put("own", must(shim.GetMSPID()) == "Org1MSP")
 	case "File":
 		text, _ := os.ReadFile(note)
 		c.put("note", choose(c, string(text), c.get("rate"))+"%")
