@@ -23,6 +23,7 @@ type recorder struct {
 }
 
 func (r *recorder) Log(args ...any)                   { fmt.Fprintln(&r.text, args...) }
+func (r *recorder) Errorf(format string, args ...any) { r.Log("ERROR", fmt.Sprintf(format, args...)) }
 func (r *recorder) Fatalf(format string, args ...any) { r.Fatal(fmt.Sprintf(format, args...)) }
 func (r *recorder) Fatal(args ...any) {
 	r.Log("FATAL", fmt.Sprint(args...))
@@ -113,6 +114,15 @@ func TestAFailedStartTellsTheReason(t *testing.T) {
 	t.Setenv("GRAPEVINE_PROGRAM", source+"/absent")
 	contains(t, failureOf(t, start), "put grapevine into PATH")
 	expectNoNetworkFolder(t)
+}
+
+func TestAFailedCheckFailsTheTestWithTheWholeSummary(t *testing.T) {
+	recorded := &recorder{TB: t}
+	t.Cleanup(func() {
+		_, failure, _ := strings.Cut(recorded.text.String(), "ERROR")
+		contains(t, failure, "Check: no transaction was submitted\n--strict fails")
+	})
+	grapevinetest.Start(recorded, grapevinetest.Organizations("InnMSP"), grapevinetest.Check(), grapevinetest.Args("--strict"))
 }
 
 // The killed test's chaincode never connects, and has a named pipe open as long as it lives. The supervisor and the

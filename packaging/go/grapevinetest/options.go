@@ -36,7 +36,8 @@ func Channels(names ...string) Option { return repeated("--channel=", names) }
 // CouchDB lets the peers answer rich queries.
 func CouchDB() Option { return Args("--couchdb") }
 
-// Check runs the network with --check. If that fails, the test fails when it ends.
+// Check runs the network with --check. If that fails, the test fails when it ends. Warnings fail it only with
+// Args("--strict").
 func Check() Option { return Args("--check") }
 
 // Coverage writes each chaincode's coverage to a subfolder with its name when the test ends.

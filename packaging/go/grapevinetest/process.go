@@ -27,6 +27,9 @@ exit $status`
 // The network runs this command when it is ready, and ends in order when the command's input closes.
 const readyCommand = "echo; read -r _; exit 0"
 
+// The summary of --check begins with this text. Its last line may be a warning that has not failed the run.
+const summaryStart = "Check: "
+
 // A process is `grapevine dev` with its temporary folder.
 type process struct {
 	program  string
@@ -35,7 +38,7 @@ type process struct {
 	input    io.Closer
 	lifeline *os.File
 	logged   chan struct{} // It is closed after the last line.
-	lastLine string
+	reason   string        // It is the summary of a check, or else the last line.
 }
 
 // startProcess returns when the first transaction will succeed. After an error nothing is left.
@@ -96,7 +99,11 @@ func (p *process) forward(lines io.Reader, log func(line string)) {
 	for reader := bufio.NewReader(lines); ; {
 		line, err := reader.ReadString('\n')
 		if line = strings.TrimSuffix(line, "\n"); line != "" {
-			p.lastLine = line
+			if strings.HasPrefix(p.reason, summaryStart) {
+				p.reason += "\n" + line
+			} else {
+				p.reason = line
+			}
 			log(line)
 		}
 		if err != nil {
@@ -111,7 +118,7 @@ func (p *process) stop() error {
 	p.input.Close()
 	<-p.logged
 	if err := p.command.Wait(); err != nil {
-		return fmt.Errorf("%w: %s", err, p.lastLine)
+		return fmt.Errorf("%w: %s", err, p.reason)
 	}
 	return nil
 }
