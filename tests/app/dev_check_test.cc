@@ -347,7 +347,8 @@ TEST(CheckLeaks, OnlyValuesThatAreWorthKeepingSecretCountAndTheyAreNotShown) {
         "deal-4711", "Blue bicycle 28", "x509::CN=ann", R"({"status":"ok"})", R"({"id":"deal-4711"})"}) {
     EXPECT_EQ(find(value, value), "") << value;
   }
-  for (const char* value : {"salt 48000 9f2c", R"({"price":48000})", "\xff\x01\x02 48000"}) {
+  for (const char* value : {"salt 48000 9f2c", R"({"price":48000})", R"({"docType":"case","of":"Ann","has":"flu"})",
+                            "\xff\x01\x02 48000"}) {
     EXPECT_THAT(find(value, value), ::testing::AllOf(HasSubstr("'deal-4711' (collection deals) in a public value"),
                                                      ::testing::Not(HasSubstr("48000"))));
     EXPECT_EQ(find(value, "something else"), "");

@@ -118,7 +118,11 @@ class LeakSearch {
       left.pop_back();
       if (node.is_structured()) {
         for (auto child = node.begin(); child != node.end(); ++child) {
-          if (node.is_array() || std::ranges::count(kCommonFields, child.key()) == 0) left.push_back(&*child);
+          if (node.is_array() || std::ranges::count(kCommonFields, child.key()) == 0) {
+            left.push_back(&*child);
+          } else {
+            ++fields;
+          }
         }
         continue;
       }
