@@ -31,9 +31,15 @@ start_as() {
 
 quietly() { "$@" >> "$LOGS/cli.log" 2>&1 || { tail -n 1 "$LOGS/cli.log"; return 1; }; }
 has_height() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -ge "$2" ]; }
-catches_up() { until_true 300 has_height "$1" "$(metric "$(ops peer0.org1)" ledger_blockchain_height)"; }
 install_bank() { quietly as_admin "$1" lifecycle chaincode install "$ART/bank.tgz"; }
 allow_purges() { update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}'; }
+
+# Usage: catches_up PEER. A Fabric peer that takes a turn can lack thousands of blocks, so each adds a second to the limit.
+catches_up() {
+  local own target
+  own=$(metric "$(ops "$1")" ledger_blockchain_height) target=$(metric "$(ops peer0.org1)" ledger_blockchain_height)
+  until_true $((300 + target - own)) has_height "$1" "$target"
+}
 
 # Usage: deploy_bank PEER... Each call makes a new package, server and definition. Earlier servers keep running
 # for peers that are behind.
