@@ -25,29 +25,38 @@ bool IsSettingsFile(const std::string& path) {
          !ContainsAny(name, {"configtx", "tsconfig", "fabric-ca", "fablo", "update", "block", "modified", "mspconfig"});
 }
 
+bool IsReplacedTemplate(const ProjectFiles& files, const std::string& path) {
+return std::ranges::any_of(kTemplateSuffixes, [&](std::string_view suffix) {
+return !suffix.empty() && path.ends_with(suffix) && files.paths.contains(path.substr(0, path.size() - suffix.size()));
+});
+}
+
 class ApplicationReader {
  public:
   ApplicationReader(ApplicationEvidence& evidence, Place place) : evidence_(evidence), place_(std::move(place)) {}
 
   void ReadSettings(const std::string& text) {
-    std::string section;
-    for (const std::string_view whole : LinesOf(text)) {
+    for (const std::string_view line : LinesOf(text)) {
       ++place_.line;
-      const std::string_view line = base::Trim(whole.substr(0, whole.find('#')), " \t\r-,{");
-      const std::size_t sign = line.find_first_of("=:");
-      if (sign == line.npos) continue;
-      const std::string key = Folded(std::string(line.substr(0, sign)));
-      std::string value(base::Trim(line.substr(sign + 1), " \t\"'"));
-      if (value.starts_with("${") && value.ends_with('}')) value = base::Trim(CutAt(value, ':').second, "-}");
-      if (value.empty()) section = key;
-      AddNamed(key == "name" || section == "fabric" ? section + key : key, value);
-      if (!place_.file.contains("compose")) AddPath(value);
+      if (!place_.file.ends_with(".json")) {
+        ReadSetting(line.substr(0, line.find('#')), line.find_first_not_of(" \t-"));
+        continue;
+      }
+      // JSON may have many settings on a line, and its braces give their depth.
+      for (std::string_view rest = line; !rest.empty();) {
+        std::size_t end = 0;
+        for (bool is_quoted = false; end < rest.size() && (is_quoted || !std::string_view("{},").contains(rest[end])); ++end) is_quoted ^= rest[end] == '"';
+        ReadSetting(rest.substr(0, end), braces_);
+        if (rest.substr(end).starts_with('{')) ++braces_;
+        if (rest.substr(end).starts_with('}')) --braces_;
+        rest.remove_prefix(std::min(end + 1, rest.size()));
+      }
     }
   }
 
   void ReadSource(const std::string& text) {
     evidence_.uses_ca |= place_.rank != Rank::kDistant && ContainsAny(text, {"FabricCAServices(", "HFCAClient"});
-    tokens_ = SourceTokensOf(text);
+    tokens_ = SourceTokensOf(text, place_.file.ends_with(".py"));
     for (std::size_t at = 0; at + 2 < tokens_.size(); ++at) {
       const SourceToken& token = tokens_[at];
       if (token.kind == Kind::kSign) continue;
@@ -68,7 +77,21 @@ class ApplicationReader {
   static std::string LastName(std::string_view dotted) { return std::string(dotted.substr(dotted.rfind('.') + 1)); }
   bool IsAt(std::size_t at, char sign) const { return at < tokens_.size() && tokens_[at].Is(sign); }
 
-  void AddName(bool is_channel, const std::string& name, bool is_weak) {
+  void ReadSetting(std::string_view line, std::size_t depth) {
+line = base::Trim(line, " \t\r-,{");
+const std::size_t sign = line.find_first_of("=:");
+if (sign == line.npos) return;
+const std::string key = Folded(std::string(line.substr(0, std::min(sign, kMaxPlainName))));
+std::string value(base::Trim(line.substr(sign + 1), " \t\"'"));
+if (value.starts_with("${") && value.ends_with('}')) value = base::Trim(CutAt(value, ':').second, "-}");
+sections_.erase(sections_.lower_bound(depth), sections_.end());
+const std::string section = sections_.empty() ? "" : sections_.rbegin()->second;
+if (value.empty()) sections_[depth] = key;
+AddNamed(key == "name" || section == "fabric" ? section + key : key, value);
+if (!place_.file.contains("compose")) AddPath(value);
+}
+
+void AddName(bool is_channel, const std::string& name, bool is_weak) {
     std::vector<NameCandidate>& list = is_channel ? evidence_.channels : evidence_.chaincodes;
     const bool is_name = is_channel ? runtime::IsChannelName(name) : validation::IsChaincodeName(name);
     if (!is_name || list.size() == kMaxCandidates ||
@@ -132,7 +155,7 @@ class ApplicationReader {
 
   void ReadAssignment(std::size_t at) {
     const std::string name =
-        LastName(tokens_[tokens_[at].text == "string" && at > 1 ? at - (IsAt(at - 1, ':') ? 2 : 1) : at].text);
+        LastName(tokens_[at > 1 && IsOneOf(tokens_[at].text, {"string", "String", "str"}) ? at - (IsAt(at - 1, ':') ? 2 : 1) : at].text);
     const std::string value = ValueFrom(at + (IsAt(at + 1, ':') && IsAt(at + 2, '=') ? 3 : 2));
     if (value == "*") return;
     constants_[name] = value;
@@ -167,10 +190,13 @@ class ApplicationReader {
   std::string Expression() {
     std::string value = Term();
     while (next_ < end_) {
-      if ((IsAt(next_, '|') && IsAt(next_ + 1, '|')) || (IsAt(next_, '?') && IsAt(next_ + 1, '?'))) {
+      if ((IsAt(next_, '|') && IsAt(next_ + 1, '|')) || (IsAt(next_, '?') && (IsAt(next_ + 1, '?') || IsAt(next_ + 1, ':')))) {
         next_ += 2;
         value = Term();
-      } else if (IsAt(next_, '+')) {
+      } else if (tokens_[next_].kind == Kind::kName && tokens_[next_].text == "or") {
+++next_;
+value = Term();
+} else if (IsAt(next_, '+')) {
         ++next_;
         value += Term();
       } else {
@@ -215,7 +241,9 @@ class ApplicationReader {
   ApplicationEvidence& evidence_;
   Place place_;
   std::vector<SourceToken> tokens_;
-  std::size_t next_ = 0;
+  std::map<std::size_t, std::string> sections_;  // the keys above the current setting, by depth
+std::size_t braces_ = 0;
+std::size_t next_ = 0;
   std::size_t end_ = 0;
   std::map<std::string, std::string> constants_;
 };
@@ -224,7 +252,7 @@ class ApplicationReader {
 
 bool IsSourceFile(const std::string& path) {
   return IsOneOf(std::string_view(path).substr(path.rfind('.') + 1),
-                 {"js", "ts", "mjs", "cjs", "go", "java", "kt", "py"});
+                 {"js", "ts", "mjs", "cjs", "mts", "cts", "go", "java", "kt", "py"});
 }
 
 bool IsProfileName(const std::string& path) {
@@ -237,7 +265,7 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
   std::vector<std::string> paths;
   for (const std::string& path : files.paths) {
     if ((!IsSourceFile(path) && !IsSettingsFile(path)) ||
-        ContainsAny(path, {"/dist/", "/build/", "/target/", "/static/", "/public/", ".min.", ".d.ts", ".pb."}))
+        IsReplacedTemplate(files, path) || ContainsAny("/" + path, {"/dist/", "/build/", "/target/", "/static/", "/public/", ".min.", ".d.ts", ".pb."}))
       continue;
     if (std::ranges::none_of(FoldersAbove(path),
                              [&](const std::string& one) { return !one.empty() && chaincode_folders.contains(one); }))
@@ -255,7 +283,7 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
     const std::string& path = paths[count];
     const std::string text = files.TextOf(path);
     bytes += text.size();
-    if (!ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "Contract", "Network(", "Organizations",
+    if (!ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT", "Contract", "Network(", "Organizations",
                             "keystore", "connection", "ccp", "FabricCA"}))
       continue;
     ApplicationReader reader(evidence,

@@ -90,7 +90,7 @@ class ComposeReader {
 
   std::vector<ComposeService> Read(const ComposeCall& call) {
     variables_ = call.variables;
-    ReadProject(call.files, call.env_files, ParentOf(call.files.front()), 0);
+    ReadProject(call.files, call.env_files, call.folder.value_or(ParentOf(call.files.front())), 0);
     MarkStarted(call, call.profiles.empty() ? SplitAt(variables_["COMPOSE_PROFILES"], ", ") : call.profiles, services_);
     return std::move(services_);
   }
@@ -146,7 +146,7 @@ class ComposeReader {
   }
 
   std::string FileOrTemplate(const std::string& path) const {
-    for (const char* suffix : {"", ".example", ".sample", ".template", ".dist", "-example", "_example"}) {
+    for (const char* suffix : kTemplateSuffixes) {
       if (files_.HasFile(path + suffix)) return path + suffix;
     }
     return path;
@@ -380,7 +380,15 @@ std::uint16_t ComposeService::HostPort(std::uint16_t inner) const {
 
 std::vector<std::string> DefaultComposeFiles(const ProjectFiles& files, const std::string& folder) {
   std::vector<std::string> paths;
-  for (const std::string kind : {"", ".override"}) {
+  const std::string settings = files.TextOf(JoinPath(folder, ".env"));
+for (const std::string_view line : LinesOf(settings)) {
+if (!line.starts_with("COMPOSE_FILE=")) continue;
+for (const std::string& written : SplitAt(CutAt(line, '=').second, ":;\"' \r")) {
+if (const auto path = files.Resolve(folder, written); path && files.HasFile(*path)) paths.push_back(*path);
+}
+}
+if (!paths.empty()) return paths;
+for (const std::string kind : {"", ".override"}) {
     for (const std::string& name : {"compose" + kind + ".yaml", "compose" + kind + ".yml",
                                     "docker-compose" + kind + ".yml", "docker-compose" + kind + ".yaml"}) {
       if (!files.HasFile(JoinPath(folder, name))) continue;

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -62,9 +63,11 @@ struct ComposeCall {
   std::vector<std::string> env_files{};            // none: the .env beside the first file, or its template
   std::vector<std::string> profiles{};
   std::vector<std::string> services{};  // none: all
+std::optional<std::string> folder{};  // the project directory; nothing: that of the first file
 };
 
-// Returns the main file and the override file that Compose reads in a folder by default, as far as they exist.
+// Returns the files that Compose reads in a folder by default, as far as they exist: those of COMPOSE_FILE in its .env,
+// else the main file and the override file.
 std::vector<std::string> DefaultComposeFiles(const ProjectFiles& files, const std::string& folder);
 
 // kInvalid says "FILE:LINE: ...".

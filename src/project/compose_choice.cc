@@ -14,7 +14,8 @@ namespace {
 ComposeCall CallOfCommand(const ProjectFiles& files, const ScriptCommand& command, Notes& notes) {
   const auto exists = [&](const std::string& path) { return files.HasFile(path); };
   ComposeCall call{.files = {}, .profiles = command.Options({"--profile"})};
-  Words written = command.Options({"-f", "--file"});
+  if (const std::string home = command.Option({"--project-directory"}); !home.empty()) call.folder = InProject(ShellPath(command.folder, home));
+Words written = command.Options({"-f", "--file"});
   if (written.empty()) written = SplitAt(command.Variable("COMPOSE_FILE"), ":");
   for (const std::string& word : written) {
     const auto path = command.Locate(word, exists);
@@ -23,7 +24,7 @@ ComposeCall CallOfCommand(const ProjectFiles& files, const ScriptCommand& comman
                                       command.place.line, word));
   }
   for (const std::string& folder :
-       FoldersAbove(JoinPath(InProject(command.folder).value_or(ParentOf(command.place.file)), "."))) {
+       FoldersAbove(JoinPath(call.folder.value_or(InProject(command.folder).value_or(ParentOf(command.place.file))), "."))) {
     if (written.empty() && call.files.empty()) call.files = DefaultComposeFiles(files, folder);
   }
   for (const std::string& word : command.Options({"--env-file"}))
@@ -32,14 +33,15 @@ ComposeCall CallOfCommand(const ProjectFiles& files, const ScriptCommand& comman
   // Compose also reads the .env of the working folder.
   if (const auto own = InProject(command.folder + "/.env");
       call.env_files.empty() && !call.files.empty() && own && exists(*own)) {
-    call.env_files = {JoinPath(ParentOf(call.files[0]), ".env"), *own};
+    call.env_files = {JoinPath(call.folder.value_or(ParentOf(call.files[0])), ".env"), *own};
   }
   for (const auto& entry : command.variables) {
     if (IsKnown(entry.second)) call.variables.insert(entry);
   }
-  for (auto word = command.words.rbegin(); *word != "up" && !word->starts_with('-') && IsKnown(*word) && *word >= "A";
-       ++word)
-    call.services.push_back(*word);
+  for (auto word = std::ranges::find(command.words, "up") + 1; word != command.words.end(); ++word) {
+    if (!word->starts_with('-') && IsKnown(*word) && !IsOneOf(word[-1], {"--pull", "--scale", "-t", "--timeout", "--wait-timeout", "--exit-code-from", "--attach", "--no-attach"}))
+      call.services.push_back(*word);
+  }
   return call;
 }
 

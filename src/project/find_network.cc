@@ -57,6 +57,12 @@ bool IsUnchangedTestNetwork(const Configtx& configtx) {
          std::ranges::all_of(configtx.organizations, [](const auto& one) { return kIds.contains(one.id); });
 }
 
+// The first file is the chosen one.
+void NoteOtherNetworks(const Words& files, Notes& notes) {
+if (files.size() < 2) return;
+notes.push_back(fmt::format("GUESS: {} is the network. `grapevine dev init --force --from FILE` takes another: {}.", files[0], fmt::join(files.begin() + 1, files.end(), ", ")));
+}
+
 struct ConfigtxChoice {
   std::vector<Configtx> networks;  // the most likely first
   std::vector<Configtx> later;     // files without profiles
@@ -234,15 +240,9 @@ Result<FoundNetwork> NetworkOfChoice(const Evidence& evidence, const ConfigtxCho
     if (!organization.later_file.empty()) AddToChannels(evidence, organization, network.channels);
   }
   network.notes.insert(network.notes.end(), warnings.begin(), warnings.end());
-  std::vector<std::string> others;
-  for (const Configtx& other : choice.networks) {
-    if (&other != &configtx) others.push_back(other.file);
-  }
-  if (!others.empty()) {
-    network.notes.push_back(
-        fmt::format("GUESS: {} is the network. `grapevine dev init --force --from FILE` takes another: {}.",
-                    configtx.file, fmt::join(others, ", ")));
-  }
+Words candidates;
+for (const Configtx& one : choice.networks) candidates.push_back(one.file);
+NoteOtherNetworks(candidates, network.notes);
   return network;
 }
 
@@ -289,6 +289,25 @@ void AvoidForeignKeys(const ProjectFiles& files, FoundNetwork& network) {
   }
 }
 
+void CheckFolderOfFablo(const ProjectFiles& files, FoundChaincode& chaincode) {
+if (chaincode.path.empty() || chaincode.path == "." || files.HasFolder(chaincode.path)) return;
+chaincode.is_started = IsWithin(chaincode.path, "..");
+chaincode.notes.push_back(chaincode.is_started ? "GUESS: the path lies outside the project, and was not checked." : fmt::format("GAP: the project has no folder {}.", chaincode.path));
+}
+
+void NoteFullLists(const Evidence& evidence, Notes& notes) {
+const auto check = [&](const auto& list, const char* kind) {
+if (list.size() < kMaxCandidates) return;
+notes.push_back(fmt::format("GAP: only the first {} {} are read, up to {}.", kMaxCandidates, kind, list.back().place.Text()));
+};
+check(evidence.application.channels, "names of channels");
+check(evidence.application.chaincodes, "names of chaincodes");
+check(evidence.application.paths, "paths");
+check(evidence.scripts.channels, "commands for channels");
+check(evidence.scripts.deployments, "chaincode definitions");
+check(evidence.scripts.invocations, "calls of chaincodes");
+}
+
 Result<FoundNetwork> NetworkWithoutFablo(Evidence& evidence, const std::string& source) {
   const auto choice = ChooseConfigtx(evidence, source);
   if (!choice) return std::unexpected(choice.error());
@@ -323,20 +342,10 @@ Result<FoundNetwork> FindNetwork(const ProjectFiles& files, const std::string& s
     }
     SetOtherNetworksAside(networks, evidence);
     DecideUsers(evidence, *network);
-  }
-  if (fablo.size() > 1) {
-    network->notes.push_back(
-        fmt::format("GUESS: {} is the network. `grapevine dev init --force --from FILE` takes another: {}.", fablo[0],
-                    fmt::join(fablo.begin() + 1, fablo.end(), ", ")));
-  }
-  for (FoundChaincode& chaincode : network->chaincodes) {
-    if (fablo.empty() || chaincode.path.empty() || chaincode.path == "." || !files.Resolve("", chaincode.path) ||
-        files.HasFolder(chaincode.path)) {
-      continue;
-    }
-    chaincode.is_started = false;
-    chaincode.notes.push_back(fmt::format("GAP: the project has no folder {}.", chaincode.path));
-  }
+NoteOtherNetworks(fablo, network->notes);
+for (FoundChaincode& chaincode : network->chaincodes) CheckFolderOfFablo(files, chaincode);
+}
+NoteFullLists(evidence, limits);
   ResolveConflicts(*network);
   DecidePaths(evidence, *network);
   NoteUnmetNames(evidence, *network);

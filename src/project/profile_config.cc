@@ -264,7 +264,7 @@ base::Result<ChannelConfiguration> MakeChannelConfiguration(const Configtx& conf
     return ConfigurationMaker(configtx, profile, setup).Make();
   } catch (const YamlError& error) {
     const std::string place = error.line == 0 ? "" : fmt::format("{}:{}: ", configtx.file, error.line);
-    return base::Fail(base::ErrorCode::kInvalid, "{}{}", place, Printable(Printable(error.problem)));
+    return base::Fail(base::ErrorCode::kInvalid, "{}{}", place, Printable(error.problem));
   }
 }
 

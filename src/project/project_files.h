@@ -19,6 +19,8 @@
 namespace grapevine::app::project {
 
 inline constexpr std::size_t kMaxProjectPath = 1000;
+// A missing file of settings is replaced by its template, such as .env.example. The file itself comes first.
+inline constexpr const char* kTemplateSuffixes[] = {"", ".example", ".sample", ".template", ".dist", "-example", "_example"};
 
 struct ProjectFiles {
   std::set<std::string> paths;  // the regular files

@@ -8,6 +8,8 @@
 
 #include "base/ascii.h"
 #include "project/application_evidence.h"
+#include "project/names.h"
+#include "project/script_commands.h"
 
 namespace grapevine::app::project {
 namespace {
@@ -57,7 +59,7 @@ class CommandReader {
 
   ScriptEvidence Read(const std::vector<ScriptCommand>& commands) {
     for (const ScriptCommand& command : commands) {
-      if (command.words[0] == "peer" && command.Has("package")) packages_.push_back(&command);
+      if (command.words[0] == "peer" && command.Has("package") && packages_.size() < kMaxCandidates) packages_.push_back(&command);
     }
     for (const ScriptCommand& command : commands) {
       const std::string& program = command.words[0];
@@ -114,6 +116,7 @@ class CommandReader {
   }
 
   void ReadDefinition(const ScriptCommand& command) {
+if (evidence_.deployments.size() == kMaxCandidates) return;
     Deployment deployment{{command.place, command.Option({"-n", "--name"})}};
     deployment.channel = command.Option({"-C", "--channelID"});
     deployment.policy = command.Option({"--signature-policy", "--channel-config-policy", "-P"});
@@ -140,17 +143,21 @@ class CommandReader {
   // The options of network.sh count as far as the script itself has not shown what it does with them.
   void ReadTestNetworkCall(const ScriptCommand& command) {
     Deployment deployment{{command.place, command.Option({"-ccn"})}};
-    bool is_followed = false;
+    deployment.policy = Given(command.Option({"-ccep"}));
+bool is_followed = false;
     for (Deployment& inner : evidence_.deployments) {
       if (inner.value != deployment.value || inner.place.file == command.place.file ||
           inner.place.entry != command.place.entry)
         continue;
       if (!inner.folder) SetPath(command, command.Option({"-ccp"}), inner);
-      is_followed = true;
+      if (inner.policy.empty() && !deployment.policy.empty() && inner.place.entry_line == command.place.entry_line) {
+AddOnce(inner.notes, fmt::format("GAP: {} passes the policy {}, but its script was not seen to use it.", command.place.Text(), deployment.policy));
+}
+is_followed = true;
     }
     if (is_followed) return;
     deployment.channel = command.Option({"-c"});
-    deployment.policy = Given(command.Option({"-ccep"}));
+    
     deployment.collections = Given(command.Option({"-cccg"}));
     SetPath(command, command.Option({"-ccp"}), deployment);
     const std::string function = Given(command.Option({"-cci"}));
@@ -167,9 +174,9 @@ class CommandReader {
         CutAt(LastPartOf(ParentOf(base::Trim(command.Variable("CORE_PEER_MSPCONFIGPATH"), "/"))), '@').first;
     evidence_.invocations.push_back({{command.place, command.Option({"-n", "--name"})},
                                      command.Option({"-C", "--channelID"}),
-                                     {command.Has("--transient") ? Words() : CallOf(command.Option({"-c", "--ctor"})),
+                                     {command.Option({"--transient"}).empty() ? CallOf(command.Option({"-c", "--ctor"})) : Words(),
                                       command.Variable("CORE_PEER_LOCALMSPID"), user},
-                                     command.Has("--isInit") || command.Has("-I")});
+                                     command.Has("--isInit") || command.Has("--isInit=true") || command.Has("-I")});
   }
 
   const ProjectFiles& files_;
@@ -183,6 +190,24 @@ class CommandReader {
 ScriptEvidence ReadScriptEvidence(const ProjectFiles& files, const std::vector<ScriptCommand>& commands,
                                   const std::set<std::string>& chaincode_folders) {
   return CommandReader(files, chaincode_folders).Read(commands);
+}
+
+std::vector<Candidate> ValuesOfVariables(const ProjectFiles& files, std::initializer_list<std::string_view> names) {
+  std::vector<Candidate> found;
+  std::size_t scripts = 0;
+  for (const std::string& path : files.paths) {
+    if (!path.ends_with(".sh") || IsInSamples(files, path) || ++scripts > kMaxScriptFiles) continue;
+    const std::string text = files.TextOf(path);
+    Place place{.file = path, .rank = Rank::kUnreached, .entry = path};
+    for (const std::string_view line : LinesOf(text)) {
+      ++place.line;
+      const auto [left, right] = CutAt(CutAt(line, '#').first, '=');
+      if (right.empty() || !IsOneOf(Folded(left.substr(left.rfind(' ') + 1)), names)) continue;
+      const std::string value(base::Trim(right.contains(":-") ? CutAt(right, '-').second : right, "\"'}; \t\r"));
+      if (IsPlainName(value) && !Given(value).empty() && found.size() < kMaxCandidates) found.push_back({place, value});
+    }
+  }
+  return found;
 }
 
 }  // namespace grapevine::app::project

@@ -44,4 +44,7 @@ struct ScriptEvidence {
 ScriptEvidence ReadScriptEvidence(const ProjectFiles& files, const std::vector<ScriptCommand>& commands,
                                   const std::set<std::string>& chaincode_folders);
 
+// Returns the literal values and defaults that shell scripts give to variables with one of these folded names.
+std::vector<Candidate> ValuesOfVariables(const ProjectFiles& files, std::initializer_list<std::string_view> names);
+
 }  // namespace grapevine::app::project

@@ -6,7 +6,7 @@
 
 namespace grapevine::app::project {
 
-std::vector<SourceToken> SourceTokensOf(std::string_view text) {
+std::vector<SourceToken> SourceTokensOf(std::string_view text, bool is_python) {
   std::vector<SourceToken> tokens;
   for (int line = 1; !text.empty();) {
     const char c = text[0];
@@ -19,7 +19,7 @@ std::vector<SourceToken> SourceTokensOf(std::string_view text) {
       tokens.push_back({SourceToken::Kind::kString, text.substr(1, end - 1), line});
       ++end;
     } else if (c > ' ') {
-      if (text.starts_with("//") || text.starts_with("# ")) end = text.find('\n');
+      if (text.starts_with(is_python ? "#" : "//")) end = text.find('\n');
       if (text.starts_with("/*")) end = std::min(text.find("*/"), text.size()) + 2;
       if (end == 1) tokens.push_back({SourceToken::Kind::kSign, text.substr(0, 1), line});
     }

@@ -18,6 +18,6 @@ struct SourceToken {
 };
 
 // The tokens point into `text`. Comments are left out.
-std::vector<SourceToken> SourceTokensOf(std::string_view text);
+std::vector<SourceToken> SourceTokensOf(std::string_view text, bool is_python);
 
 }  // namespace grapevine::app::project

@@ -36,11 +36,11 @@ std::pair<std::string, std::string> CutAt(std::string_view text, char separator)
   return {std::string(text.substr(0, at)), std::string(at == text.npos ? "" : text.substr(at + 1))};
 }
 
-std::vector<std::string_view> LinesOf(std::string_view text) {
-  std::vector<std::string_view> lines;
-  for (; !text.empty(); text.remove_prefix(std::min(lines.back().size() + 1, text.size())))
-    lines.push_back(text.substr(0, text.find('\n')));
-  return lines;
+std::vector<std::string_view> FieldsOf(std::string_view text, char separator) {
+  std::vector<std::string_view> fields;
+  for (; !text.empty(); text.remove_prefix(std::min(fields.back().size() + 1, text.size())))
+    fields.push_back(text.substr(0, text.find(separator)));
+  return fields;
 }
 
 std::vector<std::string> WordsFrom(const std::vector<std::string>& words, std::size_t first) {

@@ -18,8 +18,10 @@ std::string ReplaceAll(std::string_view text, std::string_view from, std::string
 std::string UpperCase(std::string text);
 // Returns the parts before and behind the first separator; without one the second part is empty.
 std::pair<std::string, std::string> CutAt(std::string_view text, char separator);
+// Returns the parts between separators, also the empty ones but for the last.
+std::vector<std::string_view> FieldsOf(std::string_view text, char separator);
 // Returns all lines, also the empty ones.
-std::vector<std::string_view> LinesOf(std::string_view text);
+inline std::vector<std::string_view> LinesOf(std::string_view text) { return FieldsOf(text, '\n'); }
 std::vector<std::string> WordsFrom(const std::vector<std::string>& words, std::size_t first);
 // Appends the text unless the list has it.
 void AddOnce(std::vector<std::string>& list, const std::string& text);

@@ -16,6 +16,16 @@ constexpr std::size_t kMaxListedChaincodes = 20;
 // If nothing names a folder, all are started unless there are more than these.
 constexpr std::size_t kMaxUnnamedChaincodes = 3;
 
+// Returns the folder of the package or module that a source file belongs to.
+std::string PackageOfFile(const ProjectFiles& files, const std::string& path) {
+  for (const std::string& folder : FoldersAbove(path)) {
+    for (const char* manifest : {"package.json", "go.mod", "pom.xml", "build.gradle", "requirements.txt"}) {
+      if (files.paths.contains(JoinPath(folder, manifest))) return folder;
+    }
+  }
+  return "";
+}
+
 class ChaincodeDecision {
  public:
   ChaincodeDecision(const Evidence& evidence, FoundNetwork& network)
@@ -29,7 +39,8 @@ class ChaincodeDecision {
   void Decide() {
     TakeScripted();
     TakeAsked();
-    const bool starts_all = chosen_.empty() && folders_.size() <= kMaxUnnamedChaincodes;
+if (chosen_.empty() && folders_.size() == 1 && !IsAsked(NameAfterFolder(folders_[0]))) TakeHinted();
+const bool starts_all = chosen_.empty() && folders_.size() <= kMaxUnnamedChaincodes;
     for (const std::string& folder : folders_) {
       std::string name = NameAfterFolder(folder);
       if (HasFolder(folder) || (!starts_all && (!IsAsked(name) || HasName(name)))) continue;
@@ -121,7 +132,7 @@ class ChaincodeDecision {
       if (validation::IsChaincodeName(one.value)) ordered.push_back(&one);
     }
     SortBy(ordered, [&](const Deployment* one) {
-      return std::tuple(one->place.rank == Rank::kDistant, !IsAsked(one->value), one->place.tier(), !one->folder);
+      return std::tuple(one->place.rank == Rank::kDistant, !IsAsked(one->value), one->place.tier(), !one->folder, !one->channel.empty() && !HasChannel(one->channel));
     });
     for (const Deployment* one : ordered) {
       const auto folder = one->folder ? one->folder : FolderFor(*one, one->path);
@@ -148,8 +159,11 @@ class ChaincodeDecision {
         Add({asked.value, *folder, GeneralDeployment(*folder)});
         continue;
       }
-      // Two applications may call the project's only chaincode by different names.
-      if (is_met && folders_.size() == 1 && !HasChannel(asked.value) &&
+// Two applications may call the project's only chaincode by different names. Within one, a second name is stale.
+const auto serves_same_package = [&](const NameCandidate& one) {
+return !one.is_weak && HasName(one.value) && PackageOfFile(evidence_.files, one.place.file) == PackageOfFile(evidence_.files, asked.place.file);
+};
+if (is_met && folders_.size() == 1 && !HasChannel(asked.value) && std::ranges::none_of(evidence_.application.chaincodes, serves_same_package) &&
           !IsOneOf(asked.value, {"basic", "fabcar", "mycc"}) && !ChannelsInApplication(asked.value).empty() &&
           std::ranges::count(deployments_, asked.value, &Deployment::value) == 0) {
         Add({asked.value, folders_[0], GeneralDeployment(folders_[0])});
@@ -165,10 +179,20 @@ class ChaincodeDecision {
     }
   }
 
-  void Write() {
+  // Takes a name that scripts only invoke or keep in a variable, which is still more likely than the folder's.
+void TakeHinted() {
+  for (const Invocation& one : evidence_.scripts.invocations) hints_.push_back({one.place, one.value});
+  for (Candidate& one : ValuesOfVariables(evidence_.files, {"ccname", "chaincodename"})) hints_.push_back(std::move(one));
+  for (const Candidate& one : hints_) {
+    if (one.place.rank != Rank::kDistant && validation::IsChaincodeName(one.value))
+      return Add({one.value, folders_[0], GeneralDeployment(folders_[0])});
+  }
+}
+
+void Write() {
     std::set<std::string> taken;
     for (const Choice& one : chosen_) taken.insert(one.name);
-    std::vector<Candidate> scripted;
+    std::vector<Candidate> scripted = hints_;
     for (const Deployment& one : deployments_) scripted.push_back({one.place, one.value});
     for (const Invocation& one : evidence_.scripts.invocations) scripted.push_back({one.place, one.value});
     for (const Choice& one : chosen_) {
@@ -230,6 +254,7 @@ class ChaincodeDecision {
   const std::vector<Deployment>& deployments_;
   Words folders_;
   std::vector<Choice> chosen_;
+std::vector<Candidate> hints_;
 };
 
 }  // namespace
@@ -238,7 +263,7 @@ void DecideChaincodes(const Evidence& evidence, FoundNetwork& network) {
   ChaincodeDecision(evidence, network).Decide();
   for (const FoundChaincode& one : network.chaincodes) {
     if (network.has_couchdb || !one.is_started) continue;
-    if (!evidence.files.HasFolder(one.path + "/META-INF/statedb") &&
+    if (!evidence.files.HasFolder(JoinPath(one.path == "." ? "" : one.path, "META-INF/statedb")) &&
         !SourceMentions(evidence.files, one.path, {"getqueryresult", "getprivatedataqueryresult"}))
       continue;
     network.has_couchdb = true;

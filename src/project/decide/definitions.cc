@@ -127,7 +127,9 @@ void DecideDefinition(const Evidence& evidence, const Deployment* deployment, co
   for (const Deployment& other : evidence.scripts.deployments) {
     if (other.value != deployment->value || other.channel != deployment->channel || other.place.rank == Rank::kDistant)
       continue;
-    if ((other.policy.empty() && other.place.tier() != Rank::kScript) || !seen.insert(other.policy).second) continue;
+    if (evidence.files.paths.contains(other.collections) && !IsOneOf(other.collections, {deployment->collections, chaincode.collections_file}) && seen.insert(other.collections).second)
+chaincode.notes.push_back(fmt::format("GUESS: the collections. {} has {} instead.", other.place.Text(), other.collections));
+if ((other.policy.empty() && other.place.tier() != Rank::kScript) || !seen.insert(other.policy).second) continue;
     chaincode.notes.push_back(fmt::format("GUESS: the policy. {} has {} instead.", other.place.Text(),
                                           other.policy.empty() ? "the channel's" : other.policy));
   }

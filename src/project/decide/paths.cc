@@ -124,7 +124,7 @@ class PathDecision {
       return;
     if (network_.copies.size() >= kMaxFoundCopies)
       return AddOnce(network_.notes, fmt::format("GAP: only the first {} copies are listed.", kMaxFoundCopies));
-    const bool is_made = is_wanted && !files_.paths.contains(to) && !files_.HasFolder(to);
+    const bool is_made = is_wanted && !files_.HasFile(to) && !files_.HasFolder(to);
     network_.copies.push_back(
         {from, to, is_made,
          is_made ? note

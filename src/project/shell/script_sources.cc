@@ -12,13 +12,17 @@ namespace grapevine::app::project {
 namespace {
 
 // Turns each OPEN NAME CLOSE into ${NAME}.
-std::string WithShellVariables(std::string line, const std::string& open, char close) {
-  for (std::size_t at = 0; (at = line.find(open, at)) != line.npos; ++at) {
-    const std::string name = CutAt(line.substr(at + open.size(), kMaxPlainName + 1), close).first;
-    if (IsPlainName(name) && line[at + open.size() + name.size()] == close)
-      line.replace(at, open.size() + name.size() + 1, "${" + ReplaceAll(name, "-", "_") + "}");
+std::string WithShellVariables(std::string_view line, std::string_view open, char close) {
+  std::string converted;
+  for (std::size_t at = 0; (at = line.find(open)) != line.npos;) {
+    converted += line.substr(0, at);
+    line.remove_prefix(at + open.size());
+    const std::string name = CutAt(line.substr(0, kMaxPlainName + 1), close).first;
+    const bool is_variable = IsPlainName(name) && name.size() < line.size();
+    converted += is_variable ? "${" + ReplaceAll(name, "-", "_") + "}" : std::string(open);
+    if (is_variable) line.remove_prefix(name.size() + 1);
   }
-  return line;
+  return converted.append(line);
 }
 
 std::string CommandOfMakefile(const std::string& whole) {
@@ -27,7 +31,7 @@ std::string CommandOfMakefile(const std::string& whole) {
   if (line.starts_with('\t')) return "( " + std::string(base::Trim(line, "\t @-")) + "\n)";
   const auto [name, value] = CutAt(CutAt(line, '#').first, '=');
   if (value.empty()) return "";
-  return std::string(base::Trim(name, " \t:?")) + "=\"" + std::string(base::Trim(value, " \t\"")) + "\"";
+  return std::string(base::Trim(name, " \t:?+")) + (name.ends_with('+') ? "+=\" " : "=\"") + std::string(base::Trim(value, " \t\"")) + "\"";
 }
 
 std::string CommandOfPackage(const std::string& line) {

@@ -20,6 +20,7 @@ namespace grapevine::app::project {
 inline constexpr std::size_t kWorkOfStatement = 50;
 inline constexpr std::size_t kMaxWorkOfScript = 20 << 20;
 inline constexpr std::size_t kMaxWorkOfProject = 60 << 20;
+inline constexpr std::size_t kMaxScriptCommands = 20'000;
 
 class ScriptTracer {
  public:

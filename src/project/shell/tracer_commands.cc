@@ -16,7 +16,7 @@ namespace {
 std::size_t SkipDockerOptions(const Words& words, std::size_t at) {
   while (at < words.size() && words[at].starts_with('-')) {
     const bool is_switch =
-        words[at].contains('=') || IsOneOf(words[at], {"-i", "-t", "-it", "-ti", "-T", "-d", "--rm", "--no-deps"});
+        words[at].contains('=') || IsOneOf(words[at], {"-i", "-t", "-it", "-ti", "-T", "-d", "--rm", "--no-deps", "--interactive", "--tty", "--privileged", "--init"});
     at += is_switch ? 1 : 2;
   }
   return at;
@@ -77,7 +77,9 @@ Truth ScriptTracer::Dispatch(const Words& words) {
   } else if (name == "shift") {
     if (const auto given = values_.Arguments())
       values_.SetArguments(WordsFrom(*given, base::ParseNumber<std::size_t>(words.back()).value_or(1)));
-  } else if (name == "unset") {
+  } else if (name == "set" && !rest.empty() && rest[0] == "--") {
+values_.SetArguments(WordsFrom(rest, 1));
+} else if (name == "unset") {
     for (const std::string& variable : rest) values_.Set(variable, "");
   } else if (name == "let") {
     for (const std::string& expression : rest) values_.Calculate(expression);
@@ -140,7 +142,13 @@ void ScriptTracer::ChangeFolder(const Words& words) {
 
 void ScriptTracer::ReadInput(const Words& words) {
   const std::string separators = values_.Find("IFS").value_or(" \t");
-  Words fields = SplitAt(IsKnown(input_) ? input_ : "", separators);
+  const std::string line = IsKnown(input_) ? CutAt(input_, '\n').first : "";
+Words fields = SplitAt(line, separators);
+// Only runs of white space count as one separator.
+if (separators.size() == 1 && separators[0] > ' ') {
+const auto all = FieldsOf(line, separators[0]);
+fields = Words(all.begin(), all.end());
+}
   if (words.size() > 1 && IsOneOf(words[words.size() - 2], {"-a", "-ra"})) {
     return values_.SetArray(words.back(), fields.empty() ? Words{UnknownValue(words.back())} : fields);
   }
@@ -148,7 +156,7 @@ void ScriptTracer::ReadInput(const Words& words) {
   for (const std::string& name : words) {
     if (!IsPlainName(name)) continue;
     if (next >= fields.size()) {
-      values_.Set(name, std::nullopt);
+      values_.Set(name, fields.empty() ? std::nullopt : std::optional<std::string>(""));
     } else {
       values_.Set(name, &name == &words.back()
                             ? fmt::format("{}", fmt::join(WordsFrom(fields, next), separators.substr(0, 1)))
@@ -173,7 +181,8 @@ Truth ScriptTracer::NextOption(const Words& words) {
 // Returns the command that sudo, env, `docker exec` and the like would run, and sets the variables that they pass.
 Words ScriptTracer::WithoutWrappers(Words words) {
   while (!words.empty()) {
-    if (words[0] == "docker" && words.size() > 1 && WithoutDoubt(words[1]) == "compose") {
+    if (words[0].starts_with("podman")) words[0] = ReplaceAll(words[0], "podman", "docker");
+if (words[0] == "docker" && words.size() > 1 && WithoutDoubt(words[1]) == "compose") {
       words.erase(words.begin());
       words[0] = "docker-compose";
     }
@@ -183,12 +192,15 @@ Words ScriptTracer::WithoutWrappers(Words words) {
       words[0] = "docker-compose";
       words.emplace_back("up");
     }
-    std::size_t skipped = words[0] == "timeout" ? 2 : 1;
+    if (words[0] == "command" && words.size() > 1 && words[1].starts_with('-')) break;
+std::size_t skipped = IsOneOf(words[0], {"timeout", "-u"}) ? 2 : 1;
     if (IsOneOf(words[0], {"docker", "docker-compose", "kubectl"})) {
       const std::size_t verb = SkipDockerOptions(words, 1);
       if (verb >= words.size() || !IsOneOf(words[verb], {"exec", "run"})) break;
       skipped = SkipDockerOptions(words, verb + 1) + 1;
-    } else if (!IsOneOf(words[0], {"sudo", "env", "time", "exec", "nohup", "timeout"}) && !words[0].contains('=') &&
+// An entry point takes the place of the image.
+if (std::string entry = ScriptCommand{{}, words, ""}.Option({"--entrypoint"}); !entry.empty() && skipped <= words.size()) words[--skipped] = std::move(entry);
+    } else if (!IsOneOf(words[0], {"sudo", "env", "time", "exec", "nohup", "timeout", "command", "winpty"}) && !words[0].contains('=') &&
                !words[0].starts_with('-')) {
       // An unknown first word may be such a wrapper, too.
       const auto program = std::ranges::find_if(words, IsFabricProgram);
@@ -210,7 +222,7 @@ void ScriptTracer::RunProgram(Words words) {
   if (IsFabricProgram(program) || IsOneOf(program, {"docker-compose", "cp", "mv"})) return Record(words);
   if (program == "bash" || program == "sh") {
     words.erase(words.begin());
-    for (; !words.empty() && words[0].starts_with('-'); words.erase(words.begin())) {
+    for (; !words.empty() && (words[0].starts_with('-') || words[0] == "pipefail"); words.erase(words.begin())) {
       if (words[0].ends_with('c') && words.size() > 1) return RunText(words[1]);
     }
     if (words.empty()) return RunText(std::exchange(input_, ""));
@@ -230,7 +242,8 @@ void ScriptTracer::RunProgram(Words words) {
 
 std::string ScriptTracer::FindScript(const std::string& written) const {
   const ScriptCommand here{place_, {}, values_.Get("PWD")};
-  for (const char* suffix : {"", ".example", ".sample", ".template"}) {
+  if (const auto exact = InProject(ShellPath(here.folder, written)); exact && files_.HasFile(*exact)) return *exact;
+for (const char* suffix : kTemplateSuffixes) {
     if (const auto found =
             here.Locate(written + suffix, [&](const std::string& path) { return files_.paths.contains(path); }))
       return *found;
@@ -267,6 +280,10 @@ void ScriptTracer::RunScript(const Words& words, bool is_sourced) {
 }
 
 void ScriptTracer::Record(const Words& words) {
+if (commands_.size() == kMaxScriptCommands) {
+is_cut_short_ = true;
+return;
+}
   ScriptCommand command{place_, {}, values_.Get("PWD")};
   for (const std::string& word : words) {
     command.words.push_back(WithoutDoubt(word));

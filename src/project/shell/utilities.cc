@@ -31,9 +31,9 @@ std::string OutputOfSeq(const Words& words) {
 std::string OutputOfCut(const Words& words, const std::string& input) {
   const std::string options = fmt::format("{}", fmt::join(WordsFrom(words, 1), ""));
   if (options.size() != std::string_view("-d:-f1").size() || !options.starts_with("-d")) return UnknownValue("cut");
-  const Words fields = SplitAt(input, options.substr(2, 1));
+  const auto fields = FieldsOf(input, options[2]);
   const auto index = static_cast<std::size_t>(options.back() - '1');
-  return index < fields.size() ? fields[index] : UnknownValue("cut");
+  return index < fields.size() ? std::string(fields[index]) : UnknownValue("cut");
 }
 
 // Knows only s/TEXT/TEXT/ without special characters.
@@ -107,7 +107,8 @@ std::string OutputOf(const Words& words, const std::string& input, const std::st
   if (program == "head" && input.contains('*')) return input;
   if (program == "seq") return OutputOfSeq(words);
   if (program == "cut" && IsKnown(input)) return OutputOfCut(words, input);
-  if (program == "tr" && IsOneOf(last, {"[:lower:]", "a-z"})) return base::ToLower(input);
+  if (program == "tr" && words[1].starts_with('-')) return UnknownValue(program);
+if (program == "tr" && IsOneOf(last, {"[:lower:]", "a-z"})) return base::ToLower(input);
   if (program == "tr" && IsOneOf(last, {"[:upper:]", "A-Z"})) return UpperCase(input);
   return UnknownValue(program);
 }

@@ -227,7 +227,9 @@ std::string ShellValues::Parameter(std::string_view form) {
       Words items = KeysOf(name);
       if (prefix == '#') return std::to_string(items.size());
       for (std::string& item : items) item = prefix == '!' ? item : Get(name + "[" + item + "]");
-      return JoinFields(items);
+      if (form.empty() || form.starts_with('+') || IsOneOf(form.substr(0, 2), {":-", ":+"})) return JoinFields(items);
+const auto first = form.starts_with(':') ? base::ParseNumber<std::size_t>(form.substr(1)) : std::nullopt;
+return first ? JoinFields(WordsFrom(items, *first)) : UnknownValue(name);
     }
     const auto index = variables_.contains(name + "[" + key + "]") ? std::nullopt : Calculate(key);
     if (index != 0 || variables_.contains(name + "[]")) name += "[" + (index ? std::to_string(*index) : key) + "]";
@@ -294,8 +296,21 @@ std::string ShellValues::Text(std::string_view word) {
 
 void ShellValues::AddFields(std::string_view word, Words& fields) {
   if (fields.size() > kMaxShellPattern) return;
-  if (word.starts_with('{') && word.ends_with('}') && word.contains("..")) {
-    return AddFields("$(seq " + ReplaceAll(base::Trim(word, "{}"), "..", " ") + ")", fields);
+  // Braces are expanded in words without quotes and variables: org{1..3} or {a,b}.
+  const std::size_t open = word.find('{');
+  const std::size_t close = word.find('}', open);
+  if (close != word.npos && word.size() <= kMaxShellPattern && word.find_first_of("$\"'`\\") == word.npos) {
+    const std::string_view inner = word.substr(open + 1, close - open - 1);
+    const bool is_list = inner.contains(',');
+    if (is_list || inner.contains("..")) {
+      const std::string items = is_list ? std::string(inner) + "," : substitute_("seq " + ReplaceAll(inner, "..", " "));
+      for (const std::string_view item : FieldsOf(items, is_list ? ',' : '\n')) {
+        // A second group could multiply the fields, so it stays unknown.
+        const std::string rest(word.substr(close + 1));
+        fields.push_back(fmt::format("{}{}{}", word.substr(0, open), item, rest.contains('{') ? UnknownValue("...") : rest));
+      }
+      return;
+    }
   }
   for (std::string& field : SplitFields(Expand(word, false, true))) fields.push_back(std::move(field));
 }
