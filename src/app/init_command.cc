@@ -87,9 +87,9 @@ void ForgetCopies(ProjectFiles& files) {
     files.paths.erase(copy.to);
     for (const std::string& path : files.Below(copy.to)) files.paths.erase(path);
   }
-files.has_unlisted = [copies = plan->copies, has = files.has_unlisted](const std::string& path) {
-return has(path) && std::ranges::none_of(copies, [&](const DevCopy& copy) { return IsWithin(path, copy.to); });
-};
+  files.has_unlisted = [copies = plan->copies, has = files.has_unlisted](const std::string& path) {
+    return has(path) && std::ranges::none_of(copies, [&](const DevCopy& copy) { return IsWithin(path, copy.to); });
+  };
 }
 
 base::Result<std::string> SourceInProject(const InitOptions& options, ProjectFiles& files) {
@@ -137,10 +137,13 @@ base::Result<ProjectFiles> ListProject(const std::string& folder) {
       const std::string name = entry->path().filename();
       std::error_code ignored;
       if (entry->is_symlink(ignored)) {
-const bool matters = entry->is_directory(ignored) ? !IsSkippedFolder(name) : (IsYamlFile(name) && name != kPlanFileName) || name.ends_with(".sh") || name == ".env";
-if (matters && !IsWithin(FullPath(entry->path()), FullPath(root))) files.problems.insert(JoinPath(inner, name) + ": is a link that leaves the project");
-continue;
-}
+        const bool matters = entry->is_directory(ignored) ? !IsSkippedFolder(name)
+                                                          : (IsYamlFile(name) && name != kPlanFileName) ||
+                                                                name.ends_with(".sh") || name == ".env";
+        if (matters && !IsWithin(FullPath(entry->path()), FullPath(root)))
+          files.problems.insert(JoinPath(inner, name) + ": is a link that leaves the project");
+        continue;
+      }
       if (entry->is_regular_file(ignored)) files.paths.insert(JoinPath(inner, name));
       if (entry->is_directory(ignored) && !IsSkippedFolder(name)) pending.push_back(JoinPath(inner, name));
     }

@@ -26,9 +26,10 @@ bool IsSettingsFile(const std::string& path) {
 }
 
 bool IsReplacedTemplate(const ProjectFiles& files, const std::string& path) {
-return std::ranges::any_of(kTemplateSuffixes, [&](std::string_view suffix) {
-return !suffix.empty() && path.ends_with(suffix) && files.paths.contains(path.substr(0, path.size() - suffix.size()));
-});
+  return std::ranges::any_of(kTemplateSuffixes, [&](std::string_view suffix) {
+    return !suffix.empty() && path.ends_with(suffix) &&
+           files.paths.contains(path.substr(0, path.size() - suffix.size()));
+  });
 }
 
 class ApplicationReader {
@@ -45,7 +46,9 @@ class ApplicationReader {
       // JSON may have many settings on a line, and its braces give their depth.
       for (std::string_view rest = line; !rest.empty();) {
         std::size_t end = 0;
-        for (bool is_quoted = false; end < rest.size() && (is_quoted || !std::string_view("{},").contains(rest[end])); ++end) is_quoted ^= rest[end] == '"';
+        for (bool is_quoted = false; end < rest.size() && (is_quoted || !std::string_view("{},").contains(rest[end]));
+             ++end)
+          is_quoted ^= rest[end] == '"';
         ReadSetting(rest.substr(0, end), braces_);
         if (rest.substr(end).starts_with('{')) ++braces_;
         if (rest.substr(end).starts_with('}')) --braces_;
@@ -78,20 +81,20 @@ class ApplicationReader {
   bool IsAt(std::size_t at, char sign) const { return at < tokens_.size() && tokens_[at].Is(sign); }
 
   void ReadSetting(std::string_view line, std::size_t depth) {
-line = base::Trim(line, " \t\r-,{");
-const std::size_t sign = line.find_first_of("=:");
-if (sign == line.npos) return;
-const std::string key = Folded(std::string(line.substr(0, std::min(sign, kMaxPlainName))));
-std::string value(base::Trim(line.substr(sign + 1), " \t\"'"));
-if (value.starts_with("${") && value.ends_with('}')) value = base::Trim(CutAt(value, ':').second, "-}");
-sections_.erase(sections_.lower_bound(depth), sections_.end());
-const std::string section = sections_.empty() ? "" : sections_.rbegin()->second;
-if (value.empty()) sections_[depth] = key;
-AddNamed(key == "name" || section == "fabric" ? section + key : key, value);
-if (!place_.file.contains("compose")) AddPath(value);
-}
+    line = base::Trim(line, " \t\r-,{");
+    const std::size_t sign = line.find_first_of("=:");
+    if (sign == line.npos) return;
+    const std::string key = Folded(std::string(line.substr(0, std::min(sign, kMaxPlainName))));
+    std::string value(base::Trim(line.substr(sign + 1), " \t\"'"));
+    if (value.starts_with("${") && value.ends_with('}')) value = base::Trim(CutAt(value, ':').second, "-}");
+    sections_.erase(sections_.lower_bound(depth), sections_.end());
+    const std::string section = sections_.empty() ? "" : sections_.rbegin()->second;
+    if (value.empty()) sections_[depth] = key;
+    AddNamed(key == "name" || section == "fabric" ? section + key : key, value);
+    if (!place_.file.contains("compose")) AddPath(value);
+  }
 
-void AddName(bool is_channel, const std::string& name, bool is_weak) {
+  void AddName(bool is_channel, const std::string& name, bool is_weak) {
     std::vector<NameCandidate>& list = is_channel ? evidence_.channels : evidence_.chaincodes;
     const bool is_name = is_channel ? runtime::IsChannelName(name) : validation::IsChaincodeName(name);
     if (!is_name || list.size() == kMaxCandidates ||
@@ -138,8 +141,19 @@ void AddName(bool is_channel, const std::string& name, bool is_weak) {
     }
   }
 
+  // The samples' buildCAClient, which many applications have copied, takes the CA's key in the profile.
+  void ReadCaKeys(std::size_t open) {
+    next_ = open;
+    end_ = std::min(tokens_.size(), open + kMaxExpressionTokens);
+    for (const std::string& argument : Arguments()) {
+      if (argument.starts_with("ca") && evidence_.ca_keys.size() < kMaxCandidates)
+        evidence_.ca_keys.push_back({place_, argument});
+    }
+  }
+
   void ReadCall(std::size_t at) {
     const std::string function = base::ToLower(LastName(tokens_[at].text));
+    if (function.ends_with("caclient")) return ReadCaKeys(at + 1);
     const bool is_channel = IsOneOf(function, {"getnetwork", "channelcontext", "newchannel", "getchannel"});
     if (!is_channel && !IsOneOf(function, {"getcontract", "getcontractwithname", "readfilesync", "readfile", "fromfile",
                                            "readdirsync"}))
@@ -154,8 +168,10 @@ void AddName(bool is_channel, const std::string& name, bool is_weak) {
   }
 
   void ReadAssignment(std::size_t at) {
-    const std::string name =
-        LastName(tokens_[at > 1 && IsOneOf(tokens_[at].text, {"string", "String", "str"}) ? at - (IsAt(at - 1, ':') ? 2 : 1) : at].text);
+    const std::string name = LastName(
+        tokens_[at > 1 && IsOneOf(tokens_[at].text, {"string", "String", "str"}) ? at - (IsAt(at - 1, ':') ? 2 : 1)
+                                                                                 : at]
+            .text);
     const std::string value = ValueFrom(at + (IsAt(at + 1, ':') && IsAt(at + 2, '=') ? 3 : 2));
     if (value == "*") return;
     constants_[name] = value;
@@ -190,20 +206,31 @@ void AddName(bool is_channel, const std::string& name, bool is_weak) {
   std::string Expression() {
     std::string value = Term();
     while (next_ < end_) {
-      if ((IsAt(next_, '|') && IsAt(next_ + 1, '|')) || (IsAt(next_, '?') && (IsAt(next_ + 1, '?') || IsAt(next_ + 1, ':')))) {
+      if ((IsAt(next_, '|') && IsAt(next_ + 1, '|')) ||
+          (IsAt(next_, '?') && (IsAt(next_ + 1, '?') || IsAt(next_ + 1, ':')))) {
         next_ += 2;
         value = Term();
       } else if (tokens_[next_].kind == Kind::kName && tokens_[next_].text == "or") {
-++next_;
-value = Term();
-} else if (IsAt(next_, '+')) {
+        ++next_;
+        value = Term();
+      } else if (IsAt(next_, '+')) {
         ++next_;
         value += Term();
       } else {
         break;
       }
     }
-    return value.size() > kMaxProjectPath ? "*" : value;
+    const bool is_condition = IsAt(next_, '?') || ((IsAt(next_, '=') || IsAt(next_, '!')) && IsAt(next_ + 1, '='));
+    return is_condition || value.size() > kMaxProjectPath ? "*" : value;
+  }
+
+  // Reads from the opening bracket of a call up to its closing one.
+  std::vector<std::string> Arguments() {
+    std::vector<std::string> arguments;
+    do {
+      if (!IsAt(++next_, ')')) arguments.push_back(Expression());
+    } while (next_ < end_ && IsAt(next_, ','));
+    return arguments;
   }
 
   std::string Term() {
@@ -212,10 +239,7 @@ value = Term();
     if (token.kind == Kind::kString) return Interpolated(token.text);
     if (IsAt(next_, '<') && IsAt(next_ + 2, '>')) next_ += 3;
     if (!IsAt(next_, '(')) return Constant(token.text);
-    std::vector<std::string> arguments;
-    do {
-      if (!IsAt(++next_, ')')) arguments.push_back(Expression());
-    } while (next_ < end_ && IsAt(next_, ','));
+    const std::vector<std::string> arguments = Arguments();
     if (!IsAt(next_, ')')) return "*";
     ++next_;
     return ValueOfCall(token.text, arguments);
@@ -242,8 +266,8 @@ value = Term();
   Place place_;
   std::vector<SourceToken> tokens_;
   std::map<std::size_t, std::string> sections_;  // the keys above the current setting, by depth
-std::size_t braces_ = 0;
-std::size_t next_ = 0;
+  std::size_t braces_ = 0;
+  std::size_t next_ = 0;
   std::size_t end_ = 0;
   std::map<std::string, std::string> constants_;
 };
@@ -264,8 +288,8 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
                                      Notes& notes) {
   std::vector<std::string> paths;
   for (const std::string& path : files.paths) {
-    if ((!IsSourceFile(path) && !IsSettingsFile(path)) ||
-        IsReplacedTemplate(files, path) || ContainsAny("/" + path, {"/dist/", "/build/", "/target/", "/static/", "/public/", ".min.", ".d.ts", ".pb."}))
+    if ((!IsSourceFile(path) && !IsSettingsFile(path)) || IsReplacedTemplate(files, path) ||
+        ContainsAny("/" + path, {"/dist/", "/build/", "/target/", "/static/", "/public/", ".min.", ".d.ts", ".pb."}))
       continue;
     if (std::ranges::none_of(FoldersAbove(path),
                              [&](const std::string& one) { return !one.empty() && chaincode_folders.contains(one); }))
@@ -283,8 +307,8 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
     const std::string& path = paths[count];
     const std::string text = files.TextOf(path);
     bytes += text.size();
-    if (!ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT", "Contract", "Network(", "Organizations",
-                            "keystore", "connection", "ccp", "FabricCA"}))
+    if (!ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT",
+                            "Contract", "Network(", "Organizations", "keystore", "connection", "ccp", "FabricCA"}))
       continue;
     ApplicationReader reader(evidence,
                              {.file = path, .rank = IsInSamples(files, path) ? Rank::kDistant : Rank::kApplication});

@@ -28,18 +28,25 @@ std::optional<std::string> GoChaincode(const ProjectFiles& files, const std::str
   return found;
 }
 
+// Tells whether a module has classes but no contract, like one with the types that chaincode and application share.
+bool IsJavaLibrary(const ProjectFiles& files, const std::string& folder) {
+  return SourceMentions(files, folder, {"class "}) &&
+         !SourceMentions(files, folder, {"@contract", "contractinterface", "chaincodebase"});
+}
+
 std::optional<std::string> ChaincodeFolder(const ProjectFiles& files, const std::string& path) {
   const std::string name = LastPartOf(path);
   if (name == "go.mod") return GoChaincode(files, path);
   if (name.ends_with(".go") && ContainsAny(path, {"chaincode", "contract"}) && !name.ends_with("_test.go")) {
     const std::string text = files.TextOf(path);
-    if (text.contains("func main(") && ContainsAny(text, {"contractapi.NewChaincode(", "shim.Start("}))
+    if (text.contains("package main") && text.contains("func main(") &&
+        ContainsAny(text, {"contractapi.NewChaincode(", "shim.Start("}))
       return ParentOf(path);
   }
   const bool is_java = name == "pom.xml" || name == "build.gradle" || name == "build.gradle.kts";
   if (!is_java && name != "package.json") return std::nullopt;
   const std::string text = files.TextOf(path);
-  const bool is_chaincode = is_java ? text.contains("fabric-chaincode-shim")
+  const bool is_chaincode = is_java ? text.contains("fabric-chaincode-shim") && !IsJavaLibrary(files, ParentOf(path))
                                     : text.contains("fabric-chaincode-node ") ||
                                           (text.contains("\"fabric-shim\"") && text.contains("\"start\""));
   return is_chaincode ? std::optional(ParentOf(path)) : std::nullopt;

@@ -381,14 +381,14 @@ std::uint16_t ComposeService::HostPort(std::uint16_t inner) const {
 std::vector<std::string> DefaultComposeFiles(const ProjectFiles& files, const std::string& folder) {
   std::vector<std::string> paths;
   const std::string settings = files.TextOf(JoinPath(folder, ".env"));
-for (const std::string_view line : LinesOf(settings)) {
-if (!line.starts_with("COMPOSE_FILE=")) continue;
-for (const std::string& written : SplitAt(CutAt(line, '=').second, ":;\"' \r")) {
-if (const auto path = files.Resolve(folder, written); path && files.HasFile(*path)) paths.push_back(*path);
-}
-}
-if (!paths.empty()) return paths;
-for (const std::string kind : {"", ".override"}) {
+  for (const std::string_view line : LinesOf(settings)) {
+    if (!line.starts_with("COMPOSE_FILE=")) continue;
+    for (const std::string& written : SplitAt(CutAt(line, '=').second, ":;\"' \r")) {
+      if (const auto path = files.Resolve(folder, written); path && files.HasFile(*path)) paths.push_back(*path);
+    }
+  }
+  if (!paths.empty()) return paths;
+  for (const std::string kind : {"", ".override"}) {
     for (const std::string& name : {"compose" + kind + ".yaml", "compose" + kind + ".yml",
                                     "docker-compose" + kind + ".yml", "docker-compose" + kind + ".yaml"}) {
       if (!files.HasFile(JoinPath(folder, name))) continue;

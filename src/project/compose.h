@@ -63,7 +63,7 @@ struct ComposeCall {
   std::vector<std::string> env_files{};            // none: the .env beside the first file, or its template
   std::vector<std::string> profiles{};
   std::vector<std::string> services{};  // none: all
-std::optional<std::string> folder{};  // the project directory; nothing: that of the first file
+  std::optional<std::string> folder{};  // the project directory; nothing: that of the first file
 };
 
 // Returns the files that Compose reads in a folder by default, as far as they exist: those of COMPOSE_FILE in its .env,

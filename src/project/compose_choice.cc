@@ -14,8 +14,9 @@ namespace {
 ComposeCall CallOfCommand(const ProjectFiles& files, const ScriptCommand& command, Notes& notes) {
   const auto exists = [&](const std::string& path) { return files.HasFile(path); };
   ComposeCall call{.files = {}, .profiles = command.Options({"--profile"})};
-  if (const std::string home = command.Option({"--project-directory"}); !home.empty()) call.folder = InProject(ShellPath(command.folder, home));
-Words written = command.Options({"-f", "--file"});
+  if (const std::string home = command.Option({"--project-directory"}); !home.empty())
+    call.folder = InProject(ShellPath(command.folder, home));
+  Words written = command.Options({"-f", "--file"});
   if (written.empty()) written = SplitAt(command.Variable("COMPOSE_FILE"), ":");
   for (const std::string& word : written) {
     const auto path = command.Locate(word, exists);
@@ -23,8 +24,8 @@ Words written = command.Options({"-f", "--file"});
          : AddOnce(notes, fmt::format("GAP: {}:{} starts {}, which is not found.", command.place.file,
                                       command.place.line, word));
   }
-  for (const std::string& folder :
-       FoldersAbove(JoinPath(call.folder.value_or(InProject(command.folder).value_or(ParentOf(command.place.file))), "."))) {
+  for (const std::string& folder : FoldersAbove(
+           JoinPath(call.folder.value_or(InProject(command.folder).value_or(ParentOf(command.place.file))), "."))) {
     if (written.empty() && call.files.empty()) call.files = DefaultComposeFiles(files, folder);
   }
   for (const std::string& word : command.Options({"--env-file"}))
@@ -39,7 +40,9 @@ Words written = command.Options({"-f", "--file"});
     if (IsKnown(entry.second)) call.variables.insert(entry);
   }
   for (auto word = std::ranges::find(command.words, "up") + 1; word != command.words.end(); ++word) {
-    if (!word->starts_with('-') && IsKnown(*word) && !IsOneOf(word[-1], {"--pull", "--scale", "-t", "--timeout", "--wait-timeout", "--exit-code-from", "--attach", "--no-attach"}))
+    if (!word->starts_with('-') && IsKnown(*word) &&
+        !IsOneOf(word[-1], {"--pull", "--scale", "-t", "--timeout", "--wait-timeout", "--exit-code-from", "--attach",
+                            "--no-attach"}))
       call.services.push_back(*word);
   }
   return call;

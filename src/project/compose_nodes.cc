@@ -232,8 +232,9 @@ base::Result<FoundCa> CaOf(const ComposeService& service, const ProjectFiles& fi
       ca.notes.emplace_back("GAP: the CA's administrator comes from a variable that nothing sets; correct `admin`.");
       ca.admin = FoundCa{}.admin;
     }
-    if (ca.port == 0) ca.notes.push_back(fmt::format("GUESS: {} publishes no port for the CA, so it gets a free one.", service.file));
-if (!IsKnown(ca.name))
+    if (ca.port == 0)
+      ca.notes.push_back(fmt::format("GUESS: {} publishes no port for the CA, so it gets a free one.", service.file));
+    if (!IsKnown(ca.name))
       ca.notes.push_back(fmt::format("GAP: the CA's name is {}; correct it.", std::exchange(ca.name, "")));
     ca.max_enrollments = base::ParseNumber<int>(setting("registry.maxenrollments", "")).value_or(-1);
     if (!setting("ca.certfile", "").contains('/')) ca.subject = RootSubject(root, setting("csr.cn", ""));
@@ -263,13 +264,14 @@ FoundOrganization* OwnerOfCa(const ComposeService& service, const FoundCa& ca,
     if (is_named(base::ToLower(id).ends_with("msp") ? id.substr(0, id.size() - 3) : id)) return 2;
     if (!organization.orderers.empty() && (is_named("orderer") || is_named("ordererOrg"))) return 3;
     // A word such as "org", which fits several organisations, tells nothing.
-const auto is_part = [&](const std::string& word) {
-const auto fits = [&](const FoundOrganization& one) { return !one.peers.empty() && Folded(one.msp_id + CutAt(LastPartOf(one.folder), '.').first).contains(word); };
-return word.size() > 2 && fits(organization) && std::ranges::count_if(organizations, fits) == 1;
+    const auto is_part = [&](const std::string& word) {
+      const auto fits = [&](const FoundOrganization& one) {
+        return !one.peers.empty() && Folded(one.msp_id + CutAt(LastPartOf(one.folder), '.').first).contains(word);
+      };
+      return word.size() > 2 && fits(organization) && std::ranges::count_if(organizations, fits) == 1;
     };
     if (organization.ca && organization.ca->name != ca.name) return kNoMatch;
-    if (std::ranges::any_of(SplitAt(base::ToLower(service.name), "._-"), is_part))
-      return 4;
+    if (std::ranges::any_of(SplitAt(base::ToLower(service.name), "._-"), is_part)) return 4;
     return has_label ? 5 : kNoMatch;
   };
   const auto best = std::ranges::min_element(organizations, {}, rank);

@@ -157,8 +157,9 @@ class NetworkFinder {
     }
     network_.has_tls = tls.empty() ? !compose.has_peer : tls.begin()->second;
     if (tls.size() > 1 && tls.at(false) != tls.at(true))
-network_.notes.emplace_back("GAP: peers and orderers differ in TLS. Here all nodes have the setting of the peers.");
-if (!compose.has_peer)
+      network_.notes.emplace_back(
+          "GAP: peers and orderers differ in TLS. Here all nodes have the setting of the peers.");
+    if (!compose.has_peer)
       network_.notes.emplace_back("GUESS: tls and couchdb. No Compose file has a peer of this network.");
   }
 

@@ -59,8 +59,9 @@ bool IsUnchangedTestNetwork(const Configtx& configtx) {
 
 // The first file is the chosen one.
 void NoteOtherNetworks(const Words& files, Notes& notes) {
-if (files.size() < 2) return;
-notes.push_back(fmt::format("GUESS: {} is the network. `grapevine dev init --force --from FILE` takes another: {}.", files[0], fmt::join(files.begin() + 1, files.end(), ", ")));
+  if (files.size() < 2) return;
+  notes.push_back(fmt::format("GUESS: {} is the network. `grapevine dev init --force --from FILE` takes another: {}.",
+                              files[0], fmt::join(files.begin() + 1, files.end(), ", ")));
 }
 
 struct ConfigtxChoice {
@@ -157,7 +158,7 @@ FoundNetwork TestNetwork(const Evidence& evidence) {
   network.has_couchdb =
       std::ranges::any_of(evidence.commands, [](const ScriptCommand& one) { return one.Option({"-s"}) == "couchdb"; });
   network.notes.emplace_back(
-      "GUESS: the project describes no network, so this is the test network of fabric-samples. If the application "
+      "GUESS: this is the test network of fabric-samples. If the application "
       "looks for its keys elsewhere, change the folders.");
   const auto add = [&](const std::string& id, const std::string& folder, const std::string& ca, std::uint16_t port) {
     const std::string tree = "test-network/organizations/";
@@ -240,9 +241,9 @@ Result<FoundNetwork> NetworkOfChoice(const Evidence& evidence, const ConfigtxCho
     if (!organization.later_file.empty()) AddToChannels(evidence, organization, network.channels);
   }
   network.notes.insert(network.notes.end(), warnings.begin(), warnings.end());
-Words candidates;
-for (const Configtx& one : choice.networks) candidates.push_back(one.file);
-NoteOtherNetworks(candidates, network.notes);
+  Words candidates;
+  for (const Configtx& one : choice.networks) candidates.push_back(one.file);
+  NoteOtherNetworks(candidates, network.notes);
   return network;
 }
 
@@ -290,27 +291,53 @@ void AvoidForeignKeys(const ProjectFiles& files, FoundNetwork& network) {
 }
 
 void CheckFolderOfFablo(const ProjectFiles& files, FoundChaincode& chaincode) {
-if (chaincode.path.empty() || chaincode.path == "." || files.HasFolder(chaincode.path)) return;
-chaincode.is_started = IsWithin(chaincode.path, "..");
-chaincode.notes.push_back(chaincode.is_started ? "GUESS: the path lies outside the project, and was not checked." : fmt::format("GAP: the project has no folder {}.", chaincode.path));
+  if (chaincode.path.empty() || chaincode.path == "." || files.HasFolder(chaincode.path)) return;
+  chaincode.is_started = IsWithin(chaincode.path, "..");
+  chaincode.notes.push_back(chaincode.is_started ? "GUESS: the path lies outside the project, and was not checked."
+                                                 : fmt::format("GAP: the project has no folder {}.", chaincode.path));
 }
 
 void NoteFullLists(const Evidence& evidence, Notes& notes) {
-const auto check = [&](const auto& list, const char* kind) {
-if (list.size() < kMaxCandidates) return;
-notes.push_back(fmt::format("GAP: only the first {} {} are read, up to {}.", kMaxCandidates, kind, list.back().place.Text()));
-};
-check(evidence.application.channels, "names of channels");
-check(evidence.application.chaincodes, "names of chaincodes");
-check(evidence.application.paths, "paths");
-check(evidence.scripts.channels, "commands for channels");
-check(evidence.scripts.deployments, "chaincode definitions");
-check(evidence.scripts.invocations, "calls of chaincodes");
+  const auto check = [&](const auto& list, const char* kind) {
+    if (list.size() < kMaxCandidates) return;
+    notes.push_back(
+        fmt::format("GAP: only the first {} {} are read, up to {}.", kMaxCandidates, kind, list.back().place.Text()));
+  };
+  check(evidence.application.channels, "names of channels");
+  check(evidence.application.chaincodes, "names of chaincodes");
+  check(evidence.application.paths, "paths");
+  check(evidence.scripts.channels, "commands for channels");
+  check(evidence.scripts.deployments, "chaincode definitions");
+  check(evidence.scripts.invocations, "calls of chaincodes");
+}
+
+// Drops the project's networks if its application opens only keys of a test network that lies elsewhere.
+void PreferOpenedTestNetwork(Evidence& evidence, ConfigtxChoice& choice) {
+  const std::vector<Candidate>& paths = evidence.application.paths;
+  const auto opening = [&](const std::string& part) {
+    return std::ranges::find_if(
+        paths, [&](const Candidate& one) { return one.place.rank != Rank::kDistant && one.value.contains(part); });
+  };
+  const auto opened = opening("test-network/organizations/peerOrganizations/org1.example.com");
+  if (choice.networks.empty() || opened == paths.end() || choice.networks[0].file.contains("test-network")) return;
+  for (const ConfigtxOrganization& one : choice.networks[0].organizations) {
+    const std::string domain = LastPartOf(ParentOf(one.msp_dir));
+    if (one.id == "Org1MSP" || opening("/" + domain) != paths.end() ||
+        opening("connection-" + CutAt(domain, '.').first) != paths.end())
+      return;
+  }
+  choice.notes.push_back(
+      fmt::format("GUESS: {} opens the test network's keys. `grapevine dev init --force --from {}` takes the project's "
+                  "own network.",
+                  opened->place.Text(), choice.networks[0].file));
+  choice.networks.emplace(choice.networks.begin())->file = opened->place.file;
+  SetOtherNetworksAside(std::exchange(choice.networks, {}), evidence);
 }
 
 Result<FoundNetwork> NetworkWithoutFablo(Evidence& evidence, const std::string& source) {
-  const auto choice = ChooseConfigtx(evidence, source);
+  auto choice = ChooseConfigtx(evidence, source);
   if (!choice) return std::unexpected(choice.error());
+  if (source.empty()) PreferOpenedTestNetwork(evidence, *choice);
   SetOtherNetworksAside(choice->networks, evidence);
   evidence.scripts = ReadScriptEvidence(evidence.files, evidence.commands, evidence.chaincode_folders);
   auto network = choice->networks.empty() ? TestNetwork(evidence) : NetworkOfChoice(evidence, *choice);
@@ -342,10 +369,10 @@ Result<FoundNetwork> FindNetwork(const ProjectFiles& files, const std::string& s
     }
     SetOtherNetworksAside(networks, evidence);
     DecideUsers(evidence, *network);
-NoteOtherNetworks(fablo, network->notes);
-for (FoundChaincode& chaincode : network->chaincodes) CheckFolderOfFablo(files, chaincode);
-}
-NoteFullLists(evidence, limits);
+    NoteOtherNetworks(fablo, network->notes);
+    for (FoundChaincode& chaincode : network->chaincodes) CheckFolderOfFablo(files, chaincode);
+  }
+  NoteFullLists(evidence, limits);
   ResolveConflicts(*network);
   DecidePaths(evidence, *network);
   NoteUnmetNames(evidence, *network);

@@ -20,7 +20,8 @@ namespace grapevine::app::project {
 
 inline constexpr std::size_t kMaxProjectPath = 1000;
 // A missing file of settings is replaced by its template, such as .env.example. The file itself comes first.
-inline constexpr const char* kTemplateSuffixes[] = {"", ".example", ".sample", ".template", ".dist", "-example", "_example"};
+inline constexpr const char* kTemplateSuffixes[] = {"",      ".example", ".sample", ".template",
+                                                    ".dist", "-example", "_example"};
 
 struct ProjectFiles {
   std::set<std::string> paths;  // the regular files
@@ -30,7 +31,7 @@ struct ProjectFiles {
   std::function<bool(const std::string& folder)> has_foreign_keys = [](const std::string&) { return false; };
   // Tells whether there is a file that the search has skipped: a link, or one in a hidden folder. `read` takes it, too.
   std::function<bool(const std::string& path)> has_unlisted = [](const std::string&) { return false; };
-  mutable std::set<std::string> problems{};  // why TextOf could not read files that exist
+  mutable std::set<std::string> problems{};  // why files could not be read
 
   bool HasFile(const std::string& path) const { return paths.contains(path) || has_unlisted(path); }
   // Returns the file's text; an empty one if it does not exist or cannot be read.

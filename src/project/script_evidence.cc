@@ -59,7 +59,8 @@ class CommandReader {
 
   ScriptEvidence Read(const std::vector<ScriptCommand>& commands) {
     for (const ScriptCommand& command : commands) {
-      if (command.words[0] == "peer" && command.Has("package") && packages_.size() < kMaxCandidates) packages_.push_back(&command);
+      if (command.words[0] == "peer" && command.Has("package") && packages_.size() < kMaxCandidates)
+        packages_.push_back(&command);
     }
     for (const ScriptCommand& command : commands) {
       const std::string& program = command.words[0];
@@ -116,7 +117,7 @@ class CommandReader {
   }
 
   void ReadDefinition(const ScriptCommand& command) {
-if (evidence_.deployments.size() == kMaxCandidates) return;
+    if (evidence_.deployments.size() == kMaxCandidates) return;
     Deployment deployment{{command.place, command.Option({"-n", "--name"})}};
     deployment.channel = command.Option({"-C", "--channelID"});
     deployment.policy = command.Option({"--signature-policy", "--channel-config-policy", "-P"});
@@ -144,20 +145,21 @@ if (evidence_.deployments.size() == kMaxCandidates) return;
   void ReadTestNetworkCall(const ScriptCommand& command) {
     Deployment deployment{{command.place, command.Option({"-ccn"})}};
     deployment.policy = Given(command.Option({"-ccep"}));
-bool is_followed = false;
+    bool is_followed = false;
     for (Deployment& inner : evidence_.deployments) {
       if (inner.value != deployment.value || inner.place.file == command.place.file ||
           inner.place.entry != command.place.entry)
         continue;
       if (!inner.folder) SetPath(command, command.Option({"-ccp"}), inner);
       if (inner.policy.empty() && !deployment.policy.empty() && inner.place.entry_line == command.place.entry_line) {
-AddOnce(inner.notes, fmt::format("GAP: {} passes the policy {}, but its script was not seen to use it.", command.place.Text(), deployment.policy));
-}
-is_followed = true;
+        AddOnce(inner.notes, fmt::format("GAP: {} passes the policy {}, but its script was not seen to use it.",
+                                         command.place.Text(), deployment.policy));
+      }
+      is_followed = true;
     }
     if (is_followed) return;
     deployment.channel = command.Option({"-c"});
-    
+
     deployment.collections = Given(command.Option({"-cccg"}));
     SetPath(command, command.Option({"-ccp"}), deployment);
     const std::string function = Given(command.Option({"-cci"}));
@@ -172,11 +174,12 @@ is_followed = true;
     if (evidence_.invocations.size() == kMaxCandidates) return;
     const std::string user =
         CutAt(LastPartOf(ParentOf(base::Trim(command.Variable("CORE_PEER_MSPCONFIGPATH"), "/"))), '@').first;
-    evidence_.invocations.push_back({{command.place, command.Option({"-n", "--name"})},
-                                     command.Option({"-C", "--channelID"}),
-                                     {command.Option({"--transient"}).empty() ? CallOf(command.Option({"-c", "--ctor"})) : Words(),
-                                      command.Variable("CORE_PEER_LOCALMSPID"), user},
-                                     command.Has("--isInit") || command.Has("--isInit=true") || command.Has("-I")});
+    evidence_.invocations.push_back(
+        {{command.place, command.Option({"-n", "--name"})},
+         command.Option({"-C", "--channelID"}),
+         {command.Option({"--transient"}).empty() ? CallOf(command.Option({"-c", "--ctor"})) : Words(),
+          command.Variable("CORE_PEER_LOCALMSPID"), user},
+         command.Has("--isInit") || command.Has("--isInit=true") || command.Has("-I")});
   }
 
   const ProjectFiles& files_;

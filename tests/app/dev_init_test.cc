@@ -358,7 +358,7 @@ TEST_F(DevInitCommand, LinksAndLibrariesAreNeitherReadNorWrittenThrough) {
   EXPECT_THAT(Run(), HasSubstr("--force replaces it"));
   EXPECT_THAT(Run({.overwrites = true}), HasSubstr("chaincodes     none\n"));
   EXPECT_EQ(ContentOf(outside.path() / "package.json"), kNodePackage);
-EXPECT_THAT(File(), HasSubstr("linked: is a link that leaves the project"));
+  EXPECT_THAT(File(), HasSubstr("linked: is a link that leaves the project"));
   EXPECT_THAT(Run({.source = outside.path() / "package.json"}), HasSubstr("the project has no such file"));
 }
 
@@ -373,17 +373,18 @@ TEST_F(DevInitCommand, ALinkedEnvFileIsReadAndALargeFileIsNamed) {
 }
 
 TEST_F(DevInitCommand, AFileInAHiddenFolderIsSourcedAndIsNotOverwrittenByACopy) {
-Put(".settings/env.sh", "TO=.settings\n");
-Put(".settings/mine.json", "{}");
-Put("copy.sh", ". .settings/env.sh\nfor n in mine new; do\n"
-"cp network/crypto-config/peerOrganizations/mill.bakery.test/connection-mill.json $TO/$n.json; done");
-Run();
-const auto plan = ParsePlanFile(File(), kPlanFileName);
-ASSERT_TRUE(plan);
-ASSERT_EQ(plan->copies.size(), 1U);
-EXPECT_EQ(plan->copies[0].to, ".settings/new.json");
-Put(".settings/new.json", "{}");
-EXPECT_THAT(Run(), HasSubstr("is up to date"));
+  Put(".settings/env.sh", "TO=.settings\n");
+  Put(".settings/mine.json", "{}");
+  Put("copy.sh",
+      ". .settings/env.sh\nfor n in mine new; do\n"
+      "cp network/crypto-config/peerOrganizations/mill.bakery.test/connection-mill.json $TO/$n.json; done");
+  Run();
+  const auto plan = ParsePlanFile(File(), kPlanFileName);
+  ASSERT_TRUE(plan);
+  ASSERT_EQ(plan->copies.size(), 1U);
+  EXPECT_EQ(plan->copies[0].to, ".settings/new.json");
+  Put(".settings/new.json", "{}");
+  EXPECT_THAT(Run(), HasSubstr("is up to date"));
 }
 
 TEST_F(DevInitCommand, AFolderWithTheKeysOfAnotherNetworkIsAvoidedEveryTime) {

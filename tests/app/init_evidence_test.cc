@@ -26,11 +26,11 @@ Texts BakeryWith(Texts texts) {
 
 TEST(InitScripts, LiteralValuesAreFollowedAndOthersStayUnknown) {
   const Texts cases = {
-{"for o in org{1..2} {a,b}.test; do peer $o; done", "org1,org2,a.test,b.test,"},
-{"IFS=: read -r a b c d <<< x::z; peer $a \"$b\" $c $d $(echo x::z | cut -d: -f3)", "x,,z,z,"},
-{"L=(a b c); set -- \"${L[@]:1}\"; peer $1 $#", "b,2,"},
-{"sudo -u me podman exec --tty cli bash -eo pipefail -c 'command peer a'; command -v peer", "a,"},
-{"docker run --rm --entrypoint peer tools a", "a,"},
+      {"for o in org{1..2} {a,b}.test; do peer $o; done", "org1,org2,a.test,b.test,"},
+      {"IFS=: read -r a b c d <<< x::z; peer $a \"$b\" $c $d $(echo x::z | cut -d: -f3)", "x,,z,z,"},
+      {"L=(a b c); set -- \"${L[@]:1}\"; peer $1 $#", "b,2,"},
+      {"sudo -u me podman exec --tty cli bash -eo pipefail -c 'command peer a'; command -v peer", "a,"},
+      {"docker run --rm --entrypoint peer tools a", "a,"},
       {"A='x y'; peer $A \"$A\" '$A' ${B:-d} $B 2>&1 >log # no", "x,y,x y,$A,d,${B},"},
       {"f() { local A=$1; shift; peer $A \"$@\"; }; A=o; f a 'b c'; peer $A", "a,b c,o,"},
       {"for i in {1..2}; do peer $((7051 + (i - 1) * 2000)); done", "7051,9051,"},
@@ -150,68 +150,118 @@ TEST(InitEvidence, CryptogensNamesAndFablosReleasesCount) {
 }
 
 TEST(InitScripts, LimitsAreNamedUnlessALoopOnlyRetries) {
-const std::string loop = "i=0; while [ $i -lt 99 ]; do i=$((i+1)); peer ";
-ExpectWritten({{"a.sh", loop + "same; done"}, {"b.sh", loop + "$i; done"}}, {"not read to the end: b.sh."});
-std::string names;
-for (std::size_t i = 0; i <= kMaxCandidates; ++i) names += "channel=a\n";
-ExpectWritten({{".env", names}}, {"GAP: only the first 2000 names of channels are read, up to .env:2000"});
+  const std::string loop = "i=0; while [ $i -lt 99 ]; do i=$((i+1)); peer ";
+  ExpectWritten({{"a.sh", loop + "same; done"}, {"b.sh", loop + "$i; done"}}, {"not read to the end: b.sh."});
+  std::string names;
+  for (std::size_t i = 0; i <= kMaxCandidates; ++i) names += "channel=a\n";
+  ExpectWritten({{".env", names}}, {"GAP: only the first 2000 names of channels are read, up to .env:2000"});
 }
 
 TEST(InitEvidence, ANameInAVariableWinsOverTheFoldersName) {
-ExpectWritten({{"cc/package.json", kNodePackage}, {"watch.sh", "chaincode_name=\"${2:-\"rye-rolls\"}\"\r\nexport CHANNEL_NAME=oven\r\n"}},
-{"GUESS: the name is that of watch.sh:1", "name: rye-rolls\n    channel: oven\n"});
+  ExpectWritten({{"cc/package.json", kNodePackage},
+                 {"watch.sh", "chaincode_name=\"${2:-\"rye-rolls\"}\"\r\nexport CHANNEL_NAME=oven\r\n"}},
+                {"GUESS: the name is that of watch.sh:1", "name: rye-rolls\n    channel: oven\n"});
 }
 
 TEST(InitEvidence, OnlyAnotherApplicationGivesAChaincodeASecondName) {
-Texts texts = BakeryWith({{"up.sh", "./network.sh deployCC -c bread -ccn loaves -ccp cc"},
-{"api/a.js", "gateway.getNetwork('bread').getContract('loaves');"},
-{"api/old/b.js", "gateway.getNetwork('bread').getContract('loaves2');"}});
-ExpectWritten(texts, {"!name: loaves2", "the chaincode loaves2 in api/old/b.js:1"});
-texts["api/old/package.json"] = "{}";
-ExpectWritten(texts, {"name: loaves\n", "name: loaves2\n"});
+  Texts texts = BakeryWith({{"up.sh", "./network.sh deployCC -c bread -ccn loaves -ccp cc"},
+                            {"api/a.js", "gateway.getNetwork('bread').getContract('loaves');"},
+                            {"api/old/b.js", "gateway.getNetwork('bread').getContract('loaves2');"}});
+  ExpectWritten(texts, {"!name: loaves2", "the chaincode loaves2 in api/old/b.js:1"});
+  texts["api/old/package.json"] = "{}";
+  ExpectWritten(texts, {"name: loaves\n", "name: loaves2\n"});
 }
 
 TEST(InitEvidence, AChannelWhoseProfileIsGoneIsOnlyNamed) {
-ExpectWritten(BakeryWith({{"network/old.sh", "configtxgen -profile Gone -channelID stale\n./network.sh deployCC -c stale -ccn k -ccp ../cc"},
-{"network/up.sh", "for c in rye oat; do configtxgen -profile Bread -channelID $c; done\n./network.sh deployCC -c oat -ccn k -ccp ../cc"},
-{"api/.env", "CHANNEL_NAME=stale"}}),
-{"!name: stale", "the channel stale in api/.env:1", "channel: oat\n", "!channel: rye\n"});
+  ExpectWritten(
+      BakeryWith({{"network/old.sh",
+                   "configtxgen -profile Gone -channelID stale\n./network.sh deployCC -c stale -ccn k -ccp ../cc"},
+                  {"network/up.sh",
+                   "for c in rye oat; do configtxgen -profile Bread -channelID $c; done\n./network.sh deployCC -c oat "
+                   "-ccn k -ccp ../cc"},
+                  {"api/.env", "CHANNEL_NAME=stale"}}),
+      {"!name: stale", "the channel stale in api/.env:1", "channel: oat\n", "!channel: rye\n"});
 }
 
 TEST(InitEvidence, NamesAreReadFromEachFormOfSettingsAndSource) {
-const std::vector<Texts> cases = {
-{{"config.json", R"({"port":1,"chaincode":{"tls":{"on":true},"name":"rolls"},"name":"wrong"})"}},
-{{"config.yaml", "chaincode:\n  name: rolls\nname: wrong\n"}},
-{{".env", "CC_NAME=rolls"}, {".env.example", "CHAINCODE_NAME=wrong"}},
-{{"a.py", "#chaincode_name = 'wrong'\nchaincode_name: str = os.getenv('N') or 'rolls'\n"}},
-{{"a.kt", "val chaincodeName: String = given ?: \"rolls\"\n"}, {"dist/a.js", "chaincodeName = 'wrong';"}}};
-for (const Texts& texts : cases) ExpectWritten(BakeryWith(texts), {"name: rolls\n", "!wrong"});
+  const std::vector<Texts> cases = {
+      {{"config.json", R"({"port":1,"chaincode":{"tls":{"on":true},"name":"rolls"},"name":"wrong"})"}},
+      {{"config.yaml", "chaincode:\n  name: rolls\nname: wrong\n"}},
+      {{".env", "CC_NAME=rolls"}, {".env.example", "CHAINCODE_NAME=wrong"}},
+      {{"a.py", "#chaincode_name = 'wrong'\nchaincode_name: str = os.getenv('N') or 'rolls'\n"}},
+      {{"a.kt", "val chaincodeName: String = given ?: \"rolls\"\n"}, {"dist/a.js", "chaincodeName = 'wrong';"}}};
+  for (const Texts& texts : cases) ExpectWritten(BakeryWith(texts), {"name: rolls\n", "!wrong"});
 }
 
 TEST(InitEvidence, OptionsThatAreNotTakenAreNamed) {
-ExpectWritten(BakeryWith({{"README.md", "./net.sh deployCC -ccn k -ccp cc -ccep \"OR('MillMSP.peer')\""},
-{"net.sh", "peer lifecycle chaincode commit -C bread -n k"},
-{"Makefile", "O = -n k\nO += --collections-config c.json\nup:\n\tpeer lifecycle chaincode commit -C bread $(O)"},
-{"c.json", "[]"}}), {"GAP: README.md:1 passes the policy OR('MillMSP.peer')", "GUESS: the collections. Makefile:4 has c.json"});
-ExpectWritten({{"a.sh", "r() { fabric-ca-client register --caname ca-org1 --id.name u --id.attrs role=$1; }; r a; r b"}}, {"fabric-ca-client does in a.sh:1"});
+  ExpectWritten(
+      BakeryWith({{"README.md", "./net.sh deployCC -ccn k -ccp cc -ccep \"OR('MillMSP.peer')\""},
+                  {"net.sh", "peer lifecycle chaincode commit -C bread -n k"},
+                  {"Makefile",
+                   "O = -n k\nO += --collections-config c.json\nup:\n\tpeer lifecycle chaincode commit -C bread $(O)"},
+                  {"c.json", "[]"}}),
+      {"GAP: README.md:1 passes the policy OR('MillMSP.peer')", "GUESS: the collections. Makefile:4 has c.json"});
+  ExpectWritten(
+      {{"a.sh", "r() { fabric-ca-client register --caname ca-org1 --id.name u --id.attrs role=$1; }; r a; r b"}},
+      {"fabric-ca-client does in a.sh:1"});
 }
 
 TEST(InitEvidence, ComposeTakesItsFilesAndFolderFromSettingsAndOptions) {
-Texts texts = BakeryWith({{"network/.env", "COMPOSE_FILE=parts/p.yaml\nPORT=5"},
-{"network/up.sh", "docker compose --project-directory . up a o ca_msp ca_mill -d --pull always"},
-{"network/parts/p.yaml", R"(services:
+  Texts texts =
+      BakeryWith({{"network/.env", "COMPOSE_FILE=parts/p.yaml\nPORT=5"},
+                  {"network/up.sh", "docker compose --project-directory . up a o ca_msp ca_mill -d --pull always"},
+                  {"network/parts/p.yaml", R"(services:
   a: {image: fabric-peer, ports: ['$PORT:7051'], environment: [CORE_PEER_LOCALMSPID=MillMSP, CORE_PEER_TLS_ENABLED=1]}
   idle: {image: fabric-peer, environment: [CORE_PEER_LOCALMSPID=MillMSP]}
   o: {environment: [ORDERER_GENERAL_LOCALMSPID=OrdererMSP, ORDERER_GENERAL_TLS_ENABLED=0]}
   ca_msp: {image: fabric-ca, ports: ['6:7054']}
   ca_mill: {image: fabric-ca})"}});
-ExpectWritten(texts, {" a: 5\n", "! idle:", "differ in TLS", "ca_msp (port 6) fits no organisation", "no port for the CA"});
+  ExpectWritten(texts,
+                {" a: 5\n", "! idle:", "differ in TLS", "ca_msp (port 6) fits no organisation", "no port for the CA"});
 }
 
 TEST(InitEvidence, AChaincodeOfFabloOnAnotherMachineIsNotStarted) {
-ExpectWritten({{"fablo-config.yaml", "orgs: [{organization: {name: A, domain: a.test}, peer: {instances: 1}}]\n"
-"channels: [{name: c, orgs: [{name: A, peers: [peer0]}]}]\n"
-"chaincodes: [{name: k, channel: c, directory: /home/me/k}]"}}, {"# - name: k\n", "GAP: the project has no folder /home/me/k"});
+  ExpectWritten({{"fablo-config.yaml",
+                  "orgs: [{organization: {name: A, domain: a.test}, peer: {instances: 1}}]\n"
+                  "channels: [{name: c, orgs: [{name: A, peers: [peer0]}]}]\n"
+                  "chaincodes: [{name: k, channel: c, directory: /home/me/k}]"}},
+                {"# - name: k\n", "GAP: the project has no folder /home/me/k"});
+}
+
+TEST(InitEvidence, TheKeyOfACaMayBeAnArgumentWithAVariable) {
+  ExpectWritten({{"a.js", "buildCAClient(Services, ccp, `ca.org${n}.test`);"}},
+                {"host: ca.org1.test", "host: ca.org2.test"});
+}
+
+TEST(InitEvidence, TheTestNetworkWinsIfTheApplicationOpensOnlyItsKeys) {
+  Texts texts =
+      BakeryWith({{"api/a.js", "keys = `${samples}/test-network/organizations/peerOrganizations/org1.example.com`;"}});
+  ExpectWritten(texts, {"msp_id: Org1MSP", "!MillMSP", "--from network/configtx.yaml"});
+  texts["api/b.js"] = "keys = '../network/crypto-config/peerOrganizations/mill.bakery.test';";
+  ExpectWritten(texts, {"msp_id: MillMSP"});
+}
+
+TEST(InitEvidence, AnInvokedNameWinsOverASamplesDefaultAndAMissingScriptIsNamed) {
+  ExpectWritten(BakeryWith({{"net.sh", ". ./enroll.sh\nunused() { ./network.sh deployCC -ccn basic -ccp ../gone; }"},
+                            {"call.sh", "peer chaincode invoke -C bread -n rolls"},
+                            {"a.js", "kind = 'wrong'; chaincodeName = kind === 'a' ? b : c;"}}),
+                {"name: rolls\n", "!wrong", "enroll.sh: is sourced by a script"});
+}
+
+TEST(InitEvidence, AnInitialisingCallWithoutArgumentsIsMade) {
+  ExpectWritten(BakeryWith({{"cc/a.js", "InitOvens() {} InitiateSale(id) {}"},
+                            {"up.sh", R"(./network.sh deployCC -c bread -ccn k -ccp cc
+peer chaincode invoke -C bread -n k -c '{"Args":["InitOvens"]}'
+peer chaincode invoke -C bread -n k -c '{"Args":["InitiateSale","1"]}')"}}),
+                {"args: [InitOvens]", "InitiateSale in up.sh"});
+}
+
+TEST(InitEvidence, ALibraryIsNoChaincode) {
+  EXPECT_EQ(ChaincodesFor({{"shared/pom.xml", "fabric-chaincode-shim"},
+                           {"shared/Names.java", "class Names { String chaincodeName = \"rolls\"; }"},
+                           {"cc/pom.xml", "fabric-chaincode-shim"},
+                           {"cc/Oven.java", "@Contract class Oven {}"}}),
+            Words{"rolls@mychannel=cc"});
 }
 
 }  // namespace

@@ -39,8 +39,9 @@ class ChaincodeDecision {
   void Decide() {
     TakeScripted();
     TakeAsked();
-if (chosen_.empty() && folders_.size() == 1 && !IsAsked(NameAfterFolder(folders_[0]))) TakeHinted();
-const bool starts_all = chosen_.empty() && folders_.size() <= kMaxUnnamedChaincodes;
+    if (chosen_.size() == 1) PreferInvokedName(chosen_[0]);
+    if (chosen_.empty() && folders_.size() == 1 && !IsAsked(NameAfterFolder(folders_[0]))) TakeHinted();
+    const bool starts_all = chosen_.empty() && folders_.size() <= kMaxUnnamedChaincodes;
     for (const std::string& folder : folders_) {
       std::string name = NameAfterFolder(folder);
       if (HasFolder(folder) || (!starts_all && (!IsAsked(name) || HasName(name)))) continue;
@@ -132,7 +133,8 @@ const bool starts_all = chosen_.empty() && folders_.size() <= kMaxUnnamedChainco
       if (validation::IsChaincodeName(one.value)) ordered.push_back(&one);
     }
     SortBy(ordered, [&](const Deployment* one) {
-      return std::tuple(one->place.rank == Rank::kDistant, !IsAsked(one->value), one->place.tier(), !one->folder, !one->channel.empty() && !HasChannel(one->channel));
+      return std::tuple(one->place.rank == Rank::kDistant, !IsAsked(one->value), one->place.tier(), !one->folder,
+                        !one->channel.empty() && !HasChannel(one->channel));
     });
     for (const Deployment* one : ordered) {
       const auto folder = one->folder ? one->folder : FolderFor(*one, one->path);
@@ -159,11 +161,13 @@ const bool starts_all = chosen_.empty() && folders_.size() <= kMaxUnnamedChainco
         Add({asked.value, *folder, GeneralDeployment(*folder)});
         continue;
       }
-// Two applications may call the project's only chaincode by different names. Within one, a second name is stale.
-const auto serves_same_package = [&](const NameCandidate& one) {
-return !one.is_weak && HasName(one.value) && PackageOfFile(evidence_.files, one.place.file) == PackageOfFile(evidence_.files, asked.place.file);
-};
-if (is_met && folders_.size() == 1 && !HasChannel(asked.value) && std::ranges::none_of(evidence_.application.chaincodes, serves_same_package) &&
+      // Two applications may call the project's only chaincode by different names. Within one, a second name is stale.
+      const auto serves_same_package = [&](const NameCandidate& one) {
+        return !one.is_weak && HasName(one.value) &&
+               PackageOfFile(evidence_.files, one.place.file) == PackageOfFile(evidence_.files, asked.place.file);
+      };
+      if (is_met && folders_.size() == 1 && !HasChannel(asked.value) &&
+          std::ranges::none_of(evidence_.application.chaincodes, serves_same_package) &&
           !IsOneOf(asked.value, {"basic", "fabcar", "mycc"}) && !ChannelsInApplication(asked.value).empty() &&
           std::ranges::count(deployments_, asked.value, &Deployment::value) == 0) {
         Add({asked.value, folders_[0], GeneralDeployment(folders_[0])});
@@ -179,17 +183,29 @@ if (is_met && folders_.size() == 1 && !HasChannel(asked.value) && std::ranges::n
     }
   }
 
-  // Takes a name that scripts only invoke or keep in a variable, which is still more likely than the folder's.
-void TakeHinted() {
-  for (const Invocation& one : evidence_.scripts.invocations) hints_.push_back({one.place, one.value});
-  for (Candidate& one : ValuesOfVariables(evidence_.files, {"ccname", "chaincodename"})) hints_.push_back(std::move(one));
-  for (const Candidate& one : hints_) {
-    if (one.place.rank != Rank::kDistant && validation::IsChaincodeName(one.value))
-      return Add({one.value, folders_[0], GeneralDeployment(folders_[0])});
+  // A deployment whose path does not exist is a sample's default, so a name that a script invokes counts more.
+  void PreferInvokedName(Choice& choice) const {
+    if (IsAsked(choice.name) || choice.deployment == nullptr || choice.deployment->folder) return;
+    const auto invoked = std::ranges::find_if(evidence_.scripts.invocations, [&](const Invocation& one) {
+      return one.place.tier() == Rank::kScript && one.channel == choice.channel &&
+             validation::IsChaincodeName(one.value);
+    });
+    if (invoked != evidence_.scripts.invocations.end() && choice.deployment->place.tier() != Rank::kScript)
+      choice.name = invoked->value;
   }
-}
 
-void Write() {
+  // Takes a name that scripts only invoke or keep in a variable, which is still more likely than the folder's.
+  void TakeHinted() {
+    for (const Invocation& one : evidence_.scripts.invocations) hints_.push_back({one.place, one.value});
+    for (Candidate& one : ValuesOfVariables(evidence_.files, {"ccname", "chaincodename"}))
+      hints_.push_back(std::move(one));
+    for (const Candidate& one : hints_) {
+      if (one.place.rank != Rank::kDistant && validation::IsChaincodeName(one.value))
+        return Add({one.value, folders_[0], GeneralDeployment(folders_[0])});
+    }
+  }
+
+  void Write() {
     std::set<std::string> taken;
     for (const Choice& one : chosen_) taken.insert(one.name);
     std::vector<Candidate> scripted = hints_;
@@ -254,7 +270,7 @@ void Write() {
   const std::vector<Deployment>& deployments_;
   Words folders_;
   std::vector<Choice> chosen_;
-std::vector<Candidate> hints_;
+  std::vector<Candidate> hints_;
 };
 
 }  // namespace

@@ -27,7 +27,7 @@ class ChannelDecision {
     Collect(other_profiles);
     TakeScripted();
     TakeAsked();
-if (network_.channels.empty() && kinds_.size() == 1) TakeHinted();
+    if (network_.channels.empty() && kinds_.size() == 1) TakeHinted();
     TakeUnusedProfiles();
     std::set<std::string> taken;
     for (const FoundChannel& channel : network_.channels) taken.insert(channel.name);
@@ -144,17 +144,17 @@ if (network_.channels.empty() && kinds_.size() == 1) TakeHinted();
     const std::string model = channels.size() == 1 && !IsAsked(channels[0].name) ? channels[0].name : "";
     if (!model.empty()) channels.clear();
     for (const Candidate& one : asked) {
-if (channels.empty() || !outdated_.contains(one.value)) Add(one.value, model.empty() ? one.value : model);
-}
-}
-
-// Takes a name that scripts only keep in a variable, which is still more likely than the default of the samples.
-void TakeHinted() {
-  for (const Candidate& one : ValuesOfVariables(evidence_.files, {"channelname"})) {
-    scripted_.push_back({one, ""});
-    if (network_.channels.empty() && runtime::IsChannelName(one.value)) Add(one.value, one.value);
+      if (channels.empty() || !outdated_.contains(one.value)) Add(one.value, model.empty() ? one.value : model);
+    }
   }
-}
+
+  // Takes a name that scripts only keep in a variable, which is still more likely than the default of the samples.
+  void TakeHinted() {
+    for (const Candidate& one : ValuesOfVariables(evidence_.files, {"channelname"})) {
+      scripted_.push_back({one, ""});
+      if (network_.channels.empty() && runtime::IsChannelName(one.value)) Add(one.value, one.value);
+    }
+  }
 
   void TakeUnusedProfiles() {
     const bool is_decided = !network_.channels.empty();

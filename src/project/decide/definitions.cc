@@ -81,7 +81,8 @@ void DecideCalls(const Evidence& evidence, const Deployment& deployment, const F
     if (std::ranges::count(functions, function) > 0) continue;
     const bool is_wanted = chaincode.is_init_required && functions.empty()
                                ? one.is_init
-                               : is_same_run && IsOneOf(plain, {"init", "initledger", "initialize", "instantiate"});
+                               : is_same_run && (IsOneOf(plain, {"init", "initledger", "initialize", "instantiate"}) ||
+                                                 (plain.starts_with("init") && one.call.arguments.size() == 1));
     const bool is_of_member = one.call.msp_id.empty() || !IsKnown(one.call.msp_id) ||
                               std::ranges::count(channel.members, one.call.msp_id) > 0;
     if (is_wanted && !function.empty() && (one.is_init || is_of_member) &&
@@ -127,9 +128,12 @@ void DecideDefinition(const Evidence& evidence, const Deployment* deployment, co
   for (const Deployment& other : evidence.scripts.deployments) {
     if (other.value != deployment->value || other.channel != deployment->channel || other.place.rank == Rank::kDistant)
       continue;
-    if (evidence.files.paths.contains(other.collections) && !IsOneOf(other.collections, {deployment->collections, chaincode.collections_file}) && seen.insert(other.collections).second)
-chaincode.notes.push_back(fmt::format("GUESS: the collections. {} has {} instead.", other.place.Text(), other.collections));
-if ((other.policy.empty() && other.place.tier() != Rank::kScript) || !seen.insert(other.policy).second) continue;
+    if (evidence.files.paths.contains(other.collections) &&
+        !IsOneOf(other.collections, {deployment->collections, chaincode.collections_file}) &&
+        seen.insert(other.collections).second)
+      chaincode.notes.push_back(
+          fmt::format("GUESS: the collections. {} has {} instead.", other.place.Text(), other.collections));
+    if ((other.policy.empty() && other.place.tier() != Rank::kScript) || !seen.insert(other.policy).second) continue;
     chaincode.notes.push_back(fmt::format("GUESS: the policy. {} has {} instead.", other.place.Text(),
                                           other.policy.empty() ? "the channel's" : other.policy));
   }

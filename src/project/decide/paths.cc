@@ -54,6 +54,23 @@ Words WrittenPaths(const FoundOrganization& organization) {
   return paths;
 }
 
+// Turns a key such as ca.org*.example.com into one for each organisation whose label fits.
+std::vector<Candidate> WithLabels(const std::vector<Candidate>& keys, const FoundNetwork& network) {
+  std::vector<Candidate> filled;
+  std::set<std::string> seen;
+  for (const Candidate& key : keys) {
+    if (key.place.rank == Rank::kDistant || !seen.insert(key.value).second) continue;
+    filled.push_back(key);
+    const auto [label, domain] = CutAt(CutAt(key.value, '.').second, '.');
+    if (!key.value.starts_with("ca.") || !label.contains('*') || domain.empty()) continue;
+    for (const FoundOrganization& one : network.organizations) {
+      if (!one.peers.empty() && MatchesGlob(label, LabelOf(one)) && filled.size() < kMaxCandidates)
+        filled.push_back({key.place, "ca." + LabelOf(one) + "." + domain});
+    }
+  }
+  return filled;
+}
+
 // Lists a CA under the key that the application looks for, if that key has the organisation's label.
 void DecideCaKeys(const std::vector<Candidate>& keys, FoundNetwork& network) {
   Words unmet;
@@ -62,9 +79,7 @@ void DecideCaKeys(const std::vector<Candidate>& keys, FoundNetwork& network) {
       return key.value == "ca." + LastPartOf(one.folder) ||
              (one.ca && IsOneOf(key.value, {one.ca->name, one.ca->host}));
     };
-    if (key.place.rank == Rank::kDistant || !IsPlainName(key.value) ||
-        std::ranges::any_of(network.organizations, has_key))
-      continue;
+    if (!IsPlainName(key.value) || std::ranges::any_of(network.organizations, has_key)) continue;
     const auto owner = std::ranges::find_if(network.organizations, [&](const FoundOrganization& one) {
       return one.ca && one.ca->host.empty() && !one.peers.empty() && Folded(key.value).contains(Folded(LabelOf(one))) &&
              std::ranges::count(keys, "ca." + LastPartOf(one.folder), &Candidate::value) == 0;
@@ -328,7 +343,7 @@ class PathDecision {
 
 void DecidePaths(const Evidence& evidence, FoundNetwork& network) {
   PathDecision(evidence, network).Decide(evidence.commands);
-  DecideCaKeys(evidence.application.ca_keys, network);
+  DecideCaKeys(WithLabels(evidence.application.ca_keys, network), network);
 }
 
 }  // namespace grapevine::app::project

@@ -82,11 +82,11 @@ bool ReadRegistration(const ScriptCommand& command, FoundOrganization& organizat
     is_whole &= IsKnown(command.words[i]) || command.words[i - 1].starts_with('-');
   const auto known = std::ranges::find(organization.identities, identity.id, &Enrollment::id);
   if (known != organization.identities.end()) {
-return std::ranges::all_of(identity.attributes, [&](const Enrollment::Attribute& one) {
-const auto same = std::ranges::find(known->attributes, one.name, &Enrollment::Attribute::name);
-return same != known->attributes.end() && same->value == one.value;
-});
-}
+    return std::ranges::all_of(identity.attributes, [&](const Enrollment::Attribute& one) {
+      const auto same = std::ranges::find(known->attributes, one.name, &Enrollment::Attribute::name);
+      return same != known->attributes.end() && same->value == one.value;
+    });
+  }
   organization.identities.push_back(std::move(identity));
   return is_whole;
 }

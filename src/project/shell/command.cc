@@ -35,7 +35,7 @@ std::optional<std::string> ScriptCommand::Locate(const std::string& written,
                                                  const std::function<bool(const std::string&)>& exists) const {
   if (written.empty()) return std::nullopt;
   std::string tail = ShellPath(folder, written);
-if (tail.size() > kMaxProjectPath) return std::nullopt;
+  if (tail.size() > kMaxProjectPath) return std::nullopt;
   if (auto path = InProject(tail); path && exists(*path)) return path;
   for (; !tail.empty(); tail = CutAt(tail, '/').second) {
     if (tail.starts_with('/')) continue;

@@ -31,7 +31,8 @@ std::string CommandOfMakefile(const std::string& whole) {
   if (line.starts_with('\t')) return "( " + std::string(base::Trim(line, "\t @-")) + "\n)";
   const auto [name, value] = CutAt(CutAt(line, '#').first, '=');
   if (value.empty()) return "";
-  return std::string(base::Trim(name, " \t:?+")) + (name.ends_with('+') ? "+=\" " : "=\"") + std::string(base::Trim(value, " \t\"")) + "\"";
+  return std::string(base::Trim(name, " \t:?+")) + (name.ends_with('+') ? "+=\" " : "=\"") +
+         std::string(base::Trim(value, " \t\"")) + "\"";
 }
 
 std::string CommandOfPackage(const std::string& line) {

@@ -233,22 +233,22 @@ void ScriptTracer::RunWhile(const ShellNode& node) {
       std::ranges::any_of(words, [](const std::string& word) { return ContainsAny(word, {"$#", "$1", "getopts"}); }))
     return;
   std::vector<Words> previous;
-bool is_repeating = true;
-for (int round = 0; round < kMaxShellRounds; ++round) {
-const std::size_t first = commands_.size();
-const Truth holds = Run(node.children[0]);
+  bool is_repeating = true;
+  for (int round = 0; round < kMaxShellRounds; ++round) {
+    const std::size_t first = commands_.size();
+    const Truth holds = Run(node.children[0]);
     if (!holds && round == 0) {
       RunAlternatives({&node.children[1], nullptr});
     }
     // An endless loop waits for something.
     if (holds != true || !RunRound(node.children[1]) || words == Words{"true"} || words == Words{":"}) return;
-std::vector<Words> found;
-for (std::size_t i = first; i < commands_.size(); ++i) found.push_back(commands_[i].words);
-is_repeating = found == previous;
-previous = std::move(found);
-}
-// A loop that only retries the same commands loses nothing at the limit.
-is_cut_short_ |= !is_repeating;
+    std::vector<Words> found;
+    for (std::size_t i = first; i < commands_.size(); ++i) found.push_back(commands_[i].words);
+    is_repeating = found == previous;
+    previous = std::move(found);
+  }
+  // A loop that only retries the same commands loses nothing at the limit.
+  is_cut_short_ |= !is_repeating;
 }
 
 }  // namespace grapevine::app::project

@@ -16,7 +16,8 @@ namespace {
 std::size_t SkipDockerOptions(const Words& words, std::size_t at) {
   while (at < words.size() && words[at].starts_with('-')) {
     const bool is_switch =
-        words[at].contains('=') || IsOneOf(words[at], {"-i", "-t", "-it", "-ti", "-T", "-d", "--rm", "--no-deps", "--interactive", "--tty", "--privileged", "--init"});
+        words[at].contains('=') || IsOneOf(words[at], {"-i", "-t", "-it", "-ti", "-T", "-d", "--rm", "--no-deps",
+                                                       "--interactive", "--tty", "--privileged", "--init"});
     at += is_switch ? 1 : 2;
   }
   return at;
@@ -78,8 +79,8 @@ Truth ScriptTracer::Dispatch(const Words& words) {
     if (const auto given = values_.Arguments())
       values_.SetArguments(WordsFrom(*given, base::ParseNumber<std::size_t>(words.back()).value_or(1)));
   } else if (name == "set" && !rest.empty() && rest[0] == "--") {
-values_.SetArguments(WordsFrom(rest, 1));
-} else if (name == "unset") {
+    values_.SetArguments(WordsFrom(rest, 1));
+  } else if (name == "unset") {
     for (const std::string& variable : rest) values_.Set(variable, "");
   } else if (name == "let") {
     for (const std::string& expression : rest) values_.Calculate(expression);
@@ -143,12 +144,12 @@ void ScriptTracer::ChangeFolder(const Words& words) {
 void ScriptTracer::ReadInput(const Words& words) {
   const std::string separators = values_.Find("IFS").value_or(" \t");
   const std::string line = IsKnown(input_) ? CutAt(input_, '\n').first : "";
-Words fields = SplitAt(line, separators);
-// Only runs of white space count as one separator.
-if (separators.size() == 1 && separators[0] > ' ') {
-const auto all = FieldsOf(line, separators[0]);
-fields = Words(all.begin(), all.end());
-}
+  Words fields = SplitAt(line, separators);
+  // Only runs of white space count as one separator.
+  if (separators.size() == 1 && separators[0] > ' ') {
+    const auto all = FieldsOf(line, separators[0]);
+    fields = Words(all.begin(), all.end());
+  }
   if (words.size() > 1 && IsOneOf(words[words.size() - 2], {"-a", "-ra"})) {
     return values_.SetArray(words.back(), fields.empty() ? Words{UnknownValue(words.back())} : fields);
   }
@@ -182,7 +183,7 @@ Truth ScriptTracer::NextOption(const Words& words) {
 Words ScriptTracer::WithoutWrappers(Words words) {
   while (!words.empty()) {
     if (words[0].starts_with("podman")) words[0] = ReplaceAll(words[0], "podman", "docker");
-if (words[0] == "docker" && words.size() > 1 && WithoutDoubt(words[1]) == "compose") {
+    if (words[0] == "docker" && words.size() > 1 && WithoutDoubt(words[1]) == "compose") {
       words.erase(words.begin());
       words[0] = "docker-compose";
     }
@@ -193,15 +194,17 @@ if (words[0] == "docker" && words.size() > 1 && WithoutDoubt(words[1]) == "compo
       words.emplace_back("up");
     }
     if (words[0] == "command" && words.size() > 1 && words[1].starts_with('-')) break;
-std::size_t skipped = IsOneOf(words[0], {"timeout", "-u"}) ? 2 : 1;
+    std::size_t skipped = IsOneOf(words[0], {"timeout", "-u"}) ? 2 : 1;
     if (IsOneOf(words[0], {"docker", "docker-compose", "kubectl"})) {
       const std::size_t verb = SkipDockerOptions(words, 1);
       if (verb >= words.size() || !IsOneOf(words[verb], {"exec", "run"})) break;
       skipped = SkipDockerOptions(words, verb + 1) + 1;
-// An entry point takes the place of the image.
-if (std::string entry = ScriptCommand{{}, words, ""}.Option({"--entrypoint"}); !entry.empty() && skipped <= words.size()) words[--skipped] = std::move(entry);
-    } else if (!IsOneOf(words[0], {"sudo", "env", "time", "exec", "nohup", "timeout", "command", "winpty"}) && !words[0].contains('=') &&
-               !words[0].starts_with('-')) {
+      // An entry point takes the place of the image.
+      if (std::string entry = ScriptCommand{{}, words, ""}.Option({"--entrypoint"});
+          !entry.empty() && skipped <= words.size())
+        words[--skipped] = std::move(entry);
+    } else if (!IsOneOf(words[0], {"sudo", "env", "time", "exec", "nohup", "timeout", "command", "winpty"}) &&
+               !words[0].contains('=') && !words[0].starts_with('-')) {
       // An unknown first word may be such a wrapper, too.
       const auto program = std::ranges::find_if(words, IsFabricProgram);
       if (IsKnown(LastPartOf(words[0])) || program == words.end()) break;
@@ -242,8 +245,11 @@ void ScriptTracer::RunProgram(Words words) {
 
 std::string ScriptTracer::FindScript(const std::string& written) const {
   const ScriptCommand here{place_, {}, values_.Get("PWD")};
-  if (const auto exact = InProject(ShellPath(here.folder, written)); exact && files_.HasFile(*exact)) return *exact;
-for (const char* suffix : kTemplateSuffixes) {
+  // The list of files lacks those in hidden folders.
+  if (const auto exact = InProject(ShellPath(here.folder, written));
+      exact && ("/" + *exact).contains("/.") && files_.HasFile(*exact))
+    return *exact;
+  for (const char* suffix : kTemplateSuffixes) {
     if (const auto found =
             here.Locate(written + suffix, [&](const std::string& path) { return files_.paths.contains(path); }))
       return *found;
@@ -257,6 +263,11 @@ for (const char* suffix : kTemplateSuffixes) {
 
 void ScriptTracer::RunScript(const Words& words, bool is_sourced) {
   const std::string path = FindScript(words[0]);
+  if (path.empty() && is_sourced && place_.rank != Rank::kDistant && !IsDocument(place_.file) &&
+      words[0].ends_with(".sh")) {
+    if (const auto missing = InProject(ShellPath(values_.Get("PWD"), words[0])))
+      files_.problems.insert(*missing + ": is sourced by a script, but is not found");
+  }
   if (path.empty() || (!is_sourced && (!MayBeScript(path) || path.ends_with(".json")))) return;
   const std::string absolute = ShellPath(std::string(kShellRoot), path);
   const auto outer_source = values_.Find("BASH_SOURCE");
@@ -280,10 +291,10 @@ void ScriptTracer::RunScript(const Words& words, bool is_sourced) {
 }
 
 void ScriptTracer::Record(const Words& words) {
-if (commands_.size() == kMaxScriptCommands) {
-is_cut_short_ = true;
-return;
-}
+  if (commands_.size() == kMaxScriptCommands) {
+    is_cut_short_ = true;
+    return;
+  }
   ScriptCommand command{place_, {}, values_.Get("PWD")};
   for (const std::string& word : words) {
     command.words.push_back(WithoutDoubt(word));

@@ -108,7 +108,7 @@ std::string OutputOf(const Words& words, const std::string& input, const std::st
   if (program == "seq") return OutputOfSeq(words);
   if (program == "cut" && IsKnown(input)) return OutputOfCut(words, input);
   if (program == "tr" && words[1].starts_with('-')) return UnknownValue(program);
-if (program == "tr" && IsOneOf(last, {"[:lower:]", "a-z"})) return base::ToLower(input);
+  if (program == "tr" && IsOneOf(last, {"[:lower:]", "a-z"})) return base::ToLower(input);
   if (program == "tr" && IsOneOf(last, {"[:upper:]", "A-Z"})) return UpperCase(input);
   return UnknownValue(program);
 }

@@ -228,8 +228,8 @@ std::string ShellValues::Parameter(std::string_view form) {
       if (prefix == '#') return std::to_string(items.size());
       for (std::string& item : items) item = prefix == '!' ? item : Get(name + "[" + item + "]");
       if (form.empty() || form.starts_with('+') || IsOneOf(form.substr(0, 2), {":-", ":+"})) return JoinFields(items);
-const auto first = form.starts_with(':') ? base::ParseNumber<std::size_t>(form.substr(1)) : std::nullopt;
-return first ? JoinFields(WordsFrom(items, *first)) : UnknownValue(name);
+      const auto first = form.starts_with(':') ? base::ParseNumber<std::size_t>(form.substr(1)) : std::nullopt;
+      return first ? JoinFields(WordsFrom(items, *first)) : UnknownValue(name);
     }
     const auto index = variables_.contains(name + "[" + key + "]") ? std::nullopt : Calculate(key);
     if (index != 0 || variables_.contains(name + "[]")) name += "[" + (index ? std::to_string(*index) : key) + "]";
@@ -307,7 +307,8 @@ void ShellValues::AddFields(std::string_view word, Words& fields) {
       for (const std::string_view item : FieldsOf(items, is_list ? ',' : '\n')) {
         // A second group could multiply the fields, so it stays unknown.
         const std::string rest(word.substr(close + 1));
-        fields.push_back(fmt::format("{}{}{}", word.substr(0, open), item, rest.contains('{') ? UnknownValue("...") : rest));
+        fields.push_back(
+            fmt::format("{}{}{}", word.substr(0, open), item, rest.contains('{') ? UnknownValue("...") : rest));
       }
       return;
     }
