@@ -225,7 +225,7 @@ TEST(InitEvidence, AChaincodeOfFabloOnAnotherMachineIsNotStarted) {
                   "orgs: [{organization: {name: A, domain: a.test}, peer: {instances: 1}}]\n"
                   "channels: [{name: c, orgs: [{name: A, peers: [peer0]}]}]\n"
                   "chaincodes: [{name: k, channel: c, directory: /home/me/k}]"}},
-                {"# - name: k\n", "GAP: the project has no folder /home/me/k"});
+                {"# - name: k ", "GAP: the project has no folder /home/me/k"});
 }
 
 TEST(InitEvidence, TheKeyOfACaMayBeAnArgumentWithAVariable) {
