@@ -141,11 +141,20 @@ class ApplicationReader {
     }
   }
 
-  // The samples' buildCAClient, which many applications have copied, takes the CA's key in the profile.
-  void ReadCaKeys(std::size_t open) {
+  std::vector<std::string> ArgumentsFrom(std::size_t open) {
     next_ = open;
     end_ = std::min(tokens_.size(), open + kMaxExpressionTokens);
-    for (const std::string& argument : Arguments()) {
+    return Arguments();
+  }
+
+  void AddAffiliation(const std::string& name) {
+    if (IsPlainName(name) && evidence_.affiliations.size() < kMaxCandidates)
+      evidence_.affiliations.push_back({place_, name});
+  }
+
+  // The samples' buildCAClient, which many applications have copied, takes the CA's key in the profile.
+  void ReadCaKeys(std::size_t open) {
+    for (const std::string& argument : ArgumentsFrom(open)) {
       if (argument.starts_with("ca") && evidence_.ca_keys.size() < kMaxCandidates)
         evidence_.ca_keys.push_back({place_, argument});
     }
@@ -154,6 +163,11 @@ class ApplicationReader {
   void ReadCall(std::size_t at) {
     const std::string function = base::ToLower(LastName(tokens_[at].text));
     if (function.ends_with("caclient")) return ReadCaKeys(at + 1);
+    if (function.starts_with("register") && function.ends_with("user")) {
+      for (const std::string& argument : ArgumentsFrom(at + 1)) {
+        if (argument.contains('.') && !argument.ends_with(".com")) AddAffiliation(argument);
+      }
+    }
     const bool is_channel = IsOneOf(function, {"getnetwork", "channelcontext", "newchannel", "getchannel"});
     if (!is_channel && !IsOneOf(function, {"getcontract", "getcontractwithname", "readfilesync", "readfile", "fromfile",
                                            "readdirsync"}))
@@ -175,6 +189,7 @@ class ApplicationReader {
     const std::string value = ValueFrom(at + (IsAt(at + 1, ':') && IsAt(at + 2, '=') ? 3 : 2));
     if (value == "*") return;
     constants_[name] = value;
+    if (Folded(name) == "affiliation") AddAffiliation(value);
     AddNamed(Folded(name), value);
     AddPath(value);
   }
@@ -308,7 +323,8 @@ ApplicationEvidence ReadApplications(const ProjectFiles& files, const std::set<s
     const std::string text = files.TextOf(path);
     bytes += text.size();
     if (!ContainsAny(text, {"hannel", "CHANNEL", "haincode", "CHAINCODE", "hainCode", "CC_NAME", "ccName", "CONTRACT",
-                            "Contract", "Network(", "Organizations", "keystore", "connection", "ccp", "FabricCA"}))
+                            "Contract", "Network(", "Organizations", "keystore", "connection", "ccp", "FabricCA",
+                            "caClient", "ffiliation"}))
       continue;
     ApplicationReader reader(evidence,
                              {.file = path, .rank = IsInSamples(files, path) ? Rank::kDistant : Rank::kApplication});

@@ -26,6 +26,7 @@ struct ApplicationEvidence {
   std::vector<Candidate> paths;           // of keys and connection profiles, with * for each unknown part
   std::vector<Candidate> unread_options;  // those of Fabric's programs, in source that is no shell script
   std::vector<Candidate> ca_keys;         // under which it looks for a CA in a connection profile
+  std::vector<Candidate> affiliations;    // with which it may register users
   bool uses_ca = false;
 };
 

@@ -98,6 +98,7 @@ void SetOtherNetworksAside(const std::vector<Configtx>& networks, Evidence& evid
   weigh(evidence.application.chaincodes);
   weigh(evidence.application.paths);
   weigh(evidence.application.ca_keys);
+  weigh(evidence.application.affiliations);
 }
 
 Result<ConfigtxChoice> ChooseConfigtx(const Evidence& evidence, const std::string& source) {

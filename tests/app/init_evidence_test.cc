@@ -256,6 +256,20 @@ peer chaincode invoke -C bread -n k -c '{"Args":["InitiateSale","1"]}')"}}),
                 {"args: [InitOvens]", "InitiateSale in up.sh"});
 }
 
+TEST(InitEvidence, AnAffiliationThatNoCaHasIsNamed) {
+  ExpectWritten(
+      {{"a.js", "ca = new FabricCAServices(url);\nca.register({affiliation: 'mill'});"},
+       {"b.js", "registerUser(caClient, 'ann', 'mill.night'); registerUser(caClient, 'bo', 'org1.department1');"}},
+      {"`affiliations`: mill in a.js:2, mill.night in b.js:1."});
+}
+
+TEST(InitEvidence, RegistrationsThatAreNotTakenAreNamed) {
+  ExpectWritten({{"up.sh",
+                  "fabric-ca-client register --caname ca-org1 --id.name ann\n"
+                  "unused() { fabric-ca-client register --caname ca-org2 --id.name bo; }"}},
+                {"GUESS: the users. up.sh:2 registers others.", "!up.sh:1 registers"});
+}
+
 TEST(InitEvidence, ALibraryIsNoChaincode) {
   EXPECT_EQ(ChaincodesFor({{"shared/pom.xml", "fabric-chaincode-shim"},
                            {"shared/Names.java", "class Names { String chaincodeName = \"rolls\"; }"},

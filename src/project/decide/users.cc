@@ -47,11 +47,14 @@ FoundOrganization* OrganizationOfCommand(const ScriptCommand& command, FoundNetw
   return best == network.organizations.end() || score(*best) == 0 ? nullptr : &*best;
 }
 
+Words AffiliationsOf(const FoundCa& ca) {
+  return ca.affiliations.value_or(Words{"org1", "org1.department1", "org1.department2", "org2", "org2.department1"});
+}
+
 void AddAffiliation(FoundOrganization& organization, const std::string& name) {
   if (name.empty()) return;
   if (!organization.ca) organization.ca = FoundCa{.name = ""};
-  Words all = organization.ca->affiliations.value_or(
-      Words{"org1", "org1.department1", "org1.department2", "org2", "org2.department1"});
+  Words all = AffiliationsOf(*organization.ca);
   if (std::ranges::count(all, name) > 0) return;
   all.push_back(name);
   organization.ca->affiliations = std::move(all);
@@ -144,6 +147,31 @@ void SettleIdentities(FoundOrganization& organization) {
   }
 }
 
+void NoteUnknownAffiliations(const ApplicationEvidence& application, FoundNetwork& network) {
+  std::set<std::string> known;
+  for (const FoundOrganization& one : network.organizations) {
+    for (const std::string& name : one.ca ? AffiliationsOf(*one.ca) : Words()) known.insert(name);
+  }
+  Words unknown;
+  for (const Candidate& one : application.affiliations) {
+    if (one.place.rank != Rank::kDistant && known.insert(one.value).second)
+      unknown.push_back(one.value + " in " + one.place.Text());
+  }
+  if (application.uses_ca && !unknown.empty())
+    network.notes.push_back(fmt::format("GAP: no CA has these in its `affiliations`: {}.", SomeOf(unknown)));
+}
+
+// Names a script that registers users at the organisation's CA, if none of them was taken.
+void NoteUnusedRegistrations(const Evidence& evidence, FoundOrganization& organization) {
+  if (!organization.ca || organization.ca->name.empty() || !organization.identities.empty()) return;
+  const auto unused = std::ranges::find_if(evidence.commands, [&](const ScriptCommand& one) {
+    return one.Has("register") && one.Option({"--caname"}) == organization.ca->name &&
+           !IsOneOf(one.Option({"--id.type"}), {"peer", "orderer"}) && !IsInSamples(evidence.files, one.place.file);
+  });
+  if (unused != evidence.commands.end())
+    organization.notes.push_back(fmt::format("GUESS: the users. {} registers others.", unused->place.Text()));
+}
+
 }  // namespace
 
 void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
@@ -161,7 +189,8 @@ void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
     return first == evidence.commands.end() ? Rank::kDistant : first->place.tier();
   };
   const Rank tier = tier_of("fabric-ca-client", "register");
-  const bool uses_cas = tier <= tier_of("cryptogen", "generate") || evidence.application.uses_ca;
+  const Rank cryptogen = tier_of("cryptogen", "generate");
+  const bool uses_cas = tier <= cryptogen || evidence.application.uses_ca;
   for (FoundOrganization& one : network.organizations) {
     if (one.ca) one.identities = std::exchange(one.ca->identities, {});
   }
@@ -191,11 +220,16 @@ void DecideUsers(const Evidence& evidence, FoundNetwork& network) {
     network.notes.push_back(
         fmt::format("GAP: `users` lacks all or part of what fabric-ca-client does in {}.", SomeOf(unread)));
   for (FoundOrganization& one : network.organizations) {
+    // Copies of the test network keep its script for the CAs even if they use cryptogen.
+    if (cryptogen > Rank::kScript ||
+        !IsOneOf(one.ca.value_or(FoundCa{}).name, {"ca-org1", "ca-org2", "ca-org3", "ca-orderer"}))
+      NoteUnusedRegistrations(evidence, one);
     SettleIdentities(one);
     if (one.ca && one.identities.empty() && !evidence.application.uses_ca) one.ca->subject.clear();
     if (tier > Rank::kScript && !one.identities.empty())
       AddOnce(network.notes, "GUESS: the users are those of a script that nothing was seen to call.");
   }
+  NoteUnknownAffiliations(evidence.application, network);
 }
 
 }  // namespace grapevine::app::project
