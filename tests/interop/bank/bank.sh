@@ -29,6 +29,26 @@ start_as() {
   until_true 120 as_admin "$1" channel list > /dev/null || { tail -n 3 "$LOGS/$1.log"; return 1; }
 }
 
+# Usage: stop_peer PEER SIGNAL. A Fabric peer gets the signal between two commits, because its own recovery is not
+# under test. A Grapevine peer gets it at any moment.
+stop_peer() {
+  local pid
+  pid=$(pid_of "$1")
+  if [[ $(readlink "/proc/$pid/exe") == */peer ]]; then
+    until_true 120 freeze_between_commits "$1" > /dev/null
+    kill "$2" "$pid"
+    kill -CONT "$pid" 2> /dev/null
+  fi
+  stop_one "$@"
+}
+
+freeze_between_commits() {
+  kill -STOP "$(pid_of "$1")"
+  [ "$(tac "$LOGS/$1.log" | grep -aoE -m 1 '(Received|Committed) block')" = "Received block" ] || return 0
+  kill -CONT "$(pid_of "$1")"
+  return 1
+}
+
 quietly() { "$@" >> "$LOGS/cli.log" 2>&1 || { tail -n 1 "$LOGS/cli.log"; return 1; }; }
 has_height() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -ge "$2" ]; }
 install_bank() { quietly as_admin "$1" lifecycle chaincode install "$ART/bank.tgz"; }

@@ -74,7 +74,7 @@ inject() {
 
 # Usage: outage PEER PROGRAM SECONDS
 outage() {
-  stop_one "$1" -KILL
+  stop_peer "$1" -KILL
   pause "$3"
   start_as "$1" "$2" && catches_up "$1"
 }
@@ -145,9 +145,9 @@ join_from_snapshot() {
 
 # Usage: fabric_turn SIGNAL SECONDS
 fabric_turn() {
-  stop_one $SHARING "$1"
+  stop_peer $SHARING "$1"
   start_as $SHARING "$BIN/peer" && catches_up $SHARING || return
   pause "$2"
-  stop_one $SHARING "$1"
+  stop_peer $SHARING "$1"
   start_as $SHARING "$GRAPEVINE" && catches_up $SHARING
 }

@@ -66,7 +66,7 @@ upgrade_orderer() {
 
 # Usage: upgrade_peer PEER PROGRAM
 upgrade_peer() {
-  stop_one "$1"
+  stop_peer "$1" -TERM
   start_as "$1" "$2" && [ "/proc/$(pid_of "$1")/exe" -ef "$2" ] && advances 40 "$1"
 }
 
