@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <fstream>
 #include <functional>
-#include <iterator>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -18,6 +17,7 @@
 #include "app/text_table.h"
 #include "base/ascii.h"
 #include "client/printable.h"
+#include "runtime/platform/read_file.h"
 #include "scenario/event_kinds.h"
 #include "scenario/library.h"
 #include "scenario/machines.h"
@@ -69,9 +69,9 @@ Result<ScenarioText> FindText(const std::string& name) {
     if (known.name == name) return always(std::string(known.text));
     names.emplace_back(known.name);
   }
-  std::ifstream file(name, std::ios::binary);
-  std::string text{std::istreambuf_iterator<char>(file), {}};
-  if (file.good() || (file.eof() && !text.empty())) return always(std::move(text));
+  auto text = runtime::ReadFile(name, "the scenario");
+  if (text) return always(std::move(*text));
+  if (text.error().code != ErrorCode::kNotFound) return std::unexpected(text.error());
   const std::string nearest = scenario::Nearest(name, names);
   return Fail(ErrorCode::kNotFound, "'{}' is neither a file that can be read nor a known scenario; {}see --list", name,
               nearest.empty() ? "" : fmt::format("did you mean {}? ", nearest));

@@ -94,6 +94,7 @@ TEST_F(SimulateCommandTest, WritesAReport) {
 TEST_F(SimulateCommandTest, RefusesWhatItCannotRun) {
   EXPECT_THAT(Simulate({}).err, HasSubstr("--list"));
   EXPECT_THAT(Simulate({"leader-die"}).err, HasSubstr("did you mean leader-dies?"));
+  EXPECT_THAT(Simulate({"."}).err, HasSubstr("the scenario '.' is a folder"));
   EXPECT_THAT(Simulate({Write("organizations: {org1: none}")}).err, HasSubstr("mine.yaml:1:17: org1"));
   EXPECT_THAT(Simulate({"leader-dies", "--seeds", "9..1"}).err, HasSubstr("1..1000"));
   EXPECT_THAT(Simulate({"leader-dies", "--events", "[{at: 1s}]"}).err, HasSubstr("events:1:2"));

@@ -118,6 +118,13 @@ TEST(PeerFilesTest, ErrorsNameKeyAndPathAndWhatWouldBeRight) {
                             "' is a folder; a file is wanted; it must be a PEM file with CA certificates");
 }
 
+TEST(PeerFilesTest, AReadErrorNamesItsCause) {
+  const PeerFolder folder;
+  config::Configuration configuration = ConfigurationOf(folder);
+  configuration.tls.cert_file = "/proc/self/mem";  // It opens, but its first page cannot be read.
+  EXPECT_TRUE(ErrorOf(configuration).contains("'/proc/self/mem': Input/output error")) << ErrorOf(configuration);
+}
+
 // As secrets are mounted whose items have paths.
 TEST(PeerFilesTest, FoldersOfTheMspMayBeLinks) {
   const PeerFolder folder;

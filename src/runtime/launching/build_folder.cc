@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
+#include "runtime/platform/read_file.h"
 #include "runtime/platform/remove_folder.h"
 
 namespace grapevine::runtime {
@@ -52,12 +52,6 @@ Result<void> WriteFile(const fs::path& path, const std::string& content, fs::per
   }
   fs::permissions(path, mode, error);  // before it has anything to hide
   return AppendToFile(path, content);
-}
-
-Result<std::string> ReadWholeFile(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return Fail(ErrorCode::kNotFound, "cannot read '{}'", path.string());
-  return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
 Result<void> MakeFolder(const fs::path& path) {
@@ -182,15 +176,16 @@ Result<void> ProtectFile(const std::string& path) {
 
 Result<FinishedBuild> FindBuild(const std::string& folder, const std::string& package_id) {
   const fs::path build = fs::path(folder) / "builds" / FileNameOf(package_id);
-  const auto text = ReadWholeFile(build / kInfoFile);
-  if (!text) return std::unexpected(text.error());
+  const auto text = ReadFile(build / kInfoFile, "the build information");
+  if (!text) return Fail(ErrorCode::kNotFound, "{}", text.error().message);
   const json info = json::parse(*text, nullptr, false);
   const auto name = info.is_object() ? info.find("builder_name") : info.end();
   if (!info.is_object() || name == info.end() || !name->is_string()) {
     return Fail(ErrorCode::kNotFound, "'{}' does not say which builder built it", (build / kInfoFile).string());
   }
   FinishedBuild found{.builder = name->get<std::string>(), .folder = build.string(), .connection = {}};
-  if (auto connection = ReadWholeFile(build / kConnectionFile)) found.connection = std::move(*connection);
+  auto connection = ReadFile(build / kConnectionFile, "the connection file");
+  if (connection) found.connection = std::move(*connection);
   return found;
 }
 

@@ -1,12 +1,13 @@
 #include "runtime/platform/read_file.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdint>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -66,7 +67,12 @@ base::Result<std::string> ReadFile(const std::string& path, const std::string& p
     const auto code = errno == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo;
     return base::Fail(code, "cannot read {} '{}': {}", purpose, path, std::strerror(errno));
   }
-  std::string content((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  // A stream iterator would throw on a read error, whereas read() sets the stream's state.
+  std::string content;
+  for (std::array<char, BUFSIZ> buffer{}; file;) {
+    file.read(buffer.data(), buffer.size());
+    content.append(buffer.data(), static_cast<std::size_t>(file.gcount()));
+  }
   if (file.bad()) return base::Fail(ErrorCode::kIo, "cannot read {} '{}': {}", purpose, path, std::strerror(errno));
   return content;
 }
