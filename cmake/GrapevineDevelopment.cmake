@@ -12,9 +12,10 @@ set(CMAKE_UNITY_BUILD_BATCH_SIZE 0 CACHE STRING "The number of files in a unit; 
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths below the source folder are hashed relative to it, so that builds in several folders share results. Huge
-  # pages spare the compiler most of its page faults.
+  # pages spare the compiler most of its page faults, and larger caches in malloc a tenth of its time.
   set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1
+      ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=0x4000000
       CCACHE_SLOPPINESS=time_macros,include_file_mtime,include_file_ctime ${CCACHE})
 endif()
 
@@ -43,6 +44,12 @@ endif()
 if(GRAPEVINE_SANITIZE)
   add_compile_options(-fsanitize=${GRAPEVINE_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${GRAPEVINE_SANITIZE})
+endif()
+if(GRAPEVINE_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_GENERATOR STREQUAL "Ninja")
+  # Ninja compiles in the build folder, so the path can be the same in every checkout. ccache 4.7 notices a change of
+  # the list only under this older name of the option.
+  configure_file(${CMAKE_CURRENT_LIST_DIR}/ubsan_ignorelist.txt ubsan_ignorelist.txt COPYONLY)
+  add_compile_options(-fsanitize-blacklist=ubsan_ignorelist.txt)
 endif()
 if(GRAPEVINE_BUILD_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)

@@ -85,6 +85,8 @@ mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\
 [ ${#files[@]} -eq 0 ] || clang-format-19 --dry-run -Werror "${files[@]}"
 
 build lint -- grapevine_proto  # the compiler's commands as clang understands them, and the generated headers
+# These are the settings of malloc that the build gives the compiler.
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=0x4000000
 compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header
   -Isrc -Isrc/compat -Itesting -isystem build/lint/proto)
 for file in "${files[@]}"; do
@@ -92,8 +94,10 @@ for file in "${files[@]}"; do
   [ -z "$base" ] || grep -qE "^${file##@(src/compat|src|testing)/}( |$)" cmake/installed_headers.txt || continue
   if has_new_code "$file"; then printf '%s\n' "$file"; fi
 done | "${compile[@]}" -x c++
-# No test builds the benchmarks.
-if [ $# -eq 0 ] || [ -n "$base" ]; then printf '%s\n' bench/*.cc | "${compile[@]}" -Itests -x c++; fi
+# No test builds the benchmarks. clang-tidy compiles those that have new code.
+if [ -n "$base" ]; then
+  for file in bench/*.cc; do has_new_code "$file" || printf '%s\n' "$file"; done | "${compile[@]}" -Itests -x c++
+fi
 
 # The sources of a joined unit are checked in a unit beside it that has only those to check.
 find build/lint -name '*.part.cc' -delete

@@ -30,6 +30,9 @@ if(TARGET crypto_test)
   add_test(NAME crypto-without-ifma COMMAND $<IF:$<TARGET_EXISTS:all_tests>,${CMAKE_CURRENT_BINARY_DIR}/all_tests,$<TARGET_FILE:crypto_test>>
            --folder=crypto --gtest_brief=1)
   set_tests_properties(crypto-without-ifma PROPERTIES LABELS unit ENVIRONMENT GRAPEVINE_IFMA=0)
+  add_subdirectory(crypto/emulated)
+endif()
+if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that a sanitizer could watch.
   set(crypto_library grapevine_crypto)
   if(GRAPEVINE_JOIN_ROOMS)  # The joined library would take minutes to disassemble.
     set(crypto_library crypto_alone)
@@ -39,7 +42,6 @@ if(TARGET crypto_test)
   endif()
   add_test(NAME crypto-symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crypto/symbols_test.sh $<TARGET_FILE:${crypto_library}>)
   set_tests_properties(crypto-symbols PROPERTIES LABELS static SKIP_RETURN_CODE 77)
-  add_subdirectory(crypto/emulated)
 endif()
 grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(comm DEPENDS comm simulation LABELS unit)
