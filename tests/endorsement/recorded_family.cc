@@ -2,18 +2,19 @@
 
 #include <algorithm>
 #include <cctype>
-#include <fstream>
-#include <iterator>
 #include <stdexcept>
 #include <utility>
 
 #include "ledger/varint.h"
 #include "peer/events.pb.h"
+#include "support/whole_file.h"
 #include "validation/golden_folder.h"
 
 namespace grapevine::endorsement::testing {
 
 namespace {
+
+using grapevine::testing::WholeFile;
 
 struct Record {
   char kind = 0;
@@ -37,12 +38,12 @@ RecordedChain ReadChain(const std::filesystem::path& folder) {
   for (std::uint64_t number = 0;; ++number) {
     const auto path = folder / "blocks" / (std::to_string(number) + ".block");
     if (!std::filesystem::exists(path)) break;
-    chain.blocks.push_back(validation::testing::WithSlots(base::Bytes(ReadWhole(path)), {}, {}));
+    chain.blocks.push_back(validation::testing::WithSlots(base::Bytes(WholeFile(path)), {}, {}));
   }
   for (const auto& organization : std::filesystem::directory_iterator(folder / "private")) {
     for (const auto& file : std::filesystem::directory_iterator(organization)) {
       protos::BlockAndPrivateData data;
-      if (!data.ParseFromString(ReadWhole(file))) throw std::runtime_error(file.path().string() + " does not decode");
+      if (!data.ParseFromString(WholeFile(file))) throw std::runtime_error(file.path().string() + " does not decode");
       auto& sets = chain.private_data[organization.path().filename()][std::stoull(file.path().filename())];
       for (const auto& [transaction, set] : data.private_data_map()) sets[transaction] = set;
     }
@@ -108,19 +109,13 @@ bool RecordedCase::can_run_beside_others() const {
          !message.ends_with(" exists");
 }
 
-std::string ReadWhole(const std::filesystem::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) throw std::runtime_error("cannot read " + path.string());
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 RecordedFamily::RecordedFamily(const std::filesystem::path& of)
-    : folder(of), index(nlohmann::json::parse(ReadWhole(of / "index.json"))) {
-  cases = ReadCases(ReadWhole(folder / "cases.bin"), index.at("cases"));
+    : folder(of), index(nlohmann::json::parse(WholeFile(of / "index.json"))) {
+  cases = ReadCases(WholeFile(folder / "cases.bin"), index.at("cases"));
   chains[index.at("channel")] = ReadChain(folder);
   if (std::filesystem::exists(folder / "second")) chains["second"] = ReadChain(folder / "second");
   for (const char package : {'a', 'b', 'c'}) {
-    packages[package] = ReadWhole(folder / "packages" / (std::string(1, package) + ".tar.gz"));
+    packages[package] = WholeFile(folder / "packages" / (std::string(1, package) + ".tar.gz"));
   }
 }
 

@@ -53,8 +53,6 @@ struct RecordedChain {
   std::map<std::string, std::map<std::uint64_t, std::map<std::uint64_t, std::string>>> private_data;
 };
 
-std::string ReadWhole(const std::filesystem::path& path);
-
 // Throws if it cannot be read.
 struct RecordedFamily {
   explicit RecordedFamily(const std::filesystem::path& folder);

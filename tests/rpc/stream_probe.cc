@@ -12,12 +12,12 @@ constexpr std::size_t kCredit = 16;
 }  // namespace
 
 std::string Pattern(std::size_t index, std::size_t size) {
-  std::string content(size, '\0');
-  auto byte = static_cast<unsigned char>(index * 31);
-  for (char& c : content) {
-    c = static_cast<char>(byte);
-    byte = static_cast<unsigned char>(byte + 7);
-  }
+  constexpr std::size_t kPeriod = 256;
+  std::string content;
+  content.reserve(size);
+  for (std::size_t i = 0; i < std::min(size, kPeriod); ++i) content += static_cast<char>(index * 31 + i * 7);
+  // The rest is copied, because sanitizers make a loop over 100 MB take many seconds.
+  while (content.size() < size) content.append(content, 0, size - content.size());
   return content;
 }
 

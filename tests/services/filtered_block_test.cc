@@ -4,8 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -15,18 +13,14 @@
 #include "peer/events.pb.h"
 #include "peer/transaction.pb.h"
 #include "support/paths.h"
+#include "support/whole_file.h"
 
 namespace grapevine::services {
 namespace {
 
+using grapevine::testing::WholeFile;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
-
-std::string ReadWhole(const std::filesystem::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  EXPECT_TRUE(file) << path;
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 std::vector<std::string> EventNames(const protos::FilteredTransaction& transaction) {
   std::vector<std::string> names;
@@ -43,12 +37,12 @@ class GoldenChain : public ::testing::TestWithParam<const char*> {};
 // A transaction of any kind is there with its id and code, and only endorser transactions have actions.
 TEST_P(GoldenChain, EveryTransactionHasItsIdAndCode) {
   const std::filesystem::path folder = testing::TestData() / "validation" / GetParam();
-  const auto index = nlohmann::json::parse(ReadWhole(folder / "index.json"));
+  const auto index = nlohmann::json::parse(WholeFile(folder / "index.json"));
   std::size_t with_events = 0;
   for (const auto& block : index.at("blocks")) {
     const auto number = block.at("number").get<std::uint64_t>();
     const auto filtered =
-        FilterBlock("mychannel", ReadWhole(folder / "blocks" / (std::to_string(number) + ".block"))).value();
+        FilterBlock("mychannel", WholeFile(folder / "blocks" / (std::to_string(number) + ".block"))).value();
     EXPECT_EQ(filtered.number(), number);
     EXPECT_EQ(filtered.channel_id(), "mychannel");
     const auto& expected = block.at("transactions");

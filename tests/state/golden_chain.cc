@@ -3,29 +3,22 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
-#include <iterator>
 #include <map>
-#include <stdexcept>
 
 #include "crypto/hash.h"
 #include "ledger/varint.h"
 #include "support/paths.h"
+#include "support/whole_file.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::state::testing {
 namespace {
 
 using base::ByteView;
+using grapevine::testing::WholeFile;
 using ledger::BytesField;
 
 constexpr std::int32_t kConfigurationType = 1;
-
-std::string ReadAll(const std::filesystem::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) throw std::runtime_error("cannot read " + path.string());
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 // Envelope -> payload -> transaction -> action -> its payload -> endorsed action -> proposal response -> chaincode
 // action -> results.
@@ -37,7 +30,7 @@ ByteView Results(ByteView envelope) {
 
 GoldenBlock ReadBlock(const std::filesystem::path& path, const nlohmann::json& entry) {
   GoldenBlock block;
-  block.serialized = ReadAll(path);
+  block.serialized = WholeFile(path);
   block.commit_hash = base::FromHex(entry["commit_hash"].get<std::string>()).value();
   for (const auto& transaction : entry["transactions"]) {
     block.codes.push_back(static_cast<char>(transaction["code"].get<int>()));
@@ -102,7 +95,7 @@ CheckedBlock GoldenBlock::Checked(ByteView previous_commit_hash) const {
 GoldenChain::GoldenChain(const std::string& name)
     : database_(name == "couch" ? StateDatabase::kCouchDb : StateDatabase::kLevelDb) {
   const auto folder = grapevine::testing::TestData() / "validation" / name;
-  index_ = nlohmann::json::parse(ReadAll(folder / "index.json"));
+  index_ = nlohmann::json::parse(WholeFile(folder / "index.json"));
   for (const auto& entry : index_["blocks"]) {
     const auto file = std::to_string(entry["number"].get<int>()) + ".block";
     blocks_.push_back(ReadBlock(folder / "blocks" / file, entry));

@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <cstdint>
-#include <fstream>
-#include <iterator>
 #include <stdexcept>
 
 #include "base/bytes.h"
 #include "support/paths.h"
+#include "support/whole_file.h"
 
 namespace grapevine::testing {
 
@@ -83,11 +82,7 @@ std::string BlockFromRecord(std::string_view record) {
 
 std::string FixturePath(std::string_view name) { return TestData() / "fabric-2.5.5" / name; }
 
-std::string ReadFixture(std::string_view name) {
-  std::ifstream file(FixturePath(name), std::ios::binary);
-  if (!file) throw std::runtime_error(fmt::format("no fixture '{}'", FixturePath(name)));
-  return {std::istreambuf_iterator<char>(file), {}};
-}
+std::string ReadFixture(std::string_view name) { return WholeFile(FixturePath(name)); }
 
 nlohmann::json ReadFixtureJson(std::string_view name) { return nlohmann::json::parse(ReadFixture(name)); }
 

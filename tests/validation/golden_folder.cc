@@ -2,29 +2,21 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
-#include <iterator>
-#include <stdexcept>
-
 #include "crypto/hash.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 #include "ledger/varint.h"
 #include "state/memory_state.h"
+#include "support/whole_file.h"
 
 namespace grapevine::validation::testing {
 namespace {
 
 using base::ByteView;
+using grapevine::testing::WholeFile;
 
 constexpr std::size_t kCodesSlot = 2;
 constexpr std::size_t kCommitHashSlot = 4;
-
-std::string ReadAll(const std::filesystem::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) throw std::runtime_error("cannot read " + path.string());
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 std::string Describe(int code) { return fmt::format("{} {}", code, CodeName(static_cast<std::uint8_t>(code))); }
 
@@ -105,14 +97,14 @@ base::Bytes WithSlots(const base::Bytes& block, ByteView codes, ByteView commit_
 }
 
 GoldenFolder::GoldenFolder(const std::filesystem::path& folder)
-    : folder_(folder), index_(nlohmann::json::parse(ReadAll(folder / "index.json"))) {
+    : folder_(folder), index_(nlohmann::json::parse(WholeFile(folder / "index.json"))) {
   const auto snapshot = folder / "snapshot" / "_snapshot_signable_metadata.json";
-  if (std::filesystem::exists(snapshot) && nlohmann::json::parse(ReadAll(snapshot))["state_db_type"] == "CouchDB") {
+  if (std::filesystem::exists(snapshot) && nlohmann::json::parse(WholeFile(snapshot))["state_db_type"] == "CouchDB") {
     database_ = state::StateDatabase::kCouchDb;
   }
   for (const auto& entry : index_["blocks"]) {
     const auto file = std::to_string(entry["number"].get<std::uint64_t>()) + ".block";
-    blocks_.push_back(WithSlots(base::Bytes(ReadAll(folder / "blocks" / file)), {}, {}));
+    blocks_.push_back(WithSlots(base::Bytes(WholeFile(folder / "blocks" / file)), {}, {}));
   }
 }
 
@@ -148,7 +140,7 @@ std::string GoldenFolder::CompareFinalState(const state::StateReader& state) con
 }
 
 std::set<std::string> GoldenFolder::RecordedIds() const {
-  const std::string content = ReadAll(folder_ / "snapshot" / "txids.data");
+  const std::string content = WholeFile(folder_ / "snapshot" / "txids.data");
   ledger::ByteReader reader(ByteView(content).substr(1));  // behind the number of the format
   std::set<std::string> ids;
   while (!reader.empty()) ids.emplace(reader.LengthPrefixed().value());

@@ -13,6 +13,7 @@
 
 #include "base/base64.h"
 #include "couchdb/answers/chaincodes.h"
+#include "support/whole_file.h"
 
 namespace grapevine::couchdb_answers {
 
@@ -20,14 +21,10 @@ namespace fs = std::filesystem;
 
 namespace {
 
+using grapevine::testing::WholeFile;
+
 constexpr char kFirstChaincode[] = "rqcc";
 constexpr char kSample[] = "sample";
-
-std::string ReadText(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) throw std::runtime_error(path.string() + " cannot be read");
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 std::string FromBase64(const std::string& text) {
   const auto bytes = base::DecodeBase64(text);
@@ -111,11 +108,11 @@ Deployment ReadDeployment(const fs::path& folder, const std::string& name) {
   const std::string number = name.substr(name.find_last_not_of("0123456789") + 1);
   if (const fs::path files = folder / ("chaincode-" + (number.empty() ? "1" : number)); fs::exists(files)) {
     for (const auto& entry : fs::recursive_directory_iterator(files)) {
-      if (entry.is_regular_file()) deployment.files[entry.path().lexically_relative(files)] = ReadText(entry.path());
+      if (entry.is_regular_file()) deployment.files[entry.path().lexically_relative(files)] = WholeFile(entry.path());
     }
   }
   if (const fs::path collections = folder / "collections.json"; fs::exists(collections)) {
-    for (const auto& one : nlohmann::json::parse(ReadText(collections))) {
+    for (const auto& one : nlohmann::json::parse(WholeFile(collections))) {
       deployment.collections.push_back({.name = one.at("name"), .block_to_live = one.value("blockToLive", 0U)});
     }
   }
