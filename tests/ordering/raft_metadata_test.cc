@@ -32,10 +32,10 @@ class RaftMetadata : public ::testing::Test, public OrderingWorld {
     consensus.set_metadata(metadata.SerializeAsString());
     return {.group = {kOrdererGroup}, .key = kConsensusTypeValue, .value = consensus.SerializeAsString()};
   }
-  testnet::ConfigChange ConsenterWith(const std::string& client, const std::string& server) const {
+  testnet::ConfigChange ConsenterWith(const std::string& client_cert, const std::string& server_cert) const {
     return Edited([&](::etcdraft::ConfigMetadata& metadata) {
-      metadata.mutable_consenters(0)->set_client_tls_cert(client);
-      metadata.mutable_consenters(0)->set_server_tls_cert(server);
+      metadata.mutable_consenters(0)->set_client_tls_cert(client_cert);
+      metadata.mutable_consenters(0)->set_server_tls_cert(server_cert);
     });
   }
   testnet::ConfigChange TlsRoots(const std::vector<std::string>& roots) const {
