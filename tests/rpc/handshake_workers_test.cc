@@ -49,7 +49,11 @@ class PausingWorkers final : public base::Workers {
 
 class HandshakeOnWorkers : public RpcFixture {
  protected:
-  HandshakeOnWorkers() { rpc_loop_ = &manual_time_; }
+  // The transport needs manual time too, or it dials again by itself while a test waits for a worker.
+  HandshakeOnWorkers() {
+    rpc_loop_ = &manual_time_;
+    transport_ = Transport(SecureClient());
+  }
 
   void Serve(ServerOptions options = SecureServer()) {
     options.tls->workers = &steps_;
@@ -78,7 +82,7 @@ class HandshakeOnWorkers : public RpcFixture {
   PausingWorkers steps_{loop_};
   std::unique_ptr<GrpcServer> server_;
   std::unique_ptr<TestService> service_;
-  std::unique_ptr<base::Transport> transport_ = Transport(SecureClient());
+  std::unique_ptr<base::Transport> transport_;
   std::optional<base::Result<std::unique_ptr<base::Connection>>> dialled_;
   base::Handle dial_;
 };
