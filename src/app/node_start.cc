@@ -36,6 +36,7 @@
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/storage_memory.h"
+#include "runtime/platform/storage_trimmer.h"
 #include "runtime/platform/worker_pool.h"
 #include "runtime/takeover/linked_blocks.h"
 #include "runtime/takeover/restored_blocks.h"
@@ -375,6 +376,8 @@ class NodeProcess {
   std::unique_ptr<runtime::StartupEndpoint> probes_;  // until the peer's own operations endpoint listens
   std::unique_ptr<HostedPeer> hosted_;
   runtime::Peer* peer_ = nullptr;  // that of `hosted_`
+  // It is destroyed before the peer, because cancelling its job updates the peer's metrics.
+  runtime::StorageTrimmer trimmer_{loop_, workers_};
   std::optional<runtime::StatsdSender> statsd_;
   base::Handle troubles_;
   base::Handle log_summaries_;

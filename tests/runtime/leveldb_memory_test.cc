@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -11,10 +12,14 @@
 #include <thread>
 #include <vector>
 
+#include "runtime/platform/leveldb_cache.h"
 #include "runtime/platform/leveldb_environment.h"
 #include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/leveldb_write_buffer.h"
 #include "runtime/platform/storage_memory.h"
+#include "runtime/platform/storage_trimmer.h"
 #include "runtime/platform/throwaway_data.h"
+#include "simulation/world.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
@@ -191,6 +196,123 @@ TEST_F(LevelDbMemory, WindowsBorrowFromTheWriteBuffers) {
   WaitForBackgroundThread();
   EXPECT_FALSE(Files(".ldb").empty());
   EXPECT_EQ(StorageMemory::unlent_write_buffer_bytes(), StorageMemory::write_buffer_bytes());
+}
+
+class StorageTrimming : public LevelDbMemory {
+ protected:
+  // The tests look at the databases halfway between two passes of the trimmer.
+  StorageTrimming() { world_.scheduler().RunFor(base::Duration(StorageTrimmer::kInterval) / 2); }
+
+  void Pass(int intervals) {
+    for (int i = 0; i < intervals; ++i) {
+      world_.scheduler().RunFor(StorageTrimmer::kInterval);
+      WaitForBackgroundThread();
+    }
+  }
+
+  simulation::World world_{1};
+  const base::Environment environment_ = world_.AddHost("peer").environment();
+  StorageTrimmer trimmer_{environment_.executor, environment_.workers};
+};
+
+TEST_F(StorageTrimming, TheCacheKeepsOnlyBlocksThatAreStillRead) {
+  const LevelDbCache& cache = LevelDbCache::Shared();
+  const auto index = OpenWithTwoTables();
+  Pass(2);
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(index->Get(Key(11)).value());
+    const std::size_t one_block = cache.TotalCharge();
+    ASSERT_GT(one_block, 0U);
+    ASSERT_TRUE(index->Get(Key(51)).value());
+    Pass(1);
+    EXPECT_GT(cache.TotalCharge(), one_block);
+    ASSERT_TRUE(index->Get(Key(11)).value());
+    Pass(1);
+    EXPECT_EQ(cache.TotalCharge(), one_block);
+    Pass(1);
+    EXPECT_EQ(cache.TotalCharge(), 0U);
+  }
+}
+
+TEST_F(StorageTrimming, AScanKeepsItsBlockWhenItIsEvicted) {
+  int keys = 0;
+  EXPECT_TRUE(OpenWithTwoTables()->Scan("", [&](base::ByteView key, base::ByteView value) {
+    LevelDbCache::Shared().EvictUnused();
+    LevelDbCache::Shared().EvictUnused();
+    EXPECT_EQ(LevelDbCache::Shared().TotalCharge(), 0U);
+    EXPECT_EQ(key, Key(keys++));
+    EXPECT_EQ(value, std::string(kValueBytes, 'v'));
+    return true;
+  }));
+  EXPECT_EQ(keys, 4 * kKeysInABatch);
+}
+
+TEST_F(StorageTrimming, EachWriteBufferIsFlushedWhenItIsOld) {
+  const auto index = Open();
+  for (int tables = 0; tables < 2; ++tables) {
+    Write(*index, tables, 1);
+    Pass(LevelDbWriteBuffer::kOldAge - 1);
+    EXPECT_EQ(std::ssize(Files(".ldb")), tables);
+    Pass(1);
+    EXPECT_EQ(std::ssize(Files(".ldb")), tables + 1);
+    EXPECT_TRUE(index->Get(Key(tables)).value());
+  }
+}
+
+TEST_F(StorageTrimming, OldWriteBuffersTakeTurnsAndASmallOneStays) {
+  const auto small = Open(0);
+  const auto medium = Open(1);
+  const auto large = Open(2);
+  base::IndexBatch batch;
+  batch.Put("key", "value");
+  ASSERT_TRUE(small->Write(batch, false));
+  Write(*medium, 0, 1);
+  Write(*large, 0, 2);
+  const auto tables = [&] {
+    return std::vector{Files(".ldb", 0).size(), Files(".ldb", 1).size(), Files(".ldb", 2).size()};
+  };
+  Pass(LevelDbWriteBuffer::kOldAge);
+  EXPECT_EQ(tables(), (std::vector<std::size_t>{0, 0, 1}));
+  Pass(100);
+  EXPECT_EQ(tables(), (std::vector<std::size_t>{0, 1, 1}));
+}
+
+// Folders occupy the names that the next table can get.
+TEST_F(StorageTrimming, AFailedFlushLosesNothingAndIsReportedByOneWrite) {
+  constexpr int kNames = 10;
+  const auto table = [&](int number) { return Folder() / fmt::format("{:06}.ldb", number); };
+  const auto index = Open();
+  Write(*index, 0, 1);
+  for (int i = 0; i < kNames; ++i) std::filesystem::create_directory(table(i));
+  Pass(LevelDbWriteBuffer::kOldAge);
+  for (int i = 0; i < kNames; ++i) std::filesystem::remove(table(i));
+  EXPECT_TRUE(index->Get(Key(0)).value());
+  EXPECT_FALSE(index->Write({}, false));
+  Write(*index, 1, 1);
+  for (int i = 0; i < 2 * kKeysInABatch; ++i) EXPECT_TRUE(index->Get(Key(i)).value());
+}
+
+TEST_F(StorageTrimming, DatabasesAreTrimmedWhileTheyAreUsedAndClosed) {
+  constexpr int kRounds = 20;
+  std::atomic<int> passes = 0;
+  std::atomic<bool> is_done = false;
+  const std::jthread user([&] {
+    for (int round = 0; round < kRounds; ++round) {
+      const auto index = Open();
+      Write(*index, round * 2 * kKeysInABatch, 1);
+      // The buffer becomes old at about the time of the scan, and its flush may meet the closing.
+      for (int age = 1; age < LevelDbWriteBuffer::kOldAge; ++age) passes.wait(passes);
+      int keys = 0;
+      EXPECT_TRUE(index->Scan("", [&](base::ByteView, base::ByteView) { return ++keys > 0; }));
+      EXPECT_EQ(keys, (round + 1) * kKeysInABatch);
+    }
+    is_done = true;
+  });
+  while (!is_done) {
+    Pass(1);
+    ++passes;
+    passes.notify_one();
+  }
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include "runtime/platform/leveldb_index.h"
 
-#include <leveldb/cache.h>
 #include <leveldb/db.h>
 #include <leveldb/filter_policy.h>
 #include <leveldb/iterator.h>
@@ -11,6 +10,7 @@
 #include <utility>
 
 #include "runtime/platform/empty_ranges.h"
+#include "runtime/platform/leveldb_cache.h"
 #include "runtime/platform/leveldb_environment.h"
 #include "runtime/platform/leveldb_scan.h"
 #include "runtime/platform/leveldb_write_buffer.h"
@@ -29,12 +29,6 @@ const leveldb::FilterPolicy* Filter() {
   constexpr int kBitsPerKey = 10;
   static const leveldb::FilterPolicy* const kFilter = leveldb::NewBloomFilterPolicy(kBitsPerKey);
   return kFilter;
-}
-
-// All databases share one cache, which is never destroyed.
-leveldb::Cache* SharedCache() {
-  static leveldb::Cache* const kCache = leveldb::NewLRUCache(StorageMemory::cache_bytes());
-  return kCache;
 }
 
 // An open table keeps its index and its filter in memory, some 30 KiB. LevelDB cannot share this bound among databases.
@@ -117,7 +111,7 @@ Result<void> LevelDbIndex::OpenDatabase() {
   options.comparator = CountingComparator();
   options.filter_policy = Filter();
   options.env = environment_.get();
-  options.block_cache = SharedCache();
+  options.block_cache = &LevelDbCache::Shared();
   options.write_buffer_size = StorageMemory::write_buffer_bytes();
   options.max_open_files = MaxOpenTables();
   leveldb::DB* database = nullptr;

@@ -20,6 +20,7 @@ struct AllWriteBuffers {
   }
 
   bool exceed_bound() const { return std::cmp_greater(bytes.load(), StorageMemory::unlent_write_buffer_bytes()); }
+  bool can_flush() const { return !is_flushing && called == nullptr; }
 
   std::atomic<std::ptrdiff_t> bytes = 0;
   std::mutex mutex;  // guards all below
@@ -57,22 +58,43 @@ void LevelDbWriteBuffer::Add(std::size_t bytes) {
   AllWriteBuffers::Instance().bytes += static_cast<std::ptrdiff_t>(bytes);
 }
 
-void LevelDbWriteBuffer::Clear() { AllWriteBuffers::Instance().bytes -= bytes_.exchange(0); }
+void LevelDbWriteBuffer::Clear() {
+  AllWriteBuffers::Instance().bytes -= bytes_.exchange(0);
+  age_ = 0;
+}
 
 void LevelDbWriteBuffer::EnforceBound() {
   AllWriteBuffers& all = AllWriteBuffers::Instance();
   if (!all.exceed_bound()) return;
   std::unique_lock lock(all.mutex);
-  all.changed.wait(lock, [&] { return !all.is_flushing && all.called == nullptr; });
+  all.changed.wait(lock, [&] { return all.can_flush(); });
   LevelDbWriteBuffer* largest = nullptr;
   for (LevelDbWriteBuffer* buffer : all.buffers) {
     if (largest == nullptr || buffer->bytes_ > largest->bytes_) largest = buffer;
   }
-  if (largest == nullptr || !all.exceed_bound()) return;
+  if (largest != nullptr && all.exceed_bound()) largest->Flush(lock);
+}
+
+void LevelDbWriteBuffer::AgeAndFlush() {
+  // Smaller buffers would free little memory, and their many tables would cause compactions.
+  constexpr std::size_t kOldBuffersPerBound = 16;
+  const std::size_t min_bytes = StorageMemory::write_buffer_bytes() / kOldBuffersPerBound;
+  AllWriteBuffers& all = AllWriteBuffers::Instance();
+  std::unique_lock lock(all.mutex);
+  LevelDbWriteBuffer* largest = nullptr;
+  for (LevelDbWriteBuffer* buffer : all.buffers) {
+    if (++buffer->age_ < kOldAge || std::cmp_less(buffer->bytes_.load(), min_bytes)) continue;
+    if (largest == nullptr || buffer->bytes_ > largest->bytes_) largest = buffer;
+  }
+  if (largest != nullptr && all.can_flush()) largest->Flush(lock);
+}
+
+void LevelDbWriteBuffer::Flush(std::unique_lock<std::mutex>& lock) {
+  AllWriteBuffers& all = AllWriteBuffers::Instance();
   all.is_flushing = true;
-  all.called = largest;
+  all.called = this;
   lock.unlock();
-  if (!largest->flush_()) largest->Clear();  // A database in trouble must not keep the others from being flushed.
+  if (!flush_()) Clear();  // A database in trouble must not keep the others from being flushed.
   lock.lock();
   all.called = nullptr;
   all.changed.notify_all();

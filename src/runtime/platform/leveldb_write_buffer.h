@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <mutex>
 
 namespace grapevine::runtime {
 
@@ -11,8 +12,11 @@ namespace grapevine::runtime {
 // StorageMemory::write_buffer_bytes, and many of them share it. Any thread.
 class LevelDbWriteBuffer {
  public:
+  // A buffer is old after this many calls of AgeAndFlush. A busy database fills its buffer sooner.
+  static constexpr int kOldAge = 5;
+
   // `flush` makes the database begin a new buffer and write the old one in the background, or returns false. It is
-  // called by the writers of any database until this object is destroyed.
+  // called on any thread until this object is destroyed.
   explicit LevelDbWriteBuffer(std::function<bool()> flush);
   ~LevelDbWriteBuffer();
   LevelDbWriteBuffer(const LevelDbWriteBuffer&) = delete;
@@ -25,12 +29,19 @@ class LevelDbWriteBuffer {
   // Flushes the largest buffer if all together exceed the bound. It first waits for the previous flush, which slows
   // down writers that are faster than the disk. The caller must hold no lock of a database.
   static void EnforceBound();
+  // Makes all buffers older, and flushes the largest old one, unless it is too small for a table or another flush is in
+  // progress. The caller must hold no lock of a database.
+  static void AgeAndFlush();
   // Notes that a buffer has reached the disk, which may happen in the middle of a long compaction.
   static void NoteFlushed();
 
  private:
+  // The caller holds the lock on the set of all buffers, which is released while flush_ runs.
+  void Flush(std::unique_lock<std::mutex>& lock);
+
   const std::function<bool()> flush_;
   std::atomic<std::ptrdiff_t> bytes_ = 0;
+  std::atomic<int> age_ = 0;
 };
 
 }  // namespace grapevine::runtime
