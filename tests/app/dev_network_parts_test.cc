@@ -1,14 +1,18 @@
 // Parts of a development network that need no running nodes; tests/dev has the whole.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "app/temporary_folder.h"
 #include "dev/dev_files.h"
 #include "dev/dev_world.h"
+#include "dev/running_networks.h"
 #include "dev/saved_states.h"
 #include "runtime/platform/read_file.h"
 #include "simulation/scheduler.h"
@@ -52,6 +56,36 @@ TEST_F(DevPartsTest, ARestoreThatWasKilledIsFinishedByTheNextStart) {
   plan_.channels[0].name = "another";
   EXPECT_THAT(SavedStates(layout_, plan_).PrepareRestore("old").error().message,
               ::testing::HasSubstr("it has channel c"));
+}
+
+// Another user could replace the control sockets in such a folder.
+TEST_F(DevPartsTest, AFolderOfEntriesThatOthersControlIsRefused) {
+  namespace fs = std::filesystem;
+  const char* const variable = std::getenv("TMPDIR");
+  const base::Handle restore([earlier = variable == nullptr ? std::nullopt : std::optional<std::string>(variable)] {
+    earlier ? setenv("TMPDIR", earlier->c_str(), 1) : unsetenv("TMPDIR");
+  });
+  ASSERT_EQ(setenv("TMPDIR", folder_->path().c_str(), 1), 0);
+  const fs::path entries = folder_->path() + "/grapevine-dev-" + std::to_string(geteuid());
+  const auto expect_refusals = [&](const char* cause) {
+    const auto error_of = [](const auto& result) { return result ? "" : result.error().message; };
+    for (int round = 0; round < 2; ++round) {
+      EXPECT_THAT(error_of(NetworkEntry::Make(1)), ::testing::HasSubstr("is not this user's alone")) << cause;
+      EXPECT_THAT(error_of(FindRunningNetwork("")), ::testing::HasSubstr("is not this user's alone")) << cause;
+    }
+    fs::remove_all(entries);
+    EXPECT_TRUE(ListRunningNetworks()) << cause;
+  };
+  fs::create_directory_symlink(folder_->path(), entries);
+  expect_refusals("a link");
+  fs::permissions(entries, fs::perms::group_write, fs::perm_options::add);
+  expect_refusals("the group may write");
+  fs::permissions(entries, fs::perms::others_write, fs::perm_options::add);
+  expect_refusals("others may write");
+  if (geteuid() != 0) GTEST_SKIP() << "only root can give files to another user";
+  constexpr uid_t kOtherUser = 65534;
+  ASSERT_EQ(chown(entries.c_str(), kOtherUser, kOtherUser), 0);
+  expect_refusals("another owner");
 }
 
 TEST(DevWaitingNotesTest, AWaitIsNotedUntilItEnds) {

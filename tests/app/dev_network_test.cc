@@ -241,9 +241,12 @@ TEST_F(DevNetworkTest, AnotherUserOfTheMachineCallsChaincodesButInstallsNone) {
   const auto other = ConnectAs(kOtherUser, "enrolled");
   const auto error_of = [](const auto& result) { return result ? "" : result.error().message; };
   const auto is_refusal = ::testing::HasSubstr("refused to install a chaincode for user 65534");
-  EXPECT_THAT(error_of(other->Propose(install("", "foreign"))), is_refusal);
-  EXPECT_THAT(error_of(other->Evaluate(install("mychannel", "foreign"))), is_refusal);
-  EXPECT_THAT(error_of(other->Submit(install("mychannel", "foreign"))), is_refusal);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_THAT(error_of(other->Propose(install("", "foreign"))), is_refusal);
+    EXPECT_THAT(error_of(other->Evaluate(install("mychannel", "foreign"))), is_refusal);
+    EXPECT_THAT(error_of(other->Submit(install("mychannel", "foreign"))), is_refusal);
+    EXPECT_TRUE(LifecycleClient(*other, "mychannel").Installed());
+  }
   EXPECT_THAT(terminal_.str(), is_refusal);
   EXPECT_THAT(LifecycleClient(*owner, "mychannel").Installed().value(), ::testing::SizeIs(2));
   EXPECT_EQ(error_of(other->Submit({"mychannel", "store", {"put", "a", "InstallChaincode"}})), "");

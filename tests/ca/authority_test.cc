@@ -80,6 +80,28 @@ TEST_F(CaTest, KnowsAllAfterAPowerFailure) {
   EXPECT_EQ(Enroll("bob", "new"), 20) << "the count of enrolments is kept";
 }
 
+TEST(CaRefusals, EachRecordedOneIsGivenAgain) {
+  const nlohmann::json admitted = {{"method", "GET"}, {"target", "/affiliations"}, {"auth", {{"token", "admin"}}}};
+  std::map<std::string, RecordedClient> clients;
+  int repeated = 0;
+  for (const nlohmann::json& recorded : CaRecording()["cases"]) {
+    const std::string server = recorded["server"];
+    RecordedClient& client =
+        clients.try_emplace(server, testing::TestData() / "ca", CaRecording(), server).first->second;
+    const nlohmann::json first = client.Ask(recorded);
+    // The case with "repeat" locks an identity, and the case behind it has the answer to further attempts.
+    if ((first["status"] != 401 && first["status"] != 403) || recorded.contains("repeat")) continue;
+    SCOPED_TRACE(recorded["what"].get<std::string>());
+    // The administrator has no token yet when the first enrolments are refused.
+    if (recorded["target"] != "/api/v1/enroll") {
+      EXPECT_EQ(client.Ask(admitted)["status"], 200);
+    }
+    EXPECT_EQ(client.Ask(recorded), first);
+    ++repeated;
+  }
+  EXPECT_EQ(repeated, 39);
+}
+
 TEST(CaRegistry, KeepsWhatItHasConfirmedWhereverThePowerFails) {
   const auto change = [](int number) {
     return Change{.written = {.affiliations = {std::to_string(number) + std::string(1500, 'a')}}};
@@ -152,8 +174,10 @@ TEST_F(CaTest, AProvisionalIdentityGivesWayUntilItIsUsed) {
 
 TEST_F(CaTest, CertificatesExpireAndNeverOutlastTheRoot) {
   client.now += std::chrono::days(366);
-  EXPECT_EQ(Register("x"), 20);
-  EXPECT_THAT(client.notice, HasSubstr("enrol again"));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(Register("x"), 20);
+    EXPECT_THAT(client.notice, HasSubstr("enrol again"));
+  }
   client.now = std::chrono::sys_days(std::chrono::December / 22 / 2059);
   ASSERT_EQ(Enroll("admin", "adminpw"), kSuccess);
   EXPECT_EQ(answer["result"]["Cert"]["days_left"], 10);
@@ -234,14 +258,29 @@ TEST_F(CaTest, ARegistrarPassesOnNoMoreThanItHas) {
       {{"hf.Registrar.Roles", "client"}, {"hf.Registrar.DelegateRoles", "user"}},
       {{"hf.Registrar.Attributes", "*"}},
       {{"hf.Registrar.Attributes", "hf.AffiliationMgr"}}};
-  for (const auto& given : refused) EXPECT_EQ(Register("x", Attributes(given), "reg"), 71) << Attributes(given);
+  for (int round = 0; round < 2; ++round) {
+    for (const auto& given : refused) EXPECT_EQ(Register("x", Attributes(given), "reg"), 71) << Attributes(given);
+  }
   EXPECT_EQ(Register("x", R"(,"type":"user")" + Attributes({{"hf.Registrar.Attributes", "app.a.*"}}), "reg"), kSuccess);
-  EXPECT_EQ(As("reg", "PUT", "/identities/x", R"({"type":"admin"})"), 71);
-  EXPECT_EQ(As("reg", "PUT", "/identities/x", R"({"affiliation":"."})"), 71);
-  EXPECT_EQ(As("reg", "DELETE", "/identities/admin"), 71);
-  EXPECT_EQ(As("reg", "POST", "/affiliations", R"({"name":"org10"})"), 71);
-  ASSERT_EQ(As("reg", "GET", "/affiliations"), kSuccess);
-  EXPECT_EQ(answer["result"]["name"], "org1");
+  ASSERT_EQ(Register("node", R"(,"type":"peer","affiliation":"org1.department2")"), kSuccess);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(As("reg", "PUT", "/identities/x", R"({"type":"admin"})"), 71);
+    EXPECT_EQ(As("reg", "PUT", "/identities/x", R"({"affiliation":"."})"), 71);
+    EXPECT_EQ(As("reg", "DELETE", "/identities/admin"), 71);
+    EXPECT_EQ(As("reg", "POST", "/affiliations", R"({"name":"org10"})"), 71);
+    EXPECT_EQ(As("reg", "GET", "/affiliations/org2"), 71);
+    EXPECT_EQ(As("reg", "PUT", "/affiliations/org1.department1", R"({"name":"org2.moved"})"), 71);
+    EXPECT_EQ(As("reg", "PUT", "/affiliations/org1.department2?force=true", R"({"name":"org1.moved"})"), 71);
+    EXPECT_THAT(client.notice, HasSubstr("the type 'peer'"));
+    EXPECT_EQ(As("reg", "DELETE", "/affiliations/org1.department2?force=true"), 71);
+    EXPECT_THAT(client.notice, HasSubstr("the type 'peer'"));
+    ASSERT_EQ(As("reg", "GET", "/identities"), kSuccess);
+    EXPECT_EQ(answer["result"]["identities"].size(), 2U) << "only reg and x";
+    ASSERT_EQ(As("reg", "GET", "/certificates"), kSuccess);
+    EXPECT_EQ(answer["result"]["certs"].size(), 1U) << "only that of reg";
+    ASSERT_EQ(As("reg", "GET", "/affiliations"), kSuccess);
+    EXPECT_EQ(answer["result"]["name"], "org1");
+  }
 }
 
 TEST_F(CaTest, RenamesAffiliationsWithAllBelowThem) {
@@ -293,8 +332,24 @@ TEST_F(CaTest, ARevokerIsBoundToItsTypesAndItsAffiliation) {
   for (const auto& [serial, certificate] : issued) {
     if (certificate.owner == "reg") continue;
     const int expected = certificate.owner == "near" ? kSuccess : 71;
-    EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"serial", serial}, {"aki", aki}}.dump()), expected);
-    EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"id", certificate.owner}}.dump()), expected);
+    for (int round = 0; round < (expected == kSuccess ? 1 : 2); ++round) {
+      EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"serial", serial}, {"aki", aki}}.dump()), expected);
+      EXPECT_EQ(As("reg", "POST", "/revoke", nlohmann::json{{"id", certificate.owner}}.dump()), expected);
+    }
+  }
+}
+
+TEST_F(CaTest, ARegistrarThatIsNoRevokerRevokesNothing) {
+  ASSERT_EQ(Register("reg", Attributes({{"hf.Registrar.Roles", "client"}})), kSuccess);
+  ASSERT_EQ(Enroll("reg", "pw"), kSuccess);
+  ASSERT_EQ(Register("alice"), kSuccess);
+  ASSERT_EQ(Enroll("alice", "pw"), kSuccess);
+  for (int round = 0; round < 2; ++round) {
+    for (const char* body : {R"({"id":"alice"})", R"({"serial":"{{serial:alice}}","aki":"{{aki}}"})"}) {
+      EXPECT_EQ(As("reg", "POST", "/revoke", body), 71) << body;
+      EXPECT_THAT(client.notice, HasSubstr("lacks the attribute hf.Revoker"));
+    }
+    EXPECT_EQ(As("reg", "GET", "/identities/alice"), kSuccess);
   }
 }
 

@@ -66,8 +66,10 @@ TEST_F(ChannelTest, AMessageAboutAnotherChannelIsRefused) {
   without_mac.channel_mac = {};
   HandleAndWait(alice, Sign(alice, wire::NewMessage(without_mac)));
   EXPECT_EQ(node_.Refused("state_info", "MAC"), 2U);
-  Handle(alice, PullRequestBy(bob));  // the MAC is the requester's own
-  EXPECT_EQ(node_.Refused("state_info_pull_req", "MAC"), 1U);
+  for (const unsigned round : {1U, 2U}) {
+    Handle(alice, PullRequestBy(bob));  // the MAC is the requester's own
+    EXPECT_EQ(node_.Refused("state_info_pull_req", "MAC"), round);
+  }
   Handle(alice, wire::StateInfoSnapshot{}, "otherchannel");
   EXPECT_EQ(node_.Refused("state_snapshot", "channel"), 1U);
   Handle(alice, Hello(), "otherchannel");
@@ -92,8 +94,10 @@ TEST_F(ChannelTest, AMessageOfAnOrganisationOutsideIsRefused) {
   Handle(carol, StateInfoOf(alice, {7, 1}));
   Handle({carol.identity, carol.pki_id, ""}, StateInfoOf(alice, {7, 1}));
   EXPECT_EQ(node_.Refused("state_info", "sender_organization"), 2U);
-  HandleAndWait(alice, StateInfoOf(carol, {7, 1}));
-  EXPECT_EQ(node_.Refused("state_info", "organization"), 1U);
+  for (const unsigned round : {1U, 2U}) {
+    HandleAndWait(alice, StateInfoOf(carol, {7, 1}));
+    EXPECT_EQ(node_.Refused("state_info", "organization"), round);
+  }
   EXPECT_EQ(channel_->state_infos().size(), 0U);
 }
 
@@ -208,6 +212,10 @@ TEST_F(ChannelTest, LeadershipStaysWithinTheOrganisation) {
   EXPECT_EQ(node_.Refused("leadership_msg", "foreign_organization"), 2U);
   HandleAndWait(alice, Forge(Leadership(alice, {7, 2})));
   EXPECT_EQ(node_.Refused("leadership_msg", "signature"), 2U);
+  Handle(alice, Leadership(bob, {7, 2}));
+  EXPECT_EQ(node_.Refused("leadership_msg", "foreign_originator"), 2U);
+  Handle(alice, Leadership(stranger, {7, 2}));
+  EXPECT_EQ(node_.Refused("leadership_msg", "unknown_identity"), 2U);
 }
 
 // Older sequences and configurations without organisations are ignored, equal ones are not.

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "channel/state_info_world.h"
+#include "simulation/gossip_peer.h"
 
 namespace grapevine::channel {
 namespace {
@@ -36,9 +37,39 @@ TEST_F(RelayTest, ACopyIsRecognisedBeforeItsSignatureIsChecked) {
   EXPECT_EQ(node_.emitted.size(), 1U);
   EXPECT_EQ(node_.crypto.verifications, 1U);
   EXPECT_EQ(node_.Count("gossip_channel_relay_duplicates"), 2U);
-  Handle(Forge(About(alice_, "one", 3)));
-  EXPECT_EQ(node_.Refused("state_info", "relayed_signature"), 1U);
+  for (const unsigned round : {1U, 2U}) {
+    Handle(Forge(About(alice_, "one", 3)));
+    EXPECT_EQ(node_.Refused("state_info", "relayed_signature"), round);
+  }
   EXPECT_EQ(node_.emitted.size(), 1U);
+}
+
+TEST(RelaySenders, OnlyTheOwnOrganisationIsRelayedFor) {
+  simulation::World world(1);
+  simulation::Authority authority(1);
+  authority.SetReaders(kMyChannel, {kOrg1, kOrg2});
+  simulation::GossipPeer node(world, authority, {.name = "node", .organization = kOrg1, .gossip = {}, .host = {}});
+  simulation::GossipPeer own(world, authority, {.name = "own", .organization = kOrg1, .gossip = {}, .host = {}});
+  simulation::GossipPeer foreign(world, authority,
+                                 {.name = "foreign", .organization = kOrg2, .gossip = {}, .host = {}});
+  for (simulation::GossipPeer* peer : {&node, &own, &foreign}) peer->Start();
+  const auto send = [&](simulation::GossipPeer& sender) {
+    wire::StateInfo info;
+    info.pki_id = sender.pki_id();
+    info.timestamp = {7, 1};
+    info.channel_mac = base::Bytes::Copy(msp::ChannelMac(info.pki_id, kMyChannel).view());
+    sender.gossip().Send(wire::NewMessage(info), {{.endpoint = node.endpoint(), .pki_id = node.pki_id()}});
+    world.scheduler().RunFor(1s);
+  };
+  const auto refused = [&](const char* reason) {
+    return node.host().metrics().CounterValue("gossip_channel_refused", {{"type", "state_info"}, {"reason", reason}});
+  };
+  for (const unsigned round : {1U, 2U}) {
+    send(foreign);
+    send(own);
+    EXPECT_EQ(refused("relayed_by_foreign_organization"), round);
+    EXPECT_EQ(refused("relayed_signature"), round) << "only the own organisation gets as far as this check";
+  }
 }
 
 // A member can sign state infos with any number of MACs; only so many are remembered and passed on.

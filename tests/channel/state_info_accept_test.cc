@@ -154,6 +154,19 @@ TEST_F(StateInfoAcceptTest, WhatCannotBeAcceptedIsRefusedByReasonBeforeVerifying
   EXPECT_TRUE(node_.emitted.empty());
 }
 
+TEST_F(StateInfoAcceptTest, APeerThatIsNoReaderIsRefusedEveryTime) {
+  const auto alice = AddPeer("alice", kOrg1);
+  const auto bob = AddPeer("bob", kOrg2);
+  authority_.SetReaders(kMyChannel, {kOrg1});
+  for (const unsigned round : {1U, 2U}) {
+    PushAndWait(bob, StateInfoOf(bob, {7, 1}));
+    PushAndWait(alice, StateInfoOf(alice, {7, round}));
+    EXPECT_EQ(node_.Refused("state_info", "policy_or_signature"), round);
+    EXPECT_EQ(exchange_->Find(bob.pki_id), nullptr);
+    EXPECT_NE(exchange_->Find(alice.pki_id), nullptr);
+  }
+}
+
 TEST_F(StateInfoAcceptTest, AnUnsignedOneIsRefused) {
   const auto alice = AddPeer("alice", kOrg1);
   PushAndWait(alice, wire::UnsignedEnvelope(wire::NewMessage(Content(alice, {7, 1}))));

@@ -166,15 +166,19 @@ TEST(OwnChannel, ItsViewAnswersForLifecycle) {
   ASSERT_EQ(all.approved_chaincode_definitions_size(), 1);
   EXPECT_EQ(all.approved_chaincode_definitions(0).sequence(), 12);
   EXPECT_EQ(all.approved_chaincode_definitions(0).source().local_package().package_id(), "basic:abc");
-  EXPECT_THAT(world.Ask(question).response().message(), HasSubstr("ACL")) << "only administrators may ask";
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_THAT(world.Ask(question).response().message(), HasSubstr("ACL")) << "only administrators may ask";
+  }
 
   const std::string unknown = wire::FieldWriter().Bytes(1, "unknown").Take();
   EXPECT_EQ(
       world.Ask({.chaincode = "_lifecycle", .arguments = {"QueryChaincodeDefinition", unknown}}).response().status(),
       404);
   const Question installed{.channel = "", .chaincode = "_lifecycle", .arguments = {"QueryInstalledChaincodes", ""}};
-  EXPECT_EQ(world.Ask(installed, world.admin).response().status(), 200);
-  EXPECT_THAT(world.Ask(installed).response().message(), HasSubstr("access denied"));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(world.Ask(installed, world.admin).response().status(), 200);
+    EXPECT_THAT(world.Ask(installed).response().message(), HasSubstr("access denied"));
+  }
 }
 
 TEST(OwnChannel, AQueryEndsWhenTheChannelIsRemoved) {

@@ -61,8 +61,10 @@ TEST(DeliverServiceRefusal, TimestampsOutsideOfTheWindow) {
   }
   for (const base::Duration offset :
        {base::Duration(-15min), base::Duration(15min + 1s)}) {  // the message takes some time to arrive
-    ask.clock_offset = offset;
-    ExpectRefused(world, world.Request(ask), "BAD_REQUEST", "timestamp_out_of_window");
+    for (int round = 0; round < 2; ++round) {
+      ask.clock_offset = offset;
+      ExpectRefused(world, world.Request(ask), "BAD_REQUEST", "timestamp_out_of_window");
+    }
   }
   for (const std::int64_t seconds : {std::numeric_limits<std::int64_t>::min(), std::numeric_limits<std::int64_t>::max(),
                                      std::int64_t{0}, std::int64_t{253402300799}}) {
@@ -92,10 +94,13 @@ TEST(DeliverServiceRefusal, NanosecondsThatAreNone) {
 TEST(DeliverServiceRefusal, MutualTlsBindsARequestToItsConnection) {
   ServiceWorld world;
   Ask ask = Everything();
-  ask.tls_cert_hash = "";
-  ExpectRefused(world, world.Request(ask), "BAD_REQUEST", "tls_cert_hash");
-  ask.tls_cert_hash = crypto::Sha256("another certificate").ToString();
-  ExpectRefused(world, world.Request(ask), "BAD_REQUEST", "tls_cert_hash");
+  for (int round = 0; round < 2; ++round) {
+    ask.tls_cert_hash = "";
+    ExpectRefused(world, world.Request(ask), "BAD_REQUEST", "tls_cert_hash");
+    ask.tls_cert_hash = crypto::Sha256("another certificate").ToString();
+    ExpectRefused(world, world.Request(ask), "BAD_REQUEST", "tls_cert_hash");
+    EXPECT_EQ(world.Answer(Everything()).back(), "SUCCESS");
+  }
 
   DeliverServiceConfig config;
   config.mutual_tls = false;
@@ -149,6 +154,7 @@ TEST(DeliverServiceRefusal, AnIdentityThatExpiresMeanwhile) {
   world.Settle();
   EXPECT_THAT(client->heard(), ElementsAre("block 4", "block 5", "FORBIDDEN", "end OK"));
   EXPECT_EQ(world.Refused("identity_expired"), 1U);
+  ExpectRefused(world, world.Request(Everything()), "FORBIDDEN", "identity_expired");
 }
 
 TEST(DeliverServiceRefusal, RequestsThatAreTooLarge) {

@@ -130,6 +130,10 @@ TEST_P(RecordedBroadcast, IsAnsweredAndOrderedAsByFabric) {
     for (std::size_t k = 0; k < answers.size(); ++k) ExpectAnswer(GetParam(), answers[k], streams[i]["sent"][k]);
     EXPECT_EQ(calls[i]->end, answers.back().ok() ? std::nullopt : std::optional(base::Status{}));
   }
+  // A refusal that leaves the chain as it was is given again.
+  if (const json& sent = streams.at(0).at("sent"); recorded.at("blocks").empty() && sent.size() == 1) {
+    ExpectAnswer(GetParam(), node.Broadcast(Recorded(sent[0].at("envelope"))), sent[0]);
+  }
   ASSERT_EQ(node.height(), height + recorded.at("blocks").size());
   if (node.height() == height) return;
   const ChannelRulesPtr rules = RulesOfBlock(RecordedBlock(recorded.at("config_block"))).value();
@@ -165,6 +169,11 @@ TEST_P(RecordedDelivery, IsAnsweredAsByFabric) {
     EXPECT_TRUE(call->received[i].view() == expected.SerializeAsString()) << "response " << i;
   }
   EXPECT_EQ(call->end, recorded.at("then") == "stream stays open" ? std::nullopt : std::optional(base::Status{}));
+  if (responses.back().value("status", 0) == ::common::FORBIDDEN) {
+    const auto again = node.Send(kDeliverMethod, {Recorded(recorded.at("envelope"))});
+    node.Settle();
+    EXPECT_THAT(again->received, ::testing::ElementsAre(call->received.back()));
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Case, RecordedDelivery, ::testing::Range(1, 17), ::testing::PrintToStringParamName());

@@ -76,11 +76,13 @@ test('the ledger of a development network', { timeout: 800_000 }, async (t) => {
   });
 
   await t.test('other origins get no contents', async () => {
-    assert.match(await get('ledger/keys.json?channel=both&chaincode=store', { Origin: network.page }), /^200 .*value 1/);
-    assert.match(await get('transactions.json'), /^200 .*green/);
-    for (const headers of [{ Host: 'foreign.example.com' }, { Origin: 'http://127.0.0.1:1' }, { Origin: 'null' }, { 'Sec-Fetch-Site': 'same-site' }]) {
-      for (const route of ['overview', 'calls', 'keys']) assert.match(await get(`ledger/${route}.json?channel=both&chaincode=store`, headers), /^403 /);
-      assert.equal(await get('transactions.json', headers), '200 null');
+    for (let round = 0; round < 2; ++round) {
+      assert.match(await get('ledger/keys.json?channel=both&chaincode=store', { Origin: network.page }), /^200 .*value 1/);
+      assert.match(await get('transactions.json'), /^200 .*green/);
+      for (const headers of [{ Host: 'foreign.example.com' }, { Origin: 'http://127.0.0.1:1' }, { Origin: 'null' }, { 'Sec-Fetch-Site': 'same-site' }]) {
+        for (const route of ['overview', 'calls', 'keys']) assert.match(await get(`ledger/${route}.json?channel=both&chaincode=store`, headers), /^403 /);
+        assert.equal(await get('transactions.json', headers), '200 null');
+      }
     }
   });
 

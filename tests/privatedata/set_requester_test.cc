@@ -14,6 +14,14 @@ namespace {
 
 constexpr base::Duration kRoundTrip = 2 * RequesterWorld::kLinkLatency;
 
+// Returns the private data of one transaction as a state response carries it.
+base::Bytes CarriedPayload(std::uint64_t index, const std::string& rwset) {
+  const std::string collection = wire::FieldWriter().Bytes(1, testing::kCollection).Bytes(2, rwset).Take();
+  const std::string name_space = wire::FieldWriter().Bytes(1, testing::kChaincode).Bytes(2, collection).Take();
+  return base::Bytes(
+      wire::FieldWriter().Integer(1, index).Bytes(2, wire::FieldWriter().Bytes(2, name_space).Take()).Take());
+}
+
 class SetRequesterTest : public ::testing::Test, public RequesterWorld {
  protected:
   SetRequesterTest() : RequesterWorld(1) {}
@@ -84,16 +92,10 @@ TEST_F(SetRequesterTest, AFasterPeerWinsAgainstOneThatTrickles) {
 TEST_F(SetRequesterTest, SetsFromAStateResponseAreNotAskedForUnlessTheyAreWrongOrOld) {
   Build(1);
   const std::vector<MissingSet> sets = ManyMissing(3);
-  const auto payload = [](std::uint64_t index, const std::string& rwset) {
-    const std::string collection = wire::FieldWriter().Bytes(1, testing::kCollection).Bytes(2, rwset).Take();
-    const std::string name_space = wire::FieldWriter().Bytes(1, testing::kChaincode).Bytes(2, collection).Take();
-    return base::Bytes(
-        wire::FieldWriter().Integer(1, index).Bytes(2, wire::FieldWriter().Bytes(2, name_space).Take()).Take());
-  };
-  const wire::BlockPayload block{
-      .number = 1,
-      .block = base::Bytes("block"),
-      .private_data = {payload(0, ContentOf("tx0")), payload(1, "a lie"), payload(2, ContentOf("tx2"))}};
+  const wire::BlockPayload block{.number = 1,
+                                 .block = base::Bytes("block"),
+                                 .private_data = {CarriedPayload(0, ContentOf("tx0")), CarriedPayload(1, "a lie"),
+                                                  CarriedPayload(2, ContentOf("tx2"))}};
   giver(0).peer.gossip().Send(wire::NewMessage(wire::StateResponse{{block}}, kChannel, 1),
                               {{.endpoint = node_->endpoint(), .pki_id = node_->pki_id()}});
   world_.scheduler().RunFor(1s);
@@ -102,6 +104,26 @@ TEST_F(SetRequesterTest, SetsFromAStateResponseAreNotAskedForUnlessTheyAreWrongO
   world_.scheduler().RunFor(4min);
   EXPECT_EQ(AskAndWait({sets[2]}), kRoundTrip);
   EXPECT_EQ(found().size(), 3U);
+}
+
+TEST_F(SetRequesterTest, SetsFromAStateResponseCountOnlyIfItsSenderIsInTheChannel) {
+  Build(1);
+  simulation::GossipPeer outsider(world_, authority_, Options("outsider", kOrg1));
+  outsider.Start();
+  const auto time_after_response = [&](simulation::GossipPeer& sender, const std::string& tx_id) {
+    const MissingSet set = Missing(tx_id);
+    const wire::BlockPayload block{.number = 1,
+                                   .block = base::Bytes("block"),
+                                   .private_data = {CarriedPayload(set.place.transaction, ContentOf(tx_id))}};
+    sender.gossip().Send(wire::NewMessage(wire::StateResponse{{block}}, kChannel, 1),
+                         {{.endpoint = node_->endpoint(), .pki_id = node_->pki_id()}});
+    world_.scheduler().RunFor(1s);
+    return AskAndWait({set});
+  };
+  for (const std::string round : {"1", "2"}) {
+    EXPECT_EQ(time_after_response(outsider, "outside" + round), kRoundTrip);
+    EXPECT_EQ(time_after_response(giver(0).peer, "inside" + round), 0s);
+  }
 }
 
 TEST_F(SetRequesterTest, ForWhatIsWrongOthersAreAsked) {

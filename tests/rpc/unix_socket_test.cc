@@ -227,13 +227,15 @@ TEST_F(UnixSocketTest, OnlyRootTalksToAnotherUsersProgram) {
   std::filesystem::permissions(path_, std::filesystem::perms::all);
 
   const auto transport = UnixTransport();
-  EXPECT_TRUE(TryDial(*transport, "unix:" + path_).has_value());
-  ASSERT_EQ(seteuid(kSomebody), 0);
-  const auto dialled = TryDial(*transport, "unix:" + path_);
-  ASSERT_EQ(seteuid(0), 0);
-  ASSERT_FALSE(dialled.has_value());
-  EXPECT_EQ(dialled.error().code, ErrorCode::kDenied);
-  EXPECT_EQ(client_metrics_.CounterValue("rpc_refused", {{"reason", "other_user"}}), 1U);
+  for (const unsigned round : {1U, 2U}) {
+    EXPECT_TRUE(TryDial(*transport, "unix:" + path_).has_value());
+    ASSERT_EQ(seteuid(kSomebody), 0);
+    const auto dialled = TryDial(*transport, "unix:" + path_);
+    ASSERT_EQ(seteuid(0), 0);
+    ASSERT_FALSE(dialled.has_value());
+    EXPECT_EQ(dialled.error().code, ErrorCode::kDenied);
+    EXPECT_EQ(client_metrics_.CounterValue("rpc_refused", {{"reason", "other_user"}}), round);
+  }
 }
 
 }  // namespace

@@ -75,15 +75,15 @@ class OperationsServerTest : public ::testing::Test {
     server_ = std::move(*server);
   }
   OperationsSources Sources() {
-    return {
-        .metrics = metrics_,
-        .show_metrics = show_metrics_,
-        .log = log_,
-        .check_health = [this] { return failed_; },
-        .version = "1.2.3",
-        .commit = "abcdef0",
-        .network = network_,
-        .find_troubles = [] { return std::vector<FailedCheck>{{.component = "delivery", .reason = "no orderer"}}; }};
+    return {.metrics = metrics_,
+            .show_metrics = show_metrics_,
+            .log = log_,
+            .check_health = [this] { return failed_; },
+            .version = "1.2.3",
+            .commit = "abcdef0",
+            .network = network_,
+            .find_troubles = [] { return std::vector<FailedCheck>{{.component = "delivery", .reason = "no orderer"}}; },
+            .transactions = [](std::string_view) { return "[]"; }};
   }
   bool Until(const std::function<bool()>& done) { return loop_.RunUntil(done, kPatience); }
   // The whole answer to one request.
@@ -270,6 +270,15 @@ TEST_F(OperationsServerTest, PageWithItsData) {
   EXPECT_THAT(Ask("POST / HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\n\r\n"), StartsWith("HTTP/1.1 405 "));
 }
 
+TEST_F(OperationsServerTest, TransactionsAreShownOnlyUnderALoopbackName) {
+  network_ = [](std::string_view) { return "{}"; };
+  Start();
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_THAT(Get("/transactions.json"), EndsWith("\r\nnull"));
+    EXPECT_THAT(Ask("GET /transactions.json HTTP/1.1\r\nHost: localhost:1\r\n\r\n"), EndsWith("\r\n[]"));
+  }
+}
+
 TEST_F(OperationsServerTest, OtherPathsAndMethodsAreRefused) {
   Start();
   EXPECT_THAT(Get("/"), StartsWith("HTTP/1.1 404 "));
@@ -336,10 +345,12 @@ TEST_F(OperationsServerTest, WithoutTlsOtherHostsGetNeitherLogLevelsNorThePage) 
   network_ = [](std::string_view) { return "{}"; };
   client_host_ = "127.0.0.2";
   Start();
-  for (const char* path : {"/logspec", "/", "/network.json", "/transactions.json"})
-    EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 401")) << path;
-  for (const char* path : {"/healthz", "/version", "/metrics"})
-    EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 200")) << path;
+  for (int round = 0; round < 2; ++round) {
+    for (const char* path : {"/logspec", "/", "/network.json", "/transactions.json"})
+      EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 401")) << path;
+    for (const char* path : {"/healthz", "/version", "/metrics"})
+      EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 200")) << path;
+  }
   EXPECT_THAT(PutSpec(R"({"spec":"fatal"})"), HasSubstr("grapevine.operations.trustAllHosts"));
   EXPECT_EQ(log_.spec().ToString(), "info");
 
@@ -406,7 +417,10 @@ TEST_F(OperationsServerTest, TlsProtectsMetricsLogLevelsAndTheNetwork) {
   EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/logspec"), StartsWith(R"({"spec":"info"} 200)"));
   EXPECT_THAT(Curl(CurlTls(kTlsFolder) + R"( -X PUT -d '{"spec":"debug"}')", "/logspec"), EndsWith(" 204"));
   for (const std::string& refused : {CurlTls(), CurlTls(kOtherTlsFolder)}) {
-    EXPECT_THAT(Curl(refused, "/transactions.json"), EndsWith(" 401"));
+    for (const char* path : {"/troubles", "/metrics", "/", "/network.json", "/transactions.json"}) {
+      EXPECT_THAT(Curl(refused, path), EndsWith(" 401")) << path;
+    }
+    EXPECT_THAT(Curl(refused, "/healthz"), EndsWith(R"("reason":"failed"}]} 503)"));
     EXPECT_THAT(Curl(refused + R"( -X PUT -d '{"spec":"fatal"}')", "/logspec"), EndsWith(" 401"));
   }
   EXPECT_EQ(log_.spec().ToString(), "debug");
@@ -414,9 +428,11 @@ TEST_F(OperationsServerTest, TlsProtectsMetricsLogLevelsAndTheNetwork) {
 
 TEST_F(OperationsServerTest, RequiredCertificatesAreAskedForInTheHandshake) {
   Start(SecureOptions(true));
-  EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/healthz"), EndsWith(" 200"));
-  EXPECT_THAT(Curl(CurlTls(), "/healthz"), EndsWith(" 000"));
-  EXPECT_THAT(Curl(CurlTls(kOtherTlsFolder), "/healthz"), EndsWith(" 000"));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/healthz"), EndsWith(" 200"));
+    EXPECT_THAT(Curl(CurlTls(), "/healthz"), EndsWith(" 000"));
+    EXPECT_THAT(Curl(CurlTls(kOtherTlsFolder), "/healthz"), EndsWith(" 000"));
+  }
 }
 
 TEST_F(OperationsServerTest, OldTlsAndPlaintextAreRefusedOnASecurePort) {

@@ -246,6 +246,20 @@ TEST_F(ProposalAccess, ACachedClientGainsNoRights) {
   ExpectRefused(forged, invoke, "access denied");
 }
 
+TEST_F(ProposalAccess, ACachedClientIsRefusedForAWrongClockAndAfterItsExpiry) {
+  const Question info{.arguments = {"GetChainInfo", "mychannel"}};
+  Question late = info;
+  late.clock_offset = -1h;
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(Proposing(info)(user), "");
+    EXPECT_THAT(Proposing(late)(user), ::testing::HasSubstr("incorrect timestamp"));
+  }
+  peer.executor().SetWallOffset(network.config().lifetime + 24h);
+  for (const testnet::Member* client : {&user, &admin, &user, &admin}) {
+    EXPECT_EQ(Proposing(info)(*client), "proposal client identity expired") << client->name;
+  }
+}
+
 TEST_F(ProposalAccess, EachFunctionChecksItsAclEveryTime) {
   const auto check = [&](const std::string& resource, const Question& question) {
     SCOPED_TRACE(resource + " for " + question.arguments[0]);

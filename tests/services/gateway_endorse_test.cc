@@ -210,11 +210,13 @@ TEST(GatewayEndorse, TransientDataGoesToMembersOfItsCollectionsOnly) {
   EndorseWorld world;
   OtherEndorser& other = world.AddEndorser(1, 0);
   AddCollection(world, {"Org1MSP"});
-  // Whatever the interest says, which leaves out collections whose keys have policies of their own.
-  const auto refused = world.Ask("Endorse", world.EndorseRequest({}, "password"));
-  EXPECT_EQ(refused->code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(refused->end()->message, HasSubstr("retry specifying trusted endorsing organizations"));
-  EXPECT_THAT(other.answers.asked, IsEmpty());
+  for (int round = 0; round < 2; ++round) {
+    // Whatever the interest says, which leaves out collections whose keys have policies of their own.
+    const auto refused = world.Ask("Endorse", world.EndorseRequest({}, "password"));
+    EXPECT_EQ(refused->code(), StatusCode::kFailedPrecondition);
+    EXPECT_THAT(refused->end()->message, HasSubstr("retry specifying trusted endorsing organizations"));
+    EXPECT_THAT(other.answers.asked, IsEmpty());
+  }
   EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer0.org2")) << "without any";
 
   AddCollection(world, {"Org1MSP", "Org2MSP"});
@@ -230,10 +232,12 @@ TEST(GatewayEndorse, TransientDataStaysIfNobodyHereHasTheChaincode) {
   world.members.members[0].chaincodes = {LifecycleOfNode()};
   OtherEndorser& other = world.AddEndorser(1, 0);
   world.own.answers.LackChaincode();
-  const auto refused = world.Ask("Endorse", world.EndorseRequest({}, "password"));
-  EXPECT_EQ(refused->code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(refused->end()->message, HasSubstr("retry specifying endorsing organization(s)"));
-  EXPECT_THAT(other.answers.asked, IsEmpty());
+  for (int round = 0; round < 2; ++round) {
+    const auto refused = world.Ask("Endorse", world.EndorseRequest({}, "password"));
+    EXPECT_EQ(refused->code(), StatusCode::kFailedPrecondition);
+    EXPECT_THAT(refused->end()->message, HasSubstr("retry specifying endorsing organization(s)"));
+    EXPECT_THAT(other.answers.asked, IsEmpty());
+  }
   DefineChaincode(world.chain, "basic", 1, SignedByMembersOf({"Org2MSP"}));
   EXPECT_THAT(world.Endorse(), ElementsAre("peer0.org2")) << "without any";
   EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org2MSP"}, "password")), ElementsAre("peer0.org2"));

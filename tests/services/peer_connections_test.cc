@@ -4,7 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "services/gateway/peer_trust.h"
 #include "simulation/world.h"
+#include "testnet/network.h"
 
 namespace grapevine::services {
 namespace {
@@ -43,8 +45,27 @@ struct ConnectedWorld {
 TEST(PeerConnections, AreThoseOfTheOrganisationThatIsAsked) {
   ConnectedWorld world;
   EXPECT_EQ(world.Ask(), "answered");
-  EXPECT_EQ(world.Ask("Org1MSP"), "not of Org1MSP") << "though there is a connection to the same place";
-  EXPECT_EQ(world.Ask(), "answered");
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(world.Ask("Org1MSP"), "not of Org1MSP") << "though there is a connection to the same place";
+    EXPECT_EQ(world.Ask(), "answered");
+  }
+}
+
+TEST(PeerConnections, ATlsCertificateMustComeFromTheOrganisationThatIsAsked) {
+  const testnet::Network network({.peers = 1});
+  const testnet::Network namesake({.seed = 2, .organizations = 1, .peers = 1});
+  const auto authority = msp::Certificate::FromPem(network.organizations()[0].tls_ca.certificate).value();
+  const auto is_trusted = [&](const testnet::Member& peer) {
+    base::PeerInfo info;
+    info.secure = true;
+    info.certificate = base::Bytes::Copy(msp::Certificate::FromPem(peer.tls_certificate).value()->der());
+    return CheckIssuer(info, {authority}).has_value();
+  };
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_FALSE(is_trusted(network.peer(1, 0)));
+    EXPECT_FALSE(is_trusted(namesake.peer(0, 0))) << "its CA has the same name, but another key";
+    EXPECT_TRUE(is_trusted(network.peer(0, 0)));
+  }
 }
 
 // As after a configuration that replaces the organisation's CAs. A busy connection is never made anew.

@@ -103,8 +103,10 @@ TEST(StateQueries, WhoeverMayReadBlocksMayAsk) {
 TEST(StateQueries, NoChaincodeIsInstalled) {
   QueryWorld world;
   const Question question{.channel = "", .chaincode = "_lifecycle", .arguments = {"QueryInstalledChaincodes", ""}};
-  EXPECT_EQ(world.Ask(question, world.admin).response().status(), 200);
-  EXPECT_THAT(world.Ask(question).response().message(), HasSubstr("is not an admin"));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(world.Ask(question, world.admin).response().status(), 200);
+    EXPECT_THAT(world.Ask(question).response().message(), HasSubstr("is not an admin"));
+  }
 }
 
 TEST(StateQueries, AnUnknownChaincode) {

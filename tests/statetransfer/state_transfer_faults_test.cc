@@ -106,6 +106,7 @@ TEST_F(StateTransferFaults, AnswererThatIsNoReaderIsNotBelieved) {
   EXPECT_EQ(server(1).requests.size(), 1U);
   EXPECT_EQ(Refused("not_reader"), 1U);
   EXPECT_EQ(Unanswered("not_reader"), 1U);
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return Refused("not_reader") == 2; }, 5min));
   EXPECT_TRUE(sink_->offers.empty());
 }
 
