@@ -197,28 +197,45 @@ func (a *audit) hasSecrets(m *member) error {
 	return nil
 }
 
-// hasErased leaves out the files of Fabric's peers, which keep deleted values until some later compaction.
+// hasErased leaves out the files of Fabric's peers, which keep deleted values until some later compaction. In a shared
+// folder it includes the transient store, where Grapevine keeps a copy for the Fabric peer.
 func (a *audit) hasErased(m *member) error {
 	folder := m.dataFolder()
 	if _, err := os.Stat(folder + "grapevine-node"); err == nil {
-		folder += "grapevine-node/"
+		_, copyErr := a.searchRemoved(m, folder+"transientstore/")
+		return errors.Join(copyErr, a.hasOnlyHeldValues(m, folder+"grapevine-node/"))
 	}
 	if _, err := os.Stat(folder + "grapevine"); err != nil {
 		return nil
 	}
+	return a.hasOnlyHeldValues(m, folder)
+}
+
+// searchRemoved returns the markers below a folder. It fails if one belongs to a value that the peer must not have.
+func (a *audit) searchRemoved(m *member, folder string) (map[string]string, error) {
 	files, err := markersBelow(folder)
+	if err != nil {
+		return nil, err
+	}
+	for _, collection := range collections {
+		_, absent := a.chain.keysOf(collection, m)
+		if left := keysIn(files, absent); len(left) > 0 {
+			key := slices.Min(left)
+			return nil, fmt.Errorf("%d values are left, first %s %+v in %s", len(left), key, a.chain.secrets[key], files[markerOf(key)])
+		}
+	}
+	return files, nil
+}
+
+func (a *audit) hasOnlyHeldValues(m *member, folder string) error {
+	files, err := a.searchRemoved(m, folder)
 	if err != nil {
 		return err
 	}
-	isGone := func(key string) bool { return files[markerOf(key)] == "" }
 	for _, collection := range collections {
-		held, absent := a.chain.keysOf(collection, m)
-		if left := slices.DeleteFunc(absent, isGone); len(left) > 0 {
-			key := slices.Min(left)
-			return fmt.Errorf("%d values are left, first %s %+v in %s", len(left), key, a.chain.secrets[key], files[markerOf(key)])
-		}
+		held, _ := a.chain.keysOf(collection, m)
 		// A journal's record headers can split a marker, so a few are not found.
-		if found := len(slices.DeleteFunc(held, isGone)); found < len(held)*9/10 {
+		if found := len(keysIn(files, held)); found < len(held)*9/10 {
 			return fmt.Errorf("the search finds only %d of the %d values of %s", found, len(held), collection.name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // A collection repeats what collections.json says.
@@ -73,6 +74,11 @@ func markersBelow(folder string) (map[string]string, error) {
 		}
 		return err
 	})
+}
+
+// keysIn returns those keys whose markers are in the result of markersBelow.
+func keysIn(files map[string]string, keys []string) []string {
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return files[markerOf(key)] == "" })
 }
 
 func digest(content []byte) []byte {
