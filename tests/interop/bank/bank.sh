@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by the cases soak and upgrade: deploys the chaincode of this folder, and runs its application.
+# Sourced by the cases soak, upgrade and migration: deploys the chaincode of this folder, and runs its application.
 
 # Starts a new network with one Fabric peer in each organisation. Org1 elects a leader, and in Org2 each peer pulls
 # its own blocks.
@@ -44,11 +44,12 @@ stop_peer() {
 
 freeze_between_commits() {
   kill -STOP "$(pid_of "$1")"
-  [ "$(tac "$LOGS/$1.log" | grep -aoE -m 1 '(Received|Committed) block')" = "Received block" ] || return 0
+  is_committing "$1" || return 0
   kill -CONT "$(pid_of "$1")"
   return 1
 }
 
+is_committing() { [ "$(tac "$LOGS/$1.log" | grep -aoE -m 1 '(Received|Committed) block')" = "Received block" ]; }
 quietly() { "$@" >> "$LOGS/cli.log" 2>&1 || { tail -n 1 "$LOGS/cli.log"; return 1; }; }
 has_height() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -ge "$2" ]; }
 install_bank() { quietly as_admin "$1" lifecycle chaincode install "$ART/bank.tgz"; }
@@ -85,6 +86,21 @@ deploy_bank() {
   quietly catches_up peer0.org2 &&
     quietly as_admin peer0.org1 lifecycle chaincode commit "${orderer[@]}" "${definition[@]}" "${endorsers[@]}" &&
     echo "sequence $sequence"
+}
+
+# Usage: form_network PROGRAM PURGES PEER...
+form_network() {
+  local name
+  for name in "${@:3}"; do start_as "$name" "$1" && join "$name" || return; done
+  if $2; then allow_purges || return; fi
+  deploy_bank peer0.org1 peer0.org2 "${@:3}"
+}
+
+# Usage: advances BLOCKS PEER... They all get that many blocks beyond the height of now.
+advances() {
+  local name target=$(($(height peer0.org1) + $1))
+  for name in $PEERS "${@:2}"; do quietly until_true 300 has_height "$name" $target || return; done
+  echo "height $target"
 }
 
 # Usage: start_application "PEER..." OPTION...

@@ -16,7 +16,7 @@ case_upgrade() {
   next=$("$FABRIC_NEXT_BIN/peer" version 2> /dev/null | sed -n 's/^ *Version: //p')
   [[ ${version#v} != 2.4.* ]] || purges=false
   bank_settings peer1.org2 CORE_GRAPEVINE_SHAREDDATAFOLDER=true
-  report 74 "Fabric $version and $("$previous" version | head -n 1) form a network" prepare_upgrade "$previous" $purges "${ours[@]}"
+  report 74 "Fabric $version and $("$previous" version | head -n 1) form a network" form_network "$previous" $purges "${ours[@]}"
   start_application "$PEERS ${ours[*]}" -item 74 -purges=$purges
   report 74 "load before the upgrade" advances 120 "${ours[@]}"
 
@@ -42,21 +42,6 @@ case_upgrade() {
 
 version_at() { http_get "$1" /version | sed -n 's/.*"Version":"\([^"]*\)".*/\1/p'; }
 discovers_all() { discover "$1" peers | jq -e --argjson count "$2" 'map(select(.Chaincodes | index("bank"))) | length == $count'; }
-
-# Usage: prepare_upgrade PROGRAM PURGES PEER...
-prepare_upgrade() {
-  local name
-  for name in "${@:3}"; do start_as "$name" "$1" && join "$name" || return; done
-  if $2; then allow_purges || return; fi
-  deploy_bank peer0.org1 peer0.org2 "${@:3}"
-}
-
-# Usage: advances BLOCKS PEER... They all get that many blocks beyond the height of now.
-advances() {
-  local name target=$(($(height peer0.org1) + $1))
-  for name in $PEERS "${@:2}"; do quietly until_true 300 has_height "$name" $target || return; done
-  echo "height $target"
-}
 
 # Usage: upgrade_orderer VERSION PEER...
 upgrade_orderer() {
