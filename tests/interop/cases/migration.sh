@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Follows docs/migration.md under load: one Fabric peer moves to Grapevine on its own folder, one on a separate folder,
-# and both go back.
+# and both go back. Unlike the page, it takes no backup, and leaves the short pullRetryThreshold set throughout.
 # shellcheck source=tests/interop/bank/bank.sh
 . "$ROOM/bank/bank.sh"
 
