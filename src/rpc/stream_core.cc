@@ -66,11 +66,14 @@ void StreamCore::SetHandler(base::StreamHandler& handler) {
 }
 
 void StreamCore::Send(Bytes message) {
-  if (ended_ || session_ == nullptr || output_ends()) return;
+  if (ended_ || session_ == nullptr || output_ends() || has_refused_message_) return;
   if (message.size() > session_->limits().max_send_message_bytes) {
     auto status = MakeStatus(StatusCode::kResourceExhausted,
                              fmt::format("message of {} bytes to send is larger than the limit of {} bytes",
                                          message.size(), session_->limits().max_send_message_bytes));
+    // The handler hears of it in a later event. Until then the user must not go on as if the message had been sent.
+    has_refused_message_ = true;
+    Finish(status);
     session_->executor().Post([self = shared_from_this(), status = std::move(status)] { self->Violated(status); });
     return;
   }
@@ -104,7 +107,7 @@ base::StreamProgress StreamCore::progress() const {
 }
 
 void StreamCore::HalfClose() {
-  if (ended_ || session_ == nullptr || half_closed_ || !client()) return;
+  if (ended_ || session_ == nullptr || half_closed_ || !client() || has_refused_message_) return;
   half_closed_ = true;
   session_->OutputReady(*this);
 }

@@ -120,6 +120,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::size_t unsent_ = 0;
   std::size_t prepared_ = 0;  // bytes of queue_ already announced in a frame header
   bool half_closed_ = false;
+  bool has_refused_message_ = false;  // A message was too large to send.
   std::optional<base::Status> finish_;
   bool dropping_ = false;
 

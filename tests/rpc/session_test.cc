@@ -244,5 +244,18 @@ TEST_F(SessionTest, UnfinishedMessagesAreBoundedAndGivenBack) {
   EXPECT_TRUE(settings.memory->Take(RequestMemory::kGrantedBytes));
 }
 
+TEST_F(SessionTest, AnAnswerAboveTheSendLimitNeverEndsWithOk) {
+  SessionSettings settings = Settings();
+  settings.limits.max_send_message_bytes = 1000;
+  session_ = std::make_unique<Session>(loop_, settings, std::make_shared<base::PeerInfo>(), *this, metrics_);
+  ASSERT_TRUE(session_->Receive(Hello() + OpenStream(1, "/test/Method")).has_value());
+  stream_->Send(base::Bytes(std::string(1001, 'x')));
+  stream_->Send(base::Bytes("the next message must not take its place"));
+  stream_->Finish({});
+  EXPECT_EQ(stream_->queued_bytes(), 0U);
+  EXPECT_EQ(stream_->finish().value().code, base::StatusCode::kResourceExhausted);
+  EXPECT_EQ(stream_->finish().value().message, "message of 1001 bytes to send is larger than the limit of 1000 bytes");
+}
+
 }  // namespace
 }  // namespace grapevine::rpc
