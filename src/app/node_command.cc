@@ -173,6 +173,10 @@ void PrintStatus(const json& status, std::ostream& out) {
   }
   fmt::print(out, "data in {}\nchannels: {}\n", status.value("dataFolder", ""), status["channels"].size());
   for (const json& channel : status["channels"]) PrintChannel(channel, out);
+  for (const json& channel : status.value("leftOutChannels", json::array())) {
+    fmt::print(out, "  {}: not taken over from the Fabric peer: {}\n", channel.value("channel", ""),
+               Printable(channel.value("reason", "")));
+  }
 }
 
 Result<void> Status(const NodeTarget& target, std::ostream& out) {

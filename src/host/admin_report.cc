@@ -213,6 +213,9 @@ json DescribePeer(runtime::Peer& peer) {
   }
   status["bootstrap"] = configuration.gossip.bootstrap;
   if (!peer.leftovers().empty()) status["warnings"] = peer.leftovers();
+  for (const auto& [name, reason] : peer.LeftOutChannels()) {
+    status["leftOutChannels"].push_back({{"channel", name}, {"reason", reason}});
+  }
   status["channels"] = json::array();
   for (const std::string& name : peer.Channels()) status["channels"].push_back(DescribeChannel(peer, name));
   for (const auto& [name, reason] : peer.StoppedChannels()) {

@@ -455,6 +455,7 @@ void Peer::LeaveChannel(const std::string& channel, Done done) { channels_->Leav
 std::vector<std::string> Peer::Channels() const { return channels_->Running(); }
 const std::map<std::string, base::Error>& Peer::StoppedChannels() const { return channels_->stopped(); }
 std::vector<std::string> Peer::OpeningChannels() const { return channels_->Opening(); }
+const std::map<std::string, std::string>& Peer::LeftOutChannels() const { return channels_->left_out(); }
 const std::vector<std::string>& Peer::PausedChannels() const { return channels_->paused(); }
 std::vector<std::string> Peer::CertificateWarnings(const std::string& channel) const {
   return channels_->CertificateWarnings(channel);

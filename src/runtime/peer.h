@@ -137,6 +137,9 @@ class Peer {
   std::vector<std::string> OpeningChannels() const;
   // `done` runs once, as an event of its own, when there is none of them any more.
   void WhenOpen(base::Task done);
+  // Lists the channels of the Fabric peer that the take-over has left out, each with the reason and the remedy. Joining
+  // a channel takes it off the list, and so does LeaveChannel.
+  const std::map<std::string, std::string>& LeftOutChannels() const;
   // Lists the channels that `grapevine node pause` keeps closed, in order of name.
   const std::vector<std::string>& PausedChannels() const;
   // Says why a channel whose ledger was rolled back keeps the peer from endorsing. Empty if it does not.

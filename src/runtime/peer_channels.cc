@@ -12,6 +12,7 @@
 #include "node/config_channel.h"
 #include "node/join_message.h"
 #include "rpc/tls.h"
+#include "runtime/storage/left_out_channels.h"
 #include "runtime/storage/snapshot_ledger.h"
 
 namespace grapevine::runtime {
@@ -191,6 +192,7 @@ std::vector<msp::ChannelConfigPtr> PeerChannels::Configs() const {
 Result<void> PeerChannels::Open(bool in_background) {
   const auto names = parts_.data.Channels();
   if (!names) return std::unexpected(names.error());
+  if (auto read = ReadLeftOut(); !read) return read;
   paused_ = parts_.data.PausedChannels();
   for (const std::string& name : paused_) {
     log_.Warn("channel {0} is paused: stop the peer and run `grapevine node resume -c {0}` to take part again", name);
@@ -202,6 +204,22 @@ Result<void> PeerChannels::Open(bool in_background) {
     if (!in_background) Opened(name, OpenStoredChannel(parts_.data, name, {}, parts_.stop));
   }
   return {};
+}
+
+Result<void> PeerChannels::ReadLeftOut() {
+  const auto channels = LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Read();
+  if (!channels) return std::unexpected(channels.error());
+  for (const auto& [name, reason] : *channels) {
+    if (parts_.data.HasLedger(name)) continue;
+    left_out_[name] = fmt::format("{}; if this peer need not serve it, `grapevine channel leave -c {}`", reason, name);
+  }
+  return {};
+}
+
+Result<void> PeerChannels::Dismiss(const std::string& name) {
+  auto dismissed = LeftOutRecords(parts_.disk, parts_.configuration.data_folder).Dismiss(name);
+  if (dismissed) left_out_.erase(name);
+  return dismissed;
 }
 
 void PeerChannels::OpenNext() {
@@ -408,6 +426,7 @@ void PeerChannels::SetNode(node::Node* node, msp::MspMessageCrypto* crypto, node
 void PeerChannels::TakePart(const std::string& name) {
   Channel& channel = channels_.at(name);
   channel.state = State::kRunning;
+  left_out_.erase(name);
   if (node_ == nullptr) return;
   auto joined = node_->JoinChannel(
       {.name = name,
@@ -450,12 +469,16 @@ node::AppliedConfiguration PeerChannels::Describe(const std::string& name, const
 // ---- Leaving, and whatever else ends it
 
 Result<void> PeerChannels::Leave(const std::string& name) {
+  if (!IsIn(name) && left_out_.contains(name)) return Dismiss(name);
   if (!IsIn(name)) return NotIn(name);
   if (auto marked = MarkLeft(parts_.data, name); !marked) return marked;
   return Drop(name);
 }
 
 void PeerChannels::Leave(const std::string& name, Done done) {
+  if (!IsIn(name) && left_out_.contains(name)) {
+    return Post([dismissed = Dismiss(name), done = std::move(done)]() mutable { done(dismissed); });
+  }
   if (!IsIn(name) || std::exchange(channels_.at(name).is_leaving, true)) {
     return Post([name, done = std::move(done)]() mutable { done(NotIn(name)); });
   }

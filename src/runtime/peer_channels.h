@@ -69,6 +69,7 @@ class PeerChannels {
   std::vector<std::string> Running() const { return NamesOf(IsRunning); }
   std::vector<std::string> Opening() const { return NamesOf(IsOpening); }
   const std::map<std::string, base::Error>& stopped() const { return stopped_; }
+  const std::map<std::string, std::string>& left_out() const { return left_out_; }
   const std::vector<std::string>& paused() const { return paused_; }
   std::vector<std::string> CertificateWarnings(const std::string& name) const;
   void WhenOpen(base::Task done);
@@ -123,6 +124,8 @@ class PeerChannels {
   State StateOf(const std::string& name) const;
   bool IsIn(const std::string& name) const { return StateOf(name) != State::kLeft && StateOf(name) != State::kJoining; }
 
+  base::Result<void> ReadLeftOut();
+  base::Result<void> Dismiss(const std::string& name);
   void OpenNext();
   void Opened(const std::string& name, base::Result<StoredChannel> stored);
   void TellOpen();
@@ -146,6 +149,7 @@ class PeerChannels {
   std::map<std::string, base::Error> stopped_;                       // why; also while they are joined again
   std::map<std::string, std::weak_ptr<const void>> private_stores_;  // by channel, also after it was left
   std::vector<std::string> paused_;
+  std::map<std::string, std::string> left_out_;  // why the take-over has left them out, and what to do
   std::vector<base::Task> when_open_;
   msp::MspMessageCrypto* crypto_ = nullptr;
   node::Node* node_ = nullptr;

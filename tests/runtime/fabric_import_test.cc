@@ -18,6 +18,7 @@
 
 #include "ledger/block_files.h"
 #include "privatedata/imported_sets.h"
+#include "runtime/operations/operations_peer.h"
 #include "runtime/peer_world.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/storage/block_numbers_file.h"
@@ -194,6 +195,34 @@ TEST_F(FabricImportTest, AChannelThatBeginsWithASnapshotIsLeftOut) {
   EXPECT_THAT(done->ledgers[0].left_out,
               HasSubstr("channel join --snapshot " + (from_ / "snapshots/completed/mychannel/12").string()));
   EXPECT_FALSE(fs::exists(to_ / "ledgersData/chains/chains/mychannel"));
+}
+
+TEST_F(FabricImportTest, AChannelThatIsLeftOutIsATroubleUntilItIsDismissed) {
+  std::ofstream(from_ / "ledgersData/chains/chains/mychannel/bootstrappingSnapshot.info") << "x";
+  ASSERT_EQ(ErrorOfImport(), "");
+  for (const bool dismisses : {false, true}) {
+    const auto peer = world_.Start(world_.Options(0, 0, "data"));
+    const auto troubles = CheckHealth(*peer);
+    ASSERT_EQ(troubles.size(), 1U);
+    EXPECT_THAT(troubles[0].reason, HasSubstr("channel mychannel was not taken over from the Fabric peer"));
+    EXPECT_THAT(troubles[0].reason, HasSubstr("`grapevine channel leave -c mychannel`"));
+    if (!dismisses) continue;
+    EXPECT_TRUE(peer->LeaveChannel("mychannel"));
+    EXPECT_TRUE(CheckHealth(*peer).empty());
+  }
+  ASSERT_EQ(ErrorOfImport(), "") << "a shared folder is taken over at every start";
+  EXPECT_TRUE(CheckHealth(*world_.Start(world_.Options(0, 0, "data"))).empty());
+}
+
+TEST_F(FabricImportTest, AChannelThatIsLeftOutIsNoTroubleOnceItIsJoined) {
+  std::ofstream(from_ / "ledgersData/chains/chains/mychannel/bootstrappingSnapshot.info") << "x";
+  ASSERT_EQ(ErrorOfImport(), "");
+  auto peer = world_.Start(world_.Options(0, 0, "data"));
+  EXPECT_EQ(peer->LeftOutChannels().size(), 1U);
+  ASSERT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
+  EXPECT_TRUE(peer->LeftOutChannels().empty());
+  peer.reset();
+  EXPECT_TRUE(world_.Start(world_.Options(0, 0, "data"))->LeftOutChannels().empty());
 }
 
 TEST_F(FabricImportTest, NothingIsTakenFromAPeerThatRuns) {

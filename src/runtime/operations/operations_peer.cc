@@ -52,6 +52,10 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
   for (const auto& [name, reason] : peer.StoppedChannels()) {
     failed.push_back({.component = "channel", .reason = "channel " + name + " is stopped: " + reason.message});
   }
+  for (const auto& [name, reason] : peer.LeftOutChannels()) {
+    failed.push_back(
+        {.component = "channel", .reason = "channel " + name + " was not taken over from the Fabric peer: " + reason});
+  }
   if (const auto docker = peer.chaincode_host().docker_health(); !docker) {
     failed.push_back({.component = "docker", .reason = docker.error().message});
   }

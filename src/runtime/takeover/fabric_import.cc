@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "runtime/platform/remove_folder.h"
 #include "runtime/storage/block_numbers_file.h"
 #include "runtime/storage/data_folder.h"
+#include "runtime/storage/left_out_channels.h"
 #include "runtime/takeover/fabric_folder.h"
 #include "runtime/takeover/fabric_sets_import.h"
 #include "runtime/takeover/import_step.h"
@@ -163,6 +165,11 @@ Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::stri
   }
   if (auto removed = importer.RemoveAbandonedImports(); !removed) return std::unexpected(removed.error());
   importer.WarnOfUnlistedBlocks(*ledgers);
+  std::map<std::string, std::string> left_out;
+  for (const ImportedLedger& ledger : done.ledgers) {
+    if (!ledger.left_out.empty() && !ledger.was_here && !ledger.is_leaving) left_out[ledger.channel] = ledger.left_out;
+  }
+  if (auto recorded = LeftOutRecords(files, to).Record(left_out); !recorded) return std::unexpected(recorded.error());
   auto packages = (*folder)->CopyPackages(to + "/lifecycle/chaincodes");
   if (!packages) return std::unexpected(packages.error());
   done.packages = std::move(*packages);
