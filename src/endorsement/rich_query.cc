@@ -199,8 +199,8 @@ class RichRows final : public RowSource {
     if (matches.value_or(false)) find_.SpendOnCopies(document, effort);
     if (effort.is_exhausted()) {
       return Fail(ErrorCode::kExhausted,
-                  "the query takes more than {} steps on one document: give it fewer conditions or fields, or simpler "
-                  "regular expressions",
+                  "the query takes more than {} steps on one document, or too much memory for a regular expression: "
+                  "give it fewer conditions or fields, or simpler regular expressions",
                   kMaxStepsOfDocument);
     }
     part_.Spend(kStepsOfKey + value.size() + effort.spent());

@@ -17,6 +17,11 @@ class Effort {
     spent_ += steps;
     return !is_exhausted();
   }
+  // Passes the limit, because the work cannot be finished. An effort without a limit stays as it is.
+  void Exhaust() {
+    if (has_limit()) spent_ = limit_ + 1;
+  }
+  bool has_limit() const { return limit_ != std::numeric_limits<std::uint64_t>::max(); }
   std::uint64_t spent() const { return spent_; }
   bool is_exhausted() const { return spent_ > limit_; }
 

@@ -97,6 +97,7 @@ bool Pattern::Matches(base::ByteView text, Effort* effort) const {
   Steps steps{.effort = effort == nullptr ? unlimited : *effort,
               .left = kMaxSteps + kMaxStepsPerCharacter * text.size(),
               .weight = 1};
+  if (steps.effort.has_limit()) steps.left = std::numeric_limits<std::size_t>::max();
   // The memory of a match stays with its data, so that a pattern must not keep them.
   const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> data(pcre2_match_data_create(1, nullptr),
                                                                                  &pcre2_match_data_free);
@@ -110,9 +111,13 @@ bool Pattern::Matches(base::ByteView text, Effort* effort) const {
   pcre2_set_heap_limit(limits.get(), kMaxKilobytes);
   pcre2_set_callout(limits.get(), &CountStep, &steps);
   steps.effort.Spend(kStride + text.size() / kStride);  // preparing, and looking for the first place
-  // Errors, too, are no match: that a limit is reached, above all.
-  return pcre2_match(code_.get(), reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), 0, 0, data.get(),
-                     limits.get()) >= 0;
+  const int outcome =
+      pcre2_match(code_.get(), reinterpret_cast<PCRE2_SPTR>(text.data()), text.size(), 0, 0, data.get(), limits.get());
+  if (outcome == PCRE2_ERROR_MATCHLIMIT || outcome == PCRE2_ERROR_HEAPLIMIT || outcome == PCRE2_ERROR_DEPTHLIMIT ||
+      outcome == PCRE2_ERROR_NOMEMORY) {
+    steps.effort.Exhaust();
+  }
+  return outcome >= 0;
 }
 
 }  // namespace grapevine::query

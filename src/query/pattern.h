@@ -17,9 +17,8 @@ namespace grapevine::query {
 // One thread at a time.
 class Pattern {
  public:
-  // Steps on one text: for each try of a part of the pattern one, and one for each kStride characters passed. A text on
-  // which a pattern needs more does not match, as with repetitions within repetitions if it nearly fits. Ordinary
-  // patterns take a few for each character; CouchDB gives up later.
+  // Steps on one text: for each try of a part of the pattern one, and one for each kStride characters passed. These
+  // limits apply if the caller's effort has none. A text on which a pattern needs more does not match.
   static constexpr std::size_t kMaxSteps = 1'000'000;
   static constexpr std::size_t kMaxStepsPerCharacter = 10;  // besides
   static constexpr std::size_t kStride = 16;
@@ -31,7 +30,7 @@ class Pattern {
   static base::Result<Pattern> Compile(const std::string& text);
 
   // Whether some part of `text` matches. The steps are counted in `effort`, unless that is null; once it is exhausted,
-  // nothing matches.
+  // nothing matches. A match that runs out of steps or memory exhausts it, so that the caller can report an error.
   bool Matches(base::ByteView text, Effort* effort = nullptr) const;
   // The memory that the pattern keeps.
   std::size_t bytes() const;

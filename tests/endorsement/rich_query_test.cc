@@ -244,9 +244,15 @@ TEST_F(RichQueryTest, ALongSearchGivesWayToOthers) {
 }
 
 TEST_F(RichQueryTest, HardWorkOnShortValuesGivesWayToo) {
-  for (int i = 0; i < 10; ++i) Put(std::to_string(100 + i), R"({"x":")" + std::string(30, 'a') + "b\"}");
+  for (int i = 0; i < 10; ++i) Put(std::to_string(100 + i), R"({"x":")" + std::string(19, 'a') + "b\"}");
   EXPECT_EQ(Ask(R"({"selector":{"x":{"$regex":"^(a+)+$"}}})"), Rows{});
   EXPECT_GE(parts_, 10);
+}
+
+TEST_F(RichQueryTest, ARegularExpressionFindsItsRowOrFails) {
+  Put("k", R"({"x":")" + std::string(6000, 'a') + " bob@example\"}");
+  EXPECT_EQ(Ask(R"({"selector":{"x":{"$regex":"\\w+@example"}},"fields":[]})"), Rows{"k {}"});
+  EXPECT_THAT(Ask(R"({"selector":{"x":{"$regex":"^(a+)+$"}}})"), ElementsAre(HasSubstr("simpler regular expressions")));
 }
 
 TEST_F(RichQueryTest, RefusesMoreWorkOnOneDocumentThanAJobMayTake) {
