@@ -1,5 +1,6 @@
 #include "node/snapshot_queue.h"
 
+#include <algorithm>
 #include <limits>
 
 namespace grapevine::node {
@@ -13,8 +14,14 @@ void SnapshotQueue::AddChannel(const std::string& name, follower::Follower& foll
   follower.HoldAt(0);  // until it is known where to stop
   channel.growth = follower.OnGrowth([this, name] { MakeNext(name); });
   channel.changes
-      .Run([&folder = folder_, name] { return folder.ReadRequests(name); },
-           [this, name](Result<std::set<std::uint64_t>> pending) { WasRead(name, std::move(pending)); })
+      .Run(
+          [&folder = folder_, name] {
+            auto requests = folder.ReadRequests(name);
+            // The peer may have stopped between finishing a snapshot and removing its request.
+            if (requests) std::erase_if(*requests, [&](std::uint64_t block) { return folder.Has(name, block); });
+            return requests;
+          },
+          [this, name](Result<std::set<std::uint64_t>> pending) { WasRead(name, std::move(pending)); })
       .Detach();
 }
 
@@ -48,7 +55,7 @@ Result<SnapshotQueue::Channel*> SnapshotQueue::Find(const std::string& name) {
 
 // The state waits behind the first block of which a snapshot is still to be begun.
 void SnapshotQueue::Hold(Channel& channel) {
-  auto next = channel.pending.begin();
+  auto next = channel.pending.lower_bound(std::max<std::uint64_t>(channel.follower.height(), 1) - 1);
   if (next != channel.pending.end() && channel.making == *next) ++next;
   channel.follower.HoldAt(next == channel.pending.end() ? std::numeric_limits<std::uint64_t>::max() : *next + 1);
 }
@@ -131,15 +138,18 @@ void SnapshotQueue::MakeNext(const std::string& name) {
   Channel& channel = channels_.at(name);
   if (!channel.is_read || channel.making) return;
   const std::uint64_t height = channel.follower.height();
-  while (!channel.pending.empty() && *channel.pending.begin() + 1 < height) {
-    const std::uint64_t missed = *channel.pending.begin();
+  for (const std::uint64_t block : channel.pending) {
+    if (block + 1 >= height) break;
+    if (block < channel.reported_below) continue;
+    channel.reported_below = block + 1;
     environment_.log.Warn(
-        "channel {}: the snapshot of block {} was not complete when the peer stopped: ask for another", name, missed);
-    Forget(name, channel, missed);
+        "channel {}: the snapshot of block {} was not complete when the peer stopped: cancel its request, and ask for "
+        "another",
+        name, block);
   }
   Hold(channel);
-  if (channel.pending.empty() || *channel.pending.begin() + 1 != height) return;
-  channel.making = *channel.pending.begin();
+  if (height == 0 || !channel.pending.contains(height - 1)) return;
+  channel.making = height - 1;
   environment_.log.Info("channel {}: Generating snapshot, last block {}", name, *channel.making);
   channel.job = environment_.workers.Run(
       base::WorkKind::kDisk, [blocks = channel.follower.blocks()] { return blocks.AtOneMoment(); },

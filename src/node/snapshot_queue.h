@@ -18,7 +18,8 @@
 
 namespace grapevine::node {
 
-// Requests survive a restart. Blocks go on being judged while a snapshot is written. One executor.
+// Requests survive a restart. Blocks go on being validated while a snapshot is written. A request whose snapshot was
+// interrupted stays pending until it is cancelled, so that nobody takes it for fulfilled. One executor.
 class SnapshotQueue final : public services::SnapshotRequests {
  public:
   // `folder` is borrowed and must outlive it and its jobs.
@@ -47,6 +48,7 @@ class SnapshotQueue final : public services::SnapshotRequests {
     std::shared_ptr<std::set<std::uint64_t>> accepted = std::make_shared<std::set<std::uint64_t>>();
     bool is_read = false;
     std::set<std::uint64_t> pending;
+    std::uint64_t reported_below = 0;  // The log has named the interrupted requests below this block.
     std::optional<std::uint64_t> making;
     base::Handle growth;
     base::Handle job;  // the job that makes it
