@@ -1,5 +1,8 @@
 #include "app/block_folders.h"
 
+#include <filesystem>
+#include <system_error>
+
 #include "ledger/block_files.h"
 
 namespace grapevine::app {
@@ -8,7 +11,12 @@ namespace {
 
 bool HasBlockFiles(base::FileSystem& files, const std::string& folder) {
   const auto numbers = ledger::ListBlockFiles(files, folder);
-  return numbers ? !numbers->empty() : numbers.error().code == base::ErrorCode::kCorrupt;
+  if (numbers) return !numbers->empty();
+  if (numbers.error().code == base::ErrorCode::kCorrupt) return true;
+  // A channel's folder that cannot be listed must be reported, or the other channels would pass for all of them.
+  const std::filesystem::path path(folder);
+  std::error_code error;
+  return path.parent_path().filename() == "chains" && std::filesystem::is_directory(path, error);
 }
 
 }  // namespace

@@ -25,7 +25,8 @@ struct CommandContext {
   std::string commit;   // the commit of its sources; empty: not known
   std::ostream& out;
   std::ostream& err;
-  int status = 0;  // exit status
+  int status = 0;                  // exit status
+  bool checks_its_output = false;  // The command itself reports output that cannot be written.
 
   // Says why the command failed.
   void Fail(const base::Error& error);

@@ -1,5 +1,8 @@
 #include "app/command_line.h"
 
+#include <poll.h>
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <utility>
@@ -10,6 +13,16 @@
 #include "app/unknown_command.h"
 
 namespace grapevine::app {
+
+namespace {
+
+// Returns whether standard output is a pipe or terminal whose reader has left, as `head` does. That is no error.
+bool HasReaderLeft() {
+  pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
+  return poll(&output, 1, 0) > 0;
+}
+
+}  // namespace
 
 int RunCommandLine(const ProgramInfo& program, std::vector<std::string> arguments, std::ostream& out,
                    std::ostream& err) {
@@ -60,6 +73,9 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
     app.parse(std::move(arguments));
   } catch (const CLI::ParseError& error) {
     return app.exit(error, out, err) == 0 ? 0 : 1;
+  }
+  if (context.status == 0 && !context.checks_its_output && !out.flush() && !HasReaderLeft()) {
+    context.Fail({base::ErrorCode::kIo, "the output is incomplete: it could not be written; is the disk full?"});
   }
   return context.status;
 }

@@ -62,10 +62,10 @@ class Tail {
 
   Result<void> Run() {
     if (const auto begun = Begin(); !begun) return EndedBy(begun.error());
-    for (bool waits = false;; waits = !options_.no_wait) {
+    for (bool waits = false;; waits = !options_.no_wait || position_.block < stored_height_) {
       const auto answer = Ask(waits);
       if (!answer) return EndedBy(answer.error());
-      const bool is_all = answer->next == position_;
+      const bool is_all = answer->next == position_ && position_.block >= stored_height_;
       if (const auto printed = Take(*answer); !printed || !*printed) {
         return printed ? Result<void>() : std::unexpected(printed.error());
       }
@@ -85,8 +85,8 @@ class Tail {
     if (auto connected = Connect(); !connected) return connected;
     const auto info = CallNode(*client_, kAdminGetInfo, CompactJson({{"channel", options_.target.channel}}));
     if (!info) return std::unexpected(info.error());
-    const auto position =
-        FindPosition(info->value("firstBlock", std::uint64_t{0}), info->value("height", std::uint64_t{0}));
+    stored_height_ = info->value("height", std::uint64_t{0});
+    const auto position = FindPosition(info->value("firstBlock", std::uint64_t{0}), stored_height_);
     if (!position) return std::unexpected(position.error());
     position_ = *position;
     return Remember();
@@ -169,6 +169,7 @@ class Tail {
   OutputEnd end_;
   std::unique_ptr<AdminClient> client_;
   FeedPosition position_;
+  std::uint64_t stored_height_ = 0;  // Even --no-wait waits for the validation of the blocks that were stored at first.
   bool is_away_ = false;
 };
 
@@ -193,6 +194,7 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
     auto target = ChooseChannel(options->target);
     if (!target) return std::unexpected(target.error());
     options->target = std::move(*target);
+    context.checks_its_output = true;
     return Tail(*options, context).Run();
   });
   tail->footer(

@@ -13,8 +13,8 @@ using nlohmann::json;
 
 namespace {
 
-constexpr std::size_t kMaxLooked = 100'000;  // missing sets of a channel whose times are compared
-constexpr std::size_t kMaxShown = 100;       // per collection
+constexpr std::size_t kMissingSetsOfPage = 10'000;  // read at a time
+constexpr std::size_t kMaxShown = 100;              // per collection
 
 struct MissingSets {
   json shown = json::array();
@@ -51,17 +51,21 @@ base::Result<json> DescribePrivateData(const PrivateDataFacts& facts) {
   if (!facts.store->IsOpen()) {
     return base::Fail(base::ErrorCode::kUnavailable, "the store of private data is being opened: ask again soon");
   }
-  const auto records = facts.store->ListMissing(std::nullopt, kMaxLooked);
-  if (!records) return std::unexpected(records.error());
   std::map<privatedata::CollectionName, MissingSets> missing;
-  for (const auto& [place, record] : *records) {
-    MissingSets& sets = missing[{place.chaincode, place.collection}];
-    sets.since = std::min(sets.since, record.since);
-    if (sets.shown.size() >= kMaxShown) continue;
-    sets.shown.push_back({{"block", place.block},
-                          {"transaction", place.transaction},
-                          {"id", record.tx_id},
-                          {"since", base::FormatRfc3339(record.since)}});
+  for (std::optional<privatedata::SetPlace> last;;) {
+    const auto records = facts.store->ListMissing(last, kMissingSetsOfPage);
+    if (!records) return std::unexpected(records.error());
+    for (const auto& [place, record] : *records) {
+      MissingSets& sets = missing[{place.chaincode, place.collection}];
+      sets.since = std::min(sets.since, record.since);
+      if (sets.shown.size() >= kMaxShown) continue;
+      sets.shown.push_back({{"block", place.block},
+                            {"transaction", place.transaction},
+                            {"id", record.tx_id},
+                            {"since", base::FormatRfc3339(record.since)}});
+    }
+    if (records->size() < kMissingSetsOfPage) break;
+    last = records->back().first;
   }
   json collections = json::array();
   for (const auto& [name, use] : facts.collections) {

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "app/block_folders.h"
 #include "app/commands.h"
 #include "app/ledger_command.h"
 #include "ledger/block.h"
@@ -166,6 +167,37 @@ TEST_F(LedgerAuditTest, SaysSoIfThereIsNothingToCompareWith) {
   const Outcome outcome = Audit();
   EXPECT_EQ(outcome.status, 0) << outcome.out;
   EXPECT_THAT(outcome.out, HasSubstr("no codes or commit hashes to compare with"));
+}
+
+// Refuses to list the folder "locked", which real permissions would not do for root.
+class UnlistableFiles final : public base::FileSystem {
+ public:
+  using Opened = base::Result<std::unique_ptr<base::File>>;
+
+  base::Result<std::vector<std::string>> List(const std::string& folder) override {
+    if (folder.ends_with("/locked")) return base::Fail(base::ErrorCode::kIo, "Permission denied");
+    return real_.List(folder);
+  }
+  Opened OpenForAppend(const std::string& path) override { return real_.OpenForAppend(path); }
+  Opened OpenForRead(const std::string& path) override { return real_.OpenForRead(path); }
+  base::Result<void> Rename(const std::string& from, const std::string& to) override { return real_.Rename(from, to); }
+  base::Result<void> Remove(const std::string& path) override { return real_.Remove(path); }
+  base::Result<void> MakeFolder(const std::string& folder) override { return real_.MakeFolder(folder); }
+  base::Result<void> SyncFolder(const std::string& folder) override { return real_.SyncFolder(folder); }
+  base::Result<std::unique_ptr<base::FolderLock>> LockFolder(const std::string& folder) override {
+    return real_.LockFolder(folder);
+  }
+
+ private:
+  runtime::PosixFileSystem real_;
+};
+
+TEST_F(LedgerAuditTest, AChannelThatCannotBeListedIsNotPassedOver) {
+  Store();
+  fs::create_directories(folder_.parent_path() / "locked");
+  UnlistableFiles files;
+  EXPECT_THAT(FindBlockFolders(files, scratch_.path().string()),
+              ::testing::ElementsAre(::testing::EndsWith("/locked"), ::testing::EndsWith("/mychannel")));
 }
 
 }  // namespace

@@ -339,5 +339,30 @@ TEST_F(TailCommandTest, SaysWhatIsWrong) {
   EXPECT_THAT(ErrorOf({"--resume", Path("nowhere/position")}), HasSubstr("nowhere/position"));
 }
 
+TEST_F(TailCommandTest, WithoutWaitingItStillPrintsEveryStoredBlock) {
+  Read("state");
+  Start("peer");
+  ASSERT_TRUE(world_.Join(*peer_, ContentOf(chain_ / "genesis.block")));
+  Offer(1, 2);
+  follower::Follower& follower = *peer_->node()->FindChannel("mychannel")->follower();
+  follower.HoldAt(2);
+  world_.Offer(*peer_, 2, ContentOf(chain_ / "blocks" / "2.block"));
+  ASSERT_TRUE(world_.Reaches(*peer_, 3));
+  Pipe pipe(world_.loop, SIZE_MAX);
+  Begin(pipe, {"--no-wait"});
+  ASSERT_TRUE(
+      world_.loop.RunUntil([&] { return status_ || pipe.lines() == PlacesFrom({0, 0}, 2).size(); }, test::kDeadline));
+  follower.HoldAt(UINT64_MAX);
+  ASSERT_TRUE(Ends());
+  EXPECT_EQ(PlacesOf(pipe.text()), PlacesFrom({0, 0}, 3));
+}
+
+TEST(CommandOutput, OutputThatCannotBeWrittenFailsTheCommand) {
+  std::ofstream full("/dev/full");
+  std::ostringstream errors;
+  EXPECT_EQ(RunCommandLine({.version = "1", .commit = ""}, {"version"}, full, errors), 1);
+  EXPECT_THAT(errors.str(), HasSubstr("the output is incomplete"));
+}
+
 }  // namespace
 }  // namespace grapevine::app
