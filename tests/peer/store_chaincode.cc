@@ -1,11 +1,14 @@
 // A chaincode with four functions of tests/interop's labcc, which needs no library of Fabric:
 //   put KEY VALUE, get KEY, putpvt COLLECTION KEY (with the transient field "value"), getpvt COLLECTION KEY
+// It also has rangepvt COLLECTION END, which lists the first rows before that key.
 #include <chrono>
 #include <cstdlib>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
+#include "ledger/varint.h"
 #include "peer/chaincode_shim.pb.h"
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
@@ -28,6 +31,18 @@ std::string TransientValue(const ChaincodeMessage& transaction) {
   return (*payload.mutable_transientmap())["value"];
 }
 
+// Returns "KEY=VALUE;" for each row of a protos.QueryResponse.
+std::string DescribeRows(const std::string& payload) {
+  protos::QueryResponse response;
+  response.ParseFromString(payload);
+  std::string text;
+  for (const auto& row : response.results()) {
+    const base::ByteView pair = row.resultbytes();
+    text += fmt::format("{}={};", ledger::BytesField(pair, 2), ledger::BytesField(pair, 3));
+  }
+  return text;
+}
+
 // Each function is one request to the peer, whose answer is the result.
 class StoreChaincode final : public base::StreamHandler {
  public:
@@ -45,7 +60,9 @@ class StoreChaincode final : public base::StreamHandler {
     message.ParseFromString(bytes.ToString());
     if (message.type() == ChaincodeMessage::TRANSACTION) Invoke(message);
     if (message.type() == ChaincodeMessage::INIT) Complete(message, "", "");
-    if (message.type() == ChaincodeMessage::RESPONSE) Complete(message, message.payload(), "");
+    if (message.type() == ChaincodeMessage::RESPONSE) {
+      Complete(message, ranges_.erase(message.txid()) > 0 ? DescribeRows(message.payload()) : message.payload(), "");
+    }
     if (message.type() == ChaincodeMessage::ERROR) Complete(message, "", message.payload());
     stream_->Read(1);
   }
@@ -66,6 +83,14 @@ class StoreChaincode final : public base::StreamHandler {
     const bool is_private = function.ends_with("pvt");
     const std::string& key = input.args(is_private ? 2 : 1);
     const std::string collection = is_private ? input.args(1) : "";
+    if (function == "rangepvt") {
+      protos::GetStateByRange range;
+      range.set_start_key("\x01");
+      range.set_end_key(key);
+      range.set_collection(collection);
+      ranges_.insert(message.txid());
+      return Send(message, ChaincodeMessage::GET_STATE_BY_RANGE, range.SerializeAsString());
+    }
     if (function.starts_with("get")) {
       protos::GetState get;
       get.set_key(key);
@@ -97,6 +122,7 @@ class StoreChaincode final : public base::StreamHandler {
   }
 
   runtime::EventLoop& loop_;
+  std::set<std::string> ranges_;  // the transactions that wait for rows
   std::unique_ptr<base::Stream> stream_;
 };
 
