@@ -399,5 +399,59 @@ TEST_F(LossTest, WhatCameBeforeASnapshotIsAskedForAgain) {
   ExpectRecovery(content, uses);
 }
 
+// Notes which keys were erased from the disk.
+class ErasureWatch final : public base::KeyValueIndex {
+ public:
+  using Visit = std::function<bool(base::ByteView key, base::ByteView value)>;
+  explicit ErasureWatch(base::KeyValueIndex& index) : index_(index) {}
+
+  base::Result<std::optional<std::string>> Get(base::ByteView key) const override { return index_.Get(key); }
+  base::Result<void> Scan(base::ByteView prefix, const Visit& visit) const override {
+    return index_.Scan(prefix, visit);
+  }
+  base::Result<void> Write(const base::IndexBatch& batch, bool sync) override { return index_.Write(batch, sync); }
+  base::Result<void> Compact(base::ByteView first, base::ByteView end) override {
+    ranges.emplace_back(first, end);
+    return {};
+  }
+  bool HasErased(const std::string& key) const {
+    return std::ranges::any_of(ranges, [&](const auto& range) { return range.first <= key && key < range.second; });
+  }
+
+  std::vector<std::pair<std::string, std::string>> ranges;
+
+ private:
+  base::KeyValueIndex& index_;
+};
+
+TEST_F(LossTest, AWriterErasesFromTheDiskWhatABlockPurges) {
+  Commit("first", kCollection, {{.key = "a", .value = "secret"}});
+  Push("purge", kCollection, {{.key = "a", .is_delete = true}});
+  store_.reset();
+  const Records before = Dump();
+  const auto held = std::ranges::find_if(before, [](const auto& record) { return record.second.contains("secret"); });
+  ASSERT_NE(held, before.end());
+  ErasureWatch index(*index_);
+  simulation::Scheduler scheduler;
+  simulation::SimulatedExecutor executor(scheduler, 1);
+  simulation::SimulatedWorkers workers(executor, 2, {});
+  base::Random random(1);
+  base::Metrics metrics;
+  grapevine::testing::KeptLog log;
+  SetWriter writer({executor, workers, random, metrics, log.logger()},
+                   {.index = index,
+                    .blocks = ledger_->reader(),
+                    .organization = kOrg1,
+                    .chain = [&] { return chain_.View(chain_.height()); }},
+                   "mychannel", {}, {}, [](const std::vector<MissingSet>&) {});
+  scheduler.RunFor(std::chrono::minutes(5));
+  index.ranges.clear();
+  chain_.AddUnsigned(
+      {testing::PrivateTransaction("purge", {{kCollection, {{.key = "a", .is_delete = true, .is_purge = true}}}})});
+  writer.SetHeight(chain_.height());
+  EXPECT_TRUE(scheduler.RunUntil([&] { return index.HasErased(held->first); }, std::chrono::minutes(2)));
+  EXPECT_FALSE(IsAnywhere("secret"));
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

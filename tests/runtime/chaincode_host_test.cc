@@ -6,8 +6,10 @@
 
 #include <filesystem>
 #include <fstream>
+#include <optional>
 
 #include "chaincode/archives.h"
+#include "rpc/client.h"
 #include "runtime/curl.h"
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/posix_files.h"
@@ -174,6 +176,31 @@ TEST_F(ChaincodeHostTest, DevelopmentModeListensOnThisMachineUnlessTheConfigurat
   EXPECT_EQ(ChaincodeListenAddress(configuration_), "0.0.0.0:7052");
   configuration_.chaincode.listen_address = "10.0.0.1:9000";
   EXPECT_EQ(ChaincodeListenAddress(configuration_), "10.0.0.1:9000");
+}
+
+TEST_F(ChaincodeHostTest, ThePortIs7052OfThePeersHost) {
+  AddBuilder("");
+  configuration_.chaincode.listen_address.clear();
+  configuration_.listen_address = "127.0.0.1:9051";
+  EXPECT_EQ(ChaincodeListenAddress(configuration_), "127.0.0.1:7052");
+}
+
+TEST_F(ChaincodeHostTest, APeerWithTlsTakesPlaintextOnlyInDevelopmentMode) {
+  AddBuilder("");
+  configuration_.tls.enabled = true;
+  rpc::GrpcTransport transport(loop_, workers_, rpc::ClientOptions());
+  const auto takes_plaintext = [&] {
+    Start();
+    const std::string line = log_.With("connect to 127.0.0.1:").back();
+    std::optional<bool> connected;
+    const auto dial = transport.Dial("127.0.0.1" + line.substr(line.rfind(':')), std::chrono::minutes(1),
+                                     [&](const auto& connection) { connected = connection.has_value(); });
+    EXPECT_TRUE(loop_.RunUntil([&] { return connected.has_value(); }, std::chrono::minutes(1)));
+    return connected == true;
+  };
+  EXPECT_FALSE(takes_plaintext());
+  configuration_.chaincode.mode = config::kDevelopmentMode;
+  EXPECT_TRUE(takes_plaintext());
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "rpc/socket.h"
 #include "runtime/curl.h"
+#include "runtime/operations/operations_peer.h"
 #include "runtime/platform/event_loop.h"
 #include "support/fixtures.h"
 #include "support/manual_time_loop.h"
@@ -350,6 +351,7 @@ TEST_F(OperationsServerTest, WithoutTlsOtherHostsGetNeitherLogLevelsNorThePage) 
       EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 401")) << path;
     for (const char* path : {"/healthz", "/version", "/metrics"})
       EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 200")) << path;
+    EXPECT_THAT(Get("/troubles"), HasSubstr("no orderer"));
   }
   EXPECT_THAT(PutSpec(R"({"spec":"fatal"})"), HasSubstr("grapevine.operations.trustAllHosts"));
   EXPECT_EQ(log_.spec().ToString(), "info");
@@ -439,6 +441,21 @@ TEST_F(OperationsServerTest, OldTlsAndPlaintextAreRefusedOnASecurePort) {
   Start(SecureOptions(false));
   EXPECT_THAT(Curl(CurlTls() + " --tls-max 1.1", "/version"), EndsWith(" 000"));
   EXPECT_THAT(Get("/version"), ::testing::Not(HasSubstr("200 OK")));
+}
+
+TEST_F(OperationsServerTest, TheConfigurationDecidesWhoNeedsACertificate) {
+  const OperationsTls tls = SecureOptions(false).tls.value();
+  const TlsMaterial material{
+      .server = tls.identity, .client = {}, .authorities = {}, .client_authorities = tls.client_cas};
+  config::OperationsConfig config;
+  EXPECT_FALSE(OperationsOptionsOf(config, material).trust_all_hosts);
+  config.tls.enabled = true;
+  for (const bool is_required : {false, true}) {
+    config.tls.client_auth_required = is_required;
+    Start(OperationsOptionsOf(config, material));
+    EXPECT_THAT(Curl(CurlTls(), "/metrics"), EndsWith(is_required ? " 000" : " 401"));
+    EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/metrics"), EndsWith(" 200"));
+  }
 }
 
 }  // namespace

@@ -110,5 +110,14 @@ TEST(ServedChannelChangeTest, NothingIsEndorsedWhileLedgersAreIncomplete) {
   EXPECT_EQ(world.Ask(info).response().status(), 200);
 }
 
+TEST(ServedChannelChangeTest, AnAdministratorOfAnotherOrganisationJoinsNothing) {
+  ChangeWorld world;
+  world.endorser->AddChannel("mychannel", world.chain);  // Its members pass the check of the creator.
+  const Question join{.chaincode = "cscc", .arguments = {"JoinChain", world.genesis}};
+  EXPECT_THAT(world.Ask(join, world.network.organizations()[1].admin()).response().message(),
+              HasSubstr("expected MSP ID Org1MSP, received Org2MSP"));
+  EXPECT_TRUE(world.control.joined_by.empty());
+}
+
 }  // namespace
 }  // namespace grapevine::services

@@ -340,5 +340,27 @@ TEST_F(ProposalAccess, RichQueriesAndBatchesCheckTheMembersOfACollection) {
   check(protos::ChaincodeMessage::WRITE_BATCH_STATE, batch.SerializeAsString(), "write access");
 }
 
+TEST_F(ProposalAccess, AReaderCommitsNoDefinition) {
+  const Attempt commit = Proposing({.chaincode = "_lifecycle", .arguments = {"CommitChaincodeDefinition", ""}});
+  ExpectRefused(reader_, commit, "/Channel/Application/Writers");
+}
+
+TEST_F(ProposalAccess, TheLedgerAndThePublicStateAreForReaders) {
+  for (const Question& question : {Question{.arguments = {"GetBlockByNumber", "mychannel", "1"}},
+                                   Question{.chaincode = "_state", .arguments = {"Get", "basic", "a"}}}) {
+    EXPECT_EQ(Proposing(question)(reader_), "") << question.chaincode;
+    ExpectRefused(network.orderer_organization().admin(), Proposing(question), "/Channel/Application/Readers");
+  }
+}
+
+TEST_F(ProposalAccess, AnAclMayAdmitAClientThatIsNoWriter) {
+  const Attempt invoke = Proposing({.chaincode = "basic", .arguments = {"put"}});
+  ExpectRefused(reader_, invoke, "/Channel/Application/Writers");
+  protos::ACLs acls;
+  (*acls.mutable_acls())["peer/Propose"].set_policy_ref("Readers");
+  Configure({"Application"}, "ACLs", acls.SerializeAsString());
+  EXPECT_THAT(invoke(reader_), ::testing::HasSubstr("chaincode basic not found"));
+}
+
 }  // namespace
 }  // namespace grapevine::services

@@ -151,5 +151,12 @@ TEST(OrdererBlocks, AChannelThatIsLeftAndANodeThatStops) {
   EXPECT_THAT(stopped->heard(), ElementsAre("block 3", "SERVICE_UNAVAILABLE", "end OK"));
 }
 
+TEST(OrdererBlocks, TheOrderersOrganisationGetsThemToo) {
+  RelayWorld world;
+  const auto listener = world.Listen(Following(3), world.network.orderer_organization().admin());
+  world.Run();
+  EXPECT_THAT(listener->heard(), ElementsAre("block 3"));
+}
+
 }  // namespace
 }  // namespace grapevine::services
