@@ -171,6 +171,11 @@ void DeliverStream::Continue() {
 void DeliverStream::HaveRead(base::Result<base::Bytes> response) {
   busy_ = false;
   if (!response) return Refuse(ReadRefusal(response.error().code), response.error().message);
+  // The read may have waited for long, and the client may have been revoked or have expired meanwhile.
+  if (request_->config_sequence != request_->source.config_sequence() ||
+      request_->expires < context_.environment.executor.WallNow()) {
+    return Continue();
+  }
   // Others may have filled the budget meanwhile: then it is read again later.
   if (HasRoom()) SendBlock(std::move(*response));
 }

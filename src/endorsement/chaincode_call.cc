@@ -45,8 +45,9 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
     return respond_(Fail(ErrorCode::kNotFound, "Failed to get policy manager for channel [{}]", name));
   }
   const auto opened = std::make_shared<Result<std::shared_ptr<Scope>>>();
+  const msp::ChannelConfigPtr config = channel->config();
   pending_ = channel->OpenState(
-      [opened, config = channel->config(), proposal = proposal_,
+      [opened, config, proposal = proposal_,
        &workers = context_.environment.workers](Result<std::shared_ptr<const StateSnapshot>> state) {
         if (!state) {
           *opened = std::unexpected(state.error());
@@ -56,8 +57,15 @@ void ChaincodeCall::OpenChannel(const std::string& name) {
                                           std::make_shared<Simulation>(std::move(*state), proposal->transaction_id));
         (**opened)->signers = msp::AcceptedSigners(config->msp_manager(), std::array{proposal->request});
       },
-      [this, opened] {
-        if (!*opened) return respond_(std::unexpected(opened->error()));
+      [this, opened, name, config] {
+        if (!*opened) {
+          if (opened->error().code == ErrorCode::kUnavailable) scope_->SetUnavailable(opened->error().message);
+          return respond_(std::unexpected(opened->error()));
+        }
+        // A configuration block that came during the wait may have revoked the client.
+        const Channel* const now = context_.Find(name);
+        if (now == nullptr || now->config()->sequence() != config->sequence()) return OpenChannel(name);
+        (**opened)->caller = scope_;
         (**opened)->record = scope_->record;
         scope_ = std::move(**opened);
         CheckAccess();

@@ -57,6 +57,13 @@ class RequestAnswer {
 
  private:
   void Begin() {
+    if (const base::ByteView collection = QueriedCollection(request_); !collection.empty()) {
+      if (auto complete = CheckPrivateQuery(context_, *scope_, requests_->chaincode(), collection); !complete) {
+        scope_->SetUnavailable(complete.error().message);
+        auto respond = std::move(respond_);  // may destroy this object
+        return respond(std::unexpected(complete.error()));
+      }
+    }
     is_search_ = requests_->IsSearch(request_);
     requests_->forms() = context_.values.Find(scope_->config->channel_id(), requests_->chaincode(), request_);
     Run(std::move(request_));

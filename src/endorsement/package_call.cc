@@ -78,17 +78,29 @@ void PackageCall::FindReferences() {
   const std::string name = std::move(channels_.back());
   channels_.pop_back();
   Channel& channel = *context_.Find(name);
-  const auto invocable = std::make_shared<Result<std::map<std::string, InvocableChaincode>>>();
+  using Invocable = Result<std::map<std::string, InvocableChaincode>>;
+  const auto list = [config = channel.config(), organization = context_.parts.msp->id(),
+                     packages = context_.installed()](const StateSnapshot& state) -> Invocable {
+    return ListInvocable(state, *config, organization, *packages);
+  };
+  const auto listed = [this, name](Invocable invocable) {
+    // A package in use would look unused if the channel were left out.
+    if (!invocable)
+      return Fail(base::Wrap(invocable.error(), "the chaincodes of channel {} are not known", name).error());
+    if (!invocable->empty()) invocable_[name] = std::move(*invocable);
+    FindReferences();
+  };
+  // A channel that catches up is described at its height, as by a Fabric peer.
+  if (!channel.current_height() && !channel.is_rebuilding()) {
+    pending_ = channel.ReadState(list, listed);
+    return;
+  }
+  const auto invocable = std::make_shared<Invocable>();
   pending_ = channel.OpenState(
-      [invocable, config = channel.config(), organization = context_.parts.msp->id(),
-       packages = context_.installed()](Result<std::shared_ptr<const StateSnapshot>> state) {
-        // What is not up to date names nothing: it cannot be known now.
-        if (state) *invocable = ListInvocable(**state, *config, organization, *packages);
+      [invocable, list](Result<std::shared_ptr<const StateSnapshot>> state) {
+        *invocable = state ? list(**state) : std::unexpected(state.error());
       },
-      [this, name, invocable] {
-        if (*invocable && !(*invocable)->empty()) invocable_[name] = std::move(**invocable);
-        FindReferences();
-      });
+      [invocable, listed] { listed(std::move(*invocable)); });
 }
 
 void PackageCall::Describe() {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/handle.h"
 #include "base/result.h"
 
@@ -38,6 +39,12 @@ class PrivateSetSink {
   virtual std::optional<base::Handle> AwaitCommitted(const std::string& /*channel*/, std::uint64_t /*height*/,
                                                      std::function<void()> /*done*/) {  // NOLINT(performance-*)
     return std::nullopt;
+  }
+  // Fails with kUnavailable if a query over the collection, in the world state of this height, would lack rows that
+  // are on their way to this peer's store.
+  virtual base::Result<void> CheckComplete(const std::string& /*channel*/, std::uint64_t /*height*/,
+                                           base::ByteView /*chaincode*/, base::ByteView /*collection*/) const {
+    return {};
   }
 };
 

@@ -37,6 +37,11 @@ bool IsQuery(const Proposal& proposal) {
   return arguments.empty() || arguments[0].starts_with("Query") || arguments[0].starts_with("Check");
 }
 
+// Returns whether a proposal to _lifecycle searches the private data of the peer's organisation.
+bool ListsApprovals(const Proposal& proposal) {
+  return !proposal.input.args().empty() && proposal.input.args(0).starts_with("QueryApproved");
+}
+
 }  // namespace
 
 ProposalRun::~ProposalRun() {
@@ -58,6 +63,12 @@ void ProposalRun::Start(bool is_evaluation) {
     report_ = context_.config.observer->Begin(signed_proposal_);
   }
   is_evaluation_ = is_evaluation && record_ == nullptr;
+  Check(target);
+}
+
+void ProposalRun::Check(const ProposalTarget& target) {
+  proposal_ = nullptr;
+  config_ = nullptr;
   judged_ = context_.FindFor(target.chaincode, channel_);
   if (judged_ != nullptr) {
     config_ = judged_->config();
@@ -178,6 +189,10 @@ Result<InvocableChaincode> ProposalRun::FindChaincode(const std::string& name, c
 }
 
 void ProposalRun::LookedUp(LookUp found) {
+  // A configuration block that came meanwhile may have revoked the client, and the state may already be newer.
+  if (const msp::ChannelConfigPtr now = judged_->config(); now == nullptr || now->sequence() != config_->sequence()) {
+    return Check(TargetOf(signed_proposal_));
+  }
   if (!found.readable) return Refuse(StatusCode::kUnavailable, found.readable.error().message);
   if (proposal_ == nullptr && !Accept(std::move(found.proposal))) return;
   if (found.is_duplicate) {
@@ -246,6 +261,11 @@ void ProposalRun::InvokeLifecycle() {
     pending_ = std::move(*waiting);
     return;
   }
+  if (scope_ != nullptr && ListsApprovals(*proposal_)) {
+    const std::string approvals = std::string(validation::kImplicitCollectionPrefix) + context_.parts.msp->id();
+    const auto complete = CheckPrivateQuery(context_, *scope_, validation::kLifecycleNamespace, approvals);
+    if (!complete) return Refuse(StatusCode::kUnavailable, complete.error().message);
+  }
   outcome_.version = kSystemVersion;
   // A response, or nothing: it is about packages.
   auto invoke = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, config = config_, proposal = proposal_,
@@ -268,6 +288,7 @@ void ProposalRun::InvokeLifecycle() {
 }
 
 void ProposalRun::Ended(Result<Message> message) {
+  if (!scope_->unavailable.empty()) return Refuse(StatusCode::kUnavailable, scope_->unavailable);
   if (!message) {
     return FailSimulation(
         fmt::format("failed to execute transaction {}: {}", proposal_->transaction_id, message.error().message));

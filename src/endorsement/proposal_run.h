@@ -63,6 +63,8 @@ class ProposalRun {
     base::Result<InvocableChaincode> invocable{};
   };
 
+  // Checks the proposal against the channel's present configuration, and goes on from there.
+  void Check(const ProposalTarget& target);
   void Checked(CheckedProposal proposal);
   // False: that was the answer, and this object may be gone.
   bool Accept(CheckedProposal proposal);

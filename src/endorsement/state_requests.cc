@@ -64,6 +64,11 @@ bool ReadsPrivateData(const Request& request) {
          NamesCollection(request);
 }
 
+ByteView QueriedCollection(const Request& request) {
+  if (request.type != Message::GET_STATE_BY_RANGE && request.type != Message::GET_QUERY_RESULT) return {};
+  return ledger::BytesField(request.payload, CollectionField(request.type));
+}
+
 Result<QueryAnswer> StateRequests::Answer(const Request& request) {
   // Decodes the payload as what the method takes.
   const auto call = [&]<typename R, typename T>(Result<R> (StateRequests::*method)(const T&)) -> Result<QueryAnswer> {

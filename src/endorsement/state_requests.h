@@ -31,6 +31,8 @@ struct Caller {
 
 // Returns whether the request reads values of a collection.
 bool ReadsPrivateData(const chaincode::Request& request);
+// Returns the collection over which the request begins a range query or a rich query; empty if it does not.
+base::ByteView QueriedCollection(const chaincode::Request& request);
 
 // Answers the requests of one invocation. One thread at a time; calls may block on the disk.
 class StateRequests {

@@ -28,7 +28,8 @@ class ChannelBlocks {
   virtual base::Handle OnGrowth(std::function<void()> grown) = 0;
   // Reads the serialised common.Block `number`, which is below the height. kNotFound if the chain began after it.
   virtual base::Handle ReadBlock(std::uint64_t number, BlockDone done) = 0;
-  // Returns the configuration in force after the last block that is shown. Not null.
+  // Returns the configuration that clients are checked against. It is not null, and never older than the last block
+  // that is shown; it may come from a stored block that is not shown yet.
   virtual msp::ChannelConfigPtr config() const = 0;
 };
 

@@ -224,6 +224,7 @@ void Follower::BuildAnew(const std::string& reason) {
   reason_ = "the world state is rebuilt from the blocks: " + reason;
   environment_.log.Warn("channel {}: {}", channel_, reason_);
   chain_ = {};
+  first_height_ = ledger_.height();
   codes_ = {};
   metrics_.SetHeight(0);
   job_ = environment_.workers.Run(

@@ -82,10 +82,17 @@ class Follower {
   // the first.
   const msp::ChannelConfigPtr& config() const { return chain_.config; }
   std::uint64_t config_number() const { return chain_.config_number; }
+  // The configuration of the ledger's newest configuration block, which need not be validated yet. Clients are checked
+  // against it. The owner sets it before it reports that block with HeightChanged; it is null until then.
+  const msp::ChannelConfigPtr& stored_config() const { return stored_config_; }
+  void SetStoredConfig(msp::ChannelConfigPtr config) { stored_config_ = std::move(config); }
   // Runs after each growth, which may be of several blocks or of all at the start, as an event of its own. May destroy
   // the follower.
   base::Handle OnGrowth(std::function<void()> grown) { return observers_.Add(std::move(grown)); }
   FollowerStatus status() const;
+  // Returns whether it is still validating blocks that the ledger had when the state was opened or removed, as after a
+  // take-over.
+  bool is_rebuilding() const { return chain_.height < first_height_ && state_of_work_ != FollowerState::kStopped; }
 
   // JudgedBlocks says what comes. `done` runs as an event of its own; destroying the handle suppresses it. Callers
   // bound the number of reads that they have going.
@@ -172,6 +179,8 @@ class Follower {
 
   base::Observers<> observers_;
   const msp::ChannelConfigPtr relative_;
+  msp::ChannelConfigPtr stored_config_;
+  std::uint64_t first_height_ = ledger_.height();  // the ledger's when the state was opened or removed
   std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null: they are not known
   bool has_index_work_ = false;
   base::Handle index_retry_;

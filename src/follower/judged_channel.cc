@@ -70,27 +70,46 @@ base::Result<base::Bytes> JudgedChannel::StateIsNotOpen() {
 }
 
 base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
-  const std::optional<std::uint64_t> wanted = current_height_();
+  const std::optional<std::uint64_t> wanted = current_height();
   if (wanted && tip_.height >= *wanted) return Freeze(std::move(use), std::move(done));
+  auto step = std::make_unique<base::Handle>();
+  auto waiting = AwaitHeight(wanted, [this, step = step.get(), use = std::move(use),
+                                      done = std::move(done)](const base::Result<void>& reached) mutable {
+    if (reached) {
+      *step = Freeze(std::move(use), std::move(done));
+      return;
+    }
+    use(std::unexpected(reached.error()));
+    done();
+  });
+  return base::Handle([waiting = std::move(waiting), step = std::move(step)]() mutable {
+    waiting.reset();
+    step.reset();
+  });
+}
+
+std::optional<base::Handle> JudgedChannel::AwaitHeight(std::optional<std::uint64_t> wanted, Reached done) {
+  if (!current_height_ || (wanted && tip_.height >= *wanted)) return std::nullopt;
   struct Wait {
-    UseState use;
-    base::Task done;
-    base::Handle growth;
-    base::Handle pending;
+    Reached done;
+    base::Handle growth{};
+    base::Handle timeout{};
+
+    // The callback may destroy this object.
+    void End(base::Result<void> outcome) {
+      growth.Reset();
+      timeout.Reset();
+      std::exchange(done, nullptr)(std::move(outcome));
+    }
   };
-  auto owned = std::make_unique<Wait>(std::move(use), std::move(done), base::Handle(), base::Handle());
+  auto owned = std::make_unique<Wait>(std::move(done));
   Wait* const wait = owned.get();
-  wait->pending = executor_->After(wanted ? kMaxWait : base::Duration::zero(), [wait] {
-    wait->growth.Reset();
-    wait->use(base::Fail(base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"));
-    auto report = std::move(wait->done);  // which may end the wait
-    report();
+  wait->timeout = executor_->After(wanted ? kMaxWait : base::Duration::zero(), [wait] {
+    wait->End(base::Fail(base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"));
   });
   if (wanted) {
     wait->growth = observers_.Add([this, wait, wanted] {
-      if (tip_.height < *wanted) return;
-      wait->growth.Reset();
-      wait->pending = Freeze(std::move(wait->use), std::move(wait->done));
+      if (tip_.height >= *wanted) wait->End({});
     });
   }
   return base::Handle([owned = std::move(owned)]() mutable { owned.reset(); });

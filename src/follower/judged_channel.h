@@ -52,8 +52,12 @@ class JudgedChannel : public ChannelBlocks {
   std::uint64_t height() const override { return tip_.height; }
   std::uint64_t first_block() const override { return tip_.first_block; }
   msp::ChannelConfigPtr config() const override { return tip_.config; }
-  // Returns the number of the block that brought the configuration.
+  // Returns the number of the newest validated configuration block.
   virtual std::uint64_t config_number() const { return tip_.config_number; }
+  // Returns false while config() is newer than the configuration in the world state.
+  virtual bool is_config_validated() const { return true; }
+  // Returns whether the world state may be older than one that this peer has answered from before.
+  virtual bool is_rebuilding() const { return false; }
   // Returns block first_block() - 1; nothing if the chain does not begin with a snapshot, or the state is not open.
   virtual std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
@@ -90,6 +94,15 @@ class JudgedChannel : public ChannelBlocks {
   // versions. Then `done` runs.
   using UseState = std::move_only_function<void(base::Result<std::shared_ptr<const JudgedState>>)>;
   virtual base::Handle OpenState(UseState use, base::Task done);
+
+  // Returns the height at which the world state is up to date as of now; nothing if validation is far behind or has
+  // stopped.
+  std::optional<std::uint64_t> current_height() const { return current_height_ ? current_height_() : height(); }
+  // Waits until the blocks below `wanted`, a result of current_height, are validated. Returns nothing if they are
+  // already, and `done` does not run then. Otherwise it runs once, in a later event, with kUnavailable if they are not
+  // validated within kMaxWait. Destroying the handle suppresses it; the handle may outlive this object.
+  using Reached = std::move_only_function<void(base::Result<void>)>;
+  std::optional<base::Handle> AwaitHeight(std::optional<std::uint64_t> wanted, Reached done);
 
  protected:
   // Makes a channel without a state. The derived class overrides the functions that its users call: config and

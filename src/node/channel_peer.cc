@@ -75,6 +75,7 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
     parts_.gossip.UpdateChaincodes(setup_.name, {services::LifecycleOfNode()});
     follower_ = std::make_unique<follower::Follower>(environment_, setup_.ledger, *setup_.state, setup_.name,
                                                      config_.follower, setup_.configuration.config);
+    follower_->SetStoredConfig(setup_.configuration.config);
     growth_ = follower_->OnGrowth([this] {
       Advertise();
       if (private_data_) private_data_->HeightChanged();
@@ -112,7 +113,8 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   if (private_data_ && private_data_->companion() != nullptr) {
     responder.find_private_data = [this](const comm::ConnectionInfo& requester, std::uint64_t first, std::uint64_t end,
                                          std::size_t max_bytes, auto done) {
-      return private_data_->companion()->Find(requester, first, end, max_bytes, std::move(done));
+      return private_data_->companion()->Find(requester, first, end, max_bytes, std::move(done),
+                                              setup_.ledger.height());
     };
   }
   responder_ = std::make_unique<statetransfer::StateResponder>(environment_, std::move(responder), setup_.name,
@@ -159,8 +161,9 @@ ChannelPeer::~ChannelPeer() = default;
 
 void ChannelPeer::OfferToApplications() {
   if (private_data_) {
-    private_blocks_ = std::make_unique<HeldPrivateBlocks>(environment_, *private_data_, *follower_,
-                                                          ChainOf(*follower_, setup_.ledger));
+    private_blocks_ = std::make_unique<HeldPrivateBlocks>(
+        environment_, *private_data_, *follower_, ChainOf(*follower_, setup_.ledger),
+        HeldPrivateBlocksConfig{.max_wait = private_data_->listener_wait()});
   }
   offered_ = parts_.services->Offer(setup_.name, *follower_, parts_.members, private_blocks_.get(),
                                     {.endorsed = EndorsedParts{.ledger = setup_.ledger,
@@ -329,6 +332,7 @@ base::Result<void> ChannelPeer::ApplyConfiguration(const base::Bytes& block) {
   auto configuration = setup_.apply(block);
   if (!configuration) return std::unexpected(configuration.error());
   setup_.configuration = std::move(*configuration);
+  if (follower_) follower_->SetStoredConfig(setup_.configuration.config);
   committer_.SetEpoch(setup_.configuration.join.sequence);
   parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join);
   if (deliver_) deliver_->SetSources(setup_.configuration.orderers);

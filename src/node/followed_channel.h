@@ -37,6 +37,19 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
   FollowedChannel& operator=(const FollowedChannel&) = delete;
 
   using JudgedChannel::ReadState;
+  // Returns the newest stored configuration, so that a client that it revokes is refused while validation is behind.
+  msp::ChannelConfigPtr config() const override {
+    msp::ChannelConfigPtr validated = JudgedChannel::config();
+    const msp::ChannelConfigPtr& stored = follower_.stored_config();
+    return validated != nullptr && stored != nullptr && stored->sequence() >= validated->sequence() ? stored
+                                                                                                    : validated;
+  }
+  bool is_config_validated() const override {
+    const msp::ChannelConfigPtr& validated = follower_.config();
+    const msp::ChannelConfigPtr& stored = follower_.stored_config();
+    return validated != nullptr && (stored == nullptr || validated->sequence() >= stored->sequence());
+  }
+  bool is_rebuilding() const override { return follower_.is_rebuilding(); }
   // The block stays known while the state is not open.
   std::optional<follower::SnapshotBlock> snapshot_block() const override {
     return snapshot_block_ ? snapshot_block_ : JudgedChannel::snapshot_block();

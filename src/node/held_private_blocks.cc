@@ -60,17 +60,14 @@ void HeldPrivateBlocks::Changed() {
 
 void HeldPrivateBlocks::Look(std::uint64_t id) {
   Reading& reading = readings_.at(id);
-  if (reading.busy) {
-    reading.changed = true;
-    return;
-  }
-  if (data_.gathered_to() <= reading.block && !reading.late) return;
+  // The wait for the peer's own store has no time limit: the block would lack data that is here.
+  if (reading.busy || data_.gathered_to() <= reading.block) return;
+  if (data_.IsPending(reading.block) && !reading.late) return;
   reading.busy = true;
-  reading.changed = false;
   reading.job = environment_.workers.Run(
       base::WorkKind::kQuery,
-      [request = reading.request, config = follower_.config(), reader = data_.reader(), chain = chain_(),
-       block = reading.block]() -> Result<VisibleSets> {
+      [request = reading.request, config = follower_.stored_config() ? follower_.stored_config() : follower_.config(),
+       reader = data_.reader(), chain = chain_(), block = reading.block]() -> Result<VisibleSets> {
         if (config == nullptr || chain == nullptr) {
           return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");
         }
@@ -81,12 +78,7 @@ void HeldPrivateBlocks::Look(std::uint64_t id) {
       },
       [this, id](Result<VisibleSets> sets) {
         if (!sets) return End(id, std::unexpected(sets.error()));
-        Reading& read = readings_.at(id);
-        read.busy = false;
-        // What has been missing for long may never come.
-        const bool is_coming = sets->missing_since > environment_.executor.WallNow() - 2 * config_.max_wait;
-        if (!is_coming || read.late) return End(id, std::move(sets->transactions));
-        if (read.changed) Look(id);
+        End(id, std::move(sets->transactions));
       });
 }
 

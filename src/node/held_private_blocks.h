@@ -13,7 +13,7 @@
 namespace grapevine::node {
 
 struct HeldPrivateBlocksConfig {
-  // The longest wait for data that this peer lacks and requests from others. A peer that has it answers much sooner.
+  // The longest time that one read waits for data that this peer requests from others.
   base::Duration max_wait = std::chrono::seconds(5);
 };
 
@@ -28,6 +28,11 @@ class HeldPrivateBlocks final : public services::PrivateBlocks {
 
   base::Handle Read(std::uint64_t block, msp::SignedData request,
                     std::move_only_function<void(base::Result<Sets>)> done) override;
+  bool IsPending(std::uint64_t block) const override { return data_.IsPending(block); }
+  std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index,
+                                               std::function<void()> done) override {
+    return data_.AwaitTransaction(block, index, std::move(done));
+  }
 
  private:
   struct Reading {
@@ -35,8 +40,7 @@ class HeldPrivateBlocks final : public services::PrivateBlocks {
     msp::SignedData request;
     std::move_only_function<void(base::Result<Sets>)> done;
     base::Handle job;
-    bool busy = false;     // the job runs
-    bool changed = false;  // since it began
+    bool busy = false;  // the job runs
     base::Handle timer;
     bool late = false;  // takes what there is
   };

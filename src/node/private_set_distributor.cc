@@ -55,6 +55,12 @@ std::optional<base::Handle> PrivateSetDistributor::AwaitCommitted(const std::str
   return found->second->AwaitSettled(height, std::move(done));
 }
 
+base::Result<void> PrivateSetDistributor::CheckComplete(const std::string& channel, std::uint64_t height,
+                                                        base::ByteView chaincode, base::ByteView collection) const {
+  const auto found = channels_.find(channel);
+  return found == channels_.end() ? base::Result<void>() : found->second->CheckComplete(height, chaincode, collection);
+}
+
 // The error takes the place of what is under way.
 void PrivateSetDistributor::FailSoon(std::uint64_t id, base::Error error) {
   distributions_.at(id).step = executor_.After(

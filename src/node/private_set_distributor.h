@@ -31,6 +31,9 @@ class PrivateSetDistributor final : public endorsement::PrivateSetSink {
   // See privatedata::PrivateData::AwaitSettled.
   std::optional<base::Handle> AwaitCommitted(const std::string& channel, std::uint64_t height,
                                              std::function<void()> done) override;
+  // See privatedata::PrivateData::CheckComplete.
+  base::Result<void> CheckComplete(const std::string& channel, std::uint64_t height, base::ByteView chaincode,
+                                   base::ByteView collection) const override;
 
  private:
   struct Distribution {

@@ -24,7 +24,7 @@ BlockCompanion::~BlockCompanion() = default;
 
 Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedReader& reader, CommittedChain& chain,
                                                                std::uint64_t first, std::uint64_t end,
-                                                               std::size_t max_bytes) {
+                                                               std::size_t max_bytes, std::uint64_t stored_height) {
   std::vector<Held> held;
   std::size_t bytes = 0;
   const auto read = reader.ForEachHeld(first, end, [&](const SetPlace& place, base::ByteView rwset) {
@@ -33,7 +33,7 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
     return bytes <= max_bytes;
   });
   if (!read) return std::unexpected(read.error());
-  RightsFinder finder(chain);
+  RightsFinder finder(chain, stored_height);
   for (Held& set : held) {
     auto rights = finder.Find({set.place.chaincode, set.place.collection}, set.place.block);
     if (!rights) return std::unexpected(rights.error());
@@ -43,7 +43,7 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
 }
 
 base::Handle BlockCompanion::Find(const comm::ConnectionInfo& requester, std::uint64_t first, std::uint64_t end,
-                                  std::size_t max_bytes, Done done) {
+                                  std::size_t max_bytes, Done done, std::uint64_t stored_height) {
   const std::uint64_t id = next_search_++;
   Search& search = searches_[id];
   search.requester = requester;
@@ -54,7 +54,9 @@ base::Handle BlockCompanion::Find(const comm::ConnectionInfo& requester, std::ui
   } else {
     search.step = environment_.workers.Run(
         base::WorkKind::kDisk,
-        [reader = reader_, chain, first, end, max_bytes] { return Read(reader, *chain, first, end, max_bytes); },
+        [reader = reader_, chain, first, end, max_bytes, stored_height] {
+          return Read(reader, *chain, first, end, max_bytes, stored_height);
+        },
         [this, id](Result<std::vector<Held>> held) {
           if (held) searches_.at(id).held = std::move(*held);
           Judge(id);

@@ -32,9 +32,10 @@ class BlockCompanion {
   BlockCompanion& operator=(const BlockCompanion&) = delete;
 
   // Finds the private data of blocks `first` up to `end` that the collections admit the requester to, now or when it
-  // was committed. `done` runs once, as an event of its own; destroying the handle suppresses it.
+  // was committed. The present members count only if the blocks below `stored_height` are validated. `done` runs once,
+  // as an event of its own; destroying the handle suppresses it.
   base::Handle Find(const comm::ConnectionInfo& requester, std::uint64_t first, std::uint64_t end,
-                    std::size_t max_bytes, Done done);
+                    std::size_t max_bytes, Done done, std::uint64_t stored_height = 0);
 
  private:
   struct Held {
@@ -51,7 +52,7 @@ class BlockCompanion {
   };
 
   static base::Result<std::vector<Held>> Read(const CommittedReader& reader, CommittedChain& chain, std::uint64_t first,
-                                              std::uint64_t end, std::size_t max_bytes);
+                                              std::uint64_t end, std::size_t max_bytes, std::uint64_t stored_height);
   void Judge(std::uint64_t id);
   void End(std::uint64_t id);
 

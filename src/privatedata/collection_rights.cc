@@ -24,6 +24,8 @@ const std::optional<CollectionTerms>& RightsFinder::TermsIn(const std::string& p
 base::Result<CollectionRights> RightsFinder::Find(const CollectionName& name, std::uint64_t block) {
   CollectionRights rights;
   for (const std::uint64_t time : {block, std::numeric_limits<std::uint64_t>::max()}) {
+    // A definition that the world state has not reached yet may have removed members.
+    if (std::min(time, stored_height_) > chain_.height()) continue;
     const auto package = chain_.CollectionsFor(name.first, time);
     if (!package) return std::unexpected(package.error());
     const auto& terms = TermsIn(*package, name);

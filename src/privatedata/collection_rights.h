@@ -28,7 +28,9 @@ struct CollectionRights {
 // Remembers what it has looked up. One job.
 class RightsFinder {
  public:
-  explicit RightsFinder(CommittedChain& chain) : chain_(chain) {}
+  // While the chain is below `stored_height`, the present members of a collection are not known, and have no rights.
+  explicit RightsFinder(CommittedChain& chain, std::uint64_t stored_height = 0)
+      : chain_(chain), stored_height_(stored_height) {}
 
   // Finds the rights to data that was committed in `block`. They have no policies if there is no such collection.
   base::Result<CollectionRights> Find(const CollectionName& name, std::uint64_t block);
@@ -41,6 +43,7 @@ class RightsFinder {
   const std::optional<CollectionTerms>& TermsIn(const std::string& package, const CollectionName& name);
 
   CommittedChain& chain_;
+  std::uint64_t stored_height_;
   std::map<CollectionName, std::vector<Known>> known_;
 };
 

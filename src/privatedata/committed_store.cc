@@ -298,6 +298,7 @@ Result<void> CommittedStore::Hold(const SetPlace& place, ByteView rwset, const S
   if (was_missing) {
     --use.missing;
     batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
+    found_.push_back(place);
   } else {
     Describe(place, facts);
   }

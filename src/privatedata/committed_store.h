@@ -157,7 +157,10 @@ class CommittedStore : public CommittedReader {
   // Reads progress and use, unless they are known. Nothing as progress: no block was looked at yet.
   base::Result<void> Load();
   // Forgets all that, and changes that are not written.
-  void Reload() { loaded_ = false; }
+  void Reload() {
+    loaded_ = false;
+    found_.clear();
+  }
   const std::optional<GatherProgress>& progress() const { return progress_; }
   // Goes to the disk with the next change, or after some blocks.
   void SetProgress(const GatherProgress& progress) { progress_ = progress; }
@@ -199,6 +202,8 @@ class CommittedStore : public CommittedReader {
 
   // What was removed by purges since the last call.
   std::vector<PurgedValue> TakePurged() { return std::exchange(purged_values_, {}); }
+  // Returns the sets that were missing, and have been stored since the last call.
+  std::vector<SetPlace> TakeFound() { return std::exchange(found_, {}); }
 
   // Returns the blocks whose content was removed since the last call; after Load, also what an earlier process has
   // left. It stays on the disk until KeyValueIndex::Compact has been there.
@@ -252,6 +257,7 @@ class CommittedStore : public CommittedReader {
   std::optional<BlockRange> garbage_;  // the range that the index records
   std::vector<BlockRange> new_garbage_;
   std::vector<PurgedValue> purged_values_;
+  std::vector<SetPlace> found_;
   ValueIndexes indexes_{*index_, prefix_};
 };
 

@@ -105,11 +105,8 @@ class Gatherer::BlockStep {
       const validation::Transaction& transaction = block->transactions[i];
       for (const CommittedSet& set : FindCommittedSets(transaction)) {
         if (set.key_hashes.empty()) continue;
-        if (auto looked =
-                LookAt(transaction, set, {number, i, std::string(set.chaincode), std::string(set.collection)});
-            !looked) {
-          return looked;
-        }
+        const SetPlace place{number, i, std::string(set.chaincode), std::string(set.collection)};
+        if (auto looked = LookAt(transaction, set, place, IsValid(*block, i)); !looked) return looked;
       }
     }
     for (const auto& [place, rwset] : imported_) imported.Remove(place, gatherer_.store_.batch());
@@ -120,7 +117,8 @@ class Gatherer::BlockStep {
   bool is_admitted() const { return is_admitted_; }
 
  private:
-  Result<void> LookAt(const validation::Transaction& transaction, const CommittedSet& set, const SetPlace& place) {
+  Result<void> LookAt(const validation::Transaction& transaction, const CommittedSet& set, const SetPlace& place,
+                      bool is_valid) {
     const auto rights = rights_.Find({place.chaincode, place.collection}, place.block);
     if (!rights) return std::unexpected(rights.error());
     const SetName name{std::string(transaction.id), place.chaincode, place.collection};
@@ -158,7 +156,7 @@ class Gatherer::BlockStep {
     const auto is_missing = store.Miss(place, record);
     if (!is_missing) return std::unexpected(is_missing.error());
     if (!*is_missing) return {};
-    gathered_.missing.push_back(Describe(place, record, *rights));
+    gathered_.missing.emplace_back(Describe(place, record, *rights)).is_valid = is_valid;
     return store.IndexEarlierValues(place, set.writes);
   }
 
@@ -259,7 +257,13 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
   if (auto loaded = store_.Load(); !loaded) return std::unexpected(loaded.error());
   const std::uint64_t height = chain.height();
   if (height == 0) return Gathered();
-  if (!store_.progress()) store_.SetProgress({.next = height, .older = 0, .older_end = height});
+  if (!store_.progress()) {
+    // Readers take the blocks below `next` for complete, so no imported set may still wait there.
+    const auto imported = ImportedSets(index_, channel_).FindBlock(chain.first_block());
+    if (!imported) return std::unexpected(imported.error());
+    const std::uint64_t next = std::min(height, imported->value_or(height));
+    store_.SetProgress({.next = next, .older = 0, .older_end = next});
+  }
   GatherProgress progress = *store_.progress();
   if (progress.next < chain.first_block()) {  // left by an earlier ledger, which ended before this one
     progress.next = chain.first_block();
@@ -281,6 +285,7 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
     }
     store_.SetProgress(progress);
   }
+  gathered.new_missing = gathered.missing.size();
   const std::uint64_t first_block = std::min(chain.first_block(), progress.older_end);
   if (progress.older < first_block) {
     const auto noted = NoteSnapshotSets(store_, chain, rights, organization_, progress, limits_.max_snapshot_keys, now);

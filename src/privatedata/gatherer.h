@@ -27,6 +27,7 @@ struct Gathered {
   std::size_t wrong = 0;            // pushed sets that are not what the transactions say
   std::size_t blocks = 0;           // blocks that were looked at
   bool more = false;                // there are more of them
+  std::size_t new_missing = 0;      // The first so many entries of `missing` belong to new blocks.
 };
 
 // Everything may be done again after a crash, with the same outcome. Used by one job at a time; every method may block

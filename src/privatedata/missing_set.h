@@ -35,6 +35,7 @@ struct MissingSet {
   std::string hash;                        // SHA-256 of the set, as the block has it
   std::vector<std::string> organizations;  // MSP ids of the collection's members
   std::vector<wire::PkiId> endorsers;      // the endorsers in these organisations, which had it first
+  bool is_valid = true;                    // false if the transaction is known to be invalid
 };
 
 }  // namespace grapevine::privatedata

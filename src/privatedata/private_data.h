@@ -28,6 +28,8 @@
 
 namespace grapevine::privatedata {
 
+class AwaitedSets;
+
 // Borrowed; must outlive the channel, and the ledger and the index also the workers' jobs.
 struct PrivateDataParts {
   channel::GossipService& gossip;
@@ -45,10 +47,13 @@ class PrivateData {
  public:
   // AwaitSettled waits so long: time for one peer that is silent, and for another one that answers.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(2);
+  // Listeners wait so long for the missing data of a new block if StoreConfig::pull_time is 0.
+  static constexpr base::Duration kDefaultListenerWait = std::chrono::seconds(5);
 
   PrivateData(const base::Environment& environment, PrivateDataParts parts, const std::string& channel,
               StoreConfig config, PrivateDataLimits limits = {})
       : ledger_(parts.ledger),
+        pull_time_(config.pull_time),
         reader_(parts.index, channel, readers_),
         workers_(environment, parts.index),
         environment_{.executor = environment.executor,
@@ -86,6 +91,7 @@ class PrivateData {
               .gossip = parts.gossip, .index = parts.index, .writer = writer_, .chain = std::move(parts.chain)},
           channel, config, limits);
       collector_->OnGivenUp([this] { changes_.Tell(); });
+      TrackAwaitedSets();
     }
     writer_.OnChange([this] { changes_.Tell(); });
   }
@@ -128,6 +134,20 @@ class PrivateData {
     return base::Handle([wait = std::move(wait)]() mutable { wait.reset(); });
   }
 
+  // Returns how long a listener waits for the data that a new block lacks.
+  base::Duration listener_wait() const {
+    return pull_time_ > base::Duration::zero() ? pull_time_ : kDefaultListenerWait;
+  }
+  // Returns whether private data of a validated block is still to come: the store has not reached the block, or the
+  // block has lacked a set for less than listener_wait(). OnChange's observer runs when that ends.
+  bool IsPending(std::uint64_t block) const;
+  // Waits for the store to reach the block, and then up to StoreConfig::pull_time for what the transaction lacks.
+  // Returns nothing if no wait is needed. Otherwise `done` runs once, in a later event. Destroying the handle
+  // suppresses it; the handle may outlive this object.
+  std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index, std::function<void()> done);
+  // Fails with kUnavailable if a query over the collection at this height would lack rows that are still to come.
+  base::Result<void> CheckComplete(std::uint64_t height, base::ByteView chaincode, base::ByteView collection) const;
+
   // What was pushed and is not committed, as far as that is known here.
   const StoreUse& use() const { return writer_.use(); }
   // What is known of committed private data, by collection.
@@ -147,13 +167,17 @@ class PrivateData {
   const AskedPeers* asked() const { return collector_ ? &collector_->asked() : nullptr; }
 
  private:
+  void TrackAwaitedSets();
+
   const ledger::Ledger& ledger_;
+  const base::Duration pull_time_;
   std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
   CommittedReader reader_;
   StoreWorkers workers_;
   const base::Environment environment_;
   base::Observers<> changes_;
   base::Handle change_;
+  std::shared_ptr<AwaitedSets> awaited_;  // null if nothing is validated here
   SetWriter writer_;
   PushReceiver receiver_;
   SetResponder responder_;

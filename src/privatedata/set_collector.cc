@@ -63,7 +63,20 @@ void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId
   asked_[{set.place.chaincode, set.place.collection}].insert(asked.begin(), asked.end());
   is_alone_ = is_alone_ || asked.empty();
   if (requester_.size() == 0) fetches_.Settled();
+  if (config_.pull_time > base::Duration::zero() && fetches_.Has(set.place)) RetrySoon(set);
   if (new_sets_.erase(set.place) > 0 && given_up_) given_up_();
+}
+
+// Clients wait for the data of new blocks, so its retries do not depend on the rounds, whose pauses may be long.
+void SetCollector::RetrySoon(const MissingSet& set) {
+  to_retry_.push_back(set);
+  if (to_retry_.size() > 1) return;
+  retry_ = environment_.executor.After(kFirstPause, [this] {
+    std::vector<MissingSet> sets = std::exchange(to_retry_, {});
+    std::erase_if(sets, [&](const MissingSet& missing) { return !fetches_.Has(missing.place); });
+    sets.resize(std::min(sets.size(), limits_.max_wanted - std::min(limits_.max_wanted, requester_.size())));
+    requester_.Ask(std::move(sets));
+  });
 }
 
 void SetCollector::AskAgain(std::vector<MissingSet> sets) {

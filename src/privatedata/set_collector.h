@@ -50,6 +50,7 @@ class SetCollector {
  private:
   void Received(std::vector<ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done);
   void NotFound(const MissingSet& set, const std::vector<wire::PkiId>& asked);
+  void RetrySoon(const MissingSet& set);
   void AskAgain(std::vector<MissingSet> sets);
   void Wait();
   void Look();
@@ -70,6 +71,8 @@ class SetCollector {
   AskedPeers asked_;
   std::set<SetPlace> new_sets_;  // those of the requester's sets that are asked for the first time
   std::function<void()> given_up_;
+  std::vector<MissingSet> to_retry_;  // sets of new blocks that were asked for in vain
+  base::Handle retry_;
   std::set<wire::PkiId> members_;  // the channel's members at the last look
 
   // A round goes through everything that is missing, a page at a time.

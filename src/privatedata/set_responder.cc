@@ -36,6 +36,7 @@ struct SetReaders {
   TransientReader pushed;
   CommittedReader committed;
   std::shared_ptr<CommittedChain> chain;  // null: nothing is judged here
+  std::uint64_t stored_height = 0;        // the ledger's height when the answer was begun
 };
 
 // A set as a request's digest names it. There is none if the committed transaction at that place says something else.
@@ -80,7 +81,7 @@ class CommittedNames {
 Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSets& wanted, const base::Bytes& block) {
   CommittedNames names(block);
   std::optional<RightsFinder> rights;
-  if (readers.chain != nullptr) rights.emplace(*readers.chain);
+  if (readers.chain != nullptr) rights.emplace(*readers.chain, readers.stored_height);
   std::vector<FoundSet> found;
   for (const PrivateDataDigest& digest : wanted) {
     const bool is_before_ledger = rights && digest.block < readers.chain->first_block();
@@ -157,6 +158,7 @@ class SetResponder::Impl {
     std::map<std::string, bool> admits;          // by policy, whether it admits the requester
     ReadSets read;
     std::size_t max_bytes = 0;
+    std::uint64_t stored_height = 0;
     base::SteadyTime since;
     base::Handle step;
   };
@@ -169,7 +171,7 @@ class SetResponder::Impl {
   void NextBlock(Id id);
   void Find(Id id, const base::Bytes& block);
   void Judge(Id id);
-  SetReaders Readers() const;
+  SetReaders Readers(const Answer& answer) const;
   void Read(Id id);
   void Respond(Id id);
   void Failed(Id id, const base::Error& error);
@@ -238,6 +240,7 @@ void SetResponder::Impl::Begin(Id id) {
     if (answer.wanted.size() >= limits_.max_blocks && !answer.wanted.contains(digest.block)) continue;
     answer.wanted[digest.block].push_back(digest);
   }
+  answer.stored_height = parts_.ledger.height();
   answer.since = environment_.executor.Now();
   answer.max_bytes = turns_.Reserve(id);
   answer.step = environment_.executor.After(base::Duration::zero(), [this, id] { NextBlock(id); });
@@ -257,7 +260,9 @@ void SetResponder::Impl::Find(Id id, const base::Bytes& block) {
   auto wanted = answer.wanted.extract(answer.wanted.begin());
   answer.step = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [readers = Readers(), wanted = std::move(wanted.mapped()), block] { return FindSets(readers, wanted, block); },
+      [readers = Readers(answer), wanted = std::move(wanted.mapped()), block] {
+        return FindSets(readers, wanted, block);
+      },
       [this, id](Result<std::vector<FoundSet>> found) {
         if (!found) return Failed(id, found.error());
         answering_.at(id).found = std::move(*found);
@@ -265,8 +270,8 @@ void SetResponder::Impl::Find(Id id, const base::Bytes& block) {
       });
 }
 
-SetReaders SetResponder::Impl::Readers() const {
-  return {pushed_, committed_, parts_.chain ? parts_.chain() : nullptr};
+SetReaders SetResponder::Impl::Readers(const Answer& answer) const {
+  return {pushed_, committed_, parts_.chain ? parts_.chain() : nullptr, answer.stored_height};
 }
 
 // The requester is who has authenticated; under the configuration of this moment.
@@ -296,7 +301,7 @@ void SetResponder::Impl::Read(Id id) {
   if (answer.found.empty()) return NextBlock(id);
   answer.step = environment_.workers.Run(
       base::WorkKind::kDisk,
-      [readers = Readers(), found = std::move(answer.found), max_bytes = answer.max_bytes - answer.read.bytes] {
+      [readers = Readers(answer), found = std::move(answer.found), max_bytes = answer.max_bytes - answer.read.bytes] {
         return ReadFoundSets(readers, found, max_bytes);
       },
       [this, id](Result<ReadSets> read) {

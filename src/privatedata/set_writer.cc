@@ -196,6 +196,7 @@ void SetWriter::Worked(StoreOutcome outcome) {
     if (own->second == 0) bytes_of_.erase(own);
   }
   health_.Update(outcome);
+  if (on_outcome_) on_outcome_(outcome);
   TellOfPurged(outcome.purged_values);
   if (outcome.health) {
     loaded_ = true;

@@ -76,6 +76,8 @@ class SetWriter {
   void Suspect();
   // Runs after each job: what is held, missing or looked at may have changed. One observer.
   void OnChange(std::function<void()> changed) { on_change_ = std::move(changed); }
+  // Runs after each job, before any other callback. It must not destroy the writer. One observer.
+  void OnOutcome(std::function<void(const StoreOutcome&)> observe) { on_outcome_ = std::move(observe); }
   // Whether there may be anything that was pushed.
   bool empty() const { return loaded_ && use_.sets == 0; }
 
@@ -114,6 +116,7 @@ class SetWriter {
   PrivateDataLimits limits_;
   OnMissing on_missing_;
   std::function<void()> on_change_;
+  std::function<void(const StoreOutcome&)> on_outcome_;
   const std::shared_ptr<PrivateStore> store_;  // used by the one job only
   base::Counter& wrong_;
   base::Gauge& sets_gauge_;

@@ -18,6 +18,8 @@ namespace {
 constexpr const char* kNote = "grapevine_private_data";
 // A note is two syncs. An earlier copy that lacks less than this is completed all the same, without an alarm.
 constexpr base::Duration kNotePause = std::chrono::seconds(10);
+// After a restart, clients go on waiting for at most so many sets that the newest blocks lack.
+constexpr std::size_t kMaxListedMissing = 10'000;
 
 }  // namespace
 
@@ -112,6 +114,12 @@ Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outc
   outcome.garbage_ranges = store.garbage_ranges();
   outcome.garbage = store.TakeGarbage();
   outcome.purged_values = store.TakePurged();
+  outcome.found = store.TakeFound();
+  if (!std::exchange(has_listed_missing_, true)) {
+    auto listed = store.ListMissing(std::nullopt, kMaxListedMissing);
+    if (!listed) return std::unexpected(listed.error());
+    outcome.listed_missing = std::move(*listed);
+  }
   if (!store.progress()) return {};
   const GatherProgress& progress = *store.progress();
   outcome.gathered_to = progress.next;
@@ -141,7 +149,10 @@ StoreOutcome PrivateStore::Do(const StoreWork& work) {
   outcome.pushed = pushed_.Add(work.pushed);
   if (work.chain != nullptr) {
     outcome.health = DoWithChain(work, outcome);
-    if (!outcome.health) gatherer_.Reload();
+    if (!outcome.health) {
+      gatherer_.Reload();
+      has_listed_missing_ = false;
+    }
   } else {
     outcome.gathered.wrong = DropWrongSets(work.first_block, work.end_block);
   }

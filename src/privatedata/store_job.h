@@ -62,6 +62,9 @@ struct StoreOutcome {
   IndexWork indexing{};
   IndexGarbage index_garbage{};
   std::vector<BlockRange> garbage_ranges{};  // Only these parts of `garbage` have any.
+  std::vector<SetPlace> found{};             // These sets were missing, and are stored now.
+  // The newest missing sets on the disk. Only the first job, and the first after a failure, list them.
+  std::vector<std::pair<SetPlace, MissingRecord>> listed_missing{};
 };
 
 // One thread at a time; blocks on the disk. `index` must outlive it.
@@ -94,6 +97,7 @@ class PrivateStore {
   std::optional<std::uint64_t> noted_;
   base::WallTime noted_at_{};
   std::optional<std::string> damage_mark_;  // as the last job without a chain has seen it
+  bool has_listed_missing_ = false;
 };
 
 }  // namespace grapevine::privatedata

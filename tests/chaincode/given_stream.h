@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -54,7 +55,8 @@ class GivenChaincode {
   std::size_t waiting() const { return waiting_.size(); }
 
   std::vector<Message> heard;
-  bool takes = true;  // at once
+  std::function<void(const Message&)> on_message;  // runs for each message that is heard
+  bool takes = true;                               // at once
   base::PeerInfo info;
   std::string refusal;  // with which the peer has finished the stream
 
@@ -69,7 +71,8 @@ class GivenChaincode {
     void SetHandler(base::StreamHandler& handler) override { handler_ = &handler; }
     void Send(base::Bytes bytes) override {
       Message message;
-      if (message.ParseFromString(bytes.ToString())) chaincode_.heard.push_back(std::move(message));
+      if (message.ParseFromString(bytes.ToString())) chaincode_.heard.push_back(message);
+      if (chaincode_.on_message) chaincode_.on_message(message);
       ++unsent_;
       if (chaincode_.takes) Take();
     }

@@ -1,6 +1,7 @@
 // Committed private data of a complete node
 // that knows what its blocks mean.
 #include "ledger/rwset/rwset.pb.h"
+#include "privatedata/collection_policy.h"
 #include "privatedata/private_data_world.h"
 #include "privatedata/value_cursor.h"
 #include "privatedata/visible_sets.h"
@@ -138,6 +139,35 @@ TEST_F(CommittedTest, WhatIsMissingComesFromAMemberWithinMilliseconds) {
   ASSERT_TRUE(RunUntil(
       [&] { return reader.Read({1, 0, testing::kChaincode, testing::kCollection}).value() == PrivateSet("42"); }));
   EXPECT_LT(world_.scheduler().Now() - since, 100ms);
+}
+
+// The second organisation is a member from block 2 on, and no longer from block 4 on.
+TEST_F(CommittedTest, AStateThatIsBehindAdmitsNoFormerMember) {
+  meaning_->Define(testing::kChaincode, 2, testing::ConfigsFor({kOrg1, kOrg2}, testing::kCollection));
+  meaning_->Define(testing::kChaincode, 3, testing::ConfigsFor({kOrg1}, testing::kCollection));
+  ASSERT_TRUE(PushAndWait(*endorser_, PushOf("early", "1")));
+  ASSERT_TRUE(PushAndWait(*endorser_, PushOf("late", "4")));
+  for (const std::string& transaction :
+       {TransactionWith("early", "1"), std::string("adds"), std::string("removes"), TransactionWith("late", "4")}) {
+    Commit({transaction});
+  }
+  ASSERT_TRUE(Gathered(5));
+  judged_ = 3;  // The state is being rebuilt.
+  for (const std::uint64_t block : {1U, 4U}) {
+    EXPECT_EQ(AskFor(*stranger_, DigestOf("", block, 0)), Sets()) << block;
+    EXPECT_TRUE(TransferTo(*stranger_, block).empty()) << block;
+  }
+  EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)), Sets{PrivateSet("1")}) << "its right at the commit is known";
+  EXPECT_EQ(AskFor(*member_, DigestOf("", 4, 0)), Sets());
+  judged_ = 5;
+  EXPECT_EQ(AskFor(*member_, DigestOf("", 4, 0)), Sets{PrivateSet("4")});
+}
+
+TEST(ImplicitCollection, IsShownInEventsToItsOrganisationOnly) {
+  const CollectionTerms terms = FindCollection("", "_implicit_org_Org1MSP").value();
+  EXPECT_TRUE(terms.member_only_read);
+  EXPECT_TRUE(terms.IsMember(kOrg1));
+  EXPECT_FALSE(terms.IsMember(kOrg2));
 }
 
 }  // namespace

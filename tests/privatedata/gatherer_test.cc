@@ -587,5 +587,14 @@ TEST_F(GathererTest, AMissingSetRestoresThePrunedEntryOfItsValue) {
   EXPECT_TRUE(index_->Get(entry).value());
 }
 
+TEST_F(GathererTest, ANewStoreDoesNotPassBlocksWhoseImportedSetsStillWait) {
+  for (int i = 0; i < 20; ++i) chain_.AddUnsigned({testing::TransactionWith("tx" + std::to_string(i), "price")});
+  for (std::uint64_t block = 1; block <= 20; ++block) Import(block, PrivateSet("price"));
+  ASSERT_TRUE(gatherer_->Gather(*chain_.View(chain_.height()), kNow));
+  const std::uint64_t next = gatherer_->store().progress().value().next;
+  EXPECT_LT(next, chain_.height());
+  EXPECT_EQ(Held(next - 1), PrivateSet("price"));
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

@@ -95,6 +95,7 @@ bool DiscoveryCall::Concerns(const std::string& channel) const {
 }
 
 void DiscoveryCall::AnswerNext() {
+  checked_channel_ = nullptr;
   if (answered_ == request_.queries_size()) {
     return End({.status = {}, .response = base::Bytes(response_.Take())});
   }
@@ -106,11 +107,13 @@ void DiscoveryCall::AnswerNext() {
     return may_come ? Refuse(StatusCode::kUnavailable, kOpeningChannels) : Deny("the peer is not in that channel");
   }
   DiscoveryChannel& channel = found->second;
+  checked_channel_ = &channel.judged;
+  checked_sequence_ = channel.judged.config()->sequence();
   pending_ = context_.environment.workers.Run(
       base::WorkKind::kVerify,
       [config = channel.judged.config(), request = signature_] { return CheckWriter(*config, request); },
       [this, &query, &channel](const Result<void>& allowed) {
-        allowed ? AnswerAboutChannel(query, channel) : Deny(allowed.error().message);
+        allowed ? AnswerWhenCurrent(query, channel) : Deny(allowed.error().message);
       });
 }
 
@@ -129,6 +132,19 @@ void DiscoveryCall::AnswerAboutPeer() {
         if (members == nullptr) return AddError("the peer serves no channel");
         Add(DescribePeers(Listed(members->Known())));
       });
+}
+
+// Endorsement policies, the members of collections and the described configuration come from the world state.
+void DiscoveryCall::AnswerWhenCurrent(const discovery::Query& query, DiscoveryChannel& channel) {
+  const bool needs_current = query.has_cc_query() || !query.peer_query().filter().chaincodes().empty() ||
+                             (query.has_config_query() && !channel.judged.is_config_validated());
+  if (!needs_current) return AnswerAboutChannel(query, channel);
+  auto waiting = channel.judged.AwaitHeight(
+      channel.judged.current_height(), [this, &query, &channel](const Result<void>& reached) {
+        reached ? AnswerAboutChannel(query, channel) : Refuse(StatusCode::kUnavailable, reached.error().message);
+      });
+  if (!waiting) return AnswerAboutChannel(query, channel);
+  pending_ = std::move(*waiting);
 }
 
 void DiscoveryCall::AnswerAboutChannel(const discovery::Query& query, DiscoveryChannel& channel) {
@@ -255,6 +271,8 @@ void DiscoveryCall::Deny(std::string_view reason) {
 void DiscoveryCall::AddError(std::string message) { Add(ErrorResult(std::move(message))); }
 
 void DiscoveryCall::AddSerialized(base::ByteView result) {
+  // A configuration block that came meanwhile may have revoked the client, so the query begins again.
+  if (checked_channel_ != nullptr && checked_channel_->config()->sequence() != checked_sequence_) return AnswerNext();
   response_.Element(1, result);
   ++answered_;
   AnswerNext();

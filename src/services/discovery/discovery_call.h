@@ -53,6 +53,7 @@ class DiscoveryCall {
   std::size_t CountQuestions() const;
   void AnswerNext();
   void AnswerAboutPeer();
+  void AnswerWhenCurrent(const discovery::Query& query, DiscoveryChannel& channel);
   void AnswerAboutChannel(const discovery::Query& query, DiscoveryChannel& channel);
   void DescribeChannel(DiscoveryChannel& channel);
   void ListMembers(const protos::ChaincodeInterest& filter, DiscoveryChannel& channel);
@@ -74,6 +75,9 @@ class DiscoveryCall {
   int answered_ = 0;            // so many queries
   wire::FieldWriter response_;  // a discovery.Response
   bool has_logged_denial_ = false;
+  // The channel of the present query, and the configuration that the client is checked against. Null without a channel.
+  const JudgedChannel* checked_channel_ = nullptr;
+  std::uint64_t checked_sequence_ = 0;
   base::Handle pending_;
 };
 

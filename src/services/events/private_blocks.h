@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "base/handle.h"
@@ -20,9 +21,18 @@ class PrivateBlocks {
   // Serialised rwset.TxPvtReadWriteSet messages by the index of their transaction.
   using Sets = std::map<std::uint64_t, std::string>;
   // Reads the private data of a judged block that the signer of `request` may see. Data that is on its way to this peer
-  // is waited for, though not for long. `done` runs as an event of its own; destroying the handle suppresses it.
+  // is waited for. `done` runs as an event of its own; destroying the handle suppresses it.
   virtual base::Handle Read(std::uint64_t block, msp::SignedData request,
                             std::move_only_function<void(base::Result<Sets>)> done) = 0;
+
+  // Returns whether private data of a validated block is still on its way to this peer's store.
+  virtual bool IsPending(std::uint64_t /*block*/) const { return false; }
+  // Waits for the private data of the transaction with this index in the block. Returns nothing if no wait is needed,
+  // and `done` does not run then. Otherwise it runs once, in a later event; destroying the handle suppresses it.
+  virtual std::optional<base::Handle> AwaitTransaction(std::uint64_t /*block*/, std::uint64_t /*index*/,
+                                                       std::function<void()> /*done*/) {  // NOLINT(performance-*)
+    return std::nullopt;
+  }
 };
 
 }  // namespace grapevine::services

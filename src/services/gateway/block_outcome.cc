@@ -7,6 +7,7 @@
 #include "ledger/block.h"
 #include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
+#include "ledger/varint.h"
 #include "services/nested_fields.h"
 #include "wire/field_reader.h"
 #include "wire/field_writer.h"
@@ -38,17 +39,33 @@ void AppendEvent(std::size_t position, base::ByteView event, GrowingResponses& r
   events.response += wire::FieldWriter().Element(1, event).Take();
 }
 
-// `transaction` is the serialised common.Envelope of a valid transaction.
-void AppendEvents(std::size_t position, base::ByteView transaction, GrowingResponses& responses) {
+// Returns whether a serialised protos.TransactionAction has the hash of a private read-write set.
+bool ActionWritesPrivateData(base::ByteView action) {
+  // The path is payload, action, proposal response payload, extension, results.
+  for (const std::uint32_t field : {2U, 2U, 1U, 2U, 1U}) action = ledger::BytesField(action, field);
+  for (wire::FieldReader namespaces(action); namespaces.Next();) {
+    if (!namespaces.field().IsBytes(2)) continue;
+    for (wire::FieldReader collections(namespaces.field().bytes); collections.Next();) {
+      if (collections.field().IsBytes(3) && !ledger::BytesField(collections.field().bytes, 3).empty()) return true;
+    }
+  }
+  return false;
+}
+
+// Appends the events of a valid transaction, a serialised common.Envelope. Returns whether it writes private data.
+bool ReadActions(std::size_t position, base::ByteView transaction, GrowingResponses& responses) {
   const auto info = msp::InspectTransaction(transaction);
-  if (!info || info->type != ::common::ENDORSER_TRANSACTION) return;
+  if (!info || info->type != ::common::ENDORSER_TRANSACTION) return false;
   const auto data = msp::TransactionData(transaction);
-  if (!data) return;
+  if (!data) return false;
+  bool writes_private_data = false;
   for (wire::FieldReader actions(*data); actions.Next();) {
     if (!actions.field().IsBytes(1)) continue;
     const auto event = EventOfAction(actions.field().bytes);
     if (event && !event->empty()) AppendEvent(position, *event, responses);
+    writes_private_data = writes_private_data || ActionWritesPrivateData(actions.field().bytes);
   }
+  return writes_private_data;
 }
 
 }  // namespace
@@ -64,8 +81,8 @@ base::Result<BlockOutcomePtr> ReadOutcome(base::ByteView block) {
   for (std::size_t i = 0; i < codes->size(); ++i) {
     const auto code = static_cast<std::uint8_t>((*codes)[i]);
     const std::string id = ledger::TransactionId(view->transactions[i]);
-    if (!id.empty()) outcome->transactions.try_emplace(id, i, code);
-    if (code == 0) AppendEvents(i, view->transactions[i], responses);
+    const bool writes_private_data = code == 0 && ReadActions(i, view->transactions[i], responses);
+    if (!id.empty()) outcome->transactions.try_emplace(id, i, code, writes_private_data);
   }
   for (auto& [chaincode, events] : responses) {
     events.response += wire::FieldWriter().Integer(2, outcome->number).Take();

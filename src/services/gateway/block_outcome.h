@@ -18,6 +18,7 @@ struct BlockOutcome {
   struct Transaction {
     std::size_t position = 0;  // in the block
     std::uint8_t code = 0;
+    bool writes_private_data = false;  // false if it is invalid
   };
   // The events that one chaincode emitted in valid transactions, in the order of the block. Events without name are
   // left out.

@@ -105,7 +105,7 @@ void ChaincodeEvents::Continue() {
       const bool is_gone = outcome.error().code == base::ErrorCode::kNotFound;  // the ledger began after it
       return call_.Fail(is_gone ? StatusCode::kAborted : StatusCode::kUnavailable, outcome.error().message);
     }
-    Send(**outcome);
+    if (permission_->holds()) Send(**outcome);  // Otherwise the client is checked, and the block is read again.
     Continue();
   });
 }

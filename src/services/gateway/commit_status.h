@@ -19,7 +19,8 @@ class CommitStatus final : public GatewayTask {
 
  private:
   void Wait();
-  void Answer(const base::Result<Commit>& commit);
+  void AwaitPrivateData(const Commit& commit);
+  void Answer(const Commit& commit);
 
   GatewayContext& context_;
   GatewayCall& call_;

@@ -25,7 +25,12 @@ void EndorseCall::Start() {
   const ChannelPeers peers = ListPeers(context_, channel_, request_.chaincode);
   can_pass_on_ = std::ranges::any_of(
       peers.others, [&](const Member* peer) { return peer->organization == own && TakesCalls(*peer); });
-  if (can_pass_on_ && !HasChaincode(peers.list->self, request_.chaincode)) return PassOn();
+  current_height_ = channel_.judged.current_height();
+  if (can_pass_on_ && (!current_height_ || !HasChaincode(peers.list->self, request_.chaincode))) return PassOn();
+  if (!current_height_ && request_.organizations.empty()) {
+    return Fail(StatusCode::kUnavailable,
+                "the endorsers are not known: the world state is not up to date: ask another peer");
+  }
   members_ = peers.list;
   endorsers_ = InOrder(context_, channel_, peers);
   request_.organizations.empty() ? AskFirst() : AskNamed();
@@ -86,6 +91,16 @@ void EndorseCall::AskNamed() {
 
 void EndorseCall::Guess(StatusCode code, std::string message) {
   refusal_ = {.code = code, .message = std::move(message), .details = {}};
+}
+
+void EndorseCall::FindOthersWhenCurrent() {
+  auto waiting = channel_.judged.AwaitHeight(current_height_, [this](const Result<void>& reached) {
+    if (!reached) return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + reached.error().message);
+    FindOthers();
+  });
+  if (!waiting) return FindOthers();
+  asked_.clear();
+  search_ = std::move(*waiting);
 }
 
 void EndorseCall::FindOthers(bool is_guess) {
@@ -158,7 +173,7 @@ void EndorseCall::Continue() {
   if (plan_->is_complete()) {
     // Another configuration may require other endorsers, too.
     const bool is_settled = !request_.organizations.empty() || config_ == channel_.judged.config();
-    return is_settled ? Finish() : FindOthers();
+    return is_settled ? Finish() : FindOthersWhenCurrent();
   }
   for (const std::size_t endorser : plan_->Ask()) Ask(endorser);
 }

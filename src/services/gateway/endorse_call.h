@@ -37,6 +37,8 @@ class EndorseCall final : public GatewayTask {
   // No peer that is needed has advertised the chaincode. That takes a while after its definition is committed, so
   // others are asked all the same. The client gets this status if that fails.
   void Guess(base::StatusCode code, std::string message);
+  // Waits for the world state, which says who must endorse and who may see transient data.
+  void FindOthersWhenCurrent();
   void FindOthers(bool is_guess = false);
   // Asks who is still missing, or ends the call.
   void GuessWithoutPlan(const std::string& reason);
@@ -57,6 +59,7 @@ class EndorseCall final : public GatewayTask {
   GatewayChannel& channel_;
   ProposalRequest request_;
   bool can_pass_on_ = false;
+  std::optional<std::uint64_t> current_height_;  // the channel's when the call began
   std::shared_ptr<const MemberList> members_;
   std::vector<const Member*> endorsers_;  // by index, as the plan has them
   std::optional<EndorsementPlan> plan_;   // first for one endorser, then for all

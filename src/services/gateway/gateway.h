@@ -11,6 +11,7 @@
 #include "base/environment.h"
 #include "base/transport.h"
 #include "delivery/orderer_sources.h"
+#include "services/events/private_blocks.h"
 #include "services/gateway/local_queries.h"
 #include "services/judged_channel.h"
 #include "services/judged_state.h"
@@ -69,6 +70,8 @@ struct GatewaySources {
   // Endorse is passed on.
   StateSource state = nullptr;
   std::function<OrderingService()> orderers = {};  // in force now; empty: Submit is passed on
+  // The channel's private data, borrowed as long as the channel. Null: no commit status waits for private data.
+  PrivateBlocks* private_blocks = nullptr;
 };
 
 // Serves the methods from construction to destruction. CommitStatus and ChaincodeEvents are answered from the judged

@@ -45,6 +45,74 @@ Result<void> CheckReadAccess(const msp::ChannelConfig& config, const std::string
 
 }  // namespace
 
+// Answers one query from a channel's world state. The channel may be removed meanwhile.
+class SystemChaincodes::Reading {
+ public:
+  // It runs on a worker, and checks the client against `config`.
+  using Query = std::function<protos::Response(const follower::JudgedState& state, const msp::ChannelConfig& config,
+                                               std::uint64_t config_number)>;
+
+  // With `needs_current`, the query waits until the stored blocks are validated.
+  static base::Handle Start(SystemChaincodes& owner, const std::string& name, bool needs_current, Query query,
+                            Respond done) {
+    auto reading = std::make_unique<Reading>(owner, name, std::move(query), std::move(done));
+    reading->Begin(needs_current);
+    return base::Handle([reading = std::move(reading)]() mutable { reading.reset(); });
+  }
+
+  Reading(SystemChaincodes& owner, std::string name, Query query, Respond done)
+      : owner_(owner),
+        owner_lives_(owner.lifetime_.Watch()),
+        name_(std::move(name)),
+        query_(std::move(query)),
+        done_(std::move(done)) {}
+
+ private:
+  JudgedChannel* FindChannel() const {
+    if (owner_lives_.expired()) return nullptr;
+    const auto found = owner_.channels_.find(name_);
+    return found == owner_.channels_.end() ? nullptr : found->second;
+  }
+
+  void Begin(bool needs_current) {
+    JudgedChannel& channel = *FindChannel();
+    if (!needs_current) return Read(channel);
+    auto waiting = channel.AwaitHeight(channel.current_height(), [this](const Result<void>& reached) {
+      const JudgedChannel* const now = FindChannel();
+      if (reached && now != nullptr) return Read(*now);
+      End(ErrorResponse(reached ? kLeft : reached.error().message, kUnavailable));
+    });
+    if (!waiting) return Read(channel);
+    pending_ = std::move(*waiting);
+  }
+
+  void Read(const JudgedChannel& channel) {
+    const msp::ChannelConfigPtr config = channel.config();
+    pending_ = channel.ReadState([query = query_, config, number = channel.config_number()](
+                                     const follower::JudgedState& state) { return query(state, *config, number); },
+                                 [this, config](protos::Response response) {
+                                   const JudgedChannel* const now = FindChannel();
+                                   if (now == nullptr) return End(ErrorResponse(kLeft, kUnavailable));
+                                   // A configuration block that came meanwhile may have revoked the client, and the
+                                   // state may already be newer.
+                                   if (now->config()->sequence() != config->sequence()) return Read(*now);
+                                   End(std::move(response));
+                                 });
+  }
+
+  // The callback may destroy this object.
+  void End(protos::Response response) { std::exchange(done_, nullptr)(std::move(response)); }
+
+  static constexpr const char* kLeft = "the channel is no longer served here: ask another peer";
+
+  SystemChaincodes& owner_;
+  const std::weak_ptr<const bool> owner_lives_;
+  const std::string name_;
+  const Query query_;
+  Respond done_;
+  base::Handle pending_;
+};
+
 SystemChaincodes::SystemChaincodes(const base::Environment& environment, endorsement::Endorser* endorser,
                                    msp::MspPtr own, ChannelControl* control)
     : environment_(environment), endorser_(endorser), own_(std::move(own)), control_(control) {
@@ -120,10 +188,11 @@ base::Handle SystemChaincodes::AskState(const endorsement::Proposal& proposal, c
     return Refuse(std::move(done), fmt::format("{} of {} takes {} arguments, not {}", function, proposal.chaincode,
                                                expected, arguments.size()));
   }
-  return channel->second->ReadState(
-      [query, arguments = std::move(arguments), config = channel->second->config(),
-       request = proposal.request](const follower::JudgedState& state) {
-        if (const auto allowed = CheckReadAccess(*config, query->resource, request); !allowed) {
+  return Reading::Start(
+      *this, channel->first, /*needs_current=*/true,
+      [query, arguments = std::move(arguments), request = proposal.request](
+          const follower::JudgedState& state, const msp::ChannelConfig& config, std::uint64_t) {
+        if (const auto allowed = CheckReadAccess(config, query->resource, request); !allowed) {
           return ErrorResponse("Failed to authorize invocation due to failed ACL check: " + allowed.error().message);
         }
         return ResponseOf(query->answer({.state = state, .arguments = arguments}));
@@ -153,11 +222,14 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
                                        : denied + fmt::format("Failed to get policy manager for channel [{}]", name));
   }
   if (query == nullptr) return Refuse(std::move(done), fmt::format("{}[Unmapped policy for {}]", denied, resource));
-  return channel->second->ReadState(
+  // Validated blocks never change, so qscc answers at any height. The answers of cscc must be the newest configuration.
+  const bool needs_current = !is_qscc && !channel->second->is_config_validated();
+  return Reading::Start(
+      *this, channel->first, needs_current,
       [query, resource, denied, is_qscc, argument = arguments.size() > 2 ? arguments[2] : "",
-       request = proposal.request, config = channel->second->config(),
-       number = channel->second->config_number()](const follower::JudgedState& state) {
-        const auto allowed = CheckReadAccess(*config, resource, request);
+       request = proposal.request](const follower::JudgedState& state, const msp::ChannelConfig& config,
+                                   std::uint64_t number) {
+        const auto allowed = CheckReadAccess(config, resource, request);
         if (allowed) return ResponseOf(query({.state = state, .argument = argument, .config_number = number}));
         return ErrorResponse(denied + (is_qscc ? "[" + allowed.error().message + "]" : allowed.error().message));
       },

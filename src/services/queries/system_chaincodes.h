@@ -40,6 +40,8 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   base::Handle Invoke(const endorsement::Proposal& proposal, Respond done) override;
 
  private:
+  class Reading;
+
   base::Handle AskState(const endorsement::Proposal& proposal, const std::string& function, Respond done);
   base::Handle AskChannel(const endorsement::Proposal& proposal, const std::string& function, Respond done);
   // Answers the queries of `_lifecycle` without a simulation. It is defined in src/compat/services.
@@ -55,6 +57,7 @@ class SystemChaincodes final : public endorsement::SystemChaincode {
   ChannelControl* const control_;
   std::map<std::string, JudgedChannel*> channels_;
   std::map<std::string, std::unique_ptr<JudgedChannel>> adapters_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::services

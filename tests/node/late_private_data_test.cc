@@ -1,0 +1,132 @@
+// What applications get while private data that the peer is entitled to has not arrived.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "node/serving_node.h"
+
+namespace grapevine::node {
+namespace {
+
+// The newest block has a private transaction, whose data only the endorser has, and a public one.
+struct LateDataNode : ServingNode {
+  explicit LateDataNode(base::Duration pull_retry_threshold = 60s) : ServingNode(pull_retry_threshold) {
+    ids = Store(blocks.Invoke({PrivateWrite("42"), PublicWrite()}));
+    block = height() - 1;
+  }
+
+  void Push() { Send(AddPeer(own, own.nodes[1]), testing::PushOf(ids[0], "42")); }
+  Call Listen(std::uint64_t number) { return Deliver(services::kPrivateBlocks, number, user); }
+  static bool HasAnswer(const Call& call) { return !call().messages.empty(); }
+  static bool HasValue(const Call& listener) {
+    return HasAnswer(listener) && listener().messages[0].contains(testing::PrivateSet("42"));
+  }
+  // Returns what the chaincode answers, or the status of the call.
+  std::string Range() {
+    const Call call = Propose(testing::kChaincode, {"range"}, user);
+    EXPECT_TRUE(RunUntil([&] { return call().status.has_value(); }));
+    if (!HasAnswer(call)) return base::ToString(call().status.value().code);
+    protos::ProposalResponse response;
+    EXPECT_TRUE(response.ParseFromString(call().messages[0]));
+    return response.response().payload() + response.response().message();
+  }
+
+  const testnet::Member& user = own.users[1];
+  std::vector<std::string> ids;
+  std::uint64_t block = 0;
+};
+
+TEST(LatePrivateData, OnlyTheBlockWithItsDataAndItsOwnCommitStatusWait) {
+  LateDataNode node;
+  const auto listener = node.Listen(node.block);
+  const auto status = node.CommitStatus(node.ids[0], node.user);
+  const std::string later = node.Store(node.blocks.Invoke({ServingNode::PublicWrite()}))[0];
+  const std::vector others = {node.CommitStatus(node.ids[1], node.user), node.CommitStatus(later, node.user),
+                              node.Deliver(services::kBlocks, node.block, node.user), node.Listen(1),
+                              node.Propose(testing::kChaincode, {"get"}, node.user)};
+  node.RunFor(1s);
+  for (const auto& other : others) EXPECT_TRUE(node.HasAnswer(other));
+  EXPECT_EQ(node.Range(), "UNAVAILABLE");
+  node.RunFor(11s);
+  EXPECT_FALSE(node.HasAnswer(listener));
+  EXPECT_FALSE(node.HasAnswer(status));
+  node.Push();
+  node.RunFor(1s);
+  EXPECT_TRUE(node.HasValue(listener));
+  EXPECT_TRUE(node.HasAnswer(status));
+  EXPECT_EQ(node.Range(), "1 rows");
+}
+
+TEST(LatePrivateData, TheThresholdEndsTheWaitForGoodAlsoAcrossARestart) {
+  LateDataNode node(20s);
+  node.RunFor(10s);
+  node.Rejoin();
+  const auto listener = node.Listen(node.block);
+  const auto status = node.CommitStatus(node.ids[0], node.user);
+  node.RunFor(9s);
+  EXPECT_FALSE(node.HasAnswer(listener));
+  EXPECT_FALSE(node.HasAnswer(status));
+  node.RunFor(3s);
+  EXPECT_TRUE(node.HasAnswer(listener));
+  EXPECT_FALSE(node.HasValue(listener));
+  EXPECT_TRUE(node.HasAnswer(status));
+  EXPECT_EQ(node.Range(), "0 rows") << "as at a Fabric peer that has committed without the data";
+  node.Rejoin();
+  const auto late_listener = node.Listen(node.block);
+  node.RunFor(1s);
+  EXPECT_TRUE(node.HasAnswer(late_listener));
+}
+
+TEST(LatePrivateData, WithoutAThresholdOnlyListenersWaitForFiveSeconds) {
+  LateDataNode node(0s);
+  const auto listener = node.Listen(node.block);
+  const auto status = node.CommitStatus(node.ids[0], node.user);
+  node.RunFor(4s);
+  EXPECT_TRUE(node.HasAnswer(status));
+  EXPECT_FALSE(node.HasAnswer(listener));
+  node.RunFor(2s);
+  EXPECT_TRUE(node.HasAnswer(listener));
+}
+
+TEST(LatePrivateData, AListenerThatIsRevokedWhileItWaitsGetsNothing) {
+  LateDataNode node;
+  const auto listener = node.Listen(node.block);
+  const auto status = node.CommitStatus(node.ids[0], node.user);
+  node.RunFor(1s);
+  const std::string list =
+      testnet::IssueRevocationList(node.own.ca.issuer, {node.user.serial}, node.network.config().not_before);
+  node.Store(node.blocks.NextConfig(
+      {{.group = {"Application", "Org1MSP"}, .key = "MSP", .value = testnet::MspValue(node.own, {list})}}));
+  node.Push();
+  node.RunFor(1s);
+  protos::DeliverResponse response;
+  ASSERT_TRUE(response.ParseFromString(listener().messages.at(0)));
+  EXPECT_EQ(response.status(), common::FORBIDDEN);
+  EXPECT_EQ(status().status.value().code, base::StatusCode::kPermissionDenied);
+}
+
+TEST(LatePrivateData, NothingIsOmittedWhileThePeersOwnStoreLags) {
+  LateDataNode node(1s);
+  node.RunFor(2s);
+  node.HoldValidation();
+  node.ids = node.Store(node.blocks.Invoke({ServingNode::PrivateWrite("42"), ServingNode::PublicWrite()}));
+  node.Push();
+  node.RunFor(1s);
+  node.private_disk.SetReadOnly(true);
+  node.ReleaseValidation();
+  const auto listener = node.Listen(node.height() - 1);
+  const auto status = node.CommitStatus(node.ids[0], node.user);
+  const auto public_status = node.CommitStatus(node.ids[1], node.user);
+  EXPECT_EQ(node.Range(), "UNAVAILABLE");
+  node.RunFor(20s);
+  EXPECT_TRUE(node.HasAnswer(public_status));
+  EXPECT_FALSE(node.HasAnswer(listener));
+  EXPECT_FALSE(node.HasAnswer(status));
+  node.private_disk.SetReadOnly(false);
+  node.RunFor(2s);
+  EXPECT_TRUE(node.HasValue(listener));
+  EXPECT_TRUE(node.HasAnswer(status));
+  EXPECT_EQ(node.Range(), "1 rows");
+}
+
+}  // namespace
+}  // namespace grapevine::node
