@@ -20,7 +20,7 @@ peer:
     rootcert: {file: tls/ca.crt}
     clientRootCAs: {files: [tls/ca.crt]}
   client: {connTimeout: 3s}
-  gateway: {enabled: true, endorsementTimeout: 30s}
+  gateway: {enabled: true, endorsementTimeout: 30s, broadcastTimeout: 30s}
   discovery: {enabled: true, authCacheEnabled: true, authCacheMaxSize: 1000, authCachePurgeRetentionRatio: 0.75}
   deliveryclient: {blockGossipEnabled: false}
   limits:

@@ -354,6 +354,17 @@ ConfigFindings Advise(const Configuration& configuration) {
          fmt::format("has another port than {} ({}), which others dial", KeyOfEndpoint(configuration), dialled),
          "give both the same port, unless something forwards the one to the other"});
   }
+  if (configuration.gateway_enabled && !ServesGateway(configuration)) {
+    findings.push_back({Severity::kWarning, "peer.discovery.enabled", "false",
+                        "turns the gateway off too, as in Fabric",
+                        "set it to true, or set peer.gateway.enabled to false"});
+  }
+  if (configuration.chaincode_keepalive_seconds > 0) {
+    findings.push_back({Severity::kNote, "chaincode.keepalive",
+                        std::to_string(configuration.chaincode_keepalive_seconds),
+                        "chaincodes in Node.js exit when they get a keepalive message, also from Fabric's peer",
+                        "set it to 0 if this peer runs any"});
+  }
   if (!configuration.has_expiration_check) {
     findings.push_back({Severity::kWarning, "peer.handlers.authFilters", "without ExpirationCheck",
                         "clients whose certificates have expired can invoke chaincodes",

@@ -80,6 +80,17 @@ struct Pkcs11Keys {
   friend bool operator==(const Pkcs11Keys&, const Pkcs11Keys&) = default;
 };
 
+// The system chaincodes that answer: chaincode.system.*, and grapevine.stateQueries.enabled for `_state`.
+struct SystemChaincodeKeys {
+  bool lifecycle = true;
+  bool cscc = true;
+  bool lscc = true;
+  bool qscc = true;
+  bool state = true;
+
+  friend bool operator==(const SystemChaincodeKeys&, const SystemChaincodeKeys&) = default;
+};
+
 struct Configuration {
   std::string id;                 // peer.id, for logs
   base::Endpoint listen_address;  // peer.listenAddress
@@ -120,6 +131,12 @@ struct Configuration {
   DockerConfig docker = {};
   std::uint64_t storage_megabytes = 64;  // grapevine.storage.memoryMegabytes
   base::Duration gateway_dial_timeout = 30s;
+  bool gateway_enabled = true;  // see ServesGateway
+  base::Duration gateway_broadcast_timeout = 10s;
+  SystemChaincodeKeys system_chaincodes{};
+  bool history_enabled = true;                    // ledger.history.enableHistoryDatabase
+  std::uint64_t chaincode_keepalive_seconds = 0;  // 0: no keepalive messages
+  bool ignores_plugins = false;                   // grapevine.ignorePlugins
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
@@ -130,6 +147,11 @@ inline bool UsesToken(const Configuration& configuration) { return configuration
 // Whether discovery may ever list the peer: a peer that only relays blocks never knows which transactions are valid.
 inline bool MayBeListed(const Configuration& configuration) {
   return configuration.always_listed || configuration.validation.enabled;
+}
+
+// Whether the peer serves the gateway. As in Fabric, it does not without discovery.
+inline bool ServesGateway(const Configuration& configuration) {
+  return configuration.gateway_enabled && configuration.discovery.enabled;
 }
 
 // How far the timestamps of proposals may be from this peer's clock; zero: as far as they like.

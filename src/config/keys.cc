@@ -7,6 +7,7 @@
 #include <iterator>
 #include <type_traits>
 
+#include "config/key_group.h"
 #include "config/value.h"
 
 namespace grapevine::config {
@@ -28,6 +29,7 @@ using T = TlsConfig;
 using O = OperationsConfig;
 using N = StatsdConfig;
 using Q = DiscoveryKeys;
+using Z = SystemChaincodeKeys;
 using enum ReadingRule;
 
 // The member at the end of a path of pointers to members: At<&C::gossip, &G::pull_interval>(configuration).
@@ -59,6 +61,13 @@ constexpr ConfigKey Path(ConfigKey key) {
 // Other values are errors, or else the default is used.
 constexpr ConfigKey OneOf(ConfigKey key, Choices choices) {
   key.choices = choices;
+  return key;
+}
+
+// ReadSystemSwitches reads such a key.
+constexpr ConfigKey Switch(ConfigKey key) {
+  key.choices.values = {"enable", "disable"};
+  key.otherwise.text = "enable";
   return key;
 }
 
@@ -161,13 +170,22 @@ constexpr ConfigKey kKeys[] = {
     {"peer.limits.concurrency.deliverService", kWhenAbsent, "services", &At<&C::limits, &L::deliver>,
      "maximum of concurrent event streams; 0: no limit"},
     {"peer.limits.concurrency.gatewayService", kWhenAbsent, "services", &At<&C::limits, &L::gateway>,
-     "maximum of concurrent gateway calls; 0: no limit"},
+     "maximum of concurrent gateway calls and, counted separately, of chaincode event streams (2500 if the key is "
+     "absent); waits for a commit are limited to this or 20000, whichever is more; 0: no limit"},
+    {"peer.gateway.enabled", kWhenAbsent, "services", &At<&C::gateway_enabled>,
+     "serve the gateway; it needs peer.discovery.enabled too, as in Fabric"},
+    {"peer.gateway.broadcastTimeout", kUnlessPositive, "services", &At<&C::gateway_broadcast_timeout>,
+     "how long the gateway waits for an orderer's answer before it asks the next one"},
     {"peer.gateway.endorsementTimeout", kUnlessPositive, "services", &At<&C::gateway_endorsement_timeout>,
      "how long the gateway waits for another peer to endorse before it asks the next one"},
     {"peer.gateway.dialTimeout", kUnlessPositive, "services", &At<&C::gateway_dial_timeout>,
      "how long the gateway goes on connecting to a peer or orderer; calls try the next one after 3 s"},
     {"grapevine.relay.enabled", kWhenAbsent, "services", &At<&C::relay_enabled>,
      "other peers may use this one as an orderer: they get blocks, and their transactions are passed on"},
+    {"grapevine.stateQueries.enabled", kWhenAbsent, "services", &At<&C::system_chaincodes, &Z::state>,
+     "clients that may read blocks can read the world state through the system chaincode _state"},
+    {"grapevine.ignorePlugins", kRaw, "services", &At<&C::ignores_plugins>,
+     "start although peer.handlers names Go plugins or unknown handlers, and run without them"},
     // Identity, endpoints, bootstrap, connections.
     {"peer.gossip.bootstrap", kRaw, "discovery", &At<&C::gossip, &G::bootstrap>,
      "peers of the same organisation that are contacted at start and never forgotten"},
@@ -181,7 +199,8 @@ constexpr ConfigKey kKeys[] = {
      "publish peer.gossip.externalEndpoint always, so that discovery lists this peer however far it has validated: "
      "only where no application waits for events of the peers that discovery lists, as fabric-network does"},
     {"peer.discovery.enabled", kWhenAbsent, "services", &At<&C::discovery, &Q::enabled>,
-     "applications that know this peer find the others, orderers and endorsers through it"},
+     "applications that know this peer find the others, orderers and endorsers through it; false also turns the "
+     "gateway off"},
     {"peer.discovery.orgMembersAllowedAccess", kRaw, "services", &At<&C::discovery, &Q::org_members_allowed>,
      "the clients that may query peers without naming a channel: all members of the organisation, or administrators "
      "only"},
@@ -274,7 +293,7 @@ constexpr ConfigKey kKeys[] = {
      "further attempts per range, then none until the next check"},
     {"peer.gossip.state.channelSize", kWhenAbsent, "state transfer", &At<&C::state, &S::queue_messages>,
      "requests that wait to be answered; not in the sample file"},
-    {"peer.gossip.nonBlockingCommitMode", kRaw, "state transfer", &At<&C::state, &S::non_blocking_commit>,
+    {"peer.gossip.nonBlockingCommitMode", kRaw, "-", &At<&C::state, &S::non_blocking_commit>,
      "no effect: the deliver client waits for buffer space, blocks nothing else and drops nothing; not in the sample "
      "file"},
     // Private data.
@@ -286,18 +305,18 @@ constexpr ConfigKey kKeys[] = {
      "blocks after which transient data is purged; 1000 in Fabric 2.4 and 2.5"},
     {"peer.gossip.pvtData.pushAckTimeout", kUnlessPositive, "private data", &At<&C::private_data, &P::push_ack_timeout>,
      "how long an endorsement waits for other peers to acknowledge its private data"},
-    NegativeIsDefault({"peer.gossip.pvtData.btlPullMargin", kWhenAbsent, "private data",
+    NegativeIsDefault({"peer.gossip.pvtData.btlPullMargin", kWhenAbsent, "-",
                        &At<&C::private_data, &P::btl_pull_margin_blocks>,
                        "no effect: data is asked for until it expires"}),
-    {"peer.gossip.pvtData.reconcileBatchSize", kUnlessPositive, "private data",
-     &At<&C::private_data, &P::reconcile_batch_blocks>, "no effect: all missing data is asked for"},
-    {"peer.gossip.pvtData.reconcileSleepInterval", kUnlessPositive, "private data",
+    {"peer.gossip.pvtData.reconcileBatchSize", kUnlessPositive, "-", &At<&C::private_data, &P::reconcile_batch_blocks>,
+     "no effect: all missing data is asked for"},
+    {"peer.gossip.pvtData.reconcileSleepInterval", kUnlessPositive, "-",
      &At<&C::private_data, &P::reconcile_sleep_interval>, "no effect: the pauses grow from 1 s to 1 min"},
     {"peer.gossip.pvtData.reconciliationEnabled", kWhenAbsent, "private data",
      &At<&C::private_data, &P::reconciliation_enabled>,
      "missing private data is asked for until it is here; false: for pullRetryThreshold only, and not at all if that "
      "is 0"},
-    {"peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", kRaw, "private data",
+    {"peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", kRaw, "-",
      &At<&C::private_data, &P::skip_pulling_invalid_transactions>, "no effect: data of all transactions is asked for"},
     {"peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount", kRaw, "private data",
      &At<&C::private_data, &P::implicit_required_peers>,
@@ -324,6 +343,20 @@ constexpr ConfigKey kKeys[] = {
      "timeout of one invocation, including its calls to other chaincodes"},
     {"chaincode.startuptimeout", kUnlessPositive, "chaincode", &At<&C::chaincode, &H::startup_timeout>,
      "timeout for a chaincode to register after it is started or reached"},
+    NegativeIsDefault({"chaincode.keepalive", kRaw, "chaincode", &At<&C::chaincode_keepalive_seconds>,
+                       "seconds between keepalive messages on a chaincode's stream, for proxies that end idle "
+                       "streams; 0: none"}),
+    Switch({"chaincode.system._lifecycle", kWhenAbsent, "chaincode", &At<&C::system_chaincodes, &Z::lifecycle>,
+            "clients can install packages, and approve, commit and query definitions"}),
+    Switch({"chaincode.system.cscc", kWhenAbsent, "chaincode", &At<&C::system_chaincodes, &Z::cscc>,
+            "clients can join and list channels, and read their configurations"}),
+    Switch({"chaincode.system.lscc", kWhenAbsent, "chaincode", &At<&C::system_chaincodes, &Z::lscc>,
+            "clients can call getchaincodes, the only function of lscc here"}),
+    Switch({"chaincode.system.qscc", kWhenAbsent, "chaincode", &At<&C::system_chaincodes, &Z::qscc>,
+            "clients can read blocks and transactions by proposals"}),
+    {"ledger.history.enableHistoryDatabase", kWhenAbsent, "chaincode", &At<&C::history_enabled>,
+     "chaincodes and _state can read the history of a key; false saves no disk space, and the admin socket still "
+     "shows the history"},
     {"chaincode.externalBuilders", kRaw, "chaincode", &At<&C::chaincode, &H::builders>,
      "programs that build and start chaincodes: name, path, propagateEnvironment; packages of type ccaas need none"},
     WithDefault({"peer.chaincodeListenAddress", kRaw, "chaincode", &At<&C::chaincode, &H::listen_address>,
@@ -475,10 +508,8 @@ constexpr ConfigKey kKeys[] = {
 };
 
 constexpr NotApplicablePart kNotApplicable[] = {
-    {"chaincode.keepalive", "connections to chaincodes are kept open by HTTP/2 pings"},
-    {"chaincode.system", "_lifecycle, qscc and cscc always answer"},
+    {"chaincode.id", "concerns a chaincode's own process only"},
     {"ledger.blockchain", "Fabric has no settings there"},
-    {"ledger.history", "the history of keys is always kept"},
     {"ledger.pvtdataStore.collElgProcDbBatchesInterval", "private data has a store of its own"},
     {"ledger.pvtdataStore.collElgProcMaxDbBatchSize", "private data has a store of its own"},
     {"ledger.pvtdataStore.deprioritizedDataReconcilerInterval", "all missing private data is asked for alike"},
@@ -488,12 +519,7 @@ constexpr NotApplicablePart kNotApplicable[] = {
     {"peer.adminService", "Fabric has had none since 2.0"},
     {"peer.client", "concerns Fabric's command line only"},
     {"peer.events", "applications get blocks at peer.listenAddress, as from Fabric since 1.3"},
-    {"peer.gateway.broadcastTimeout", "an orderer that does not answer for 10 s is followed by the next one"},
-    {"peer.gateway.enabled", "the gateway is always served"},
     {"peer.gomaxprocs", "it concerns Go's runtime"},
-    {"peer.handlers.decorators", "proposals reach chaincodes as they are"},
-    {"peer.handlers.endorsers", "transactions are endorsed by Fabric's own rules only"},
-    {"peer.handlers.validators", "transactions are validated by Fabric's own rules only"},
     {"peer.profile", "there is no profiling endpoint"},
     {"peer.tls.serverhostoverride", "concerns Fabric's command line only"},
     {"peer.validatorPoolSize", "as many transactions are validated at a time as there are processors"},
@@ -550,12 +576,7 @@ std::string Format(const std::vector<ExternalBuilder>& value) {
 // The one whose name is the key, or stands before a dot of it.
 template <typename Part, std::size_t kCount>
 const Part* FindPart(const Part (&parts)[kCount], std::string_view key) {
-  const KeyLess less;
-  const auto* const found = std::ranges::find_if(parts, [&](const Part& part) {
-    const std::string_view start = key.substr(0, part.name.size());
-    const bool ends = key.size() == start.size() || key[start.size()] == '.';
-    return ends && !less(start, part.name) && !less(part.name, start);
-  });
+  const auto* const found = std::ranges::find_if(parts, [&](const Part& part) { return IsInGroup(key, part.name); });
   return found == std::end(parts) ? nullptr : found;
 }
 

@@ -14,6 +14,9 @@
 
 #include "base/ascii.h"
 #include "config/edit_distance.h"
+#include "config/handlers.h"
+#include "config/losses.h"
+#include "config/system_switches.h"
 #include "config/value.h"
 
 namespace grapevine::config {
@@ -86,11 +89,14 @@ class Reader {
 
   ConfigReading Run() {
     for (const ConfigKey& key : ConfigKeys()) Read(key);
-    ReadFilters();
+    ReadHandlers(values_, reading_);
+    ReadSystemSwitches(values_, reading_);
+    ReadStreamLimit();
     ReadKeyIds();
     ReadLogOptions();
+    WarnOfLosses(values_, reading_);
     for (const auto& [name, text] : values_) {
-      if (known_.contains(name)) continue;
+      if (known_.contains(name) || IsHandlerKey(name) || IsSystemSwitch(name)) continue;
       if (const NotApplicablePart* part = FindNotApplicablePart(name)) {
         not_applicable_.insert(part->name);
       } else if (const ReplacedPart* replaced = FindReplacedPart(name)) {
@@ -106,13 +112,15 @@ class Reader {
     }
     if (!not_applicable_.empty()) {
       Add(Severity::kNote, "not applicable", fmt::format("{}", fmt::join(not_applicable_, ", ")),
-          "concern parts of Fabric that Grapevine does not have, so nothing reads them", "remove them if you like");
+          "have no effect here, and ignoring them allows nothing more and changes no result",
+          "remove them if you like");
     }
     return std::move(reading_);
   }
 
  private:
   void Read(const ConfigKey& key) {
+    if (IsSystemSwitch(key.name)) return;
     if (auto* place = std::get_if<std::vector<AddressOverride>& (*)(Configuration&)>(&key.place)) {
       return ReadOverrides(key, (*place)(reading_.configuration));
     }
@@ -131,6 +139,7 @@ class Reader {
     }
     if (!IsChoice(key, text)) return;
     if (!key.note.empty()) Add(Severity::kNote, key.name, text, std::string(key.note), "remove it if you like");
+    if (key.note.empty() && key.component == "-") not_applicable_.insert(key.name);
     std::visit([&](auto place) { Store(key, text, place); }, key.place);
   }
 
@@ -280,20 +289,11 @@ class Reader {
     });
   }
 
-  // Fabric 3 has a filter for the time of proposals. Peers that go on with a file of Fabric 2 do without it.
-  void ReadFilters() {
-    constexpr std::string_view kFilters = "peer.handlers.authFilters";
-    known_.insert({"peer.handlers", kFilters});  // without anything in them
-    std::set<std::string> names;
-    for (std::size_t i = 0; i < kMaxGroups; ++i) {
-      Group filter(*this, fmt::format("{}.{}", kFilters, i));
-      const std::string name = filter.Take("name");
-      filter.Take("library");
-      if (!filter.is_there()) break;
-      names.insert(name);
-    }
-    reading_.configuration.has_time_window_check = names.empty() || names.contains("TimeWindowCheck");
-    reading_.configuration.has_expiration_check = names.empty() || names.contains("ExpirationCheck");
+  // Event streams keep their own, higher limit if the key is absent.
+  void ReadStreamLimit() {
+    const auto found = values_.find("peer.limits.concurrency.gatewayService");
+    ServiceLimits& limits = reading_.configuration.limits;
+    if (found != values_.end() && !Trim(found->second).empty()) limits.gateway_streams = limits.gateway;
   }
 
   // A file has groups of SKI and ID. A variable has "SKI ID,SKI ID", and takes their place.
@@ -387,7 +387,7 @@ class Reader {
 
   const ConfigValues& values_;
   std::set<std::string_view> known_;           // keys of values_ that the table has
-  std::set<std::string_view> not_applicable_;  // parts of which values_ has keys
+  std::set<std::string_view> not_applicable_;  // the keys and parts without effect that values_ has
   std::set<std::string_view> replaced_;        // what was said about such parts
   ConfigReading reading_;
 };

@@ -20,8 +20,8 @@ struct ConfigReading {
 };
 
 // Never fails: what cannot be read has its default, and a finding. Unknown keys are warnings that name the nearest
-// known one, if one is near; those of parts that Grapevine does not have are listed in one note. Paths are as written:
-// see ResolvePaths. What the values mean together is for Check.
+// known one, if one is near; keys that are safe to ignore are listed in one note, and a plugin is an error. Paths are
+// as written: see ResolvePaths. What the values mean together is for Check.
 ConfigReading ReadConfiguration(const ConfigValues& values);
 
 }  // namespace grapevine::config

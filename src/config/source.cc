@@ -224,6 +224,7 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
     if (!name.starts_with(kPrefix)) continue;
     std::string key = name.substr(kPrefix.size());
     std::ranges::replace(key, '_', '.');
+    if (const std::size_t dots = key.find(".."); dots != std::string::npos) key[dots + 1] = '_';  // as in _lifecycle
     const ConfigKey* known = FindConfigKey(key);
     if (known != nullptr) key = known->name;  // the usual spelling
     const std::string clean = CleanVariable(text);

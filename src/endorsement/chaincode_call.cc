@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "endorsement/access.h"
+#include "endorsement/disabled_calls.h"
 #include "endorsement/interest.h"
 #include "endorsement/invocation.h"
 #include "endorsement/lifecycle.h"
@@ -87,6 +88,9 @@ void ChaincodeCall::CheckAccess() {
 }
 
 void ChaincodeCall::CallSystemChaincode() {
+  if (const auto enabled = CheckEnabled(context_.config, chaincode_, input_); !enabled) {
+    return respond_(base::Wrap(enabled.error(), "execute failed"));
+  }
   if (chaincode_ == validation::kLifecycleNamespace) return CallLifecycle();
   if (chaincode_ == "qscc" || chaincode_ == "cscc") {
     return RespondWith(RejectIndirectCall(chaincode_, proposal_->invoked_chaincode));

@@ -29,6 +29,15 @@ struct EndorserContext;
 class ExecutionObserver;
 class ProposalRun;
 
+// The system chaincodes that answer. A call of one that is disabled fails like that of a chaincode that cannot start.
+struct EnabledSystemChaincodes {
+  bool lifecycle = true;
+  bool cscc = true;
+  bool lscc = true;
+  bool qscc = true;
+  bool state = true;
+};
+
 struct EndorserConfig {
   base::Duration time_window = std::chrono::minutes(15);  // around now, for the timestamps of proposals; zero: any
   // Rows of a query. It changes what is signed: all endorsers of a channel should have the same.
@@ -43,6 +52,8 @@ struct EndorserConfig {
   std::size_t cache_bytes = std::size_t{64} << 20;
   std::size_t max_answer_bytes = std::size_t{100} << 20;  // an answer to a chaincode; the stream takes no larger one
   ExecutionObserver* observer = nullptr;                  // borrowed; only a development network has one
+  EnabledSystemChaincodes system_chaincodes{};
+  bool answers_history = true;  // whether chaincodes and `_state` may read the history of a key
 };
 
 // Borrowed; must outlive the endorser.

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "endorsement/disabled_calls.h"
 #include "endorsement/distributed_sets.h"
 #include "endorsement/execution.h"
 #include "endorsement/interest.h"
@@ -230,6 +231,10 @@ void ProposalRun::LookedUp(LookUp found) {
 // ---- Execution
 
 void ProposalRun::Invoke() {
+  if (const auto enabled = CheckEnabled(context_.config, proposal_->chaincode, proposal_->input); !enabled) {
+    return FailSimulation(
+        fmt::format("failed to execute transaction {}: {}", proposal_->transaction_id, enabled.error().message));
+  }
   const auto system = context_.system_chaincodes.find(proposal_->chaincode);
   if (system != context_.system_chaincodes.end()) return InvokeSystemChaincode(*system->second);
   if (proposal_->chaincode == validation::kLifecycleNamespace) return InvokeLifecycle();

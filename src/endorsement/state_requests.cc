@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "endorsement/disabled_calls.h"
 #include "endorsement/key_metadata.h"
 #include "endorsement/rich_query.h"
 #include "ledger/varint.h"
@@ -291,6 +292,7 @@ Result<QueryAnswer> StateRequests::GetQueryResult(const protos::GetQueryResult& 
 }
 
 Result<QueryAnswer> StateRequests::GetHistory(const protos::GetHistoryForKey& request) {
+  if (auto enabled = CheckHistoryEnabled(config_); !enabled) return std::unexpected(enabled.error());
   return queries_.Open(HistoryOf(simulation_->state(), caller_.chaincode, request.key(), queries_.total_limit()));
 }
 

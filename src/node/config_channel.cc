@@ -40,8 +40,17 @@ ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configurati
   };
   config.chaincodes.stream.max_write_batch = size_of(keys.use_write_batch, keys.max_write_batch);
   config.chaincodes.stream.max_read_batch = size_of(keys.use_read_batch, keys.max_read_batch);
+  config.chaincodes.stream.keepalive =
+      std::chrono::seconds(static_cast<std::int64_t>(configuration.chaincode_keepalive_seconds));
   config.endorsing.time_window = config::ProposalTimeWindow(configuration);
   config.endorsing.refuses_expired = configuration.has_expiration_check;
+  const config::SystemChaincodeKeys& system = configuration.system_chaincodes;
+  config.endorsing.system_chaincodes = {.lifecycle = system.lifecycle,
+                                        .cscc = system.cscc,
+                                        .lscc = system.lscc,
+                                        .qscc = system.qscc,
+                                        .state = system.state};
+  config.endorsing.answers_history = configuration.history_enabled;
   config.endorsing.total_query_limit = keys.total_query_limit;
   config.endorsing.internal_query_limit = keys.internal_query_limit;
   config.endorsing.cache_bytes = std::min<std::uint64_t>(keys.cache_megabytes, 1U << 30) << 20;

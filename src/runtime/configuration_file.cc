@@ -55,6 +55,14 @@ void CheckLogging(const ProcessEnvironment& environment, config::ConfigFindings&
   }
 }
 
+// Operators bound a Fabric peer's CPU with this variable of Go's runtime.
+void CheckProcessorLimit(const ProcessEnvironment& environment, config::ConfigFindings& findings) {
+  const std::string limit = ReadVariable(environment, "GOMAXPROCS");
+  if (limit.empty()) return;
+  findings.push_back({config::Severity::kWarning, "GOMAXPROCS", limit,
+                      "has no effect: the peer may use every processor", "limit the CPU of the service or container"});
+}
+
 // Reads the proxy variables as Go programs do: the upper-case names first.
 void ReadProxy(const ProcessEnvironment& environment, config::ConfigReading& reading) {
   const auto read = [&](const char* name, const char* other) {
@@ -237,6 +245,7 @@ base::Result<LoadedConfiguration> LoadConfiguration(const std::string& path, con
   ReadServiceValues(environment, loaded.reading);
   ReadGoVariables(environment, loaded.reading);
   CheckLogging(environment, loaded.reading.findings);
+  CheckProcessorLimit(environment, loaded.reading.findings);
   return loaded;
 }
 

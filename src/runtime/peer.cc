@@ -319,12 +319,16 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
 std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
   const base::Duration window = configuration_.authentication_time_window;
   const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
-  node::MoreServices more{.transport = transport_.get(),
+  node::MoreServices more{.transport = config::ServesGateway(configuration_) ? transport_.get() : nullptr,
                           .gateway = {.mutual_tls = mutual_tls,
                                       .max_calls = LimitOf(configuration_.limits.gateway),
+                                      .max_waiting = std::max(services::GatewayConfig().max_waiting,
+                                                              LimitOf(configuration_.limits.gateway)),
+                                      .max_event_streams = LimitOf(configuration_.limits.gateway_streams),
                                       .endorsement_timeout = configuration_.gateway_endorsement_timeout,
                                       .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp,
-                                      .long_dial_timeout = configuration_.gateway_dial_timeout},
+                                      .long_dial_timeout = configuration_.gateway_dial_timeout,
+                                      .broadcast_timeout = configuration_.gateway_broadcast_timeout},
                           .discovery = {.enabled = configuration_.discovery.enabled,
                                         .members_see_peers = configuration_.discovery.org_members_allowed,
                                         .mutual_tls = mutual_tls},

@@ -29,7 +29,7 @@ peer:
     cert: {file: tls/server.crt}
     key: {file: tls/server.key}
     rootcert: {file: tls/ca.crt}
-  gateway: {enabled: true}
+  profile: {enabled: false}
 grapevine: {admin: {socket: /tmp/admin.sock}}
 vm: {endpoint: "unix:///no/docker.sock"}
 )";
@@ -54,8 +54,8 @@ TEST(CheckCommandTest, AGoodConfigurationHasNoError) {
   folder.Write("core.yaml", File());
   const CheckRun run({.config = folder / "core.yaml", .json = false, .environment = {}});
   EXPECT_EQ(run.out,
-            "note    not applicable = peer.gateway.enabled: concern parts of Fabric that Grapevine does not have, so "
-            "nothing reads them; remove them if you like\n" +
+            "note    not applicable = peer.profile: have no effect here, and ignoring them allows nothing more and "
+            "changes no result; remove them if you like\n" +
                 folder / "core.yaml" + ": 0 errors, 0 warnings, 1 note\n");
   EXPECT_EQ(run.err, "");
   EXPECT_EQ(run.status, 0);
@@ -73,10 +73,18 @@ TEST(CheckCommandTest, ErrorsComeFirstAndMakeItFail) {
                 "': No such file or directory; it must be a PEM certificate\n"
                 "warning PEER.GOSIP.ORGLEADER = true: no such key, nothing reads it; the nearest known key is "
                 "peer.gossip.orgLeader\n"
-                "note    not applicable = peer.gateway.enabled: concern parts of Fabric that Grapevine does not "
-                "have, so nothing reads them; remove them if you like\n" +
+                "note    not applicable = peer.profile: have no effect here, and ignoring them allows nothing more "
+                "and changes no result; remove them if you like\n" +
                 folder / "core.yaml" + ": 1 error, 1 warning, 1 note\n");
   EXPECT_EQ(run.status, 1);
+}
+
+TEST(CheckCommandTest, WarnsOfTheProcessorLimitOfGo) {
+  const PeerFolder folder;
+  folder.Write("core.yaml", File());
+  const CheckRun run({.config = folder.path(), .json = false, .environment = {{"GOMAXPROCS", "2"}}});
+  EXPECT_TRUE(run.out.starts_with("warning GOMAXPROCS = 2: has no effect")) << run.out;
+  EXPECT_EQ(run.status, 0);
 }
 
 TEST(CheckCommandTest, PrintsJson) {

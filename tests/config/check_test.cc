@@ -406,6 +406,8 @@ TEST(ConfigCheckTest, NothingIsDisabledOrReplacedSilently) {
        "positive value, or remove the key"),
       ("peer.gossip.stateInfoRetentionInterval = 4s: has no effect, as in Fabric: state infos expire after 100 x "
        "publishStateInfoInterval; remove it if you like"),
+      ("not applicable = peer.gossip.nonBlockingCommitMode: have no effect here, and ignoring them allows nothing more "
+       "and changes no result; remove them if you like"),
   };
   EXPECT_EQ(lines, expected);
   EXPECT_EQ(reading.configuration.state.queue_messages, 50u);

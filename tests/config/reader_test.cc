@@ -38,6 +38,12 @@ const std::vector<Row> kRows = {
     {'i', 'S', "peer.limits.concurrency.endorserService", "2500"},
     {'i', 'S', "peer.limits.concurrency.deliverService", "2500"},
     {'i', 'S', "peer.limits.concurrency.gatewayService", "500"},
+    {'b', 'S', "peer.gateway.enabled", "true"},
+    {'d', 'Z', "peer.gateway.broadcastTimeout", "10s"},
+    {'b', 'S', "grapevine.stateQueries.enabled", "true"},
+    {'b', 'R', "grapevine.ignorePlugins", "false"},
+    {'b', 'S', "ledger.history.enableHistoryDatabase", "true"},
+    {'i', 'R', "chaincode.keepalive", "0"},
     {'d', 'Z', "peer.keepalive.deliveryClient.interval", "1m"},
     {'d', 'Z', "peer.keepalive.deliveryClient.timeout", "20s"},
     {'d', 'Z', "peer.gossip.dialTimeout", "3s"},
@@ -169,6 +175,10 @@ const std::set<std::string> kOthers = {
     "ledger.state.couchDBConfig.cacheSize",
     "ledger.state.couchDBConfig.internalQueryLimit",
     "chaincode.mode",
+    "chaincode.system._lifecycle",
+    "chaincode.system.cscc",
+    "chaincode.system.lscc",
+    "chaincode.system.qscc",
     "chaincode.externalBuilders",
     "peer.chaincodeListenAddress",
     "peer.chaincodeAddress",
@@ -186,7 +196,9 @@ struct OneKey {
     const ConfigReading reading = ReadConfiguration(values);
     value = ValueOf(key, reading);
     for (const ConfigFinding& finding : reading.findings) {
-      if (finding.severity != Severity::kNote) findings.push_back(finding);
+      // fabric_keys_test.cc has the warnings about keys without effect.
+      if (finding.severity != Severity::kNote && !finding.rule.starts_with("has no effect"))
+        findings.push_back(finding);
     }
   }
   std::string value;
@@ -274,7 +286,7 @@ TEST(ConfigReaderTest, UnreadableValuesAreTheDefaultUnderRuleZAndRefusedOtherwis
 
 TEST(ConfigReaderTest, NegativeValuesAreRefused) {
   for (const Row& row : kRows) {
-    if (row.kind == 'b' || row.key == "peer.gossip.pvtData.btlPullMargin") continue;
+    if (row.kind == 'b' || row.key == "peer.gossip.pvtData.btlPullMargin" || row.key == "chaincode.keepalive") continue;
     const OneKey read(row.key, row.kind == 'd' ? "-4s" : "-4");
     EXPECT_EQ(read.value, row.value_if_absent) << row.key;
     ASSERT_EQ(read.findings.size(), 1u) << row.key;
@@ -289,6 +301,12 @@ TEST(ConfigReaderTest, NegativePullMarginIsTheDefault) {
   ASSERT_EQ(read.findings.size(), 1u);
   EXPECT_EQ(ToString(read.findings[0]),
             "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 10 is used, as in Fabric; correct it");
+}
+
+TEST(ConfigReaderTest, NegativeKeepaliveIsOff) {
+  const OneKey read("chaincode.keepalive", "-1");
+  EXPECT_EQ(read.value, "0");
+  EXPECT_FALSE(HasError(read.findings));
 }
 
 TEST(ConfigReaderTest, HugeValuesAreRefused) {
@@ -483,18 +501,15 @@ TEST(ConfigReaderTest, DockersLimitsMayBeLargeOrNegativeAndAnUnreadableOneIsOnly
 TEST(ConfigReaderTest, KeysOfAbsentPartsAreListedOnce) {
   const ConfigReading reading = ReadConfiguration({{"peer.gossip.sendBuffSize", "200"},
                                                    {"PEER.PROFILE.ENABLED", "false"},
-                                                   {"chaincode.keepalive", "x"},
-                                                   {"chaincode.system.qscc", "y"},
-                                                   {"peer.gateway.enabled", "true"},
+                                                   {"peer.gossip.pvtData.btlPullMargin", "5"},
                                                    {"ledger.state.couchDBConfig.username", "z"},
-                                                   {"peer.validatorPoolSize", "4"}});
+                                                   {"peer.validatorPoolSize", "0"}});
   ASSERT_EQ(reading.findings.size(), 1u);
   EXPECT_EQ(reading.findings[0].severity, Severity::kNote);
   EXPECT_EQ(ToString(reading.findings[0]),
-            "not applicable = chaincode.keepalive, chaincode.system, ledger.state.couchDBConfig, "
-            "peer.gateway.enabled, peer.profile, peer.validatorPoolSize: concern "
-            "parts of "
-            "Fabric that Grapevine does not have, so nothing reads them; remove them if you like");
+            "not applicable = ledger.state.couchDBConfig, peer.gossip.pvtData.btlPullMargin, peer.profile, "
+            "peer.validatorPoolSize: have no effect here, and ignoring them allows nothing more and changes no result; "
+            "remove them if you like");
   for (const NotApplicablePart& part : NotApplicableParts()) {
     EXPECT_EQ(FindNotApplicablePart(part.name), &part) << part.name;
     EXPECT_EQ(FindNotApplicablePart(std::string(part.name) + ".x"), &part) << part.name;

@@ -211,6 +211,7 @@ Configuration SampleOfMain() {
   sample.private_data.reconciliation_enabled = true;
   sample.deliver.block_gossip_enabled = false;
   sample.chaincode.builders = {{.name = "ccaas_builder", .path = "/opt/hyperledger/ccaas_builder", .variables = {}}};
+  sample.limits.gateway_streams = 500;
   sample.docker.network_id = "dev";
   sample.docker.endpoint = "unix:///var/run/docker.sock";
   return sample;
@@ -237,7 +238,7 @@ TEST(ConfigSourceTest, TheSampleFileOfMainGivesTheDocumentedValues) {
   EXPECT_EQ(KeysOf(reading.findings),
             (std::vector<std::string>{"note peer.gossip.skipBlockVerification",
                                       "note peer.gossip.maxConnectionAttempts", "note not applicable"}));
-  EXPECT_EQ(reading.findings[2].value, "peer.client, peer.gateway.enabled, peer.profile");
+  EXPECT_THAT(reading.findings[2].value, ::testing::HasSubstr("peer.client, peer.gossip.pvtData.btlPullMargin, "));
   EXPECT_EQ(KeysOf(Check(reading.configuration)), (std::vector<std::string>{"warning peer.address"}));
 }
 
@@ -468,7 +469,11 @@ peer:
   expected.chaincode.listen_address = "ae:1";
   expected.chaincode.address = "af:1";
   EXPECT_EQ(reading.configuration, expected);
-  EXPECT_EQ(KeysOf(reading.findings), (std::vector<std::string>{"note peer.gossip.maxConnectionAttempts"}));
+  EXPECT_EQ(KeysOf(reading.findings),
+            (std::vector<std::string>{
+                "note peer.gossip.maxConnectionAttempts", "warning peer.gossip.pvtData.reconcileBatchSize",
+                "warning peer.gossip.pvtData.reconcileSleepInterval",
+                "warning peer.gossip.pvtData.skipPullingInvalidTransactionsDuringCommit", "note not applicable"}));
 }
 
 TEST(ConfigSourceTest, YamlFormsBecomeFlatText) {

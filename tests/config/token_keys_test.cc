@@ -22,14 +22,14 @@ TEST(TokenKeysTest, AreReadFromTheFileAndFromVariables) {
       "Hash: SHA2, Security: 256, SoftwareVerify: true, Immutable: false, AltID: alt, KeyIds: [{SKI: " +
       std::string(64, 'A') + ", ID: the first}]}}}";
   ConfigReading reading = ReadWithVariables(yaml, {});
-  EXPECT_THAT(reading.findings, ::testing::IsEmpty());
+  EXPECT_THAT(reading.findings, ::testing::ElementsAre(::testing::Field(&ConfigFinding::key, "not applicable")));
   EXPECT_TRUE(UsesToken(reading.configuration));
   EXPECT_EQ(reading.configuration.pkcs11, (Pkcs11Keys{"hsm.so", "L", "0123", "alt", {{a, "the first"}}}));
 
   reading = ReadWithVariables(yaml, {{"CORE_PEER_BCCSP_PKCS11_PIN", "9876"},
                                      {"CORE_PEER_BCCSP_PKCS11_KEYIDS", a + " one," + b + " two,short three"}});
   EXPECT_EQ(reading.configuration.pkcs11, (Pkcs11Keys{"hsm.so", "L", "9876", "alt", {{a, "one"}, {b, "two"}}}));
-  ASSERT_EQ(reading.findings.size(), 1U);
+  ASSERT_EQ(reading.findings.size(), 2U);
   EXPECT_EQ(reading.findings[0].value, "short");
 }
 

@@ -61,6 +61,10 @@ situation() {
 
 situation 0 'as made' ':'
 free_address=$(sed -n 's/.* at \([0-9.]*:[0-9]*\),.*/\1/p' "$work/out")
+filter='echo "peer: {handlers: {authFilters: [{name: Own, library: own.so}]}}" > core.yaml'
+situation 1 'a filter in a Go plugin' "$filter" FABRIC_CFG_PATH="$peer"
+situation 0 'a filter whose absence is accepted' "$filter" FABRIC_CFG_PATH="$peer" CORE_GRAPEVINE_IGNOREPLUGINS=true
+situation 1 'a validator in a Go plugin' ':' CORE_PEER_HANDLERS_VALIDATORS_VSCC_LIBRARY=own.so
 situation 0 'folders that are links to a secret' '
   mkdir msp/..v1; for d in signcerts keystore cacerts; do mv msp/$d msp/..v1; ln -s ..data/$d msp/$d; done
   ln -s ..v1 msp/..data'

@@ -2,10 +2,16 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
+#include "peer/endorser.pb.h"
+#include "peer/proposal.pb.h"
 #include "peer_world.h"
 #include "services/listener.h"
+#include "testnet/transactions.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::runtime {
@@ -30,8 +36,9 @@ class ApplicationsTest : public ::testing::Test {
   }
 
   // In the channel, with its first block judged.
-  std::unique_ptr<Peer> StartInChannel() {
-    auto peer = world_.Start(world_.Options(0, 0, "first"));
+  std::unique_ptr<Peer> StartInChannel() { return StartInChannel(world_.Options(0, 0, "first")); }
+  std::unique_ptr<Peer> StartInChannel(PeerOptions options) {
+    auto peer = world_.Start(std::move(options));
     EXPECT_TRUE(world_.Join(*peer, world_.blocks.genesis()));
     EXPECT_TRUE(Judges(*peer, 1));
     return peer;
@@ -57,6 +64,42 @@ class ApplicationsTest : public ::testing::Test {
   }
   bool Hears(const services::Listener& listener, std::size_t responses) {
     return world_.loop.RunUntil([&] { return listener.heard().size() >= responses; }, kDeadline);
+  }
+  base::UnaryResult Call(const std::string& method, const std::string& request) {
+    std::optional<base::UnaryResult> result;
+    const base::Handle call = connection_->Unary(method, base::Bytes(request), {},
+                                                 [&](base::UnaryResult answer) { result = std::move(answer); });
+    EXPECT_TRUE(world_.loop.RunUntil([&] { return result.has_value(); }, kDeadline));
+    return result.value_or(base::UnaryResult());
+  }
+  // Returns the error message of the answer to a proposal; it is empty if there is none.
+  std::string Propose(const std::string& chaincode, const std::vector<std::string>& arguments) {
+    common::SignatureHeader creator;
+    creator.set_creator(user_.SerializedIdentity().ToString());
+    creator.set_nonce("nonce");
+    protos::ChaincodeHeaderExtension extension;
+    extension.mutable_chaincode_id()->set_name(chaincode);
+    auto channel = testnet::MakeChannelHeader(common::ENDORSER_TRANSACTION, "mychannel", world_.loop.WallNow());
+    channel.set_tx_id(testnet::MakeTransactionId(creator.nonce(), creator.creator()));
+    channel.set_extension(extension.SerializeAsString());
+    common::Header header;
+    header.set_channel_header(channel.SerializeAsString());
+    header.set_signature_header(creator.SerializeAsString());
+    protos::ChaincodeInvocationSpec invocation;
+    invocation.mutable_chaincode_spec()->mutable_chaincode_id()->set_name(chaincode);
+    for (const std::string& text : arguments) invocation.mutable_chaincode_spec()->mutable_input()->add_args(text);
+    protos::ChaincodeProposalPayload payload;
+    payload.set_input(invocation.SerializeAsString());
+    protos::Proposal proposal;
+    proposal.set_header(header.SerializeAsString());
+    proposal.set_payload(payload.SerializeAsString());
+    protos::SignedProposal request;
+    request.set_proposal_bytes(proposal.SerializeAsString());
+    request.set_signature(user_.key.Sign(request.proposal_bytes()));
+    const base::UnaryResult result = Call("/protos.Endorser/ProcessProposal", request.SerializeAsString());
+    protos::ProposalResponse answer;
+    EXPECT_TRUE(answer.ParseFromString(result.response.ToString()));
+    return result.status.message + answer.response().message();
   }
 
   test::PeerWorld world_;
@@ -127,6 +170,72 @@ TEST_F(ApplicationsTest, AreAnsweredByAPeerWithoutChannels) {
   EXPECT_THAT(answer(), HasSubstr(kRefused));
   ASSERT_TRUE(peer->LeaveChannel("mychannel"));
   EXPECT_THAT(answer(), HasSubstr(kRefused));
+}
+
+TEST_F(ApplicationsTest, FindNoServiceThatIsSwitchedOff) {
+  const auto is_served = [&](const std::string& method) {
+    return Call(method, "\xff").status.code != base::StatusCode::kUnimplemented;
+  };
+  for (const std::string off : {"nothing", "gateway", "discovery", "relay"}) {
+    SCOPED_TRACE(off);
+    auto options = world_.Options(0, 0, off);
+    options.configuration.gateway_enabled = off != "gateway";
+    options.configuration.discovery.enabled = off != "discovery";
+    options.configuration.relay_enabled = off != "relay";
+    const auto peer = StartInChannel(std::move(options));
+    Dial(*peer);
+    EXPECT_EQ(is_served("/gateway.Gateway/Evaluate"), off != "gateway" && off != "discovery");
+    EXPECT_EQ(is_served("/discovery.Discovery/Discover"), off != "discovery");
+    EXPECT_EQ(is_served("/orderer.AtomicBroadcast/Broadcast"), off != "relay");
+  }
+}
+
+TEST_F(ApplicationsTest, GetNoAnswerFromASystemChaincodeThatIsDisabled) {
+  const std::map<std::string, std::vector<std::string>> calls = {{"_lifecycle", {"QueryChaincodeDefinitions", ""}},
+                                                                 {"_state", {"Get", "basic", "a"}},
+                                                                 {"cscc", {"GetChannels"}},
+                                                                 {"lscc", {"getchaincodes"}},
+                                                                 {"qscc", {"GetChainInfo", "mychannel"}}};
+  for (const auto& [off, unused] : calls) {
+    SCOPED_TRACE(off);
+    auto options = world_.Options(0, 0, off);
+    options.configuration.system_chaincodes = {.lifecycle = off != "_lifecycle",
+                                               .cscc = off != "cscc",
+                                               .lscc = off != "lscc",
+                                               .qscc = off != "qscc",
+                                               .state = off != "_state"};
+    const auto peer = StartInChannel(std::move(options));
+    Dial(*peer);
+    for (const auto& [name, arguments] : calls) {
+      const std::string error = Propose(name, arguments);
+      EXPECT_TRUE(name == off ? error.ends_with("disables it on this peer") : error.empty()) << name << ": " << error;
+    }
+  }
+}
+
+TEST_F(ApplicationsTest, GetNoHistoryIfThatIsDisabled) {
+  auto options = world_.Options(0, 0, "first");
+  options.configuration.history_enabled = false;
+  const auto peer = StartInChannel(std::move(options));
+  Dial(*peer);
+  EXPECT_THAT(Propose("_state", {"GetHistory", "basic", "a"}), HasSubstr("history database is not enabled"));
+  EXPECT_EQ(Propose("_state", {"Get", "basic", "a"}), "");
+}
+
+TEST_F(ApplicationsTest, GetTheLimitsAndTimesOfTheConfiguration) {
+  auto options = world_.Options(0, 0, "first");
+  options.configuration.limits = {.gateway = 30'000, .gateway_streams = 20};
+  options.configuration.gateway_broadcast_timeout = std::chrono::minutes(1);
+  options.configuration.chaincode_keepalive_seconds = 7;
+  services::GatewayConfig gateway;
+  base::Duration keepalive{};
+  options.hooks.services_config = [&](node::MoreServices& more) { gateway = more.gateway; };
+  options.hooks.chaincode_config = [&](chaincode::ChaincodeConfig& config) { keepalive = config.stream.keepalive; };
+  const auto peer = world_.Start(std::move(options));
+  EXPECT_EQ(gateway.max_event_streams, 20U);
+  EXPECT_EQ(gateway.max_waiting, 30'000U);
+  EXPECT_EQ(gateway.broadcast_timeout, std::chrono::minutes(1));
+  EXPECT_EQ(keepalive, std::chrono::seconds(7));
 }
 
 TEST_F(ApplicationsTest, TurnElsewhereWhereNothingIsJudged) {

@@ -211,11 +211,12 @@ class ProposalAccess : public ::testing::Test, public ExecutingWorld {
     return scope;
   }
   // A chaincode that runs under `config` calls `target`. The channel "other" has the newest configuration.
-  Attempt Calling(const std::string& target, const msp::ChannelConfigPtr& config) {
-    return [this, target, config](const testnet::Member& client) {
+  Attempt Calling(const std::string& target, const msp::ChannelConfigPtr& config,
+                  const endorsement::EndorserConfig& settings = {}) {
+    return [this, target, config, settings](const testnet::Member& client) {
       const endorsement::EndorserContext context{.environment = peer.environment(),
                                                  .parts = {.msp = local->msp, .identity = {}},
-                                                 .config = {},
+                                                 .config = settings,
                                                  .channels = {{"other", &chain}}};
       const auto proposal = std::make_shared<endorsement::Proposal>();
       proposal->request = {.data = base::Bytes("data"),
@@ -306,6 +307,28 @@ TEST_F(ProposalAccess, AChaincodeCallsOthersWithTheRightsOfItsClient) {
   Restrict("peer/ChaincodeToChaincode");
   ExpectRefused(user, Calling("basic", chain.config()), "policy [Org1MSP/Admins]");
   ExpectRefused(user, Calling("basic/other", unrestricted), "policy [Org1MSP/Admins]");
+}
+
+TEST_F(ProposalAccess, AChaincodeCannotCallADisabledSystemChaincode) {
+  endorsement::EndorserConfig settings;
+  settings.system_chaincodes.lifecycle = false;
+  EXPECT_EQ(Calling("_lifecycle", chain.config(), settings)(admin),
+            "execute failed: could not launch chaincode _lifecycle.syscc: chaincode.system disables it on this peer");
+}
+
+TEST_F(ProposalAccess, AChaincodeGetsNoHistoryIfThatIsDisabled) {
+  const std::string request = wire::FieldWriter().Bytes(1, "key").Take();
+  for (const bool is_enabled : {true, false}) {
+    const auto scope = ScopeOf(user, chain.config());
+    endorsement::EndorserConfig config;
+    config.answers_history = is_enabled;
+    endorsement::StateRequests requests(
+        scope->simulation, {.chaincode = "basic", .indexes = {}, .config = scope->config, .signers = scope->signers},
+        config);
+    const auto answer =
+        requests.Answer({.type = protos::ChaincodeMessage::GET_HISTORY_FOR_KEY, .message = {}, .payload = request});
+    EXPECT_EQ(answer ? "" : answer.error().message, is_enabled ? "" : "history database is not enabled");
+  }
 }
 
 // The recorded endorsements cover the other requests about collections.

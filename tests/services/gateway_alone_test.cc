@@ -66,6 +66,18 @@ TEST(GatewayAlone, WhatTheOrderingServiceSays) {
   EXPECT_THAT(failed->end()->details, HasSubstr("orderer:7051: status 503, no good"));
 }
 
+TEST(GatewayAlone, AnOrdererHasTheBroadcastTimeoutToAnswer) {
+  const auto submit = [](std::chrono::seconds timeout) {
+    EndorseWorld world({.broadcast_timeout = timeout});
+    world.AddOrderer().delay = std::chrono::seconds(15);
+    const auto call = world.Call("Submit", AnySubmission());
+    world.world.scheduler().RunFor(std::chrono::seconds(20));
+    return call->code();
+  };
+  EXPECT_EQ(submit(std::chrono::seconds(16)), StatusCode::kOk);
+  EXPECT_EQ(submit(std::chrono::seconds(14)), StatusCode::kUnavailable);
+}
+
 // A Fabric peer reaches the ordering service, this one does not: one client waits for it, the next ones do not.
 TEST(GatewayAlone, TransactionsThatAnotherPeerSubmits) {
   EndorseWorld world;

@@ -40,7 +40,8 @@ class Gateway::Impl {
                                  ? nullptr
                                  : std::make_unique<OrdererLinks>(
                                        environment, *parts.orderers,
-                                       OrdererLinksConfig{.long_dial_timeout = config.long_dial_timeout})},
+                                       OrdererLinksConfig{.answer_timeout = config.broadcast_timeout,
+                                                          .long_dial_timeout = config.long_dial_timeout})},
         server_(parts.server) {
     for (const RelayedMethod* method : {&kRelayedEvaluate, &kRelayedSubmit}) {
       Serve(method->path, context_.running,

@@ -51,6 +51,8 @@ struct GatewayConfig {
   GatewayObserver* observer = nullptr;  // borrowed; only a development network has one
   // peer.gateway.dialTimeout: a peer or orderer whose dial has timed out gets so long to connect, for later calls.
   base::Duration long_dial_timeout = 0s;
+  // peer.gateway.broadcastTimeout: for one orderer to answer; then the next one is asked.
+  base::Duration broadcast_timeout = 10s;
 };
 
 // What it is made from; borrowed, and must outlive it.

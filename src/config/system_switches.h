@@ -1,0 +1,17 @@
+// Reads chaincode.system, the list of the system chaincodes that answer.
+#pragma once
+
+#include <string_view>
+
+#include "config/reader.h"
+
+namespace grapevine::config {
+
+// Returns whether ReadSystemSwitches is responsible for the key: it is chaincode.system, or stands below it.
+bool IsSystemSwitch(std::string_view key);
+
+// A list that enables a system chaincode disables those that it omits, as in Fabric. Without such a list they answer
+// unless they are disabled by name, so that one variable can disable one of them.
+void ReadSystemSwitches(const ConfigValues& values, ConfigReading& reading);
+
+}  // namespace grapevine::config
