@@ -52,7 +52,7 @@ class SystemChaincodes::Reading {
   using Query = std::function<protos::Response(const follower::JudgedState& state, const msp::ChannelConfig& config,
                                                std::uint64_t config_number)>;
 
-  // With `needs_current`, the query waits until the stored blocks are validated.
+  // The query waits until the stored blocks are validated if `needs_current` is set.
   static base::Handle Start(SystemChaincodes& owner, const std::string& name, bool needs_current, Query query,
                             Respond done) {
     auto reading = std::make_unique<Reading>(owner, name, std::move(query), std::move(done));
