@@ -246,7 +246,8 @@ class Auditor {
       return {};
     }
     Compare(block, *changes);
-    if (!report_.difference.empty()) return {};
+    report_.verdicts_differ = !report_.difference.empty();
+    if (report_.verdicts_differ) return {};
     Count(*changes);
     std::vector<std::string> ids;
     for (const ByteView transaction : block.view.transactions) {

@@ -33,6 +33,9 @@ struct AuditReport {
   std::string difference;
   // The size of an incompletely written block at the end. A peer drops these bytes when it starts.
   std::uint64_t unfinished_bytes = 0;
+  // The block of `difference` is intact, and its peer has stored other codes or another commit hash. Either may be
+  // wrong.
+  bool verdicts_differ = false;
 };
 
 // Only reads `folder`, which has the block files of one channel; the world state grows in a temporary folder. Uses all

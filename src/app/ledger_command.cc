@@ -94,7 +94,10 @@ void Print(std::ostream& out, const std::string& folder, const AuditReport& repo
     out << fmt::format("  left out: the last {} bytes, of a block that was not completely written\n",
                        report.unfinished_bytes);
   }
-  if (!report.difference.empty()) {
+  if (report.verdicts_differ) {
+    out << "  the verdicts differ, and either may be wrong: see docs/operations.md#agreement-with-other-peers\n"
+        << fmt::format("  by this program's rules: {}\n", report.difference);
+  } else if (!report.difference.empty()) {
     out << fmt::format("  WRONG: {}\n", report.difference);
   } else if (report.blocks_with_codes + report.blocks_with_hash == 0) {
     out << "  the blocks are intact, but these files have no codes or commit hashes to compare with\n";

@@ -122,8 +122,14 @@ class Follower {
   std::uint64_t reach() const { return std::max(reach_, chain_.height); }
 
   // Reports that other peers have come to another state, with an explanation for the operator. The channel is in
-  // trouble until the text is empty again.
-  void SetDispute(std::string dispute) { dispute_ = std::move(dispute); }
+  // trouble until the text is empty again. Applications then get nothing that depends on the blocks from
+  // `first_differing` on.
+  void SetDispute(std::string dispute, std::uint64_t first_differing = std::numeric_limits<std::uint64_t>::max()) {
+    dispute_ = std::move(dispute);
+    first_disputed_ = dispute_.empty() ? std::numeric_limits<std::uint64_t>::max() : first_differing;
+  }
+  // Returns the first block whose outcome is in dispute; the greatest number if there is none.
+  std::uint64_t first_disputed() const { return first_disputed_; }
   // Forgets the world state and judges all blocks again.
   void Rebuild(const std::string& reason);
 
@@ -159,6 +165,7 @@ class Follower {
   FollowerState state_of_work_ = FollowerState::kBuilding;
   std::string reason_;
   std::string dispute_;
+  std::uint64_t first_disputed_ = std::numeric_limits<std::uint64_t>::max();
   CodeCounts codes_;
   JudgedChain chain_;
   std::shared_ptr<const OpenState> state_;  // null unless open

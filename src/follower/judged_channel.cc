@@ -69,6 +69,18 @@ base::Result<base::Bytes> JudgedChannel::StateIsNotOpen() {
   return base::Fail(base::ErrorCode::kUnavailable, "the world state is not open");
 }
 
+base::Error JudgedChannel::NotCurrent() const {
+  if (auto undisputed = CheckUndisputed(first_disputed()); !undisputed) return std::move(undisputed.error());
+  return {base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"};
+}
+
+base::Result<void> JudgedChannel::CheckUndisputed(std::uint64_t block) const {
+  if (!is_disputed() || block < first_disputed()) return {};
+  return base::Fail(base::ErrorCode::kUnavailable,
+                    "this peer's world state differs from that of others from block {} on: ask another peer",
+                    first_disputed());
+}
+
 base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
   const std::optional<std::uint64_t> wanted = current_height();
   if (wanted && tip_.height >= *wanted) return Freeze(std::move(use), std::move(done));
@@ -104,11 +116,11 @@ std::optional<base::Handle> JudgedChannel::AwaitHeight(std::optional<std::uint64
   };
   auto owned = std::make_unique<Wait>(std::move(done));
   Wait* const wait = owned.get();
-  wait->timeout = executor_->After(wanted ? kMaxWait : base::Duration::zero(), [wait] {
-    wait->End(base::Fail(base::ErrorCode::kUnavailable, "the world state is not up to date: ask another peer"));
-  });
+  wait->timeout = executor_->After(wanted ? kMaxWait : base::Duration::zero(),
+                                   [wait, error = NotCurrent()] { wait->End(std::unexpected(error)); });
   if (wanted) {
     wait->growth = observers_.Add([this, wait, wanted] {
+      if (is_disputed()) return wait->End(std::unexpected(NotCurrent()));
       if (tip_.height >= *wanted) wait->End({});
     });
   }

@@ -58,6 +58,11 @@ class JudgedChannel : public ChannelBlocks {
   virtual bool is_config_validated() const { return true; }
   // Returns whether the world state may be older than one that this peer has answered from before.
   virtual bool is_rebuilding() const { return false; }
+  // Returns the first block for which other peers have another outcome; the greatest number if there is none.
+  virtual std::uint64_t first_disputed() const { return UINT64_MAX; }
+  bool is_disputed() const { return first_disputed() != UINT64_MAX; }
+  // Fails with kUnavailable if applications must not be told the outcome of this block.
+  base::Result<void> CheckUndisputed(std::uint64_t block) const;
   // Returns block first_block() - 1; nothing if the chain does not begin with a snapshot, or the state is not open.
   virtual std::optional<SnapshotBlock> snapshot_block() const;
   base::Handle OnGrowth(std::function<void()> grown) override { return observers_.Add(std::move(grown)); }
@@ -95,9 +100,14 @@ class JudgedChannel : public ChannelBlocks {
   using UseState = std::move_only_function<void(base::Result<std::shared_ptr<const JudgedState>>)>;
   virtual base::Handle OpenState(UseState use, base::Task done);
 
-  // Returns the height at which the world state is up to date as of now; nothing if validation is far behind or has
-  // stopped.
-  std::optional<std::uint64_t> current_height() const { return current_height_ ? current_height_() : height(); }
+  // Returns the height at which the world state is up to date as of now; nothing if validation is far behind, has
+  // stopped or is in dispute.
+  std::optional<std::uint64_t> current_height() const {
+    if (is_disputed()) return std::nullopt;
+    return current_height_ ? current_height_() : height();
+  }
+  // Returns the error with which a request fails if there is no such height.
+  base::Error NotCurrent() const;
   // Waits until the blocks below `wanted`, a result of current_height, are validated. Returns nothing if they are
   // already, and `done` does not run then. Otherwise it runs once, in a later event, with kUnavailable if they are not
   // validated within kMaxWait. Destroying the handle suppresses it; the handle may outlive this object.

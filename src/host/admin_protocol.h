@@ -25,7 +25,7 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 //                 "leaderPkiId", "delivery", "stateTransfer", "trouble",
 //                 "obstacle": why no block can come, and what would help; absent if one can,
 //                 "supply": {"knownHeight", "source", "bytesPerSecond", "trouble": only while it does not advance},
-//                 "peers": how many others of the channel it sees, "warnings": [why they refuse its certificates],
+//                 "peers": how many others of the channel it sees, "warnings": [why they refuse it or differ from it],
 //                 "rollback": why the node endorses nothing; the last two absent if nothing is wrong,
 //                 "chaincodes": those that are executed here: [{"name", "version", "sequence", "packageId", "running",
 //                 "failure": why it does not run}],

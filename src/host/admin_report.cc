@@ -177,7 +177,9 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
                     {"bytesPerSecond", status.supply.bytes_per_second}};
   if (!status.supply.trouble.empty()) info["supply"]["trouble"] = status.supply.trouble;
   info["peers"] = peer.node()->gossip().PeersOfChannel(name).size();
-  if (auto warnings = peer.CertificateWarnings(name); !warnings.empty()) info["warnings"] = std::move(warnings);
+  std::vector<std::string> warnings = peer.CertificateWarnings(name);
+  if (!status.agreement_trouble.empty()) warnings.push_back(status.agreement_trouble);
+  if (!warnings.empty()) info["warnings"] = std::move(warnings);
   if (std::string rollback = peer.DescribeRollback(name); !rollback.empty()) info["rollback"] = std::move(rollback);
   if (peer.chaincodes() != nullptr) info["chaincodes"] = DescribeChaincodes(*peer.chaincodes(), name);
   return info;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -31,6 +32,9 @@ Result<follower::Follower*> FindJudge(runtime::Peer& peer, const FeedQuestion& q
                 ledger->first_block());
   }
   const follower::FollowerStatus status = joined->follower()->status();
+  if (question.from.block >= joined->follower()->first_disputed()) {
+    return Fail(ErrorCode::kUnavailable, "channel '{}' is in dispute: {}", question.channel, status.reason);
+  }
   const bool judges =
       status.state != follower::FollowerState::kStopped && status.state != follower::FollowerState::kNotJudged;
   if (judges || question.from.block < status.height) return joined->follower();
@@ -80,8 +84,9 @@ void TransactionFeed::Go(std::uint64_t id) {
   waiting.growth.Reset();
   waiting.is_reading = true;
   waiting.read = (*judge)->Read(
-      [question = waiting.question, bounds = config_.bounds](const follower::JudgedBlocks& blocks) {
-        return ReadTransactionLines(blocks, question, bounds);
+      [question = waiting.question, bounds = config_.bounds,
+       end = (*judge)->first_disputed()](const follower::JudgedBlocks& blocks) {
+        return ReadTransactionLines(blocks.Until(std::min(blocks.height(), end)), question, bounds);
       },
       [this, id](const Result<FeedLines>& lines) { End(id, lines); });
 }

@@ -3,74 +3,101 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "ledger/block.h"
+#include "node/agreement_votes.h"
+#include "node/peer_comparison.h"
+#include "services/members.h"
 #include "statetransfer/nonces.h"
-#include "validation/transaction.h"
 
 namespace grapevine::node {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
-constexpr std::size_t kCodesSlot = 2;
-constexpr std::size_t kCommitHashSlot = 4;
-constexpr std::uint64_t kBlocksPerSearchJob = 100;
+// A round is followed by so many times its transfer time, so that comparisons take a twentieth of a slow line at most.
+constexpr int kComparisonPauses = 19;
+// A peer that answers slowly on purpose delays the next round by no more than this.
+constexpr base::Duration kMaxComparisonPause = std::chrono::minutes(10);
 
-// What a block of a peer says about its outcome.
-struct Outcome {
-  crypto::Digest block;
-  std::string commit_hash;  // empty: nothing
-  std::string codes;
-};
-
-Result<Outcome> OutcomeIn(const Bytes& block) {
-  const auto view = ledger::ParseBlock(block);
-  if (!view) return std::unexpected(view.error());
-  Outcome outcome{.block = view->header.Hash(), .commit_hash = {}, .codes = {}};
-  if (view->metadata.size() <= kCommitHashSlot) return outcome;
-  const auto slot = msp::ParseBlockMetadata(view->metadata[kCommitHashSlot]);
-  if (!slot) return std::unexpected(slot.error());
-  outcome.commit_hash = slot->value;
-  outcome.codes = view->metadata[kCodesSlot];
-  return outcome;
-}
-
-bool SetsPolicyAlone(const state::NamespaceSet& set) {
-  return std::ranges::any_of(set.metadata_writes, [&](const state::MetadataWrite& policy) {
-    return std::ranges::find(set.writes, policy.key, &state::KeyWrite::key) == set.writes.end();
+bool IsFabricPeer(const channel::ChannelMember& member) {
+  return std::ranges::none_of(member.properties.chaincodes, [](const wire::Chaincode& chaincode) {
+    return chaincode.metadata.view() == services::kPassesCallsOn;
   });
 }
 
-// Finds the first block in [first, end) with a valid transaction that sets the policy of a public key and not its
-// value.
-Result<std::optional<std::uint64_t>> FindPolicyWrite(const follower::JudgedBlocks& blocks, std::uint64_t first,
-                                                     std::uint64_t end) {
-  for (std::uint64_t number = first; number < end; ++number) {
-    const Result<Bytes> block = blocks.Read(number);
-    if (!block) return std::unexpected(block.error());
-    const auto view = ledger::ParseBlock(*block);
-    if (!view) return std::unexpected(view.error());
-    const ByteView codes = view->metadata.size() > kCodesSlot ? view->metadata[kCodesSlot] : ByteView();
-    for (std::size_t i = 0; i < std::min(codes.size(), view->transactions.size()); ++i) {
-      if (codes[i] != static_cast<char>(validation::Code::kValid)) continue;
-      const auto results = validation::ParseTransaction(view->transactions[i]).results;
-      if (results && std::ranges::any_of(results->namespaces, SetsPolicyAlone)) return number;
-    }
-  }
-  return std::nullopt;
-}
-
-std::string NameOf(const gossip::Peer& peer) { return fmt::format("{} of {}", peer.endpoint, peer.organization); }
-
 }  // namespace
 
-AgreementCheck::AgreementCheck(base::Environment environment, channel::GossipService& gossip,
+class AgreementCheck::Rounds {
+ public:
+  Rounds(base::Environment environment, channel::GossipService& gossip, follower::Follower& follower,
+         std::string channel, AgreementConfig config);
+  ~Rounds();
+  Rounds(const Rounds&) = delete;
+  Rounds& operator=(const Rounds&) = delete;
+
+  const std::optional<Agreement>& last() const { return last_; }
+  const std::string& trouble() const { return trouble_; }
+
+ private:
+  struct Dispute {
+    StateDifference difference;
+    bool needs_fabric = false;  // Only a Fabric peer can end it.
+  };
+
+  std::uint64_t NewestBlock() const;
+  void Grown();
+  void PeerHasGrown(const wire::PkiId& peer, std::uint64_t height);
+  void Schedule(base::Duration delay);
+  void BeginRound(std::uint64_t block);
+  std::optional<channel::ChannelMember> ChoosePeer();
+  void AskNext();
+  void Compared(ComparedPeer& peer, std::string_view result, bool had_difference);
+  void EndRound();
+  AgreementVote Vote() const;
+  void BeginDispute(const AgreementVote& vote);
+  void CheckRebuiltState();
+  void EndDispute(const std::string& reason);
+
+  base::Environment environment_;
+  channel::GossipService& gossip_;
+  follower::Follower& follower_;
+  const std::string channel_;
+  const AgreementConfig config_;
+  base::Gauge& agreed_block_;
+  base::Gauge& disputed_;
+
+  ComparedPeers peers_;
+  std::optional<Agreement> last_;
+  std::string trouble_;
+  std::optional<Dispute> dispute_;
+  bool has_rebuilt_ = false;
+  bool is_rebuilding_ = false;  // The state has not reached the disputed block again.
+  bool has_told_of_hashes_ = false;
+
+  // The present or last round.
+  std::uint64_t round_ = 0;
+  std::uint64_t block_ = 0;
+  std::uint64_t first_new_ = 0;
+  std::set<wire::PkiId> asked_;  // about block_, in this round or an earlier one
+  std::size_t asked_in_round_ = 0;
+  bool is_confirmed_ = false;  // by any peer
+  bool is_confirmed_by_fabric_ = false;
+  bool has_news_ = false;  // A difference has shown in this round, so it asks further peers.
+  base::Duration transfer_time_{};
+  base::SteadyTime not_before_{};
+  std::optional<base::SteadyTime> due_;  // when the next round begins
+  std::unique_ptr<PeerComparison> comparison_;
+
+  base::Handle timer_;
+  base::Handle rebuilt_check_;
+  base::Handle answers_;
+  base::Handle growth_;
+  base::Handle heights_;
+};
+
+AgreementCheck::Rounds::Rounds(base::Environment environment, channel::GossipService& gossip,
                                follower::Follower& follower, std::string channel, AgreementConfig config)
     : environment_(std::move(environment)),
       gossip_(gossip),
@@ -85,171 +112,228 @@ AgreementCheck::AgreementCheck(base::Environment environment, channel::GossipSer
                                               {{"channel", channel_}})) {
   answers_ =
       gossip_.dispatcher().Register<wire::StateResponse>(channel_, [this](const comm::ReceivedMessagePtr& message) {
-        if (statetransfer::IsComparisonNonce(message->message().nonce)) Answered(*message);
+        if (comparison_ && statetransfer::IsComparisonNonce(message->message().nonce)) comparison_->Answered(*message);
       });
-  growth_ = follower_.OnGrowth([this] { Look(); });
+  growth_ = follower_.OnGrowth([this] { Grown(); });
   if (channel::Channel* joined = gossip_.FindChannel(channel_)) {
-    heights_ = joined->OnPeerHeight([this](const wire::PkiId& peer, std::uint64_t height) {
-      // This applies in a dispute, too: the peer that was asked may be wrong, and the others come back.
-      const bool may_help = open_ || (disputed_block_ != 0 && disputed_block_ == block_);
-      if (!may_help || peer_ || height <= block_ || asked_.contains(peer)) return;
-      open_ = true;
-      environment_.executor.Post(lifetime_.Guard([this] { Look(); }));
-    });
+    heights_ =
+        joined->OnPeerHeight([this](const wire::PkiId& peer, std::uint64_t height) { PeerHasGrown(peer, height); });
   }
 }
 
-AgreementCheck::~AgreementCheck() {
+AgreementCheck::Rounds::~Rounds() {
   agreed_block_.Set(0);
   disputed_.Set(0);
 }
 
-void AgreementCheck::Look() {
-  if (peer_ || is_searching_) return;
+// ---- When a round begins
+
+// Returns 0 if there is no block to compare.
+std::uint64_t AgreementCheck::Rounds::NewestBlock() const {
   const std::uint64_t newest = std::max<std::uint64_t>(follower_.height(), 1) - 1;
   const std::uint64_t due = newest - newest % config_.interval_blocks;
-  if (due > block_ && due >= follower_.first_block() && dissenter_.empty()) {
-    block_ = due;
-    open_ = true;
+  return due >= follower_.first_block() ? due : 0;
+}
+
+void AgreementCheck::Rounds::Grown() {
+  if (is_rebuilding_) return CheckRebuiltState();
+  // The blocks of an earlier run are compared at once, since a dispute does not outlive the process.
+  if (NewestBlock() != block_) Schedule(round_ == 0 ? base::Duration::zero() : config_.delay);
+}
+
+// The peers that had the block at first may have been unable to tell, or may all have been Grapevine's.
+void AgreementCheck::Rounds::PeerHasGrown(const wire::PkiId& peer, std::uint64_t height) {
+  const bool is_wanted = !is_confirmed_by_fabric_ && (asked_.size() < config_.max_asked || dispute_);
+  // A round that is due already compares a newer block.
+  if (NewestBlock() != block_ && due_) return;
+  if (block_ != 0 && is_wanted && height > block_ && !asked_.contains(peer)) Schedule(base::Duration::zero());
+}
+
+void AgreementCheck::Rounds::Schedule(base::Duration delay) {
+  const base::SteadyTime now = environment_.executor.Now();
+  const base::SteadyTime due = std::max(now + delay, not_before_);
+  if (comparison_ || is_rebuilding_ || (due_ && *due_ <= due)) return;
+  due_ = due;
+  // The block is chosen `delay` before the round, so that the other peers have advertised it by then.
+  timer_ = environment_.executor.After(due - now - delay, [this, delay] {
+    timer_ = environment_.executor.After(delay, [this, block = NewestBlock()] { BeginRound(block); });
+  });
+}
+
+// ---- A round
+
+void AgreementCheck::Rounds::BeginRound(std::uint64_t block) {
+  due_.reset();
+  ++round_;
+  if (block != block_) {
+    if (is_confirmed_) first_new_ = block_ + 1;
+    block_ = block;
     asked_.clear();
-    codes_differ_ = false;
+    is_confirmed_ = false;
+    is_confirmed_by_fabric_ = false;
   }
-  if (open_) AskNext();
+  asked_in_round_ = 0;
+  transfer_time_ = {};
+  std::set<wire::PkiId> members;
+  for (const auto& member : gossip_.PeersOfChannel(channel_)) members.insert(member.peer.pki_id);
+  std::erase_if(peers_, [&](const auto& peer) { return !members.contains(peer.first); });
+  has_news_ = dispute_ || Vote().outcome != AgreementVote::Outcome::kAgreed;
+  AskNext();
 }
 
-void AgreementCheck::AskNext() {
-  std::vector<gossip::Peer> peers;
-  if (asked_.size() < config_.max_asked) {
-    for (channel::ChannelMember& member : gossip_.PeersOfChannel(channel_)) {
-      if (member.properties.ledger_height <= block_ || asked_.contains(member.peer.pki_id)) continue;
-      peers.push_back(std::move(member.peer));
-    }
+// Fabric's peers come first. Among equals, those come first that were asked longest ago, so that all are asked in turn.
+std::optional<channel::ChannelMember> AgreementCheck::Rounds::ChoosePeer() {
+  if (block_ == 0 || asked_in_round_ >= config_.max_asked) return std::nullopt;
+  const auto last_round = [&](const channel::ChannelMember& member) {
+    const auto found = peers_.find(member.peer.pki_id);
+    return found == peers_.end() ? 0 : found->second.last_round;
+  };
+  std::vector<channel::ChannelMember> members = gossip_.PeersOfChannel(channel_);
+  std::erase_if(members, [&](const channel::ChannelMember& member) {
+    if (member.properties.ledger_height <= block_ || last_round(member) == round_) return true;
+    if (has_news_) return false;
+    return asked_.contains(member.peer.pki_id) || is_confirmed_by_fabric_ || (is_confirmed_ && !IsFabricPeer(member));
+  });
+  if (members.empty()) return std::nullopt;
+  environment_.random.Shuffle(members);
+  return *std::ranges::min_element(
+      members, {}, [&](const auto& member) { return std::tuple(!IsFabricPeer(member), last_round(member)); });
+}
+
+void AgreementCheck::Rounds::AskNext() {
+  const std::optional<channel::ChannelMember> member = ChoosePeer();
+  if (!member) return EndRound();
+  asked_.insert(member->peer.pki_id);
+  ++asked_in_round_;
+  ComparedPeer& peer = peers_[member->peer.pki_id];
+  peer.name = fmt::format("{} of {}", member->peer.endpoint, member->peer.organization);
+  peer.organization = member->peer.organization;
+  peer.is_fabric = IsFabricPeer(*member);
+  peer.last_round = round_;
+  PeerComparison::Question question{.first_new = first_new_, .block = block_};
+  if (const ComparedPeer* dissenter = Vote().dissenter; dissenter != nullptr && dissenter->results.difference) {
+    question.disputed = dissenter->results.difference->block;
   }
-  if (!peers.empty()) return Ask(peers[environment_.random.Below(peers.size())]);
-  if (asked_.size() == config_.max_asked) open_ = false;
-  if (!dissenter_.empty()) Explain();
+  if (dispute_) question.disputed = dispute_->difference.block;
+  comparison_ = std::make_unique<PeerComparison>(
+      PeerComparison::Parts{environment_, gossip_, follower_, channel_, config_}, member->peer, peer.results, question,
+      [this, &peer, had_difference = peer.results.difference.has_value()](const char* result) {
+        Compared(peer, result, had_difference);
+      });
 }
 
-void AgreementCheck::Ask(const gossip::Peer& peer) {
-  peer_ = peer;
-  asked_.insert(peer.pki_id);
-  nonce_ = statetransfer::ComparisonNonce(environment_.random);
-  step_ = environment_.executor.After(config_.answer_timeout, [this] { Settle("timeout"); });
-  gossip_.Send(wire::NewMessage(wire::StateRequest{.start = block_, .end = block_}, channel_, nonce_), {peer.remote()});
-}
-
-// Only readers of the channel are asked, so the peer that answers is one.
-void AgreementCheck::Answered(const comm::ReceivedMessage& message) {
-  if (!peer_ || message.message().nonce != nonce_ || message.connection().pki_id != peer_->pki_id) return;
-  nonce_ = 0;  // one answer is enough
-  const auto& payloads = message.message().As<wire::StateResponse>()->payloads;
-  const auto found = std::ranges::find(payloads, block_, &wire::BlockPayload::number);
-  if (found == payloads.end()) return Settle("no_block");
-  step_ =
-      follower_.ReadBlock(block_, [this, theirs = found->block](const Result<Bytes>& ours) { Compare(theirs, ours); });
-}
-
-void AgreementCheck::Compare(const Bytes& theirs, const Result<Bytes>& ours) {
-  const Result<Outcome> own = ours ? OutcomeIn(*ours) : std::unexpected(ours.error());
-  const Result<Outcome> other = OutcomeIn(theirs);
-  if (!own || own->commit_hash.empty()) {  // the state is being built anew
-    open_ = false;
-    dissenter_.clear();
-    return Settle("not_known_here");
-  }
-  if (!other) return Settle("malformed");
-  if (other->block != own->block) return Settle("other_block");
-  if (other->commit_hash.empty()) return Settle("not_judged");
-  if (other->commit_hash == own->commit_hash) {
-    Agree();
-    return Settle("equal");
-  }
-  codes_differ_ = codes_differ_ || other->codes != own->codes;
-  if (!dissenter_.empty()) return Settle("different");
-  // The others may not have judged the block yet, or not said so.
-  dissenter_ = NameOf(*peer_);
-  step_ = environment_.executor.After(config_.answer_timeout, [this] { Settle("different"); });
-}
-
-void AgreementCheck::Settle(const char* result) {
+void AgreementCheck::Rounds::Compared(ComparedPeer& peer, std::string_view result, bool had_difference) {
+  transfer_time_ += comparison_->transfer_time();
+  comparison_.reset();
   environment_.metrics
       .GetCounter("grapevine_state_comparisons", "Peers that were asked for the outcome of a block, by what they said",
-                  {{"channel", channel_}, {"result", result}})
+                  {{"channel", channel_}, {"result", std::string(result)}})
       .Add();
-  environment_.log.Debug("channel {}: the world state after block {} compared with {}: {}", channel_, block_,
-                         NameOf(*peer_), result);
-  step_.Reset();
-  peer_.reset();
-  Look();
+  environment_.log.Debug("channel {}: the world state after block {} compared with {}: {}", channel_, block_, peer.name,
+                         result);
+  if (result == "equal") {
+    last_ = {.block = block_, .peer = peer.name};
+    agreed_block_.Set(static_cast<std::int64_t>(block_));
+  }
+  if (result == "equal" || result == "equal_codes") {
+    is_confirmed_ = true;
+    is_confirmed_by_fabric_ = is_confirmed_by_fabric_ || peer.is_fabric;
+  }
+  if (!peer.results.other_hashes.empty() && !std::exchange(has_told_of_hashes_, true)) {
+    environment_.log.Warn(
+        "channel {}: {} has another commit hash than this peer: {}; only the codes of the newest "
+        "blocks are compared with such peers",
+        channel_, peer.name, peer.results.other_hashes);
+  }
+  if (const auto& difference = peer.results.difference; difference && !had_difference) {
+    has_news_ = true;
+    environment_.log.Warn("channel {}: {} has another world state from block {} on: {}", channel_, peer.name,
+                          difference->block, difference->description);
+  }
+  AskNext();
 }
 
-void AgreementCheck::Agree() {
-  open_ = false;
-  has_excused_ = false;
-  last_ = {.block = block_, .peer = NameOf(*peer_)};
-  agreed_block_.Set(static_cast<std::int64_t>(block_));
-  if (!dissenter_.empty()) {
-    environment_.log.Warn("channel {}: {} has another world state after block {} than {} and this peer", channel_,
-                          std::exchange(dissenter_, {}), block_, last_->peer);
+void AgreementCheck::Rounds::EndRound() {
+  if (asked_in_round_ > 0) {
+    const base::Duration pause = std::min(kComparisonPauses * transfer_time_, kMaxComparisonPause);
+    not_before_ = environment_.executor.Now() + std::max(pause, config_.delay);
   }
-  if (disputed_block_ == 0 || block_ < disputed_block_) return;
-  disputed_block_ = 0;
+  const AgreementVote vote = Vote();
+  trouble_.clear();
+  if (vote.outcome == AgreementVote::Outcome::kDisputed) {
+    BeginDispute(vote);
+  } else if (dispute_) {
+    const auto ends = std::ranges::find_if(peers_, [&](const auto& peer) {
+      return peer.second.results.Confirms(dispute_->difference.block) &&
+             (peer.second.is_fabric || !dispute_->needs_fabric);
+    });
+    if (ends != peers_.end()) EndDispute(ends->second.name + " confirms this peer");
+  }
+  if (vote.outcome == AgreementVote::Outcome::kUnconfirmed && !dispute_) {
+    const StateDifference difference = vote.dissenter->results.difference.value_or(StateDifference());
+    trouble_ = fmt::format("{} has another world state from block {} on: {}; that alone does not stop this peer",
+                           vote.dissenter->name, difference.block, difference.description);
+  }
+  if (NewestBlock() != block_) {
+    Schedule(config_.delay);
+  } else if (dispute_ || !trouble_.empty()) {
+    Schedule(config_.recheck_interval);
+  }
+}
+
+// ---- Disputes
+
+AgreementVote AgreementCheck::Rounds::Vote() const {
+  const msp::ChannelConfigPtr& config = follower_.config();
+  return CountAgreementVotes(peers_, gossip_.organization(),
+                             config ? config->application_organizations().size() : SIZE_MAX);
+}
+
+void AgreementCheck::Rounds::BeginDispute(const AgreementVote& vote) {
+  const StateDifference difference = vote.dissenter->results.difference.value_or(StateDifference());
+  const bool is_new = !dispute_ || dispute_->difference.block != difference.block;
+  dispute_ = {.difference = difference,
+              .needs_fabric = vote.has_fabric_dissenter || (!is_new && dispute_->needs_fabric)};
+  if (!is_new) return;
+  disputed_.Set(1);
+  const std::string text = fmt::format("{} has another world state from block {} on: {}", vote.dissenter->name,
+                                       difference.block, difference.description);
+  follower_.SetDispute(text + "; this peer refuses applications: see docs/operations.md", difference.block);
+  environment_.log.Error("channel {}: {}; this peer refuses applications from that block on", channel_, text);
+  if (std::exchange(has_rebuilt_, true)) return;
+  // The cause may be a damaged state, whose commit hashes then change.
+  is_rebuilding_ = true;
+  peers_.clear();
+  asked_.clear();
+  follower_.Rebuild(text);
+}
+
+// The peers that differed may be out of reach, since a peer in dispute hides from other organisations.
+void AgreementCheck::Rounds::CheckRebuiltState() {
+  if (!dispute_ || follower_.height() <= dispute_->difference.block) return;
+  is_rebuilding_ = false;
+  rebuilt_check_ = follower_.ReadBlock(dispute_->difference.block, [this](const base::Result<base::Bytes>& block) {
+    if (dispute_ && block && CommitHashIn(*block) == dispute_->difference.their_hash) {
+      EndDispute("the rebuilt state has the other peer's commit hash");
+    }
+    block_ = 0;
+    Schedule(config_.delay);
+  });
+}
+
+void AgreementCheck::Rounds::EndDispute(const std::string& reason) {
+  dispute_.reset();
   disputed_.Set(0);
   follower_.SetDispute({});
-  environment_.log.Info("channel {}: {} has the same world state after block {}: the dispute is over", channel_,
-                        last_->peer, block_);
+  environment_.log.Info("channel {}: {}: the dispute is over", channel_, reason);
 }
 
-// No peer has confirmed this node.
-void AgreementCheck::Explain() {
-  if (config_.database != state::StateDatabase::kCouchDb || codes_differ_ || disputed_block_ != 0) return Differ();
-  if (policy_block_) return Excuse();
-  searched_below_ <= block_ ? SearchPolicyWrite() : Differ();
-}
+AgreementCheck::AgreementCheck(base::Environment environment, channel::GossipService& gossip,
+                               follower::Follower& follower, std::string channel, AgreementConfig config)
+    : rounds_(std::make_unique<Rounds>(std::move(environment), gossip, follower, std::move(channel), config)) {}
+AgreementCheck::~AgreementCheck() = default;
 
-void AgreementCheck::SearchPolicyWrite() {
-  const std::uint64_t first = std::max(searched_below_, follower_.first_block());
-  const std::uint64_t end = std::min(first + kBlocksPerSearchJob, block_ + 1);
-  is_searching_ = true;
-  step_ =
-      follower_.Read([first, end](const follower::JudgedBlocks& blocks) { return FindPolicyWrite(blocks, first, end); },
-                     [this, end](const Result<std::optional<std::uint64_t>>& found) {
-                       is_searching_ = false;
-                       if (!found) return Differ();
-                       searched_below_ = end;
-                       policy_block_ = *found;
-                       AskNext();
-                     });
-}
-
-void AgreementCheck::Excuse() {
-  open_ = false;
-  const std::string dissenter = std::exchange(dissenter_, {});
-  if (std::exchange(has_excused_, true)) return;
-  environment_.log.Warn(
-      "channel {}: {} has another commit hash after block {} than this peer. With CouchDB both can be right, since "
-      "block {} sets a key's policy without its value; `grapevine ledger audit` on the ledger of the other peer "
-      "compares all codes",
-      channel_, dissenter, block_, *policy_block_);
-}
-
-void AgreementCheck::Differ() {
-  open_ = false;
-  disputed_block_ = std::max(disputed_block_, block_);
-  disputed_.Set(1);
-  const std::string dispute =
-      fmt::format("{} has another world state after block {} than this peer", std::exchange(dissenter_, {}), block_);
-  if (std::exchange(rebuilt_, true)) {
-    follower_.SetDispute(dispute +
-                         ", which has already rebuilt its own: `grapevine ledger audit` on the ledger of the other one "
-                         "says whether that is wrong");
-    environment_.log.Error("channel {}: {}", channel_, follower_.status().reason);
-    return;
-  }
-  environment_.log.Error("channel {}: {}, and no other peer confirms this one", channel_, dispute);
-  follower_.SetDispute(dispute);
-  follower_.Rebuild(dispute);
-  block_ = 0;
-}
+const std::optional<Agreement>& AgreementCheck::last() const { return rounds_->last(); }
+const std::string& AgreementCheck::trouble() const { return rounds_->trouble(); }
 
 }  // namespace grapevine::node

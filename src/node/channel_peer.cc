@@ -356,7 +356,10 @@ ChannelStatus ChannelPeer::status() const {
     status.private_data_trouble = private_data_->health().trouble();
   }
   if (follower_) status.judgement = follower_->status();
-  if (agreement_) status.agreement = agreement_->last();
+  if (agreement_) {
+    status.agreement = agreement_->last();
+    status.agreement_trouble = agreement_->trouble();
+  }
   status.obstacle = FindObstacle();
   status.supply = lag_->status();
   status.supply.known_height = std::max(status.supply.known_height, status.height);

@@ -121,6 +121,7 @@ struct ChannelStatus {
   std::optional<Agreement> agreement{};                 // the last one with another peer about the world state
   std::string obstacle{};  // why no block can come, and what would help; empty: one can, or it is too early to say
   SupplyStatus supply{};
+  std::string agreement_trouble{};  // See AgreementCheck::trouble.
 };
 
 // One executor; destroying it leaves the ledger as it is and gossip's channel to GossipService::LeaveChannel.

@@ -40,8 +40,9 @@ ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configurati
   };
   config.chaincodes.stream.max_write_batch = size_of(keys.use_write_batch, keys.max_write_batch);
   config.chaincodes.stream.max_read_batch = size_of(keys.use_read_batch, keys.max_read_batch);
+  // Intervals of more than 68 years would overflow the clock.
   config.chaincodes.stream.keepalive =
-      std::chrono::seconds(static_cast<std::int64_t>(configuration.chaincode_keepalive_seconds));
+      std::chrono::seconds(std::min<std::uint64_t>(configuration.chaincode_keepalive_seconds, INT32_MAX));
   config.endorsing.time_window = config::ProposalTimeWindow(configuration);
   config.endorsing.refuses_expired = configuration.has_expiration_check;
   const config::SystemChaincodeKeys& system = configuration.system_chaincodes;

@@ -50,6 +50,7 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
     return validated != nullptr && (stored == nullptr || validated->sequence() >= stored->sequence());
   }
   bool is_rebuilding() const override { return follower_.is_rebuilding(); }
+  std::uint64_t first_disputed() const override { return follower_.first_disputed(); }
   // The block stays known while the state is not open.
   std::optional<follower::SnapshotBlock> snapshot_block() const override {
     return snapshot_block_ ? snapshot_block_ : JudgedChannel::snapshot_block();

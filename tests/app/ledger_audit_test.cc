@@ -88,7 +88,9 @@ TEST_F(LedgerAuditTest, ExplainsTheFirstWrongCode) {
   });
   const Outcome outcome = Audit();
   EXPECT_EQ(outcome.status, 1);
-  EXPECT_THAT(outcome.out, HasSubstr("WRONG: block 5, transaction 0 ("));
+  EXPECT_THAT(outcome.out, HasSubstr("the verdicts differ"));
+  EXPECT_THAT(outcome.out, ::testing::Not(HasSubstr("WRONG")));
+  EXPECT_THAT(outcome.out, HasSubstr("rules: block 5, transaction 0 ("));
   EXPECT_THAT(outcome.out, HasSubstr("validated: 5 blocks"));
 }
 
@@ -97,7 +99,7 @@ TEST_F(LedgerAuditTest, NamesAnotherCommitHash) {
   Store([&](ledger::BlockView& block) {
     if (block.header.number == 3) block.metadata[kHashSlot] = other;
   });
-  EXPECT_THAT(Audit().out, HasSubstr("WRONG: block 3: the ledger has commit hash 7878"));
+  EXPECT_THAT(Audit().out, HasSubstr("rules: block 3: the ledger has commit hash 7878"));
 }
 
 TEST_F(LedgerAuditTest, JudgesWhatNobodyHasJudged) {

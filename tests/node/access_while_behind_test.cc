@@ -32,7 +32,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
     invocation.event = "event";
     return invocation;
   }
-  bool IsAdded() const { return GetParam() == AccessChange::kAddedMember; }
+  virtual bool IsAdded() const { return GetParam() == AccessChange::kAddedMember; }
   // The client's organisation. The member that is added later has the fourth one's MSP id, and a new CA.
   const testnet::Organization& organization() const { return IsAdded() ? renewed_ : network.organizations()[2]; }
   const testnet::Member& client() const { return organization().users[1]; }
@@ -64,10 +64,12 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
   static Outcome OutcomeOf(const Call& call, const std::function<bool(const std::string&)>& is_answer = nullptr) {
     return [call, is_answer]() -> std::string {
       const Reply reply = call();
+      // Deliver says SERVICE_UNAVAILABLE, 503, in field 1 of a response.
+      if (reply.messages == std::vector<std::string>{"\x08\xf7\x03"}) return "unavailable";
       if (!reply.messages.empty()) return !is_answer || is_answer(reply.messages[0]) ? "served" : "refused";
       if (!reply.status) return "silent";
       // The gateway's Endorse says ABORTED if its endorser is unavailable, and has the reason in the details.
-      const bool is_behind = base::ByteView(reply.status->details).contains("the world state is not up to date");
+      const bool is_behind = base::ByteView(reply.status->details).contains("ask another peer");
       return is_behind || reply.status->code == base::StatusCode::kUnavailable ? "unavailable" : "refused";
     };
   }
@@ -237,6 +239,27 @@ INSTANTIATE_TEST_SUITE_P(Changes, AccessWhileBehind,
                          ::testing::Values(AccessChange::kRevokedUser, AccessChange::kRemovedOrganisation,
                                            AccessChange::kTightenedAcl, AccessChange::kAddedMember),
                          NameOfAccessChange);
+
+class AnswersInDispute : public AccessWhileBehind {
+ protected:
+  bool IsAdded() const override { return false; }
+};
+
+TEST_F(AnswersInDispute, NothingThatDependsOnTheDifferingBlockIsAnswered) {
+  const auto expect_of_waiting = [&](const std::function<std::string(const Service&)>& expected) {
+    for (const Service& service : WaitingServices()) {
+      const Outcome outcome = service.call();
+      RunFor(1s);
+      EXPECT_EQ(outcome(), expected(service)) << service.name;
+    }
+  };
+  channel().follower()->SetDispute("others differ", block_ + 1);
+  expect_of_waiting([](const Service& service) { return service.needs_state ? "unavailable" : "served"; });
+  channel().follower()->SetDispute("others differ", block_);
+  expect_of_waiting([](const Service&) { return "unavailable"; });
+  channel().follower()->SetDispute({});
+  expect_of_waiting([](const Service&) { return "served"; });
+}
 
 // The world state says who must endorse, and which organisations may see transient data.
 TEST(AnswersWhileBehind, TheGatewayChoosesNoEndorsersAndPackagesDoNotLookUnused) {

@@ -9,6 +9,8 @@
 
 #include "follower/follower_world.h"
 #include "ledger/block.h"
+#include "node/agreement_votes.h"
+#include "services/members.h"
 #include "statetransfer/transfer_world.h"
 #include "support/kept_log.h"
 
@@ -40,17 +42,25 @@ void AnswerWithCommitHash(const Server::Request& request, const std::string& slo
 }
 
 void SayTheTruth(const Server::Request& request) { AnswerWith(request, PeersBlock(request.range.first)); }
-void Disagree(const Server::Request& request) { AnswerWithCommitHash(request, "\x0a\x20" + std::string(32, 'x')); }
-void DisagreeInHashOnly(const Server::Request& request) {
-  const base::Bytes block = PeersBlock(request.range.first);
-  const std::string codes(ledger::ParseBlock(block).value().metadata.at(2));
-  AnswerWith(request, validation::testing::WithSlots(block, codes, "\x0a\x20" + std::string(32, 'x')));
+
+// Plays a peer whose commit hashes differ from block `first` on. That block's first transaction gets `code`, if given.
+Server::Play ForkedAt(std::uint64_t first, std::optional<char> code = std::nullopt) {
+  return [=](const Server::Request& request) {
+    if (request.range.first < first) return SayTheTruth(request);
+    const base::Bytes block = PeersBlock(request.range.first);
+    std::string codes(ledger::ParseBlock(block).value().metadata.at(2));
+    if (code && request.range.first == first) codes[0] = *code;
+    AnswerWith(request, validation::testing::WithSlots(block, codes, "\x0a\x20" + std::string(32, 'x')));
+  };
 }
+// The first transaction of block 10 has a read conflict in the recorded chain.
+void Disagree(const Server::Request& request) { ForkedAt(10, 0)(request); }
 
 class AgreementTest : public statetransfer::TransferWorld {
  protected:
-  void Start(std::vector<Server::Play> plays, state::StateDatabase database = state::StateDatabase::kLevelDb) {
-    Build(plays.size());
+  // The last `foreign` peers belong to another organisation. All call themselves Fabric's until CallGrapevine.
+  void Start(std::vector<Server::Play> plays, std::size_t foreign = 0) {
+    Build(plays.size() - foreign, foreign);
     for (std::size_t i = 0; i < plays.size(); ++i) {
       server(i).play = [this, play = plays[i]](const Server::Request& request) {
         EXPECT_EQ(request.range.size(), 1U);
@@ -64,9 +74,12 @@ class AgreementTest : public statetransfer::TransferWorld {
     ledger_ = ledger::Ledger::Open(environment, disk_, *index_, {"chains/mychannel", kChannel, {}, {}}).value();
     follower_ =
         std::make_unique<follower::Follower>(environment, *ledger_, folder_, kChannel, follower::FollowerConfig());
-    agreement_ = std::make_unique<AgreementCheck>(environment, node_->gossip(), *follower_, kChannel,
-                                                  AgreementConfig{.interval_blocks = 10, .database = database});
+    agreement_ = std::make_unique<AgreementCheck>(environment, node_->gossip(), *follower_, kChannel, config_);
   }
+  void CallGrapevine(std::size_t index) {
+    server(index).peer.gossip().UpdateChaincodes(kChannel, {services::LifecycleOfNode()});
+  }
+  bool IsDisputed() { return follower_->first_disputed() != UINT64_MAX; }
   // Everybody has so many blocks.
   void Grow(std::uint64_t height) {
     Commit(height);
@@ -101,6 +114,7 @@ class AgreementTest : public statetransfer::TransferWorld {
     return node_->host().metrics().Snapshot().at(name + "{channel=\"mychannel\"}");
   }
 
+  AgreementConfig config_;
   grapevine::testing::KeptLog warnings_;
   simulation::SimulatedDisk disk_;
   follower::testing::SimulatedStateFolder folder_{disk_};
@@ -112,10 +126,46 @@ class AgreementTest : public statetransfer::TransferWorld {
   std::vector<std::uint64_t> asked_;  // blocks, in the order of the questions
 };
 
+TEST_F(AgreementTest, ComparesTheNewestBlockSoonAndIsThenQuiet) {
+  Start({SayTheTruth, SayTheTruth});
+  for (const std::uint64_t height : {3, 4, 9}) {
+    asked_.clear();
+    Grow(height);
+    ASSERT_TRUE(RunUntil([&] { return agreement_->last() && agreement_->last()->block == height - 1; }, 30s));
+    asked_.clear();
+    RunFor(15min);
+    EXPECT_TRUE(asked_.empty());
+  }
+}
+
+TEST_F(AgreementTest, ABusyChannelCostsOneBlockInEachDelay) {
+  Start({SayTheTruth, SayTheTruth});
+  const base::SteadyTime start = Now();
+  for (std::uint64_t height = 2; height <= 45; ++height) {
+    Grow(height);
+    RunFor(1s);
+  }
+  EXPECT_GE(asked_.size(), 3U);
+  EXPECT_LE(asked_.size(), static_cast<std::size_t>((Now() - start) / config_.delay) + 1);
+}
+
+TEST_F(AgreementTest, ASlowLineIsMostlyLeftAlone) {
+  Start({[this](const Server::Request& request) {
+    node_->host().executor().After(5s, [request] { SayTheTruth(request); }).Detach();
+  }});
+  for (std::uint64_t height = 2; height <= 41; ++height) {
+    Grow(height);
+    RunFor(5s);
+  }
+  EXPECT_LE(asked_.size(), 4U);
+  EXPECT_TRUE(RunUntil([&] { return agreement_->last() && agreement_->last()->block == 40; }, 5min));
+}
+
 TEST_F(AgreementTest, AsksOnePeerAboutOneBlockOfSoMany) {
+  config_.interval_blocks = 10;
   Start({SayTheTruth, SayTheTruth});
   Grow(9);
-  RunFor(1h);
+  RunFor(15min);
   EXPECT_TRUE(asked_.empty());
   EXPECT_FALSE(agreement_->last());
   Grow(15);
@@ -123,7 +173,7 @@ TEST_F(AgreementTest, AsksOnePeerAboutOneBlockOfSoMany) {
   EXPECT_EQ(agreement_->last()->block, 10U);
   EXPECT_THAT(agreement_->last()->peer, HasSubstr(" of Org1MSP"));
   EXPECT_EQ(Gauge("grapevine_state_agreed_block"), 10);
-  RunFor(1h);
+  RunFor(15min);
   EXPECT_EQ(asked_, (std::vector<std::uint64_t>{10}));
   Grow(21);
   ASSERT_TRUE(RunUntil([&] { return agreement_->last()->block == 20; }, 60s));
@@ -137,8 +187,8 @@ TEST_F(AgreementTest, TakesNothingElseForAnAnswer) {
          [](const Server::Request& request) { AnswerWith(request, PeersBlock(11)); },  // another block
          [](const Server::Request& request) { AnswerWith(request, base::Bytes("?")); },
          [](const Server::Request& request) { AnswerWithCommitHash(request, {}); }});  // from who does not judge
-  Grow(11);
-  RunFor(1h);
+  GrowFirst(11);
+  RunFor(15min);
   EXPECT_EQ(asked_, std::vector<std::uint64_t>(5, 10));
   for (const char* result : {"timeout", "no_block", "other_block", "malformed", "not_judged"}) {
     EXPECT_EQ(Count(result), 1U) << result;
@@ -149,48 +199,67 @@ TEST_F(AgreementTest, TakesNothingElseForAnAnswer) {
 
 TEST_F(AgreementTest, GoesOnToWhoeverCanTell) {
   Start({[](const Server::Request&) {}, [](const Server::Request&) {}, SayTheTruth});
-  Grow(11);
+  GrowFirst(11);
   ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
   EXPECT_LE(asked_.size(), 3U);
 }
 
 TEST_F(AgreementTest, BuildsTheStateAnewIfItDiffersAndNobodyElseCanTell) {
   Start({[this](const Server::Request& request) { folder_.removals == 0 ? Disagree(request) : SayTheTruth(request); }});
-  Grow(11);
+  GrowFirst(11);
   ASSERT_TRUE(RunUntil([&] { return folder_.removals == 1; }, 60s));
   EXPECT_TRUE(follower_->status().is_trouble());
-  EXPECT_THAT(follower_->status().reason, HasSubstr("has another world state after block 10"));
+  EXPECT_THAT(follower_->status().reason, HasSubstr("has another world state from block 10 on"));
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 1);
   ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
-  EXPECT_FALSE(follower_->status().is_trouble());
+  EXPECT_FALSE(IsDisputed());
   EXPECT_EQ(follower_->status().reason, "");
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
 }
 
-TEST_F(AgreementTest, AsksTheOperatorIfItDiffersAgain) {
+TEST_F(AgreementTest, NamesTheFirstDifferingTransactionAndEndsWhenTheOtherIsRepaired) {
   bool right = false;
   Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : Disagree(request); }});
-  Grow(11);
-  ASSERT_TRUE(RunUntil([&] { return Count("different") == 2; }, 5min));
-  EXPECT_THAT(follower_->status().reason, HasSubstr("grapevine ledger audit"));
-  Grow(21);
-  ASSERT_TRUE(RunUntil([&] { return Count("different") == 3; }, 5min));
-  EXPECT_TRUE(follower_->status().is_trouble());
+  GrowFirst(41);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
+  EXPECT_LE(asked_.size(), 12U);
+  RunFor(15min);
+  EXPECT_EQ(follower_->first_disputed(), 10U);
+  EXPECT_THAT(
+      follower_->status().reason,
+      ::testing::ContainsRegex(R"(transaction 0 \([0-9a-f]{64}\) is VALID there, and MVCC_READ_CONFLICT here)"));
   EXPECT_EQ(follower_->status().state, follower::FollowerState::kCurrent);
   EXPECT_EQ(folder_.removals, 1);
   right = true;
-  Grow(31);
-  ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
+  ASSERT_TRUE(RunUntil([&] { return !IsDisputed(); }, 2 * config_.recheck_interval));
   EXPECT_FALSE(follower_->status().is_trouble());
 }
 
-// The chain's first transaction that sets a policy without a value is after block 20.
+TEST_F(AgreementTest, TwoKindsOfInvalidCodeAreNoDisputeAndALaterForkStillIs) {
+  std::uint64_t fork = UINT64_MAX;
+  Start({[&](const Server::Request& request) {
+    (request.range.first == fork ? ForkedAt(fork, 10) : ForkedAt(10, 12))(request);
+  }});
+  GrowFirst(21);
+  RunFor(15min);
+  EXPECT_FALSE(follower_->status().is_trouble());
+  EXPECT_EQ(agreement_->trouble(), "");
+  EXPECT_EQ(Count("equal_codes"), 1U);
+  EXPECT_THAT(warnings_.With("another commit hash"), ::testing::ElementsAre(HasSubstr("block 10 invalid")));
+  fork = 24;
+  Grow(27);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
+  EXPECT_EQ(follower_->first_disputed(), 24U);
+}
+
+// Block 24 is the chain's first one that sets a policy without a value.
 TEST_F(AgreementTest, WithCouchDbOnlyWarnsAfterAPolicyWasSetWithoutItsValue) {
-  Start({DisagreeInHashOnly}, state::StateDatabase::kCouchDb);
+  config_.database = state::StateDatabase::kCouchDb;
+  Start({ForkedAt(24)});
   for (const std::uint64_t height : {31, 41}) {
     GrowFirst(height);
     RunFor(5min);
-    EXPECT_EQ(asked_.back(), height - 1);
+    EXPECT_THAT(asked_, ::testing::Contains(height - 1));
     EXPECT_FALSE(follower_->status().is_trouble());
   }
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
@@ -199,21 +268,24 @@ TEST_F(AgreementTest, WithCouchDbOnlyWarnsAfterAPolicyWasSetWithoutItsValue) {
 }
 
 TEST_F(AgreementTest, WithCouchDbADifferenceBeforeSuchATransactionIsADispute) {
-  Start({DisagreeInHashOnly}, state::StateDatabase::kCouchDb);
-  GrowFirst(21);
-  EXPECT_TRUE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
+  config_.database = state::StateDatabase::kCouchDb;
+  Start({ForkedAt(20)});
+  GrowFirst(31);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
+  EXPECT_THAT(follower_->status().reason, HasSubstr("from block 20 on: the codes are the same"));
 }
 
 TEST_F(AgreementTest, WithCouchDbOtherCodesAreADispute) {
-  Start({Disagree}, state::StateDatabase::kCouchDb);
+  config_.database = state::StateDatabase::kCouchDb;
+  Start({ForkedAt(24, 11)});
   GrowFirst(31);
-  EXPECT_TRUE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
+  EXPECT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
 }
 
 TEST_F(AgreementTest, WithLevelDbSuchATransactionExcusesNothing) {
-  Start({DisagreeInHashOnly});
+  Start({ForkedAt(24)});
   GrowFirst(31);
-  EXPECT_TRUE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
+  EXPECT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
 }
 
 // Commit hashes are not signed: one peer alone must not make the others distrust themselves.
@@ -224,19 +296,41 @@ TEST_F(AgreementTest, BelievesNoSinglePeerAgainstAnother) {
     ASSERT_TRUE(RunUntil([&] { return agreement_->last() && agreement_->last()->block == height - 1; }, 60s));
     EXPECT_FALSE(follower_->status().is_trouble());
   }
+  EXPECT_GE(Count("different"), 1U);
   EXPECT_EQ(folder_.removals, 0);
+}
+
+TEST_F(AgreementTest, GrapevinePeersDoNotOutvoteAFabricPeer) {
+  Start({Disagree, SayTheTruth, SayTheTruth}, 1);
+  CallGrapevine(1);
+  CallGrapevine(2);
+  GrowFirst(21);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
+  EXPECT_FALSE(RunUntil([&] { return !IsDisputed(); }, 15min));
+  EXPECT_GE(Count("equal"), 2U);
+}
+
+TEST_F(AgreementTest, OnePeerOfAnotherOrganisationOnlyRaisesATrouble) {
+  bool right = false;
+  Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : Disagree(request); }}, 1);
+  GrowFirst(21);
+  EXPECT_FALSE(RunUntil([&] { return IsDisputed(); }, 15min));
+  EXPECT_THAT(agreement_->trouble(), HasSubstr("of Org2MSP has another world state from block 10 on"));
+  EXPECT_EQ(folder_.removals, 0);
+  right = true;
+  EXPECT_TRUE(RunUntil([&] { return agreement_->trouble().empty(); }, 2 * config_.recheck_interval));
 }
 
 // The first one that has a block may have nobody to ask, for as long as that takes.
 TEST_F(AgreementTest, ComparesAsSoonAsAnotherPeerHasTheBlock) {
   Start({SayTheTruth, SayTheTruth});
   Commit(15);
-  RunFor(1h);
+  RunFor(15min);
   EXPECT_EQ(follower_->height(), 15U);
   EXPECT_TRUE(asked_.empty());
-  Advertise({1, 11});
+  Advertise({1, 15});
   ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 1s));
-  EXPECT_EQ(agreement_->last()->block, 10U);
+  EXPECT_EQ(agreement_->last()->block, 14U);
 }
 
 // The only ones there were wrong, and then the channel stands still for a year.
@@ -246,10 +340,10 @@ TEST_F(AgreementTest, ADisputeEndsWhenSomebodyElseComesBack) {
   RunFor(1min);
   Advertise({11, 1});
   ASSERT_TRUE(RunUntil([&] { return Count("different") == 2; }, 5min));
-  RunFor(1h);
+  RunFor(15min);
   EXPECT_TRUE(follower_->status().is_trouble());
   Advertise({11, 11});
-  ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
+  ASSERT_TRUE(RunUntil([&] { return !IsDisputed(); }, 60s));
   EXPECT_FALSE(follower_->status().is_trouble());
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
 }
@@ -257,13 +351,13 @@ TEST_F(AgreementTest, ADisputeEndsWhenSomebodyElseComesBack) {
 // A channel that was left is nobody's trouble any more.
 TEST_F(AgreementTest, NoAlarmOutlivesIt) {
   bool right = true;
-  Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : Disagree(request); }});
-  Grow(11);
+  Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : ForkedAt(15)(request); }});
+  GrowFirst(11);
   ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
   right = false;
   Grow(21);
   ASSERT_TRUE(RunUntil([&] { return Count("different") == 2; }, 5min));
-  EXPECT_EQ(Gauge("grapevine_state_agreed_block"), 10);
+  EXPECT_GE(Gauge("grapevine_state_agreed_block"), 10);
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 1);
   agreement_.reset();
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
@@ -274,12 +368,39 @@ TEST_F(AgreementTest, NoAlarmOutlivesIt) {
 TEST_F(AgreementTest, ALateAnswerIsNone) {
   std::vector<Server::Request> unanswered;
   Start({[&](const Server::Request& request) { unanswered.push_back(request); }});
-  Grow(11);
+  GrowFirst(11);
   ASSERT_TRUE(RunUntil([&] { return Count("timeout") == 1; }, 60s));
   ASSERT_EQ(unanswered.size(), 1U);
   SayTheTruth(unanswered[0]);
   RunFor(1min);
   EXPECT_FALSE(agreement_->last());
+}
+
+// Each word is a peer: its organisation's letter, F or G for its kind, and + if it confirms this peer or - if it
+// differs. This peer belongs to organisation a.
+AgreementVote::Outcome OutcomeOfVotes(const std::vector<std::string>& words, std::size_t organizations) {
+  ComparedPeers peers;
+  for (const std::string& word : words) {
+    ComparedPeer& peer = peers[wire::PkiId::From(std::string(32, static_cast<char>('a' + peers.size()))).value()];
+    peer.organization = word.substr(0, 1);
+    peer.is_fabric = word[1] == 'F';
+    if (word[2] == '+') peer.results.equal_to = 9;
+    if (word[2] == '-') peer.results.difference = {.block = 5, .their_hash = "x", .description = ""};
+  }
+  return CountAgreementVotes(peers, "a", organizations).outcome;
+}
+
+TEST(AgreementVotes, EachOrganisationHasOne) {
+  using enum AgreementVote::Outcome;
+  EXPECT_EQ(OutcomeOfVotes({"bF+"}, 50), kAgreed);
+  EXPECT_EQ(OutcomeOfVotes({"bF-", "bF-", "bF-"}, 50), kUnconfirmed);
+  EXPECT_EQ(OutcomeOfVotes({"bF-", "bF-", "cF+"}, 50), kAgreed);
+  EXPECT_EQ(OutcomeOfVotes({"bF-", "cF-", "dF+"}, 50), kDisputed);
+  EXPECT_EQ(OutcomeOfVotes({"bF-", "cF-", "aG+", "dG+", "eG+"}, 50), kDisputed);
+  EXPECT_EQ(OutcomeOfVotes({"bG-", "cG-", "dF+"}, 50), kAgreed);
+  EXPECT_EQ(OutcomeOfVotes({"aG-"}, 50), kDisputed);
+  EXPECT_EQ(OutcomeOfVotes({"bF-"}, 2), kUnconfirmed);
+  EXPECT_EQ(OutcomeOfVotes({"bF-", "bF-"}, 2), kDisputed);
 }
 
 }  // namespace

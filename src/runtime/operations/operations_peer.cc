@@ -42,6 +42,9 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
     if (status.judgement && status.judgement->is_trouble()) {
       failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
     }
+    if (!status.agreement_trouble.empty()) {
+      failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.agreement_trouble});
+    }
     if (!status.private_data_trouble.empty()) {
       failed.push_back({.component = "privatedata", .reason = "channel " + name + ": " + status.private_data_trouble});
     }

@@ -40,7 +40,7 @@ class EventSource : public delivery::DeliverSource {
   base::Handle ReadResponse(std::uint64_t number, bool headers_only, Done<base::Bytes> done) override {
     const ResponseForm whole = method_.filtered ? ResponseForm::kFilteredBlock : ResponseForm::kBlock;
     return responses_.Read(channel_, number, headers_only && !method_.filtered ? ResponseForm::kHeader : whole,
-                           std::move(done));
+                           UnlessDisputed(number, std::move(done)));
   }
   base::Handle OnGrowth(std::function<void()> grown) override { return channel_.OnGrowth(std::move(grown)); }
   base::Handle CheckAccess(base::Bytes identity, base::Bytes signature, base::Bytes message,
@@ -56,6 +56,15 @@ class EventSource : public delivery::DeliverSource {
         std::move(done));
   }
   std::uint64_t config_sequence() const override { return channel_.config()->sequence(); }
+
+ protected:
+  // A response may come from a cache or after a wait, so the dispute is looked at when it is there.
+  Done<base::Bytes> UnlessDisputed(std::uint64_t number, Done<base::Bytes> done) const {
+    return [this, number, done = std::move(done)](base::Result<base::Bytes> response) mutable {
+      const auto undisputed = channel_.CheckUndisputed(number);
+      done(undisputed ? std::move(response) : std::unexpected(undisputed.error()));
+    };
+  }
 
  private:
   const base::Environment& environment_;
@@ -74,8 +83,9 @@ class PrivateEventSource final : public EventSource {
 
   base::Handle ReadResponseFor(const delivery::DeliverReader& reader, std::uint64_t number, bool /*headers_only*/,
                                Done<base::Bytes> done) override {
-    return private_responses_.Read(
-        number, {.data = reader.message, .identity = reader.identity, .signature = reader.signature}, std::move(done));
+    return private_responses_.Read(number,
+                                   {.data = reader.message, .identity = reader.identity, .signature = reader.signature},
+                                   UnlessDisputed(number, std::move(done)));
   }
 
  private:

@@ -105,6 +105,9 @@ void ChaincodeEvents::Continue() {
       const bool is_gone = outcome.error().code == base::ErrorCode::kNotFound;  // the ledger began after it
       return call_.Fail(is_gone ? StatusCode::kAborted : StatusCode::kUnavailable, outcome.error().message);
     }
+    if (const auto undisputed = channel_->judged.CheckUndisputed(next_block_); !undisputed) {
+      return call_.Fail(StatusCode::kUnavailable, undisputed.error().message);
+    }
     if (permission_->holds()) Send(**outcome);  // Otherwise the client is checked, and the block is read again.
     Continue();
   });

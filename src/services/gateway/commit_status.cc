@@ -62,6 +62,9 @@ void CommitStatus::AwaitPrivateData(const Commit& commit) {
 
 // It may have taken long: the client may be another one's by now.
 void CommitStatus::Answer(const Commit& commit) {
+  if (const auto undisputed = channel_->judged.CheckUndisputed(commit.block); !undisputed) {
+    return call_.Fail(StatusCode::kUnavailable, undisputed.error().message);
+  }
   if (!permission_->holds()) {
     return permission_->Ask([this, commit](const base::Result<void>& granted) {
       if (!granted) return call_.Fail(StatusCode::kPermissionDenied, "access denied: " + granted.error().message);

@@ -28,8 +28,7 @@ void EndorseCall::Start() {
   current_height_ = channel_.judged.current_height();
   if (can_pass_on_ && (!current_height_ || !HasChaincode(peers.list->self, request_.chaincode))) return PassOn();
   if (!current_height_ && request_.organizations.empty()) {
-    return Fail(StatusCode::kUnavailable,
-                "the endorsers are not known: the world state is not up to date: ask another peer");
+    return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + channel_.judged.NotCurrent().message);
   }
   members_ = peers.list;
   endorsers_ = InOrder(context_, channel_, peers);

@@ -76,7 +76,7 @@ class SystemChaincodes::Reading {
 
   void Begin(bool needs_current) {
     JudgedChannel& channel = *FindChannel();
-    if (!needs_current) return Read(channel);
+    if (!needs_current && !channel.is_disputed()) return Read(channel);
     auto waiting = channel.AwaitHeight(channel.current_height(), [this](const Result<void>& reached) {
       const JudgedChannel* const now = FindChannel();
       if (reached && now != nullptr) return Read(*now);

@@ -59,7 +59,7 @@ written_privately() { # written_privately NODE...
   echo "$((share * 4)) valid, $again of them endorsed again, $kills kills"
   [ $again -le $kills ]
 }
-agrees() { # agrees NODE: it looks every hundred blocks
+agrees() { # agrees NODE: another peer has had the same commit hash
   local agreement
   agreement=$(gv "$1" channel getinfo -c $CHANNEL --json | jq -c .agreement)
   echo "$agreement"
