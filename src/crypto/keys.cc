@@ -63,6 +63,14 @@ std::string ToSpkiDer(const X509_PUBKEY* key) {
   return bytes;
 }
 
+// A key of another algorithm is never used, so OpenSSL need not be able to decode it.
+bool NamesSigningAlgorithm(const X509_PUBKEY* key) {
+  ASN1_OBJECT* algorithm = nullptr;
+  X509_PUBKEY_get0_param(&algorithm, nullptr, nullptr, nullptr, key);
+  const int nid = OBJ_obj2nid(algorithm);
+  return nid == NID_X9_62_id_ecPublicKey || nid == NID_ED25519;
+}
+
 base::Result<void> MatchIf(bool valid) {
   if (valid) return {};
   TakeOpenSslError();
@@ -115,8 +123,11 @@ struct PrivateKey::Data {
 base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
   auto data = std::make_shared<Data>();
   data->key.reset(X509_PUBKEY_get(parsed));
-  if (data->key == nullptr) return Fail(ErrorCode::kInvalid, "public key cannot be decoded: {}", TakeOpenSslError());
-  data->algorithm = AlgorithmOf(data->key.get());
+  if (data->key != nullptr) {
+    data->algorithm = AlgorithmOf(data->key.get());
+  } else if (const std::string reason = TakeOpenSslError(); NamesSigningAlgorithm(parsed)) {
+    return Fail(ErrorCode::kInvalid, "public key cannot be decoded: {}", reason);
+  }
   data->spki_der = ToSpkiDer(parsed);
   data->spki_digest = Sha256(data->spki_der);
   const unsigned char* point = nullptr;
@@ -151,7 +162,8 @@ base::Result<PublicKey> PublicKey::FromSpkiDer(base::ByteView der) {
 }
 
 base::Result<PublicKey> PublicKey::FromX509(const X509* certificate) {
-  return FromParsed(X509_get_X509_PUBKEY(certificate));
+  // OpenSSL 4 returns a pointer to const, and FromParsed only reads.
+  return FromParsed(const_cast<X509_PUBKEY*>(X509_get_X509_PUBKEY(certificate)));
 }
 
 KeyAlgorithm PublicKey::algorithm() const { return data_->algorithm; }

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <cctype>
-#include <chrono>
+#include <iterator>
+#include <map>
 #include <ranges>
 #include <string>
 #include <utility>
 
-#include "msp/name_constraints.h"
+#include "msp/chain_constraints.h"
 
 namespace grapevine::msp {
 namespace {
@@ -16,99 +17,151 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-// Cross-signed authorities can have exponentially many paths; Go's library gives up at the same number.
-constexpr int kMaxSignatureChecks = 100;
+// Cross-signed authorities can have exponentially many paths. Go's library tries as many issuers, in the same order,
+// and keeps the chains that it has found by then.
+constexpr int kMaxIssuersTried = 100;
 
-// Rules for one certificate, whatever its place.
-Result<void> CheckCertificate(const Certificate& certificate, base::WallTime at) {
-  if (!certificate.unhandled_critical_extension().empty()) {
-    return Fail(ErrorCode::kInvalid, "'{}' has the unknown critical extension {}", certificate.subject_text(),
-                certificate.unhandled_critical_extension());
-  }
-  if (at < certificate.not_before()) {
-    return Fail(ErrorCode::kInvalid, "'{}' was not yet valid when the certificate below it began",
-                certificate.subject_text());
-  }
-  if (at > certificate.not_after()) {
-    return Fail(ErrorCode::kInvalid, "'{}' had expired when the certificate below it began",
-                certificate.subject_text());
-  }
-  return {};
+// Returns 0 if an authority has the key identifier that a certificate names, 1 if one of them has none, and 2 if they
+// differ.
+int KeyIdDistance(const Certificate& authority, base::ByteView wanted) {
+  const auto& id = authority.subject_key_identifier();
+  const base::ByteView own = id ? base::ByteView(*id) : base::ByteView();
+  if (own == wanted) return 0;
+  return own.empty() || wanted.empty() ? 1 : 2;
 }
 
-// Rules for `authority` as issuer of the last certificate of `below`.
-Result<void> CheckAuthority(const Certificate& authority, const CertificateChain& below, base::WallTime at) {
-  if (!authority.is_ca() || !authority.may_sign_certificates()) {
-    return Fail(ErrorCode::kInvalid, "'{}' may not sign certificates: it needs the CA flag and keyCertSign",
-                authority.subject_text());
-  }
-  if (auto good = below.back()->CheckSignatureFrom(authority); !good) return good;
-  if (auto good = CheckCertificate(authority, at); !good) return good;
-  if (authority.path_length() && std::cmp_greater(below.size() - 1, *authority.path_length())) {
-    return Fail(ErrorCode::kInvalid, "'{}' allows {} intermediate authorities below it, not {}",
-                authority.subject_text(), *authority.path_length(), below.size() - 1);
-  }
-  for (const CertificatePtr& certificate : below) {
-    if (!authority.has_name_constraints()) break;
-    if (auto good = CheckNameConstraints(certificate->x509(), authority.x509()); !good) return good;
-  }
-  return {};
-}
-
-// Depth-first over every issuer of every certificate.
+// Searches depth-first over every issuer of every certificate, as of one second after the first one's beginning.
 class ChainSearch {
  public:
-  ChainSearch(std::span<const CertificatePtr> roots, std::span<const CertificatePtr> intermediates, base::WallTime at)
-      : roots_(roots), intermediates_(intermediates), at_(at) {}
+  ChainSearch(const CertificatePtr& certificate, std::span<const CertificatePtr> roots,
+              std::span<const CertificatePtr> intermediates)
+      : roots_(roots), intermediates_(intermediates), path_{certificate}, at_(Fields(*certificate).not_before + 1) {}
 
-  void Extend(const CertificateChain& chain) {
-    for (const CertificatePtr& root : roots_) {
-      if (auto longer = Append(chain, root)) Complete(std::move(*longer));
+  // Checks the rules for one certificate, whatever its place.
+  Result<void> CheckCertificate(const Certificate& certificate) {
+    if (!certificate.unhandled_critical_extension().empty()) {
+      return Fail(ErrorCode::kInvalid, "'{}' has the unknown critical extension {}", certificate.subject_text(),
+                  certificate.unhandled_critical_extension());
     }
-    for (const CertificatePtr& intermediate : intermediates_) {
-      if (auto longer = Append(chain, intermediate)) Extend(*longer);
+    if (at_ < Fields(certificate).not_before) {
+      return Fail(ErrorCode::kInvalid, "'{}' was not yet valid when the certificate below it began",
+                  certificate.subject_text());
+    }
+    if (at_ > Fields(certificate).not_after) {
+      return Fail(ErrorCode::kInvalid, "'{}' had expired when the certificate below it began",
+                  certificate.subject_text());
+    }
+    return {};
+  }
+
+  // Tries every issuer of the last certificate of the path.
+  void Extend() {
+    for (const bool is_root : {true, false}) {
+      for (const CertificatePtr& authority : IssuersAmong(is_root ? roots_ : intermediates_)) {
+        if (++issuers_tried_ > kMaxIssuersTried) {
+          reason_ = fmt::format("more than {} signatures to check", kMaxIssuersTried);
+          return;
+        }
+        if (IsOnPath(*authority) || !Accept(CheckIssuer(*authority, is_root))) continue;
+        path_.push_back(authority);
+        if (is_root) {
+          Complete();
+        } else {
+          Extend();
+        }
+        path_.pop_back();
+      }
     }
   }
 
-  void Complete(CertificateChain chain) {
-    for (const CertificatePtr& certificate : chain) {
-      if (!certificate->allows_server_authentication()) {
-        reason_ =
-            fmt::format("'{}' has extended key usages, but neither serverAuth nor any", certificate->subject_text());
-        return;
-      }
-    }
-    if (std::ranges::find(chains_, chain) == chains_.end()) chains_.push_back(std::move(chain));
+  // Keeps the path, which ends with a root, if the rules for whole chains allow it.
+  void Complete() {
+    if (Accept(CheckWholePath())) chains_.push_back(path_);
   }
 
   const std::vector<CertificateChain>& chains() const { return chains_; }
   const std::string& reason() const { return reason_; }
 
  private:
-  std::optional<CertificateChain> Append(const CertificateChain& chain, const CertificatePtr& authority) {
-    if (authority->subject() != chain.back()->issuer()) return std::nullopt;
-    // Mutual cross-signatures must not go round in circles.
-    const bool known = std::ranges::any_of(chain, [&](const CertificatePtr& member) {
-      return member->subject() == authority->subject() && member->public_key() == authority->public_key();
-    });
-    if (known) return std::nullopt;
-    if (++signature_checks_ > kMaxSignatureChecks) {
-      reason_ = fmt::format("more than {} signatures to check", kMaxSignatureChecks);
-      return std::nullopt;
+  const CertificateFields& Fields(const Certificate& certificate) {
+    const auto known = fields_.find(&certificate);
+    return (known != fields_.end() ? known : fields_.emplace(&certificate, FieldsOf(certificate)).first)->second;
+  }
+
+  bool Accept(const Result<void>& checked) {
+    if (!checked) reason_ = checked.error().message;
+    return checked.has_value();
+  }
+
+  // Returns the authorities that have the name of the next issuer, each once, the likely ones first.
+  std::vector<CertificatePtr> IssuersAmong(std::span<const CertificatePtr> authorities) {
+    const base::ByteView key_id = Fields(*path_.back()).extensions.authority_key_id;
+    std::vector<CertificatePtr> issuers;
+    for (int distance = 0; distance <= 2; ++distance) {
+      for (const CertificatePtr& authority : authorities) {
+        if (std::cmp_greater(issuers.size(), kMaxIssuersTried)) return issuers;
+        if (authority->subject() != path_.back()->issuer() || KeyIdDistance(*authority, key_id) != distance) continue;
+        const auto is_same = [&](const CertificatePtr& other) { return other->der() == authority->der(); };
+        if (std::ranges::none_of(issuers, is_same)) issuers.push_back(authority);
+      }
     }
-    if (auto good = CheckAuthority(*authority, chain, at_); !good) {
-      reason_ = good.error().message;
-      return std::nullopt;
+    return issuers;
+  }
+
+  // Mutual cross-signatures must not go round in circles. Other alternative names make another authority, and Go looks
+  // no further than the first certificate of which only one of the two has any.
+  bool IsOnPath(const Certificate& authority) {
+    const CertificateFields& wanted = Fields(authority);
+    for (const CertificatePtr& certificate : path_) {
+      const CertificateFields& member = Fields(*certificate);
+      if (member.subject != wanted.subject || member.key.encoded != wanted.key.encoded) continue;
+      if (member.extensions.encoded_names == wanted.extensions.encoded_names) return true;
+      if (!member.extensions.encoded_names || !wanted.extensions.encoded_names) break;
     }
-    CertificateChain longer = chain;
-    longer.push_back(authority);
-    return longer;
+    return false;
+  }
+
+  Result<void> CheckIssuer(const Certificate& authority, bool is_root) {
+    const bool is_old_root = is_root && Fields(authority).version < 3;
+    if (!(authority.is_ca() || is_old_root) || !authority.may_sign_certificates()) {
+      return Fail(ErrorCode::kInvalid, "'{}' may not sign certificates: it needs the CA flag and keyCertSign",
+                  authority.subject_text());
+    }
+    if (auto good = path_.back()->CheckSignatureFrom(authority); !good) return good;
+    if (auto good = CheckCertificate(authority); !good) return good;
+    if (authority.path_length() && std::cmp_greater(path_.size() - 1, *authority.path_length())) {
+      return Fail(ErrorCode::kInvalid, "'{}' allows {} intermediate authorities below it, not {}",
+                  authority.subject_text(), *authority.path_length(), path_.size() - 1);
+    }
+    return {};
+  }
+
+  Result<void> CheckWholePath() {
+    std::vector<const CertificateFields*> chain;
+    GeneralNames below;
+    for (const CertificatePtr& certificate : path_) {
+      if (!certificate->allows_server_authentication()) {
+        return Fail(ErrorCode::kInvalid, "'{}' has extended key usages, but neither serverAuth nor any",
+                    certificate->subject_text());
+      }
+      const CertificateExtensions& extensions = chain.emplace_back(&Fields(*certificate))->extensions;
+      if (extensions.constraints) {
+        if (auto good = CheckConstrainedNames(below, *extensions.constraints); !good) return good;
+      }
+      for (const auto kind :
+           {&GeneralNames::domains, &GeneralNames::mailboxes, &GeneralNames::uris, &GeneralNames::addresses}) {
+        std::ranges::copy(extensions.names.*kind, std::back_inserter(below.*kind));
+      }
+    }
+    return CheckCertificatePolicies(chain);
   }
 
   std::span<const CertificatePtr> roots_;
   std::span<const CertificatePtr> intermediates_;
-  base::WallTime at_;
-  int signature_checks_ = 0;
+  std::map<const Certificate*, CertificateFields> fields_;
+  CertificateChain path_;
+  std::int64_t at_;  // seconds since 1970
+  int issuers_tried_ = 0;
   std::vector<CertificateChain> chains_;
   std::string reason_ = "its issuer is not among the configured certificate authorities";
 };
@@ -149,14 +202,13 @@ Result<void> CheckLegacyName(const CertificateChain& chain) {
 
 Result<CertificateChain> FindUniqueChain(const CertificatePtr& certificate, std::span<const CertificatePtr> roots,
                                          std::span<const CertificatePtr> intermediates) {
-  const base::WallTime at = certificate->not_before() + std::chrono::seconds(1);
-  if (auto good = CheckCertificate(*certificate, at); !good) return std::unexpected(good.error());
-  ChainSearch search(roots, intermediates, at);
+  ChainSearch search(certificate, roots, intermediates);
+  if (auto good = search.CheckCertificate(*certificate); !good) return std::unexpected(good.error());
   const auto is_it = [&](const CertificatePtr& root) { return root->der() == certificate->der(); };
   if (std::ranges::any_of(roots, is_it)) {
-    search.Complete({certificate});
+    search.Complete();
   } else {
-    search.Extend({certificate});
+    search.Extend();
   }
   if (search.chains().empty()) {
     return Fail(ErrorCode::kInvalid, "'{}' has no chain to a root certificate: {}", certificate->subject_text(),

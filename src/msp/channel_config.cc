@@ -8,9 +8,13 @@
 #include "common/configuration.pb.h"
 #include "msp/block.h"
 #include "msp/block_problem.h"
+#include "msp/certificate_fields.h"
+#include "msp/config_message.h"
+#include "msp/default_policies.h"
 #include "msp/msp_config.pb.h"
 #include "orderer/configuration.pb.h"
 #include "peer/configuration.pb.h"
+#include "wire/field_reader.h"
 
 namespace grapevine::msp {
 
@@ -36,7 +40,8 @@ struct KnownValue {
 
 template <typename T>
 bool Decodes(const std::string& bytes) {
-  return T().ParseFromString(bytes);
+  T message;
+  return DecodeConfigMessage(bytes, message);
 }
 
 constexpr KnownValue kChannelValues[] = {
@@ -96,7 +101,7 @@ template <typename T>
 T ValueOf(const ConfigGroup& group, const char* key) {
   T message;
   if (const auto found = group.values().find(key); found != group.values().end()) {
-    message.ParseFromString(found->second.value());
+    DecodeConfigMessage(found->second.value(), message);
   }
   return message;
 }
@@ -130,6 +135,16 @@ bool AllowsEndpointsOfOrganizations(const std::set<std::string>& capabilities) {
                              [&](const char* name) { return capabilities.contains(name); });
 }
 
+// The definition of an Idemix MSP has only the place of its name in common with that of an X.509 MSP.
+bool DecodeMspDefinition(const ::msp::MSPConfig& config, ::msp::FabricMSPConfig& definition) {
+  if (config.type() == kFabricMspType) return DecodeConfigMessage(config.config(), definition);
+  wire::FieldReader reader(config.config());
+  while (reader.Next()) {
+    if (reader.field().IsBytes(1)) definition.set_name(std::string(reader.field().bytes));
+  }
+  return !reader.malformed() && wire::IsUtf8(definition.name());
+}
+
 PolicyGroup PoliciesOf(const ConfigGroup& group) {
   PolicyGroup policies;
   for (const auto& [name, config] : group.policies()) {
@@ -161,7 +176,10 @@ class ChannelConfigBuilder {
     if (auto made = MakeMspManager(); !made) return std::unexpected(made.error());
     CollectTlsAuthorities();
     if (auto read = ReadOrdererAddresses(); !read) return std::unexpected(read.error());
-    auto policies = PolicyTree::Create(PoliciesOf(root_), config_->msp_manager_);
+    PolicyGroup definitions = PoliciesOf(root_);
+    definitions.policies[kDefaultLifecyclePolicy] = {
+        ::common::Policy::SIGNATURE, EncodeMembersPolicy(application_msp_ids_.size() / 2 + 1, application_msp_ids_)};
+    auto policies = PolicyTree::Create(definitions, config_->msp_manager_);
     if (!policies) return std::unexpected(policies.error());
     config_->policies_ = std::move(*policies);
     return config_;
@@ -212,6 +230,7 @@ class ChannelConfigBuilder {
     for (const auto& [name, group] : Sorted(application.groups())) {
       const auto msp_id = ReadOrganization(path + "/" + name, *group, kApplicationOrganizationValues);
       if (!msp_id) return std::unexpected(msp_id.error());
+      application_msp_ids_.push_back(*msp_id);
       ApplicationOrganization& organization = config_->application_organizations_[*msp_id];
       organization.msp_id = *msp_id;
       organization.group = name;
@@ -255,8 +274,7 @@ class ChannelConfigBuilder {
     if (!group.groups().empty()) return Fail(ErrorCode::kInvalid, "{}: an organisation cannot have groups", path);
     if (auto checked = CheckValues(path, group, known); !checked) return std::unexpected(checked.error());
     MspDefinition definition{path, ValueOf<::msp::MSPConfig>(group, kMspKey), {}};
-    // The name has the same place in the configuration of an Idemix MSP.
-    if (!definition.fabric.ParseFromString(definition.config.config())) {
+    if (!DecodeMspDefinition(definition.config, definition.fabric)) {
       return Fail(ErrorCode::kInvalid, "{}: the definition of its MSP does not decode", path);
     }
     std::string msp_id = definition.fabric.name();
@@ -307,6 +325,8 @@ class ChannelConfigBuilder {
     if (msp == nullptr) return {};
     std::vector<CertificatePtr> authorities = msp->tls_roots();
     authorities.insert(authorities.end(), msp->tls_intermediates().begin(), msp->tls_intermediates().end());
+    // One organisation's unusable authority must not keep the others from being trusted.
+    std::erase_if(authorities, [](const CertificatePtr& authority) { return !IsReadByOpenSsl(*authority); });
     return authorities;
   }
 
@@ -338,7 +358,8 @@ class ChannelConfigBuilder {
   const ConfigGroup& root_;
   const ChannelConfig::Relatives relatives_;
   std::shared_ptr<ChannelConfig> config_{new ChannelConfig};
-  std::map<std::string, MspDefinition> msps_;  // by MSP id
+  std::map<std::string, MspDefinition> msps_;     // by MSP id
+  std::vector<std::string> application_msp_ids_;  // one for each group
 };
 
 Result<ChannelConfigPtr> ChannelConfig::FromBlock(base::ByteView serialized, Relatives relatives) {
@@ -351,7 +372,7 @@ Result<ChannelConfigPtr> ChannelConfig::FromBlock(base::ByteView serialized, Rel
 Result<ChannelConfigPtr> ChannelConfig::FromEnvelope(std::string channel_id, base::ByteView config_envelope,
                                                      Relatives relatives) {
   ::common::ConfigEnvelope envelope;
-  if (!envelope.ParseFromArray(config_envelope.data(), static_cast<int>(config_envelope.size()))) {
+  if (!DecodeConfigMessage(config_envelope, envelope)) {
     return Fail(ErrorCode::kInvalid, "channel '{}': not a common.ConfigEnvelope", channel_id);
   }
   if (!envelope.config().has_channel_group()) {

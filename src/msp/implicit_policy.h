@@ -13,4 +13,7 @@ namespace grapevine::msp {
 PolicyPtr MakeImplicitMetaPolicy(ImplicitMetaRule rule, std::string name, std::vector<PolicyPtr> sub_policies,
                                  MspManagerPtr manager);
 
+// Makes what an implicit policy with an unknown rule is in Fabric: it accepts if none of its sub-policies does.
+PolicyPtr MakeNoneOfPolicy(std::string name, std::vector<PolicyPtr> sub_policies, MspManagerPtr manager);
+
 }  // namespace grapevine::msp

@@ -28,8 +28,22 @@ const std::vector<CertificatePtr>& Msp::tls_intermediates() const { return state
 Result<IdentityPtr> Msp::Deserialize(base::ByteView id_bytes) const {
   auto certificate = Certificate::FromPem(id_bytes);
   if (!certificate) return base::Wrap(certificate.error(), "identity of MSP {}", state_->id);
+  // Fabric accepts the configuration, and then no signature that needs a hash.
+  if (!state_->unknown_hash_family.empty() &&
+      (*certificate)->public_key().algorithm() != crypto::KeyAlgorithm::kEd25519) {
+    return Fail(ErrorCode::kInvalid,
+                "no signature of MSP {} verifies: crypto_config.signature_hash_family '{}': expected SHA2 or SHA3",
+                state_->id, state_->unknown_hash_family);
+  }
   auto identity = state_->MakeIdentity(*certificate);
   if (!identity) return base::Wrap(identity.error(), "identity of MSP {}", state_->id);
+  // Fabric 2.5 knows no Ed25519 identity. Fabric 3 takes it for invalid before V3_0, unless it is listed as an
+  // administrator, which 2.5 does not allow.
+  const Certificate& sanitised = *(*identity)->certificate();
+  if (sanitised.public_key().algorithm() == crypto::KeyAlgorithm::kEd25519 && !state_->IsAdministrator(sanitised)) {
+    if (auto good = state_->CheckKey(sanitised); !good)
+      return base::Wrap(good.error(), "identity of MSP {}", state_->id);
+  }
   return identity;
 }
 
@@ -44,13 +58,7 @@ std::string Msp::State::Identifier(std::span<const CertificatePtr> certificates)
 }
 
 Result<IdentityPtr> Msp::State::MakeIdentity(const CertificatePtr& certificate) const {
-  const crypto::KeyAlgorithm algorithm = certificate->public_key().algorithm();
-  const bool ed25519 = algorithm == crypto::KeyAlgorithm::kEd25519;
-  if (ed25519 && version < MspVersion::kV3_0) {
-    return Fail(ErrorCode::kInvalid, "'{}' has an Ed25519 key; the channel needs capability V3_0 for it",
-                certificate->subject_text());
-  }
-  if (!ed25519 && !crypto::IsEcdsa(algorithm) && !certificate->has_rsa_key()) {
+  if (certificate->public_key().algorithm() == crypto::KeyAlgorithm::kOther && !certificate->has_rsa_key()) {
     return Fail(ErrorCode::kInvalid, "'{}' has an unsupported kind of key; expected ECDSA",
                 certificate->subject_text());
   }
@@ -76,15 +84,15 @@ Result<IdentityPtr> Msp::State::MakeIdentity(const CertificatePtr& certificate) 
 Result<CertificatePtr> Msp::State::Sanitise(const CertificatePtr& certificate,
                                             const Result<CertificateChain>& chain) const {
   if (!certificate->signed_with_ecdsa()) return certificate;
-  if (certificate->is_ca() && certificate->subject() == certificate->issuer() &&
-      certificate->CheckSignatureFrom(*certificate)) {
+  if (certificate->is_ca() && certificate->may_sign_certificates() && certificate->CheckSignatureFrom(*certificate)) {
     const auto alone = FindUniqueChain(certificate, {&certificate, 1}, intermediates);
     if (!alone) return std::unexpected(alone.error());
     return Sanitize(certificate, *certificate);
   }
   if (!chain) return std::unexpected(chain.error());
   if (chain->size() < 2) {
-    return Fail(ErrorCode::kInvalid, "'{}' is configured as a root but not signed by itself",
+    return Fail(ErrorCode::kInvalid,
+                "'{}' is configured as a root, but is not signed by itself or may not sign certificates",
                 certificate->subject_text());
   }
   return Sanitize(certificate, *(*chain)[1]);
@@ -107,6 +115,10 @@ Result<void> Msp::State::CheckIssuance(const Certificate& leaf, const Result<Cer
 
 // Older versions let RSA keys in here and refuse their signatures.
 Result<void> Msp::State::CheckKey(const Certificate& leaf) const {
+  if (version < MspVersion::kV3_0 && leaf.public_key().algorithm() == crypto::KeyAlgorithm::kEd25519) {
+    return Fail(ErrorCode::kInvalid, "'{}' has an Ed25519 key; the channel needs capability V3_0 for it",
+                leaf.subject_text());
+  }
   if (version < MspVersion::kV3_0 || leaf.public_key().algorithm() != crypto::KeyAlgorithm::kOther) return {};
   return Fail(ErrorCode::kInvalid, "'{}' has neither an ECDSA nor an Ed25519 key", leaf.subject_text());
 }

@@ -145,6 +145,7 @@ class FolderReader {
         ReadNodeOu(node_ous, "PeerOUIdentifier", *target.mutable_peer_ou_identifier());
         ReadNodeOu(node_ous, "AdminOUIdentifier", *target.mutable_admin_ou_identifier());
         ReadNodeOu(node_ous, "OrdererOUIdentifier", *target.mutable_orderer_ou_identifier());
+        DropNamelessRoles(target);
       }
     } catch (const YAML::Exception& error) {
       const int line = error.mark.line + 1;
@@ -186,6 +187,14 @@ class FolderReader {
     unit.set_certificate(*certificate);
     unit.set_organizational_unit_identifier(entry["OrganizationalUnitIdentifier"].as<std::string>(""));
     return {};
+  }
+
+  // A folder's role without a name is not configured, unlike one in a channel's configuration.
+  static void DropNamelessRoles(::msp::FabricNodeOUs& roles) {
+    if (roles.client_ou_identifier().organizational_unit_identifier().empty()) roles.clear_client_ou_identifier();
+    if (roles.peer_ou_identifier().organizational_unit_identifier().empty()) roles.clear_peer_ou_identifier();
+    if (roles.admin_ou_identifier().organizational_unit_identifier().empty()) roles.clear_admin_ou_identifier();
+    if (roles.orderer_ou_identifier().organizational_unit_identifier().empty()) roles.clear_orderer_ou_identifier();
   }
 
   void ReadNodeOu(const YAML::Node& node_ous, const char* name, ::msp::FabricOUIdentifier& target) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "msp/idemix.h"
 #include "msp/msp.h"
 #include "msp/msp_principal.pb.h"
 #include "msp/msp_state.h"
@@ -48,6 +49,21 @@ struct Principal {
   std::int32_t classification = 0;
   ByteView content;
 };
+
+// Adds what a CombinedPrincipal consists of.
+Result<void> AddParts(ByteView combined, std::vector<Principal>& parts) {
+  const std::size_t others = parts.size();
+  wire::FieldReader reader(combined);
+  while (reader.Next()) {
+    if (!reader.field().IsBytes(1)) continue;
+    const auto part = ReadSmall(reader.field().bytes, 0, "CombinedPrincipal");
+    if (!part) return std::unexpected(part.error());
+    parts.push_back({part->numbers[1], part->bytes[2]});
+  }
+  if (reader.malformed()) return Fail(ErrorCode::kDenied, "the principal is not a CombinedPrincipal");
+  if (parts.size() == others) return Fail(ErrorCode::kDenied, "the combined principal is empty");
+  return {};
+}
 
 // What Msp::CheckPrincipal needs at hand for one identity.
 class PrincipalCheck {
@@ -139,20 +155,9 @@ class PrincipalCheck {
     return Fail(ErrorCode::kDenied, "X.509 identities are not anonymous");
   }
 
-  // Adds what a CombinedPrincipal consists of.
   Result<void> TakeApart(ByteView combined, std::vector<Principal>& parts) const {
     if (auto known = CheckVersion(); !known) return known;
-    const std::size_t others = parts.size();
-    wire::FieldReader reader(combined);
-    while (reader.Next()) {
-      if (!reader.field().IsBytes(1)) continue;
-      const auto part = ReadSmall(reader.field().bytes, 0, "CombinedPrincipal");
-      if (!part) return std::unexpected(part.error());
-      parts.push_back({part->numbers[1], part->bytes[2]});
-    }
-    if (reader.malformed()) return Fail(ErrorCode::kDenied, "the principal is not a CombinedPrincipal");
-    if (parts.size() == others) return Fail(ErrorCode::kDenied, "the combined principal is empty");
-    return {};
+    return AddParts(combined, parts);
   }
 
   Result<void> CheckVersion() const {
@@ -165,7 +170,36 @@ class PrincipalCheck {
   const Identity& identity_;
 };
 
+// An Idemix identity is anonymous, and is never a peer or an orderer.
+bool MayIdemixSatisfyPart(ByteView msp_id, const Principal& principal) {
+  const auto fields = ReadSmall(principal.content, 0, "principal");
+  if (!fields) return false;
+  switch (principal.classification) {
+    case ::common::MSPPrincipal::ROLE:
+      return fields->bytes[1] == msp_id && fields->numbers[2] >= ::common::MSPRole::MEMBER &&
+             fields->numbers[2] <= ::common::MSPRole::CLIENT;
+    case ::common::MSPPrincipal::ORGANIZATION_UNIT:
+    case ::common::MSPPrincipal::IDENTITY:
+      return fields->bytes[1] == msp_id;
+    case ::common::MSPPrincipal::ANONYMITY:
+      return fields->numbers[1] == ::common::MSPIdentityAnonymity::ANONYMOUS;
+    default:
+      return false;
+  }
+}
+
 }  // namespace
+
+bool MayIdemixSatisfy(const std::string& msp_id, const ::common::MSPPrincipal& principal) {
+  std::vector<Principal> all{{principal.principal_classification(), principal.principal()}};
+  while (!all.empty()) {
+    const Principal one = all.back();
+    all.pop_back();
+    const bool is_combined = one.classification == ::common::MSPPrincipal::COMBINED;
+    if (is_combined ? !AddParts(one.content, all) : !MayIdemixSatisfyPart(msp_id, one)) return false;
+  }
+  return true;
+}
 
 Result<void> Msp::CheckPrincipal(const Identity& identity, const ::common::MSPPrincipal& principal) const {
   return PrincipalCheck(*this, *state_, identity).Check({principal.principal_classification(), principal.principal()});

@@ -66,7 +66,7 @@ class Setup {
     if (family == "SHA3") {
       state_.message_hash = crypto::HashAlgorithm::kSha3_256;
     } else if (!family.empty() && family != "SHA2") {
-      return Fail(ErrorCode::kInvalid, "crypto_config.signature_hash_family '{}': expected SHA2 or SHA3", family);
+      state_.unknown_hash_family = family;
     }
     const std::string& function = crypto.identity_identifier_hash_function();
     if (function.empty() || function == "SHA256") {
@@ -212,8 +212,7 @@ class Setup {
     return {};
   }
 
-  Result<std::optional<NodeOu>> ReadNodeOu(const ::msp::FabricOUIdentifier& unit, const char* name) {
-    if (unit.organizational_unit_identifier().empty()) return std::nullopt;
+  Result<NodeOu> ReadNodeOu(const ::msp::FabricOUIdentifier& unit, const char* name) {
     NodeOu node_ou{unit.organizational_unit_identifier(), std::nullopt};
     if (!unit.certificate().empty()) {
       auto certifiers = CertifiersIdentifier(unit.certificate());
@@ -228,21 +227,27 @@ class Setup {
     if (!node_ous.enable() || state_.version < MspVersion::kV1_1) return {};
     struct Role {
       const char* name;
+      bool is_present;
       const ::msp::FabricOUIdentifier& unit;
       std::optional<NodeOu>& target;
       MspVersion since;
     };
     const std::initializer_list<Role> roles = {
-        {"client_ou_identifier", node_ous.client_ou_identifier(), state_.client_ou, MspVersion::kV1_1},
-        {"peer_ou_identifier", node_ous.peer_ou_identifier(), state_.peer_ou, MspVersion::kV1_1},
-        {"admin_ou_identifier", node_ous.admin_ou_identifier(), state_.admin_ou, MspVersion::kV1_4_3},
-        {"orderer_ou_identifier", node_ous.orderer_ou_identifier(), state_.orderer_ou, MspVersion::kV1_4_3}};
+        {"client_ou_identifier", node_ous.has_client_ou_identifier(), node_ous.client_ou_identifier(), state_.client_ou,
+         MspVersion::kV1_1},
+        {"peer_ou_identifier", node_ous.has_peer_ou_identifier(), node_ous.peer_ou_identifier(), state_.peer_ou,
+         MspVersion::kV1_1},
+        {"admin_ou_identifier", node_ous.has_admin_ou_identifier(), node_ous.admin_ou_identifier(), state_.admin_ou,
+         MspVersion::kV1_4_3},
+        {"orderer_ou_identifier", node_ous.has_orderer_ou_identifier(), node_ous.orderer_ou_identifier(),
+         state_.orderer_ou, MspVersion::kV1_4_3}};
     for (const Role& role : roles) {
-      if (state_.version < role.since) continue;
+      // A role counts as configured even if its name is empty.
+      if (state_.version < role.since || !role.is_present) continue;
       auto node_ou = ReadNodeOu(role.unit, role.name);
       if (!node_ou) return std::unexpected(node_ou.error());
       role.target = std::move(*node_ou);
-      if (role.target) state_.node_ous_enabled = true;
+      state_.node_ous_enabled = true;
     }
     return {};
   }

@@ -43,6 +43,7 @@ struct Msp::State {
   std::multimap<std::string, std::string> organizational_units;  // name -> certifiers identifier
   bool node_ous_enabled = false;
   std::optional<NodeOu> client_ou, peer_ou, admin_ou, orderer_ou;
+  std::string unknown_hash_family{};  // empty if `message_hash` is what the configuration names
 
   base::Result<CertificateChain> FindChain(const CertificatePtr& certificate) const {
     return FindUniqueChain(certificate, roots, intermediates);

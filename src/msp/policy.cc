@@ -59,6 +59,24 @@ class ImplicitMetaPolicy : public RuledPolicy {
   MspManagerPtr manager_;
 };
 
+class NoneOfPolicy : public Policy {
+ public:
+  NoneOfPolicy(PolicyPtr any, MspManagerPtr manager) : any_(std::move(any)), manager_(std::move(manager)) {}
+
+  base::Result<void> Evaluate(std::span<const SignedData> signatures) const override {
+    return EvaluateSigners(AcceptedSigners(*manager_, signatures));
+  }
+  base::Result<void> EvaluateSigners(std::span<const IdentityPtr> signers) const override {
+    if (!any_->EvaluateSigners(signers)) return {};
+    return base::Fail(base::ErrorCode::kDenied,
+                      "an implicit policy with an unknown rule accepts only what none of its sub-policies accepts");
+  }
+
+ private:
+  PolicyPtr any_;
+  MspManagerPtr manager_;
+};
+
 std::size_t Threshold(ImplicitMetaRule rule, std::size_t count) {
   if (count == 0) return 0;  // without child groups every rule is satisfied
   switch (rule) {
@@ -113,6 +131,11 @@ PolicyPtr MakeImplicitMetaPolicy(ImplicitMetaRule rule, std::string name, std::v
   const std::size_t threshold = Threshold(rule, sub_policies.size());
   return std::make_shared<const ImplicitMetaPolicy>(threshold, std::move(name), std::move(sub_policies),
                                                     std::move(manager));
+}
+
+PolicyPtr MakeNoneOfPolicy(std::string name, std::vector<PolicyPtr> sub_policies, MspManagerPtr manager) {
+  auto any = std::make_shared<const ImplicitMetaPolicy>(1, std::move(name), std::move(sub_policies), manager);
+  return std::make_shared<const NoneOfPolicy>(std::move(any), std::move(manager));
 }
 
 }  // namespace grapevine::msp

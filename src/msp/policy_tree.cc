@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/policies.pb.h"
+#include "msp/config_message.h"
 #include "msp/implicit_policy.h"
 
 namespace grapevine::msp {
@@ -58,16 +59,23 @@ class Builder {
 
   Result<PolicyPtr> MakeImplicit(const std::string& path, const PolicyGroup& group, const std::string& value) {
     ::common::ImplicitMetaPolicy implicit;
-    if (!implicit.ParseFromString(value)) return Fail(ErrorCode::kInvalid, "it is not a common.ImplicitMetaPolicy");
-    const auto rule = RuleOf(implicit);
-    if (!rule) return Fail(ErrorCode::kInvalid, "rule {}; expected ANY, ALL or MAJORITY", int{implicit.rule()});
+    if (!DecodeConfigMessage(value, implicit))
+      return Fail(ErrorCode::kInvalid, "it is not a common.ImplicitMetaPolicy");
     std::vector<PolicyPtr> sub_policies;
-    for (const auto& [name, child] : group.groups) {
-      const std::string sub_path = path + "/" + name + "/" + implicit.sub_policy();
-      const auto it = policies_.find(sub_path);
-      sub_policies.push_back(it == policies_.end() ? MakeRejectingPolicy(sub_path) : it->second);
-    }
+    for (const auto& [name, child] : group.groups)
+      sub_policies.push_back(Find(path + "/" + name, implicit.sub_policy()));
+    const auto rule = RuleOf(implicit);
+    if (!rule) return MakeNoneOfPolicy(implicit.sub_policy(), std::move(sub_policies), manager_);
     return MakeImplicitMetaPolicy(*rule, implicit.sub_policy(), std::move(sub_policies), manager_);
+  }
+
+  // An absolute `name` counts only if it begins with the group's path, whatever character follows that.
+  PolicyPtr Find(const std::string& group, const std::string& name) const {
+    const bool is_absolute = name.starts_with('/');
+    if (is_absolute && (!name.starts_with(group) || name == group)) return MakeRejectingPolicy(name + " in " + group);
+    const std::string path = group + "/" + (is_absolute ? name.substr(group.size() + 1) : name);
+    const auto it = policies_.find(path);
+    return it == policies_.end() ? MakeRejectingPolicy(path) : it->second;
   }
 
   MspManagerPtr manager_;

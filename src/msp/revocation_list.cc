@@ -1,84 +1,131 @@
+// Revocation lists (RFC 5280, section 5), read as the function of Go 1.26 that Fabric calls reads them.
 #include "msp/revocation_list.h"
 
-#include <openssl/objects.h>
-#include <openssl/x509v3.h>
+#include <utility>
 
 #include "crypto/der.h"
-#include "msp/der.h"
+#include "msp/certificate_signature.h"
+#include "msp/der_reader.h"
 #include "msp/pem.h"
-#include "msp/sanitize.h"
 
 namespace grapevine::msp {
 namespace {
 
+using base::ByteView;
 using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
-std::shared_ptr<X509_CRL> Decode(base::ByteView der) {
-  const auto* begin = reinterpret_cast<const unsigned char*>(der.data());
-  const unsigned char* end = begin;
-  std::shared_ptr<X509_CRL> crl(d2i_X509_CRL(nullptr, &end, static_cast<long>(der.size())), &X509_CRL_free);
-  return end == begin + der.size() ? crl : nullptr;
+struct ListFields {
+  ByteView tbs;
+  SignatureAlgorithm algorithm;  // the one outside of what is signed; the other one does not count
+  std::string signature;
+  std::set<std::string> serials;
+  std::optional<ByteView> authority_key;  // the value of the first such extension
+};
+
+// A value of one of the simple types must be well-formed. Others may have any content.
+void CheckAttributeValue(DerReader& attribute) {
+  const unsigned char tag = DerReader(attribute).Any().tag;
+  if (IsTextTag(tag)) attribute.Text();
+  if (tag == kDerBoolean) attribute.Boolean();
+  if (tag == kDerInteger) attribute.Integer();
+  if (tag == kDerBitString) attribute.Bits();
+  if (tag == kDerOid) attribute.Oid();
+  if (tag == kDerUtcTime || tag == kDerGeneralizedTime) attribute.Time();
 }
 
-// The list with the canonical form of its ECDSA signature: Go's library is less strict about it than OpenSSL.
-std::string Canonical(base::ByteView der) {
-  base::ByteView rest = der;
-  const auto outer = TakeDer(rest);
-  if (!outer) return std::string(der);
-  base::ByteView parts = outer->content;
-  const auto tbs = TakeDer(parts);
-  const auto algorithm = TakeDer(parts);
-  const auto bits = TakeDer(parts);
-  if (!tbs || !algorithm || !bits || bits->content.empty()) return std::string(der);
-  const auto signature = crypto::ParseEcdsaSignature(bits->content.substr(1), crypto::TrailingBytes::kTolerated);
-  if (!signature) return std::string(der);
-  return AssembleSigned(tbs->whole, algorithm->whole, crypto::EncodeEcdsaSignature(*signature));
+void ReadListContent(DerReader tbs, DerStatus& status, ListFields& fields) {
+  constexpr ByteView kAuthorityKeyOid = "\x55\x1d\x23";
+  if (tbs.Has(kDerInteger)) tbs.Integer();  // Any version will do.
+  tbs.Algorithm();
+  status.Begin("its issuer");
+  for (DerReader sets = tbs.Enter(); sets.More();) {
+    for (DerReader set = sets.Enter(kDerSet); set.More();) {
+      DerReader attribute = set.Enter();
+      attribute.Oid();
+      CheckAttributeValue(attribute);
+    }
+  }
+  status.Begin("one of its times");
+  tbs.Time();
+  if (tbs.Has(kDerUtcTime) || tbs.Has(kDerGeneralizedTime)) tbs.Time();
+  status.Begin("one of its entries");
+  for (DerReader entries = tbs.Has(kDerSequence) ? tbs.Enter() : tbs.Over({}); entries.More();) {
+    DerReader entry = entries.Enter();
+    if (const ByteView serial = entry.BigInteger(); !IsNegativeInteger(serial))
+      fields.serials.insert(SerialText(serial));
+    entry.Time();
+    if (!entry.Has(kDerSequence)) continue;
+    for (DerReader extensions = entry.Enter(); extensions.More();) extensions.NextExtension();
+  }
+  status.Begin("one of its extensions");
+  if (!tbs.SkipExplicitTag(0, kDerSequence)) return;
+  for (DerReader extensions = tbs.Enter(); extensions.More();) {
+    const Extension extension = extensions.NextExtension();
+    if (extension.oid == kAuthorityKeyOid && !fields.authority_key) fields.authority_key = extension.value;
+  }
 }
 
-bool IsSignedWithEcdsa(const X509_CRL* crl) {
-  int key = NID_undef;
-  OBJ_find_sigid_algs(X509_CRL_get_signature_nid(crl), nullptr, &key);
-  return key == NID_X9_62_id_ecPublicKey;
+Result<ListFields> ReadListFields(ByteView der) {
+  ListFields fields;
+  DerStatus status{.dialect = DerDialect::kGeneral};
+  DerReader input(der, status);
+  DerReader outer = input.Enter();
+  input.Require(!input.More());
+  const DerElement tbs = outer.Element(kDerSequence);
+  fields.tbs = tbs.whole;
+  fields.algorithm = IdentifySignatureAlgorithm(outer.Algorithm());
+  fields.signature = outer.RightAlignedBits();
+  ReadListContent(outer.Over(tbs.content), status, fields);
+  if (fields.algorithm.key == KeyKind::kEcdsa) {  // Fabric drops what follows the two numbers.
+    status.Begin("its signature");
+    const auto numbers = crypto::ParseEcdsaSignature(fields.signature, crypto::TrailingBytes::kTolerated);
+    input.Require(numbers.has_value());
+    if (numbers) fields.signature = crypto::EncodeEcdsaSignature(*numbers);
+  }
+  if (status.good) return fields;
+  return Fail(ErrorCode::kInvalid,
+              "it is not a certificate revocation list: {} is malformed; expected PEM -----BEGIN X509 CRL-----",
+              status.part);
 }
 
-std::optional<std::string> AuthorityKeyIdentifier(const X509_CRL* crl) {
-  const std::unique_ptr<AUTHORITY_KEYID, decltype(&AUTHORITY_KEYID_free)> extension(
-      static_cast<AUTHORITY_KEYID*>(X509_CRL_get_ext_d2i(crl, NID_authority_key_identifier, nullptr, nullptr)),
-      &AUTHORITY_KEYID_free);
-  if (extension == nullptr) return std::nullopt;
-  if (extension->keyid == nullptr) return std::string();
-  return std::string(reinterpret_cast<const char*>(ASN1_STRING_get0_data(extension->keyid)),
-                     static_cast<std::size_t>(ASN1_STRING_length(extension->keyid)));
+// Fabric expects the issuer in primitive form, so it never gets as far as the serial number behind a real one. A
+// constructed serial number in the issuer's place is an error.
+std::optional<std::string> KeyIdentifierIn(ByteView authority_key) {
+  DerStatus status{.dialect = DerDialect::kGeneral};
+  DerReader fields = DerReader(authority_key, status).Enter();
+  const ByteView id = fields.Has(PrimitiveTag(0)) ? fields.Any().content : ByteView();
+  if (fields.Has(PrimitiveTag(1))) fields.Any();
+  fields.Require(!fields.Has(ConstructedTag(2)));
+  return status.good ? std::optional<std::string>(id) : std::nullopt;
 }
 
 }  // namespace
 
-Result<RevocationList> RevocationList::Parse(base::ByteView bytes) {
-  const auto block = DecodePem(bytes);
-  std::string der = block ? block->content : std::string(bytes);
+struct RevocationList::Signed {
+  SignatureAlgorithm algorithm;
+  std::string content;
+  std::string signature;
+};
+
+Result<RevocationList> RevocationList::Parse(ByteView bytes) {
+  // Bytes that are a list count as that list, even if PEM text stands inside them.
+  auto fields = ReadListFields(bytes);
+  const auto block = fields ? std::nullopt : DecodePem(bytes);
+  if (block) fields = ReadListFields(block->content);
+  if (!fields) return std::unexpected(fields.error());
   RevocationList list;
-  list.crl_ = Decode(der);
-  if (list.crl_ != nullptr && IsSignedWithEcdsa(list.crl_.get())) list.crl_ = Decode(Canonical(der));
-  if (list.crl_ == nullptr) {
-    return Fail(ErrorCode::kInvalid, "it is not a certificate revocation list; expected PEM -----BEGIN X509 CRL-----");
-  }
-  list.authority_key_identifier_ = AuthorityKeyIdentifier(list.crl_.get());
-  const STACK_OF(X509_REVOKED)* entries = X509_CRL_get_REVOKED(list.crl_.get());
-  for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
-    list.serials_.insert(IntegerText(X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
-  }
+  list.signed_ =
+      std::make_shared<const Signed>(Signed{fields->algorithm, std::string(fields->tbs), std::move(fields->signature)});
+  list.serials_ = std::move(fields->serials);
+  if (fields->authority_key) list.authority_key_identifier_ = KeyIdentifierIn(*fields->authority_key);
   return list;
 }
 
 Result<void> RevocationList::CheckSignatureFrom(const Certificate& issuer) const {
-  int digest = NID_undef;
-  OBJ_find_sigid_algs(X509_CRL_get_signature_nid(crl_.get()), &digest, nullptr);
-  if (digest == NID_md5 || X509_CRL_verify(crl_.get(), X509_get0_pubkey(issuer.x509())) != 1) {
-    return Fail(ErrorCode::kInvalid, "the revocation list is not signed by the key of '{}'", issuer.subject_text());
-  }
-  return {};
+  if (signed_ != nullptr && IsSignedBy(issuer, signed_->algorithm, signed_->content, signed_->signature)) return {};
+  return Fail(ErrorCode::kInvalid, "the revocation list is not signed by the key of '{}'", issuer.subject_text());
 }
 
 }  // namespace grapevine::msp

@@ -11,8 +11,6 @@
 #include "crypto/keys.h"
 #include "msp/certificate.h"
 
-struct X509_crl_st;
-
 namespace grapevine::msp {
 
 // Immutable, safe to use from any thread. Its validity times and the dates of revocation do not matter.
@@ -21,14 +19,16 @@ class RevocationList {
   // PEM or DER.
   static base::Result<RevocationList> Parse(base::ByteView bytes);
 
-  // Empty if the extension has no key identifier, nothing if there is no such extension.
+  // Empty if the extension has no key identifier, nothing if it is missing or malformed.
   const std::optional<std::string>& authority_key_identifier() const { return authority_key_identifier_; }
   // `serial` as Certificate::serial() gives it.
   bool Lists(const std::string& serial) const { return serials_.contains(serial); }
   base::Result<void> CheckSignatureFrom(const Certificate& issuer) const;
 
  private:
-  std::shared_ptr<X509_crl_st> crl_;
+  struct Signed;
+
+  std::shared_ptr<const Signed> signed_;
   std::optional<std::string> authority_key_identifier_;
   std::set<std::string> serials_;
 };

@@ -3,6 +3,7 @@
 #include "crypto/der.h"
 #include "crypto/hash.h"
 #include "msp/certificate.h"
+#include "msp/certificate_fields.h"
 #include "msp/identities.pb.h"
 #include "msp/pem.h"
 #include "wire/field_reader.h"
@@ -72,7 +73,7 @@ Result<void> CheckWellFormed(base::ByteView id_bytes) {
   const auto certificate = Certificate::FromDer(block->content);
   if (!certificate) return base::Wrap(certificate.error(), "the identity is not well formed");
   if (!(*certificate)->signed_with_ecdsa()) return {};
-  const auto signature = crypto::ParseEcdsaSignature((*certificate)->signature(), crypto::TrailingBytes::kRefused);
+  const auto signature = crypto::ParseEcdsaSignature(SignatureOf(**certificate), crypto::TrailingBytes::kRefused);
   if (!signature) return base::Wrap(signature.error(), "the identity is not well formed: signature of the certificate");
   return {};
 }

@@ -76,15 +76,55 @@ class SummaryComparison final : public RowComparison {
   std::size_t same_ = 0;  // hashes of the topmost level that were compared
 };
 
+// Fabric's LevelDB joins a namespace and a key with a NUL, and splits them at the first one. So the namespace "a\0b"
+// also has the keys of "a" that begin with "b\0", and its ranges return them with that beginning.
+class OverlappingState final : public StateReader {
+ public:
+  explicit OverlappingState(const StateReader& state) : state_(state) {}
+
+  Result<std::optional<StoredValue>> Get(ByteView name_space, ByteView key) const override {
+    const std::size_t nul = name_space.find('\0');
+    if (nul == ByteView::npos) return state_.Get(name_space, key);
+    auto own = state_.Get(name_space, key);
+    auto shared = state_.Get(name_space.substr(0, nul), Joined(name_space.substr(nul + 1), key));
+    if (!own || !shared) return own ? shared : own;
+    return *own && (!*shared || (*own)->version > (*shared)->version) ? own : shared;
+  }
+
+  Result<void> Scan(ByteView name_space, ByteView start, ByteView end,
+                    const std::function<bool(ByteView key, const StoredValue&)>& visit) const override {
+    const std::size_t nul = name_space.find('\0');
+    if (nul == ByteView::npos) return state_.Scan(name_space, start, end, visit);
+    const ByteView tail = name_space.substr(nul + 1);
+    const std::string last = end.empty() ? std::string(tail) + '\x01' : Joined(tail, end);
+    bool goes_on = true;
+    auto shared = state_.Scan(name_space.substr(0, nul), Joined(tail, start), last,
+                              [&](ByteView key, const StoredValue& value) { return goes_on = visit(key, value); });
+    if (!shared || !goes_on) return shared;
+    return state_.Scan(name_space, start, end,
+                       [&](ByteView key, const StoredValue& value) { return visit(Joined(tail, key), value); });
+  }
+
+  Result<std::vector<ExpiringKey>> ExpiringAt(std::uint64_t block) const override { return state_.ExpiringAt(block); }
+
+ private:
+  static std::string Joined(ByteView tail, ByteView key) { return std::string(tail).append(1, '\0').append(key); }
+
+  const StateReader& state_;
+};
+
 class ReadChecker {
  public:
   ReadChecker(const StateReader& state, const UpdateBatch& batch) : state_(state), batch_(batch) {}
 
-  Result<bool> SameReads(ByteView name_space, ByteView collection, const std::vector<KeyRead>& reads) const {
-    const std::string hashed = collection.empty() ? std::string() : HashedNamespace(name_space, collection);
+  // `collection` is absent for public keys. One without a name has hashes of its own, which nothing can write.
+  Result<bool> SameReads(ByteView name_space, std::optional<ByteView> collection,
+                         const std::vector<KeyRead>& reads) const {
+    const std::string hashed = collection ? HashedNamespace(name_space, *collection) : std::string();
+    const bool is_written = !collection || !collection->empty();
     for (const KeyRead& read : reads) {
-      if (FindChange(batch_, name_space, collection, read.key) != nullptr) return false;
-      const auto committed = state_.Get(collection.empty() ? name_space : ByteView(hashed), read.key);
+      if (is_written && FindChange(batch_, name_space, collection.value_or(""), read.key) != nullptr) return false;
+      const auto committed = state_.Get(collection ? ByteView(hashed) : name_space, read.key);
       if (!committed) return std::unexpected(committed.error());
       const auto version = *committed ? std::optional((*committed)->version) : std::nullopt;
       if (version != read.version) return false;
@@ -134,7 +174,7 @@ class ReadChecker {
     return state_.Get(name_space, key);
   }
 
-  const StateReader& state_;
+  const OverlappingState state_;
   const UpdateBatch& batch_;
 };
 
@@ -143,7 +183,7 @@ class ReadChecker {
 Result<std::uint8_t> CheckReads(const ReadWriteSet& set, const StateReader& state, const UpdateBatch& batch) {
   const ReadChecker checker(state, batch);
   for (const NamespaceSet& part : set.namespaces) {
-    const auto reads = checker.SameReads(part.name, {}, part.reads);
+    const auto reads = checker.SameReads(part.name, std::nullopt, part.reads);
     if (!reads) return std::unexpected(reads.error());
     if (!*reads) return kMvccReadConflict;
     const auto ranges = checker.SameRanges(part.name, part.range_queries);

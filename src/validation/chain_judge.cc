@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/common.pb.h"
+#include "msp/idemix.h"
 #include "validation/endorsement_judge.h"
 #include "validation/legacy_judge.h"
 
@@ -23,22 +24,6 @@ bool WritesTo(const state::NamespaceSet& set) {
   return std::ranges::any_of(set.collections, [](const state::CollectionSet& collection) {
     return !collection.writes.empty() || !collection.metadata_writes.empty();
   });
-}
-
-// Members of other MSPs than those of X.509 certificates cannot be judged here.
-Result<void> CheckMsps(const msp::ChannelConfig& config) {
-  const auto check = [&](const std::string& msp_id) -> Result<void> {
-    if (config.msp_manager().Find(msp_id) != nullptr) return {};
-    return Fail(ErrorCode::kInvalid,
-                "MSP '{}' is not of type X.509: its members' transactions cannot be validated here", msp_id);
-  };
-  for (const auto& [msp_id, unused] : config.application_organizations()) {
-    if (auto good = check(msp_id); !good) return good;
-  }
-  for (const auto& [unused, organization] : config.orderer_organizations()) {
-    if (auto good = check(organization.msp_id); !good) return good;
-  }
-  return {};
 }
 
 // Marks duplicates: among valid transactions with the same id only the first one counts.
@@ -105,7 +90,6 @@ Result<state::BlockChanges> ChainJudge::Judge(const base::Bytes& block) {
 Result<state::BlockChanges> ChainJudge::JudgeGenesis(const base::Bytes& block) {
   auto config = msp::ChannelConfig::FromBlock(block);
   if (!config) return std::unexpected(config.error());
-  if (auto good = CheckMsps(**config); !good) return std::unexpected(good.error());
   const auto parsed = ParsedBlock::Parse(block);
   if (!parsed) return std::unexpected(parsed.error());
   if (parsed->number() != 0) return Fail(ErrorCode::kInvalid, "expected block 0, got block {}", parsed->number());
@@ -139,6 +123,14 @@ Result<void> ChainJudge::JudgeTransaction(Step& step, std::size_t index) {
   Code& code = step.codes[index];
   const bool has_headers = transaction.form == Code::kValid || transaction.stage != Transaction::Stage::kHeaders;
   if (has_headers && step.prepared.signers[index].creator == nullptr) {
+    const msp::ChannelConfig& config = *position_.config;
+    const auto idemix = msp::IdemixMspOf(config, transaction.creator);
+    if (idemix && transaction.channel_id == config.channel_id()) {
+      return Fail(ErrorCode::kInvalid,
+                  "its creator is of the Idemix MSP '{}', whose signatures cannot be verified here; only a Fabric peer "
+                  "can validate this channel further",
+                  *idemix);
+    }
     code = Code::kBadCreatorSignature;
     return {};
   }
@@ -167,7 +159,6 @@ Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& t
   auto config =
       msp::ChannelConfig::FromEnvelope(position_.config->channel_id(), transaction.data, {&position_.config, 1});
   if (!config) return config;
-  if (auto good = CheckMsps(**config); !good) return std::unexpected(good.error());
   if ((*config)->sequence() != position_.config->sequence() + 1) {
     return Fail(ErrorCode::kInvalid, "configuration {} follows configuration {}", (*config)->sequence(),
                 position_.config->sequence());
@@ -218,13 +209,16 @@ Result<Code> ChainJudge::JudgeNamespace(Step& step, std::size_t index, ByteView 
 // Nobody can tell who should have the private data of a collection that does not exist, even if the transaction is not
 // valid.
 Result<void> ChainJudge::CheckCollections(const ParsedBlock& block) {
+  // The ledger knows the collections of `_lifecycle` under every capability.
+  ChaincodeDefinitions of_ledger(state_, database_, false);
+  ChaincodeDefinitions& definitions = rules_ < Rules::kV2_0 ? of_ledger : *definitions_;
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {
     const Transaction& transaction = block.transactions[i];
     if (transaction.type != ::common::ENDORSER_TRANSACTION || !transaction.results) continue;
     for (const state::NamespaceSet& set : transaction.results->namespaces) {
       for (const state::CollectionSet& collection : set.collections) {
         if (collection.writes.empty() && collection.metadata_writes.empty()) continue;
-        const auto definition = definitions_->Find(set.name);
+        const auto definition = definitions.Find(set.name);
         if (!definition) return base::Wrap(definition.error(), "transaction {}", i);
         if (*definition != nullptr && (*definition)->HasCollection(collection.name)) continue;
         return Fail(ErrorCode::kInvalid,
@@ -247,8 +241,10 @@ Result<state::BlockChanges> ChainJudge::Apply(const ParsedBlock& block, const st
                                     !is_config && transaction.results ? &*transaction.results : nullptr,
                                     is_config ? transaction.data : ByteView()});
   }
-  const auto block_to_live = [this](ByteView chaincode, ByteView collection) {
-    return definitions_->BlockToLive(chaincode, collection);
+  ChaincodeDefinitions of_ledger(state_, database_, false);
+  ChaincodeDefinitions& definitions = rules_ < Rules::kV2_0 ? of_ledger : *definitions_;
+  const auto block_to_live = [&](ByteView chaincode, ByteView collection) {
+    return definitions.BlockToLive(chaincode, collection);
   };
   auto changes = state::ApplyBlock(checked, state_, database_, block_to_live);
   if (!changes) return changes;

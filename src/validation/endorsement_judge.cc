@@ -1,9 +1,11 @@
 #include "validation/endorsement_judge.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "msp/idemix.h"
 #include "validation/read_fields.h"
 
 namespace grapevine::validation {
@@ -42,12 +44,21 @@ struct EndorsementJudge::Question {
   ByteView name_space;
   const ChaincodeDefinition& definition;
   const msp::PolicyPtr& policy;
+  std::vector<std::string> idemix_msps = {};  // one for each endorsement that cannot be verified
   std::vector<msp::PolicyPtr> satisfied = {};
 
   // Each policy is asked once.
-  bool Satisfies(const msp::PolicyPtr& asked, std::span<const msp::IdentityPtr> endorsers) {
+  Result<bool> Satisfies(const msp::PolicyPtr& asked, std::span<const msp::IdentityPtr> endorsers) {
     if (std::ranges::find(satisfied, asked) != satisfied.end()) return true;
-    if (!asked->EvaluateSigners(endorsers)) return false;
+    const std::optional<bool> answer = idemix_msps.empty() ? asked->EvaluateSigners(endorsers).has_value()
+                                                           : msp::EvaluateDespiteIdemix(*asked, endorsers, idemix_msps);
+    if (!answer) {
+      return Fail(ErrorCode::kInvalid,
+                  "its outcome depends on an endorser of the Idemix MSP '{}', whose signatures cannot be verified "
+                  "here; only a Fabric peer can validate this channel further",
+                  idemix_msps.front());
+    }
+    if (!*answer) return false;
     satisfied.push_back(asked);
     return true;
   }
@@ -91,6 +102,13 @@ Result<bool> EndorsementJudge::MayWrite(std::size_t transaction, ByteView name_s
     return Fail(ErrorCode::kInvalid, "it follows transaction {}, which has no action", first_without_action_);
   }
   Question question{transaction, name_space, definition, policy};
+  const auto& endorsements = block_.block.transactions[transaction].endorsements;
+  if (endorsements.size() != block_.signers[transaction].endorsers.size()) {
+    for (const Endorsement& endorsement : endorsements) {
+      if (auto id = msp::IdemixMspOf(*block_.config, endorsement.endorser))
+        question.idemix_msps.push_back(std::move(*id));
+    }
+  }
   const auto answer = Answer(question);
   if (answer) answers_[transaction].emplace(name_space, *answer);
   return answer;
@@ -99,7 +117,8 @@ Result<bool> EndorsementJudge::MayWrite(std::size_t transaction, ByteView name_s
 Result<bool> EndorsementJudge::Answer(Question& question) {
   const TransactionSigners& signers = block_.signers[question.transaction];
   if (rules_ < Rules::kV1_3) {
-    return !signers.has_garbage_endorser && question.Satisfies(question.policy, signers.endorsers);
+    if (signers.has_garbage_endorser) return false;
+    return question.Satisfies(question.policy, signers.endorsers);
   }
   bool writes = false;
   const auto check = [&](ByteView collection, const auto& keys) -> Result<bool> {
@@ -121,7 +140,8 @@ Result<bool> EndorsementJudge::Answer(Question& question) {
       if (auto good = check(collection.name, collection.metadata_writes); !good || !*good) return good;
     }
   }
-  return writes || question.Satisfies(question.policy, signers.endorsers);
+  if (writes) return true;
+  return question.Satisfies(question.policy, signers.endorsers);
 }
 
 Result<bool> EndorsementJudge::MayWriteKey(Question& question, ByteView collection, ByteView key) {

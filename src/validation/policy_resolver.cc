@@ -3,8 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "common/policies.pb.h"
-#include "msp/msp_principal.pb.h"
+#include "msp/default_policies.h"
 #include "validation/read_fields.h"
 
 namespace grapevine::validation {
@@ -85,24 +84,12 @@ Result<PolicyPtr> PolicyResolver::Reference(ByteView reference) const {
 }
 
 std::string MembersPolicy(std::size_t count, const std::vector<std::string>& msp_ids) {
-  ::common::SignaturePolicyEnvelope envelope;
-  auto& rule = *envelope.mutable_rule()->mutable_n_out_of();
-  rule.set_n(static_cast<std::int32_t>(count));
-  for (const std::string& msp_id : msp_ids) {
-    rule.add_rules()->set_signed_by(envelope.identities_size());
-    ::common::MSPRole member;
-    member.set_msp_identifier(msp_id);
-    member.set_role(::common::MSPRole::MEMBER);
-    envelope.add_identities()->set_principal(member.SerializeAsString());
-  }
-  return envelope.SerializeAsString();
+  return msp::EncodeMembersPolicy(count, msp_ids);
 }
 
 PolicyPtr PolicyResolver::Lifecycle() {
   if (config_->policies().Has(kLifecyclePath)) return config_->policies().Get(kLifecyclePath);
-  std::vector<std::string> msp_ids;
-  for (const auto& [msp_id, unused] : config_->application_organizations()) msp_ids.push_back(msp_id);
-  return Members(msp_ids.size() / 2 + 1, msp_ids);
+  return config_->policies().Get(std::string(kChannelPath) + "/" + msp::kDefaultLifecyclePolicy);
 }
 
 PolicyPtr PolicyResolver::ImplicitCollection(const std::string& msp_id) {

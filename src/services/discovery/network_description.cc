@@ -11,6 +11,7 @@
 #include "common/configtx.pb.h"
 #include "common/configuration.pb.h"
 #include "discovery/protocol.pb.h"
+#include "msp/config_message.h"
 #include "msp/msp_config.pb.h"
 
 namespace grapevine::services {
@@ -31,8 +32,8 @@ std::string ValueOf(const common::ConfigGroup& group, const char* name) {
 std::optional<std::string> AddMsp(const common::ConfigGroup& organization, discovery::ConfigResult& result) {
   ::msp::MSPConfig config;
   ::msp::FabricMSPConfig msp;
-  if (!config.ParseFromString(ValueOf(organization, "MSP")) || config.type() != kX509 ||
-      !msp.ParseFromString(config.config())) {
+  if (!msp::DecodeConfigMessage(ValueOf(organization, "MSP"), config) || config.type() != kX509 ||
+      !msp::DecodeConfigMessage(config.config(), msp)) {
     return std::nullopt;
   }
   result.mutable_msps()->try_emplace(msp.name(), config.config());
@@ -41,7 +42,7 @@ std::optional<std::string> AddMsp(const common::ConfigGroup& organization, disco
 
 Addresses ReadAddresses(const common::ConfigGroup& group, const char* name) {
   common::OrdererAddresses value;
-  if (!value.ParseFromString(ValueOf(group, name))) return {};
+  if (!msp::DecodeConfigMessage(ValueOf(group, name), value)) return {};
   return {value.addresses().begin(), value.addresses().end()};
 }
 
@@ -62,7 +63,7 @@ void AddEndpoint(const std::string& address, discovery::Endpoints& endpoints) {
 
 base::Result<discovery::ConfigResult> DescribeNetwork(base::ByteView config_envelope) {
   common::ConfigEnvelope envelope;
-  if (!envelope.ParseFromArray(config_envelope.data(), static_cast<int>(config_envelope.size()))) {
+  if (!msp::DecodeConfigMessage(config_envelope, envelope)) {
     return base::Fail(base::ErrorCode::kCorrupt, "the channel's configuration does not decode");
   }
   const common::ConfigGroup& channel = envelope.config().channel_group();
