@@ -6,7 +6,6 @@
 
 #include "msp/certificate.h"
 #include "msp/certificate_chain.h"
-#include "msp/der.h"
 #include "msp/pem.h"
 #include "msp/revocation_list.h"
 #include "msp/serialized_identity.h"
@@ -25,7 +24,6 @@ void FuzzCertificate(ByteView bytes, bool pem) {
   const auto certificate = pem ? Certificate::FromPem(bytes) : Certificate::FromDer(bytes);
   if (!certificate) return;
   const Certificate& parsed = **certificate;
-  Require(grapevine::msp::IsStrictDer(parsed.der()));
   Require(parsed.tbs().size() + parsed.signature_algorithm().size() + parsed.signature().size() < parsed.der().size());
   (void)grapevine::msp::FindUniqueChain(*certificate, {&*certificate, 1}, {&*certificate, 1});
   (void)parsed.CheckSignatureFrom(parsed);

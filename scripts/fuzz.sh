@@ -23,6 +23,15 @@ seed_corpus() {
   case $1 in
     envelope) cp $data/captures/*.bin $data/negative/*.bin "$2" ;;
     identity) cp $data/identities/*.bin "$2"; find $data/crypto -name '*.pem' -exec cp --backup=numbered {} "$2" \; ;;
+    certificate)
+      find $data/crypto -name '*.pem' | while read -r file; do
+        sed /-----/d "$file" | base64 -d >"$2/$(md5sum <"$file" | head -c 16)"
+      done
+      # The oracle's cases have every extension, and revocation lists. They need Go 1.26.
+      { (cd tests/oracles/x509 && GOFLAGS='' GOTOOLCHAIN=local go run -buildvcs=false . 1 100) || true; } |
+        { grep -oE '"(der|list)":"[0-9a-f]+' || true; } | cut -d '"' -f 4 | tr a-f A-F | while read -r hex; do
+        basenc --base16 -d <<<"$hex" >"$2/$(md5sum <<<"$hex" | head -c 16)"
+      done ;;
     config_block) cp $data/*.block $data/blocks/config-*.block "$2" ;;
     filtered_block) for block in tests/data/validation/malformed/blocks/*.block; do cp "$block" "$2"; done ;;
     broadcast) cp tests/data/ordering/broadcast/*.pb "$2" ;;

@@ -43,7 +43,7 @@ if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that
   add_test(NAME crypto-symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crypto/symbols_test.sh $<TARGET_FILE:${crypto_library}>)
   set_tests_properties(crypto-symbols PROPERTIES LABELS static SKIP_RETURN_CODE 77)
 endif()
-grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit)
+grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit EXTENDED "GoX509Oracle.*")
 grapevine_test(comm DEPENDS comm simulation LABELS unit)
 grapevine_test(gossip DEPENDS gossip simulation LABELS unit)
 grapevine_test(membership DEPENDS membership simulation LABELS unit)

@@ -5,6 +5,7 @@
 #include "msp/certificate_maker.h"
 #include "msp/fixture_network.h"
 #include "msp/msp.h"
+#include "msp/name_constraints.h"
 #include "msp/pem.h"
 
 namespace grapevine::msp {
@@ -145,6 +146,18 @@ TEST_F(ChainRule, NameConstraintsHold) {
   EXPECT_THAT(refusal("URI:https://10.1.2.3/x"), HasSubstr("no host name"));
 }
 
+TEST_F(ChainRule, ReleasedChecksOfNameConstraintsStillWork) {
+  const TestIdentity constrained = MakeRoot(CaSpecWith("root", "nameConstraints", "permitted;DNS:example.com"));
+  const TestIdentity inside = Issue(constrained, PeerSpecWith("subjectAltName", "DNS:a.example.com"));
+  const TestIdentity outside = Issue(constrained, PeerSpecWith("subjectAltName", "DNS:example.org"));
+  EXPECT_TRUE(HasCheckableNames(inside.x509.get()));
+  EXPECT_FALSE(HasCheckableNames(root_.x509.get()));
+  EXPECT_TRUE(HasOnlyCheckableConstraints(constrained.x509.get()));
+  EXPECT_FALSE(HasOnlyCheckableConstraints(root_.x509.get()));
+  EXPECT_TRUE(CheckNameConstraints(inside.x509.get(), constrained.x509.get()));
+  EXPECT_FALSE(CheckNameConstraints(outside.x509.get(), constrained.x509.get()));
+}
+
 TEST_F(ChainRule, ExtendedKeyUsageIsServerAuthenticationOnEveryCertificate) {
   const MspPtr msp = MakeMsp({root_});
   EXPECT_EQ(Refusal(msp, Issue(root_, PeerSpecWith("extendedKeyUsage", "serverAuth,clientAuth"))), "");
@@ -175,7 +188,11 @@ TEST_F(ChainRule, IssuerMustBeAllowedToSignCertificates) {
   const TestIdentity signer = MakeRoot(CaSpecWith("signer", "keyUsage", "keyCertSign,cRLSign"));
   const TestIdentity other = MakeRoot(CaSpecWith("other", "keyUsage", "cRLSign"));
   EXPECT_EQ(Refusal(MakeMsp({signer}), Issue(signer, PeerSpec())), "");
-  EXPECT_THAT(Refusal(MakeMsp({other}), Issue(other, PeerSpec())), HasSubstr("may not sign certificates"));
+  const auto refused = Msp::Create(MakeMspConfig({other}), MspVersion::kV1_4_3);
+  ASSERT_FALSE(refused.has_value());
+  EXPECT_THAT(refused.error().message, HasSubstr("may not sign certificates"));
+  const TestIdentity below = Issue(signer, CaSpecWith("below", "keyUsage", "cRLSign"));
+  EXPECT_THAT(Refusal(MakeMsp({signer}, {below}), Issue(below, PeerSpec())), HasSubstr("may not sign certificates"));
 }
 
 TEST_F(ChainRule, PathLengthLimitsIntermediates) {
