@@ -96,7 +96,7 @@ void ReadSignedFields(DerReader tbs, DerStatus& status, CertificateFields& field
       fields.organizational_units.push_back(std::move(text));
     }
   });
-  status.Begin("its public key");
+  status.Begin("its public key, which for ECDSA must be an uncompressed point of P-224, P-256, P-384 or P-521,");
   fields.key = ReadSubjectKey(tbs);
   fields.behind_key = tbs.rest();
   if (fields.version == 1) return;

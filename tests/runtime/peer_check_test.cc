@@ -251,7 +251,7 @@ TEST_F(TlsCertificateCheckTest, ItIsForServersAndKeysThatGoKnows) {
   folder_.Write("tls/server.key", leaf.key_pem());
   const auto curve = CheckWith([](auto& c) { c.gossip.endpoint = "10.0.0.7:7051"; });
   ASSERT_EQ(curve.size(), 1u);
-  EXPECT_THAT(curve[0], HasSubstr("cannot read the kind of its key"));
+  EXPECT_THAT(curve[0], HasSubstr("must be an uncompressed point of P-224, P-256, P-384 or P-521"));
 }
 
 TEST_F(PeerCheckTest, TheRootFileHasTheCaOfTheTlsCertificate) {
