@@ -37,7 +37,7 @@ std::string DescribeRows(const std::string& payload) {
   response.ParseFromString(payload);
   std::string text;
   for (const auto& row : response.results()) {
-    const base::ByteView pair = row.resultbytes();
+    const base::ByteView pair = row.content();
     text += fmt::format("{}={};", ledger::BytesField(pair, 2), ledger::BytesField(pair, 3));
   }
   return text;
