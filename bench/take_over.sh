@@ -55,7 +55,7 @@ turn_of_node() { # turn_of_node KEYS TURN: prints a row
       [ $((${EPOCHREALTIME/[.,]/} - began)) -lt $((timeout_seconds * 1000000)) ] || fail "the node does not come to $condition"
       sample=$(awk '/RssAnon/ {print $2}' "/proc/$pid/status")
       heap=$((sample > heap ? sample : heap))
-      if [ $condition = has_key ]; then pause 0.25; else pause 0.02; fi
+      if [ $condition = has_key ]; then observe_for 0.25; else observe_for 0.02; fi
     done
     times+=($((${EPOCHREALTIME/[.,]/} - began)))
   done

@@ -48,7 +48,7 @@ await_quiet() { # await_quiet PID
   local before after end=$((SECONDS + 300))
   after=$(cpu_of "$1")
   while [ $SECONDS -lt $end ]; do
-    pause 0.5
+    observe_for 0.5
     before=$after after=$(cpu_of "$1")
     [ $((40 * (after - before))) -ge "$(getconf CLK_TCK)" ] || return 0
   done
@@ -113,7 +113,7 @@ measure_process() {
   start_peer $peer
   until answers; do
     alive $peer || fail "the peer has ended"
-    pause 0.05
+    observe_for 0.05
   done
   note "first answer after a start, ms" $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
   await_quiet "$(pid_of $peer)"

@@ -14,12 +14,10 @@ row() { # row ITEM WHAT RESULT EVIDENCE
 until_true() { # until_true SECONDS COMMAND... : and says how long it took
   local start=$SECONDS limit=$1
   shift
-  until "$@" > "$WORK/until.out" 2>&1; do
-    [ $((SECONDS - start)) -lt "$limit" ] || { echo "not within $limit s: $* $(tail -n 1 "$WORK/until.out")"; return 1; }
-    pause 0.3
-  done
+  POLL_INTERVAL=0.3 poll "$limit" keep_output "$@" || { echo "not within $limit s: $* $(tail -n 1 "$WORK/until.out")"; return 1; }
   echo "after $((SECONDS - start)) s"
 }
+keep_output() { "$@" > "$WORK/until.out" 2>&1; }
 not() { ! "$@"; }
 both() { # both COMMAND... -- COMMAND... : evidence of both, the first failure counts
   local first=()
@@ -128,7 +126,8 @@ define() { # define POLICY [COLLECTIONS]: of the chaincode anew, approved by bot
       --package-id "$(cat "$ART/package-id")" >> "$LOGS/cli.log" 2>&1 || { echo "not approved: $(tail -n 1 "$LOGS/cli.log")"; return 1; }
   done
   # shellcheck disable=SC2046,SC2086
-  until_true 40 as_admin peer0.org1 lifecycle chaincode commit $(ord_flags org1) $definition --signature-policy "$1" $(both_peers) >> "$LOGS/cli.log" 2>&1 ||
+  { until_true 40 is_approved $definition --signature-policy "$1" &&
+    as_admin peer0.org1 lifecycle chaincode commit $(ord_flags org1) $definition --signature-policy "$1" $(both_peers); } >> "$LOGS/cli.log" 2>&1 ||
     { echo "not committed: $(tail -n 1 "$LOGS/cli.log")"; return 1; }
 }
 update() { "$ROOM/network/config-update.sh" "$@" >> "$LOGS/cli.log" 2>&1 || { echo "config update failed"; tail -n 2 "$LOGS/cli.log"; return 1; }; }
@@ -151,6 +150,13 @@ equal_chains() {
   for name in "$@"; do
     chain=$(chain_of "$name")
     [ -n "$chain" ] && [ "${first:=$chain}" = "$chain" ] || { echo "$name: $chain, not $first"; return 1; }
+  done
+}
+grow_by() { # grow_by BLOCKS NAME... : waits until each has so many more than the first one has now
+  local name goal
+  goal=$(($(total "$(ops "$2")" ledger_blockchain_height) + $1))
+  for name in "${@:2}"; do
+    poll 60 metric_reaches "$(ops "$name")" ledger_blockchain_height $goal || { echo "$name stays below height $goal"; return 1; }
   done
 }
 same_chains() { # same_chains SECONDS NAME... : heights and hashes become equal

@@ -19,7 +19,8 @@ inline constexpr std::string_view kAdapters = "src/compat/";
 
 // Nothing sleeps, tests neither: C++, Go and shell.
 Findings CheckSleeping(std::string_view path, std::string_view source);
-// Finds sleeps in disguise, dependence on the real time, polling and retries in tests: C++, shell and JavaScript.
+// Finds sleeps in disguise, dependence on the real time, polling and retries in tests: C++, shell, JavaScript, Go,
+// Java and Python.
 Findings CheckTiming(std::string_view path, std::string_view source);
 // Finds checks that cannot fail, and scripts that pass when they have not run.
 Findings CheckIneffectiveChecks(std::string_view path, std::string_view source);

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <set>
+#include <utility>
 
 #include "style/lexer.h"
 #include "style/links.h"
@@ -31,7 +32,7 @@ struct SourceFile {
 bool IsSource(const std::filesystem::path& path) {
   const std::string extension = path.extension().string();
   return extension == ".h" || extension == ".cc" || extension == ".go" || extension == ".sh" || extension == ".py" ||
-         extension == ".js" || extension == ".mjs";
+         extension == ".js" || extension == ".mjs" || extension == ".java";
 }
 
 const Pages& AllPages() {
@@ -77,21 +78,37 @@ TEST(SourceTree, FunctionsAndFilesAreShort) { EXPECT_EQ(Report(CheckLengths, "sr
 TEST(SourceTree, CommentsCanBeReadAlone) { EXPECT_EQ(Report(CheckComments, "src/"), ""); }
 
 TEST(SourceTree, TestsWaitForEvents) {
-  // These files and folders have to use a clock. Each must still need its entry.
-  const std::string_view exempt[] = {
-      "tests/dev/faulty/node/index.js",    // Reading the clock is one of this chaincode's mistakes.
-      "tests/interop/",                    // Fabric's own processes can only be polled; CI does not run these.
-      "tests/page/clicks.js",              // The browser runs in virtual time.
-      "tests/processes/kill_test.cc",      // It kills the peer at random moments.
-      "tests/runtime/event_loop_test.cc",  // It tests the real clock and timers.
-      "tests/style/",                      // It has examples of what is forbidden.
+  // These files and folders have to use a clock, some only in one way. Each must still need its entry.
+  using Exemption = std::pair<std::string_view, std::string_view>;  // the path's beginning, and the problem
+  const Exemption exempt[] = {
+      {"tests/dev/check/go/main.go", "real time"},  // Reading the clock is one of these chaincodes' mistakes.
+      {"tests/dev/faulty/", "real time"},
+      {"tests/interop/", "real time"},               // The results say how long things took.
+      {"tests/interop/network/waiting.sh", ""},      // It has the polling helper and the durations of faults.
+      {"tests/interop/bank/audit.go", "sleeps"},     // It has the polling helper of the Go application.
+      {"tests/interop/bank/listener.go", "sleeps"},  // Applications reconnect after a pause.
+      {"tests/interop/clients/checkpoints.mjs", "sleeps"},
+      {"tests/interop/clients/common.mjs", "sleeps"},  // It has the deadline of each check.
+      {"tests/interop/bank/load.go", "polls"},         // These send or sample at a fixed rate.
+      {"tests/interop/bank/samples.go", "polls"},
+      {"tests/interop/fabric_comm.cc", "sleeps"},
+      {"tests/interop/network/chaincode/labload/main.go", "sleeps"},
+      {"tests/interop/crossing_dials.cc", "sleeps"},  // These delay on purpose: starts, answers and packets.
+      {"tests/interop/network/chaincode/labcc/more.go", "sleeps"},
+      {"tests/interop/network/line.py", "sleeps"},
+      {"tests/page/clicks.js", ""},              // The browser runs in virtual time.
+      {"tests/processes/kill_test.cc", ""},      // It kills the peer at random moments.
+      {"tests/runtime/event_loop_test.cc", ""},  // It tests the real clock and timers.
+      {"tests/style/", ""},                      // It has examples of what is forbidden.
   };
-  std::set<std::string_view> needed;
+  std::set<Exemption> needed;
   std::string report;
   for (const SourceFile& file : AllSources()) {
     if (!file.path.starts_with("tests/") && !file.path.contains("/test/")) continue;
-    const auto* const entry = std::ranges::find_if(exempt, [&](auto prefix) { return file.path.starts_with(prefix); });
     for (const std::string& finding : CheckTiming(file.path, file.text)) {
+      const auto* const entry = std::ranges::find_if(exempt, [&](const Exemption& exemption) {
+        return file.path.starts_with(exemption.first) && finding.contains(exemption.second);
+      });
       if (entry == std::end(exempt)) {
         report += finding + "\n";
       } else {
@@ -234,6 +251,17 @@ TEST(Timing, IsFoundInEveryLanguage) {
   expect("tests/x.mjs", "real time", {"const start = Date.now();", "performance.now()"});
   expect("tests/x.js", "polls", {"while ((await ask()).behind);", "while (!(await ready())) {"});
   expect("tests/x.js", "retries", {"for (let attempt = 0; attempt < 3; ++attempt) {"});
+  expect("tests/x.sh", "sleeps", {"  pause 5", "start && pause \"$1\"", "let_time_pass 1"});
+  expect("tests/x.go", "sleeps", {"\t<-time.After(delay)", "<-time.NewTimer(delay).C"});
+  expect("tests/x.go", "real time", {"start := time.Now()"});
+  expect("tests/x.go", "polls", {"for range time.Tick(delay) {", "ticker := time.NewTicker(delay)"});
+  expect("tests/x.go", "retries", {"for attempt := 0; attempt < 3; attempt++ {"});
+  expect("tests/X.java", "sleeps", {"Thread.sleep(10);", "SECONDS.sleep(1);", "LockSupport.parkNanos(10);"});
+  expect("tests/X.java", "real time", {"long start = System.nanoTime();"});
+  expect("tests/X.java", "retries", {"for (int attempt = 0; attempt < 3; ++attempt) {"});
+  expect("tests/x.py", "sleeps", {"time.sleep(1)", "await asyncio.sleep(1)"});
+  expect("tests/x.py", "real time", {"start = time.monotonic()"});
+  expect("tests/x.py", "retries", {"for attempt in range(3):"});
   EXPECT_THAT(CheckTiming("tests/x.js", "a();\n\nsetInterval(a);\n"), ElementsAre(HasSubstr("tests/x.js:3: ")));
 }
 
@@ -246,6 +274,9 @@ TEST(Timing, IsNotFoundInSimulatedTimeDeadlinesOrComments) {
   }
   EXPECT_THAT(CheckTiming("tests/comm/x_test.cc", "for (int trial = 0; trial < 20; ++trial) {"), IsEmpty());
   EXPECT_THAT(CheckTiming("tests/x.sh", "read -r -t 60 line < fifo\n# until then\nrun  # SECONDS\n"), IsEmpty());
+  EXPECT_THAT(CheckTiming("tests/x.sh", "grapevine node pause \"$1\"\ninvoke -pause 10s\n"), IsEmpty());
+  EXPECT_THAT(CheckTiming("tests/x.go", "\tcase <-time.After(timeout):\n// <-time.After(delay)\n"), IsEmpty());
+  EXPECT_THAT(CheckTiming("tests/x.py", "run()  # time.sleep(1)\n"), IsEmpty());
 }
 
 TEST(IneffectiveChecks, AreFound) {

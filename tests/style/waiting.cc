@@ -39,6 +39,8 @@ std::span<const LinePattern> TimingPatterns() {
        regex(R"(for \(int (trial|attempt|retry|tries)\b|for \(.*; \w+ < [^;]* && !(?!Has\w*Failure))"), kRetries},
       {"real-time C++", "if (!", regex(R"(if \(!(\w+)\) \1 = )"), kRetries},
       {"shell", "read ", regex(R"(\bread .*-\w*t .*<>)"), kSleeps},
+      {"shell", "pause ", regex(R"((^|[;&|{(]|\bdo|\bthen|\belse) *pause [0-9$"])"), kSleeps},
+      {"shell", "let_time_pass", regex("let_time_pass"), kSleeps},
       {"shell", "timeout ", regex(R"(\btimeout \S+ tail -f /dev/null)"), kSleeps},
       {"shell", "SECONDS", regex(R"(\bSECONDS\b)"), kWallTime},
       {"shell", "date ", regex(R"(\bdate \+%s)"), kWallTime},
@@ -50,6 +52,17 @@ std::span<const LinePattern> TimingPatterns() {
       {"JavaScript", ".now()", regex(R"(\b(Date|performance)\.now\(\))"), kWallTime},
       {"JavaScript", "while (", regex(R"(\bwhile \([(!]*await )"), kPolls},
       {"JavaScript", "for (", regex(R"(for \(let (trial|attempt|retry|tries)\b)"), kRetries},
+      // In a case of a select statement, a timer is the deadline of another event.
+      {"Go", "<-time.", regex(R"(^(?!\s*case\b).*<-time\.(After|Tick|NewTimer)\()"), kSleeps},
+      {"Go", "time.", regex(R"(\btime\.(Now|Since)\()"), kWallTime},
+      {"Go", "time.", regex(R"(\btime\.NewTicker\(|(range|=) time\.Tick\()"), kPolls},
+      {"Go", "for ", regex(R"(\bfor (trial|attempt|retry|tries) :=)"), kRetries},
+      {"Java", "(", regex(R"(\.sleep\(|\bpark(Nanos|Until)\()"), kSleeps},
+      {"Java", "(", regex(R"(\b(nanoTime|currentTimeMillis|Instant\.now)\()"), kWallTime},
+      {"Java", "for (", regex(R"(for \((int|var) (trial|attempt|retry|tries)\b)"), kRetries},
+      {"Python", "sleep", regex(R"(\bsleep\()"), kSleeps},
+      {"Python", "time.", regex(R"(\btime\.(time|monotonic|perf_counter)(_ns)?\()"), kWallTime},
+      {"Python", "for ", regex(R"(\bfor (attempt|retry) in\b)"), kRetries},
   };
   return kPatterns;
 }
@@ -70,6 +83,9 @@ std::span<const LinePattern> IneffectivePatterns() {
 bool IsWrittenIn(std::string_view language, std::string_view path) {
   if (language == "shell") return path.ends_with(".sh");
   if (language == "JavaScript") return path.ends_with(".js") || path.ends_with(".mjs");
+  if (language == "Go") return path.ends_with(".go");
+  if (language == "Java") return path.ends_with(".java");
+  if (language == "Python") return path.ends_with(".py");
   if (!path.ends_with(".h") && !path.ends_with(".cc")) return false;
   static constexpr std::string_view kRealTime[] = {"tests/app/",     "tests/processes/", "tests/rpc/",
                                                    "tests/runtime/", "tests/support/",   "tests/token/"};
@@ -84,7 +100,8 @@ Findings MatchLines(std::span<const LinePattern> patterns, std::string_view path
       const std::size_t begin = at == 0 ? 0 : source.rfind('\n', at - 1) + 1;
       const std::size_t end = std::min(source.find('\n', at), source.size());
       std::string_view line = source.substr(begin, end - begin);
-      line = line.substr(0, line.starts_with('#') ? 0 : line.find(pattern.language == "shell" ? " # " : "// "));
+      const bool has_hash_comments = pattern.language == "shell" || pattern.language == "Python";
+      line = line.substr(0, line.starts_with('#') ? 0 : line.find(has_hash_comments ? " # " : "// "));
       if (std::regex_search(line.begin(), line.end(), pattern.expression)) {
         const auto number = std::ranges::count(source.substr(0, begin), '\n') + 1;
         findings.push_back(fmt::format("{}:{}: {}", path, number, pattern.problem));

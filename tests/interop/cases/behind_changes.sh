@@ -35,22 +35,23 @@ change_addresses() { # change_addresses NODE PEER...
   shift
   for addresses in "\"$ORDERER\", \"$other\"" "\"$other\"" "\"$ORDERER\""; do
     update orderer ".channel_group.groups.Orderer.groups.OrdererOrg.values.Endpoints.value.addresses = [$addresses]" || return 1
-    pause 5
+    until_true 30 pulls_from_one_of "$node" "$addresses" > /dev/null || { echo "the node reads from none of $addresses"; return 1; }
+    grow_by 4 "$node" "$@" || return 1
     echo "[$addresses]: the node reads from $(gv "$node" channel getinfo -c $CHANNEL --json | jq -r .delivery.endpoint), the peers from" \
       "$(for name in "$@"; do source_address "$name"; done | sort | uniq -c | awk '{printf "%s%s (%d)", (NR > 1 ? ", " : ""), $2, $1}')"
   done
 }
+pulls_from_one_of() { gv "$1" channel getinfo -c $CHANNEL --json | jq -e ".delivery.endpoint | IN($2)"; } # pulls_from_one_of NODE '"A", "B"'
 source_address() { # source_address PEER: whom it took for an orderer last
   sed -n 's/.*\(BlockReceiver starting\|Pulling next blocks\).*orderer-address=\([a-z0-9.:]*\).*/\2/p' "$LOGS/$1.log" | tail -n 1
 }
 lose_leader() { # lose_leader PEER...
-  local leader name
+  local leader name survivors=()
   leader=$(leaders "$@")
-  for name in "$@"; do [ "$name" = "$leader" ] || echo "$name"; done > "$WORK/survivors"
-  pause 5
+  for name in "$@"; do [ "$name" = "$leader" ] || survivors+=("$name"); done
+  echo "${survivors[*]}" > "$WORK/survivors"
   kill_hard "$leader"
-  pause 30
-  # shellcheck disable=SC2046
-  echo "$leader, after it $(leaders $(cat "$WORK/survivors"))"
+  until_true 60 one_leader "${survivors[@]}" && grow_by 4 "${survivors[@]}" || return 1
+  echo "$leader, after it $(leaders "${survivors[@]}")"
   restart "$leader"
 }

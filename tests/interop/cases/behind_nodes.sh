@@ -44,39 +44,45 @@ as_before() { # as_before PEER... : only those that always run go on, with the s
 behind() { # behind PEER NODE... : from its next start it has the nodes, in turn, in the place of the orderers
   local peer=$1 nodes=("${@:2}") overrides='' name turn=0
   for name in $ORDERERS; do
-    overrides+=", {from: \"$(set_orderer "$name"; echo "$ORDERER")\", to: \"127.0.0.1:$(port_of "${nodes[turn]}")\", caCertsFile: $ART/tlsca-bundle.pem}"
+    overrides+=", {from: \"$(address_of "$name")\", to: \"127.0.0.1:$(port_of "${nodes[turn]}")\", caCertsFile: $ART/tlsca-bundle.pem}"
     turn=$(((turn + 1) % ${#nodes[@]}))
   done
   # shellcheck disable=SC2086
   set_up "$peer" $STATIC CORE_PEER_DELIVERYCLIENT_POLICY=simple CORE_PEER_DELIVERYCLIENT_ADDRESSOVERRIDES="[${overrides#, }]"
 }
 under_load() { # under_load COMMAND... : transactions at $RATE before and during the command; its time goes to $WORK/load-time
-  local loader begin status
+  local loader begin=$EPOCHREALTIME status
   "$ROOM/network/invoke.sh" 100000 -rate "${RATE:-20}" -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
-  pause 5
-  begin=$EPOCHREALTIME
-  "$@"
+  grow_by 2 peer0.org2 && begin=$EPOCHREALTIME && "$@"
   status=$?
   echo "$begin $EPOCHREALTIME" > "$WORK/load-time"
   kill $loader || { echo "the load ended early: $(tail -n 1 "$LOGS/load.log")"; return 1; }
   wait $loader
   return $status
 }
+address_of() (set_orderer "$1"; echo "$ORDERER")
+has_source() { [ -n "$(source_of "$1")" ]; }
 lose_both() { # lose_both FIRST SECOND: nodes
-  local leader lost
+  local leader lost other
   leader=orderer$(metric "$ORDERER_OPS" consensus_BFT_leader_id)
-  until lost=$(source_of "$2") && [ -n "$lost" ] && [ "$lost" != "$leader" ]; do stop_one "$2"; start "$2"; pause 1; done
+  # The orderers would stand still without their leader, so the second node gets another one in its place.
+  for other in $ORDERERS; do [ "$other" = "$leader" ] || break; done
+  # shellcheck disable=SC2086
+  set_up "$2" $STATIC CORE_PEER_DELIVERYCLIENT_ADDRESSOVERRIDES="[{from: \"$(address_of "$leader")\", to: \"$(address_of "$other")\", caCertsFile: $ORD_CA}]"
+  stop_one "$2"
+  start "$2" && until_true 30 has_source "$2" > /dev/null || { echo "$2 reads from no orderer"; return 1; }
+  lost=$(source_of "$2")
   ORD=$leader under_load kill_both "$1" "$lost" || return 1
   "$ROOM/network/orderer.sh" start "$lost"
   echo "$1, then $lost; $leader leads the others; $2 has sent $(sent_by "$2") blocks"
 }
 kill_both() { # kill_both NODE ORDERER
-  pause 10
+  observe_for 10
   kill_hard "$1"
-  pause 15
+  keep_fault 15
   "$ROOM/network/orderer.sh" kill "$2"
-  pause 15
+  keep_fault 15
 }
 logged_at() { # logged_at NAME PATTERN: "TIME LINE" of each line of a Fabric program's log since the mark
   log_of "$1" | grep -E -- "$2" | TZ=UTC awk '{split($1 " " $2, t, /[-: ]/); printf "%.3f %s\n", mktime(t[1] " " t[2] " " t[3] " " t[4] " " t[5] " " int(t[6])) + t[6] % 1, $0}'

@@ -18,11 +18,11 @@ listens_through() { # listens_through NODE NAME... : all of them are restarted, 
     --helper "127.0.0.1:$(port_of peer0.org1),127.0.0.1:$(port_of peer1.org1)") > "$WORK/checkpoints" 2>> "$LOGS/checkpoints.log" &
   client=$!
   while [ $SECONDS -lt $end ] && kill -0 $client 2> /dev/null; do
-    pause 20
+    observe_for 20
     name=${names[turn % ${#names[@]}]}
     disturb
     if [ $((turn++ % 2)) = 0 ]; then stop_one "$name" -KILL; else stop_one "$name"; fi
-    pause 5
+    keep_fault 5
     restart "$name" || { status=1; break; }
   done
   kill $client 2> /dev/null

@@ -45,10 +45,10 @@ written_privately() { # written_privately NODE...
   done
   while kill -0 "${pids[@]}" 2> /dev/null; do
     victim=${victims[$((i++ % ${#victims[@]}))]}
-    pause 2
+    observe_for 2
     kill_hard "$victim"
     kills=$((kills + 1))
-    pause 1
+    keep_fault 1
     restart "$victim" || return 1
   done
   for collection in colpush colpull colorg1 _implicit_org_Org1MSP; do  # an endorsement fails with the only keeper that it has chosen

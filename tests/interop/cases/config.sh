@@ -77,10 +77,9 @@ new_orderer_authority() {
   local new=$WORK/authority
   mkdir -p "$new"
   new_key "$new/priv_sk" >> "$LOGS/cli.log" 2>&1
-  until [ -f "$new/cert.pem" ] && low_s "$new/cert.pem"; do
+  poll 30 signed_low "$new/cert.pem" \
     openssl req -new -x509 -key "$new/priv_sk" -subj "/C=US/ST=California/L=San Francisco/O=example.com/CN=ca2.example.com" -days 30 \
-      -addext keyUsage=critical,digitalSignature,keyEncipherment,keyCertSign,cRLSign -out "$new/cert.pem" 2>> "$LOGS/cli.log" || return 1
-  done
+    -addext keyUsage=critical,digitalSignature,keyEncipherment,keyCertSign,cRLSign -out "$new/cert.pem" 2>> "$LOGS/cli.log" || return 1
   update orderer ".channel_group.groups.Orderer.groups.OrdererOrg.values.MSP.value.config |= (.root_certs += [\"$(base64 -w0 "$new/cert.pem")\"]
     | .fabric_node_ous |= map_values(if type == \"object\" then del(.certificate) else . end))" || return 1
   cp "$new/cert.pem" "$ORD_DIR/msp/cacerts/ca2.example.com-cert.pem"

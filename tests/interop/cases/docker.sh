@@ -63,7 +63,7 @@ define_one() { # define_one NAME
   for org in org1 org2; do
     as_admin peer0.$org lifecycle chaincode approveformyorg $(ord_flags $org) $terms --package-id "$(package_id "$1")" || return
   done
-  until_true 40 as_admin peer0.org1 lifecycle chaincode commit $(ord_flags org1) $terms $(both_peers)
+  until_true 40 is_approved $terms && as_admin peer0.org1 lifecycle chaincode commit $(ord_flags org1) $terms $(both_peers)
 }
 define_all() {
   local name pids=() pid

@@ -32,7 +32,7 @@ settled() { # one leader, and the same after more than two rounds of declaration
   local leader
   until_true 40 one_leader "$@" || return 1
   leader=$(leaders "$@")
-  pause 12
+  observe_for 12
   one_leader "$@" || { echo "then $(leaders "$@")"; return 1; }
   echo "$(leaders "$@") leads, before it $leader"
 }
@@ -56,7 +56,7 @@ takes_over() {
 stands_by() {
   until_true 40 one_leader peer0.org1 peer1.org1 || return 1
   load 10 && same_chains 30 "$1" peer0.org1 || return 1
-  pause 15
+  observe_for 15
   one_leader peer0.org1 peer1.org1 && ! leads "$1" && echo "$(leaders peer0.org1 peer1.org1) leads"
 }
 orderer_content() {

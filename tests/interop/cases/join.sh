@@ -60,13 +60,13 @@ by_gossip() {
 idle_rate() {
   local before after
   before=$(total "$(ops "$1")" gossip_comm_messages_sent)
-  pause 10
+  observe_for 10
   after=$(total "$(ops "$1")" gossip_comm_messages_sent)
   echo "$1 sends $(((after - before) / 10)) messages a second"
   [ $(((after - before) / 10)) -lt 40 ]
 }
 stays_for() { # stays_for SECONDS NODE
-  pause "$1"
+  observe_for "$1"
   if logged "$2" "dead|unreachable|too_many_pings|GOAWAY|ENHANCE"; then head -n 3 "$WORK/logged"; return 1; fi
   sees_alive "$2" $PEERS && echo "all alive after $1 s"
 }

@@ -23,13 +23,16 @@ loaded() { # loaded PID: CPU in ms per block while blocks come for SECONDS_OF_LO
   "$ROOM/network/invoke.sh" $((${RATE:-50} * 20)) -rate "${RATE:-50}" -c 50 -prefix "heard$SECONDS" > "$WORK/load" 2>&1 || { tail -n 2 "$WORK/load" >&2; return 1; }
   awk -v t=$(($(cpu_of "$1") - before)) -v hz="$(getconf CLK_TCK)" -v n=$((${RATE:-50} * 20)) 'BEGIN {printf "%.3f", t / hz * 1000 / n}'
 }
+requests_of() { total "$(ops "$1")" deliver_requests_received; }
+has_requests() { [ "$(requests_of "$1")" -ge "$2" ]; }
 listened() { # listened NAME: figures to $WORK/listened.NAME
-  local pid quiet busy memory more client
+  local pid quiet busy memory more client asked
   pid=$(pid_of "$1")
   quiet=$(loaded "$pid") && memory=$(memory_of "$pid") || return 1
+  asked=$(requests_of "$1")
   "$LISTENERS_PROGRAM" "127.0.0.1:$(port_of "$1")" "$(user_dir User1 org1)" Org1MSP $CHANNEL "$(height_of "$1")" "${LISTENERS:-200}" 35 > "$WORK/heard" 2>&1 &
   client=$!
-  pause 3
+  until_true 10 has_requests "$1" $((asked + ${LISTENERS:-200})) > /dev/null || { echo "not all listeners have connected"; return 1; }
   busy=$(loaded "$pid") && more=$(memory_of "$pid") || return 1
   wait $client || { cat "$WORK/heard"; return 1; }
   jq -nc --argjson quiet "$quiet" --argjson busy "$busy" --argjson before "$memory" --argjson after "$more" --slurpfile heard "$WORK/heard" \

@@ -72,12 +72,14 @@ remove_subfolder() {
   start_as "$1" "$BIN/peer" && advances 40 "$1"
 }
 
+# Stops the process, and lets it continue unless it is in the middle of a commit.
+is_stopped_in_commit() {
+  kill -STOP "$(pid_of "$1")" && is_committing "$1" && return
+  kill -CONT "$(pid_of "$1")"
+  return 1
+}
+
 kill_during_commit() {
-  local pid end=$((SECONDS + 120))
-  pid=$(pid_of "$1")
-  until kill -STOP "$pid" && is_committing "$1"; do
-    kill -CONT "$pid" && ((SECONDS < end)) || return
-    pause 0.02
-  done
+  POLL_INTERVAL=0.02 poll 120 is_stopped_in_commit "$1" || return
   stop_one "$1" -KILL
 }

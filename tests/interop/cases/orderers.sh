@@ -20,9 +20,16 @@ ordered() { metric "$ORDERER_OPS" consensus_BFT_committed_block_number; }
 takes_part() { local number; number=$(ordered); (set_orderer "$1"; [ "$(ordered)" -ge "$number" ]); } # takes_part ordererI
 has() { [ "$(metric "$(ops "$1")" ledger_blockchain_height)" -gt "$2" ] 2> /dev/null; } # has NODE NUMBER
 seconds_since() { awk -v from="$1" -v to="$EPOCHREALTIME" 'BEGIN {printf "%.1f", to - from}'; }
+has_left() { # has_left NODE ORDERER: for another one; keeps what the status has shown before
+  local source
+  source=$(source_of "$1")
+  [ -n "$source" ] && [ "$source" != "$2" ] && return
+  gv "$1" node status >> "$WORK/status"
+  return 1
+}
 # loses_source NODE HARM REPAIR: what happens to the orderer; then transactions come by way of another one
 loses_source() {
-  local node=$1 lost next other begin number loader status=0
+  local node=$1 lost other begin number loader status=0
   lost=$(source_of "$node")
   [ -n "$lost" ] || { echo "$node reads from nobody"; return 1; }
   for other in $ORDERERS; do [ "$other" = "$lost" ] || break; done
@@ -33,23 +40,13 @@ loses_source() {
   number=$(($(ordered) + 1))
   "$ROOM/network/invoke.sh" 1000 -rate 5 -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
-  until [ "$(ordered)" -ge $number ] 2> /dev/null; do
-    [ "$(seconds_since "$begin" | cut -d. -f1)" -lt 90 ] || { echo "$other orders nothing"; status=1; break; }
-    pause 0.05
-  done
+  POLL_INTERVAL=0.05 poll 90 metric_reaches "$ORDERER_OPS" consensus_BFT_committed_block_number $number || { echo "$other orders nothing"; status=1; }
   echo "$lost; the next block is ordered after $(seconds_since "$begin") s"
   begin=$EPOCHREALTIME
-  until has "$node" $number; do
-    [ "$(seconds_since "$begin" | cut -d. -f1)" -lt 60 ] || { echo "not here within 60 s"; status=1; break; }
-    pause 0.05
-  done
+  POLL_INTERVAL=0.05 poll 60 has "$node" $number || { echo "not here within 60 s"; status=1; }
   echo "here $(seconds_since "$begin") s later"
-  until next=$(source_of "$node") && [ -n "$next" ] && [ "$next" != "$lost" ]; do
-    [ "$(seconds_since "$begin" | cut -d. -f1)" -lt 60 ] || { echo "$lost is not left within 60 s"; status=1; break; }
-    gv "$node" node status >> "$WORK/status"
-    pause 0.2
-  done
-  echo "pulls from $next after $(seconds_since "$begin") s"
+  POLL_INTERVAL=0.2 poll 60 has_left "$node" "$lost" || { echo "$lost is not left within 60 s"; status=1; }
+  echo "pulls from $(source_of "$node") after $(seconds_since "$begin") s"
   # The service can do without one of the four: the next one is lost when this one takes part again.
   { "$ROOM/network/orderer.sh" "$3" "$lost" && until_true 60 takes_part "$lost" > /dev/null; } || { echo "$lost does not come back"; status=1; }
   kill "$loader" 2> /dev/null

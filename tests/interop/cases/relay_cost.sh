@@ -36,10 +36,10 @@ observed() {
   pid=$(pid_of orderer)
   "$ROOM/network/invoke.sh" 100000 -rate "${RATE:-10}" -size "${SIZE:-30000}" -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
-  pause 30  # peers that have just started find one another first
+  { wait_view "${@:-peer0.org2}" && { [ $# = 0 ] || grow_by 10 "$@"; }; } || { kill $loader; return 1; }
   mark
   before=$(used_by "$pid")
-  pause 30
+  observe_for 30
   after=$(used_by "$pid")
   logged_at orderer 'Writing block \[' | sed -E 's/ .*Writing block \[([0-9]+)\].*/ \1/' > "$WORK/written"
   kill $loader || { echo "the load ended early: $(tail -n 1 "$LOGS/load.log")"; return 1; }

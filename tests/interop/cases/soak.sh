@@ -17,7 +17,7 @@ case_soak() {
   while ((SECONDS < end)) && [ ! -s "$WORK/failed" ]; do
     [ ${#round[@]} -gt 0 ] || round=("${FAULTS[@]}")
     index=$((RANDOM % ${#round[@]}))
-    pause $((5 + RANDOM % 20))
+    observe_for $((5 + RANDOM % 20))
     inject "${round[index]}"
     round=("${round[@]:0:index}" "${round[@]:index+1}")
     all_run > /dev/null || break
@@ -75,14 +75,14 @@ inject() {
 # Usage: outage PEER PROGRAM SECONDS
 outage() {
   stop_peer "$1" -KILL
-  pause "$3"
+  keep_fault "$3"
   start_as "$1" "$2" && catches_up "$1"
 }
 
 # Usage: bad_line SECONDS SETTING...
 bad_line() {
   set_line 1 "${@:2}"
-  pause "$1"
+  keep_fault "$1"
   set_line 1
   catches_up $REMOTE
 }
@@ -92,14 +92,14 @@ full_disk() {
   used=$(df -m --output=used "$WORK/small" | tail -n 1)
   mount -o "remount,size=$((used + 64))m" "$WORK/small" || return
   dd if=/dev/zero of="$WORK/small/ballast" bs=64k 2> /dev/null
-  pause "$1"
+  keep_fault "$1"
   rm "$WORK/small/ballast"
   mount -o remount,size=50% "$WORK/small" && catches_up $CRAMPED
 }
 
 orderer_outage() {
   stop_one orderer "$1"
-  pause "$2"
+  keep_fault "$2"
   start orderer && until_true 120 has_height peer0.org1 $(($(height peer0.org1) + 1))
 }
 
@@ -147,7 +147,7 @@ join_from_snapshot() {
 fabric_turn() {
   stop_peer $SHARING "$1"
   start_as $SHARING "$BIN/peer" && catches_up $SHARING || return
-  pause "$2"
+  observe_for "$2"
   stop_peer $SHARING "$1"
   start_as $SHARING "$GRAPEVINE" && catches_up $SHARING
 }

@@ -54,7 +54,7 @@ kills_under_load() { # kills_under_load NODE FOLDER
   "$ROOM/network/invoke.sh" $((${KILLS:-10} * 40)) -rate 15 -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
   for ((i = 0; i < ${KILLS:-10}; i++)); do
-    pause "$((RANDOM % 3)).$((RANDOM % 10))"
+    observe_for "$((RANDOM % 3)).$((RANDOM % 10))"
     before=$(height_of "$1")
     kill_hard "$1"
     start "$1" || return 1

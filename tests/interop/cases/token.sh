@@ -49,7 +49,7 @@ fabric_uses_token() {
   rm -rf "${DATA:?}/$node"
   start_peer "$node" "$FABRIC_PKCS11_PEER" node start
   wait_port "127.0.0.1:$(port_of "$node")" 30
-  until_true 20 as_admin "$node" channel join -b "$ART/$CHANNEL.block" > /dev/null
+  until_true 20 as_admin "$node" channel list > /dev/null && as_admin "$node" channel join -b "$ART/$CHANNEL.block" > /dev/null
   installed "$node" > /dev/null
   report token "$what" until_true 90 together '{"Args":["put","both","3"]}'
 }

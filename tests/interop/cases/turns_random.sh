@@ -99,7 +99,7 @@ random_turn() {
       echo "killed during a write"
       write_random_key "killed$2" &
       writer=$!
-      pause "0.$((RANDOM % 9 + 1))"
+      observe_for "0.$((RANDOM % 9 + 1))"
       stop_one $RANDOM_PEER -KILL
       wait $writer || true
       ;;

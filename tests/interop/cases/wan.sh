@@ -14,7 +14,9 @@ case_wan() {
   if ! have_cc || ! can_have_lines; then row wan "" "not checked" "needs chaincode, OWN_NETWORK=1 and python3"; return; fi
   report wan "a site, and blocks of one transaction" both new_site 1 peer2.org1 peer3.org1 -- cut_blocks 1
   seated Grapevine >> "$WORK/nodes"
-  for seat in $seats; do start_as "$(seated "$seat")" "$WAN_PULLS" && until_true 30 join "$(seated "$seat")" > /dev/null; done
+  for seat in $seats; do
+    start_as "$(seated "$seat")" "$WAN_PULLS" && until_true 30 as_admin "$(seated "$seat")" channel list > /dev/null && join "$(seated "$seat")"
+  done
   for office in ${OFFICES:-Fabric Grapevine}; do
     report wan "$office peers at the office" open_office "$office"
     for seat in $seats; do leave_seat "$seat"; done
@@ -78,7 +80,7 @@ plain_copy() { # plain_copy LINE BYTES
   local address=127.0.0.1:$((BASE + 998)) began received
   mkdir -p "$WORK/copy" && truncate -s "$2" "$WORK/copy/file"
   (launch copy python3 -m http.server --bind 127.0.0.1 --directory "$WORK/copy" "${address#*:}")
-  wait_port "$address" 30 && set_line 1 "$1" && pause 0.2
+  wait_port "$address" 30 && set_line 1 "$1"
   began=$(jq -n now)
   received=$(at_site 1 curl -s --noproxy '*' --max-time $WAN_LIMIT "http://$address/file" | wc -c)
   echo "$(seconds_since "$began") s for $(megabytes "$received") MB"
@@ -113,7 +115,7 @@ timed() { # timed NAME COMMAND... : prints time and traffic
   began=$(jq -n now) down=$(bytes_to_site 1) up=$(bytes_from_site 1)
   "${@:2}" > /dev/null || { status=1; echo -n "incomplete after "; }
   seconds_since "$began" > "$WORK/seconds.$1"
-  pause 0.2
+  update_line_bytes 1
   echo "$(cat "$WORK/seconds.$1") s, $(megabytes $(($(bytes_to_site 1) - down))) MB to the site, $(megabytes $(($(bytes_from_site 1) - up))) MB from it"
   return $status
 }
@@ -121,10 +123,23 @@ catches_up() { # catches_up NAME LINE SETTINGS SETS
   set_line 1 "$2"
   timed "$1" both start_as "$1" "$3" -- until_true $WAN_LIMIT has_caught_up "$1" "$4"
 }
+rounds_of() { metric "$(ops "$1")" 'gossip_comm_bytes_sent{type="state_info_pull_req"}'; }
+has_had_round() { [ "$(rounds_of "$1")" != "$2" ]; }
+sees_heights() { # sees_heights NODE HEIGHT: of both peers at the office
+  gv "$1" peers -c "$CHANNEL" --json | jq -e --argjson h "$2" --arg a "127.0.0.1:$(port_of peer0.org1)" --arg b "127.0.0.1:$(port_of peer1.org1)" \
+    '.peers | map(select((.endpoint | IN($a, $b)) and .channels[0].height >= $h)) | length == 2'
+}
+# A peer chooses its site in each round of state infos, and names it in its next one, which a new block causes.
+learn_sites() { # learn_sites NODE
+  local name
+  for name in peer0.org1 peer1.org1; do until_true 60 has_had_round "$name" "$(rounds_of "$name")" > /dev/null || return 1; done
+  load 1 || return 1
+  until_true 60 sees_heights "$1" "$(figure peer0.org2 ledger_blockchain_height)" > /dev/null || { echo "no new state infos of the office"; return 1; }
+}
 disseminates() { # disseminates NAME LINE SETTINGS COUNT LOAD_OPTIONS...
   set_line 1 "$2 mbit=1000" # Peers measure their distance when they connect.
   start_as "$1" "$3" && until_true 90 both have_all "$1" -- knows_three "$1" peer0.org1 peer1.org1 > /dev/null || return 1
-  pause 10 # Their state infos name their site after two rounds.
+  if is_node "$1" && is_node peer0.org1; then learn_sites "$1" || return 1; fi
   set_line 1 "$2"
   timed "$1" both load "${@:4}" -- until_true $WAN_LIMIT have_all "$1" peer0.org1 peer1.org1
 }

@@ -1,8 +1,9 @@
 """line.py OFFICE_DEVICE SITE_DEVICE FOLDER [FREE_PORT...]: an emulated line between two new TUN devices.
 
 It delays and drops IP packets, so both ends run the kernel's real TCP. line.sh starts it and explains the settings,
-which are read from FOLDER/settings. FOLDER/bytes gets the bytes carried to the site and from it. Packets from or to a
-FREE_PORT pass at once, and are not counted.
+which are read from FOLDER/settings. FOLDER/bytes gets the bytes carried to the site and from it. A file
+FOLDER/requested becomes the settings after the bytes have been written. Packets from or to a FREE_PORT pass at once,
+and are not counted.
 """
 
 import contextlib
@@ -107,8 +108,11 @@ def main() -> None:
     firewall, free_ports = Firewall(), frozenset(map(int, sys.argv[4:]))
     directions = [Direction(office, site, firewall, free_ports), Direction(site, office, firewall, free_ports)]
     while True:
+        is_requested = (folder / "requested").exists()
         (folder / "bytes.new").write_text(f"{directions[0].carried} {directions[1].carried}\n")
         (folder / "bytes.new").replace(folder / "bytes")
+        if is_requested:
+            (folder / "requested").replace(folder / "settings")
         carry(directions, Settings.read(folder / "settings"), time.monotonic() + FILE_INTERVAL_SECONDS)
 
 

@@ -16,8 +16,10 @@ at_site() { # at_site SITE COMMAND...
 }
 
 set_line() { # set_line SITE [mbit=2] [rtt=40] [queue=200] [cut=1] [idle=30]: what is not named gets its default
-  echo "${*:2}" > "$STATE/line$1/new" && mv "$STATE/line$1/new" "$STATE/line$1/settings"
+  echo "${*:2}" > "$STATE/line$1/new" && mv "$STATE/line$1/new" "$STATE/line$1/requested" &&
+    poll 30 test ! -e "$STATE/line$1/requested"
 }
+update_line_bytes() { set_line "$1" "$(cat "$STATE/line$1/settings")"; } # the counts below are otherwise up to 0.1 s old
 bytes_to_site() { cut -d ' ' -f 1 "$STATE/line$1/bytes"; }
 bytes_from_site() { cut -d ' ' -f 2 "$STATE/line$1/bytes"; }
 
@@ -32,7 +34,7 @@ prepare_routing() { # prepare_routing "FIRST LAST" [COMMAND...]: the ports of ou
 }
 
 new_site() { # new_site SITE PEER... : SITE is 1 to 8; these peers run there from their next start on
-  local site=$1 first=$((60500 + 500 * $1)) free=("${CC_ADDR##*:}") end=$((SECONDS + 30)) ranges range name port pid
+  local site=$1 first=$((60500 + 500 * $1)) free=("${CC_ADDR##*:}") ranges range name port pid
   can_have_lines || { echo "lines need OWN_NETWORK=1, /dev/net/tun and python3" >&2; return 1; }
   ranges=("$first-$((first + 499))")
   mkdir -p "$STATE/line$site" "$STATE/sites"
@@ -42,14 +44,12 @@ new_site() { # new_site SITE PEER... : SITE is 1 to 8; these peers run there fro
     free+=($((port + 2)))
     echo "$site" > "$STATE/sites/$name"
   done
-  set_line "$site"
+  : > "$STATE/line$site/settings"
   (launch "site$site" unshare --net tail -f /dev/null)
   (launch "line$site" python3 "$HERE/line.py" "line$site" uplink "$STATE/line$site" "${free[@]}")
   read -r pid _ < "$PIDS/site$site"
-  until [ -f "$STATE/line$site/bytes" ] && [ ! "/proc/$pid/ns/net" -ef /proc/self/ns/net ]; do
-    [ $SECONDS -lt $end ] || { tail -n 3 "$LOGS"/{site,line}"$site.log" >&2; return 1; }
-    pause 0.1
-  done
+  { poll 30 test -f "$STATE/line$site/bytes" && poll 30 test ! "/proc/$pid/ns/net" -ef /proc/self/ns/net; } ||
+    { tail -n 3 "$LOGS"/{site,line}"$site.log" >&2; return 1; }
   prepare_routing "32768 60999" && prepare_routing "${ranges[0]/-/ }" at_site "$site" && ip link set uplink netns "$pid" || return 1
   {
     echo "address add 192.0.2.1 dev lo"

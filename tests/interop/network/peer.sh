@@ -15,7 +15,7 @@ start)
   SECONDS=0
   as_admin $n channel list 2>/dev/null | grep -qx $CHANNEL || as_admin $n channel join -b "$ART/$CHANNEL.block" >> "$LOGS/cli.log" 2>&1
   r=peer0.org1; [ $n = $r ] && r=peer1.org1; h=$(height $r)
-  until [ "$(height $n)" -ge "$h" ] 2>/dev/null; do [ $SECONDS -lt 120 ] || die "$n stays at $(height $n) of $h"; pause 0.3; done
+  POLL_INTERVAL=0.3 poll 120 height_reaches $n $h || die "$n stays at $(height $n) of $h"
   echo "$n at height $h, ${SECONDS}s after the join";;
 *) die "usage: peer.sh start|stop|kill peerI.orgJ [nojoin] [standby]";;
 esac
