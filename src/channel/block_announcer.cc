@@ -7,6 +7,10 @@
 
 namespace grapevine::channel {
 
+namespace {
+constexpr base::Duration kPauseOfPushes = std::chrono::minutes(2);
+}  // namespace
+
 std::uint64_t BlockAnnouncer::NonceOf(const wire::PkiId& peer) const {
   const ChannelMember* member = state_infos_.Find(peer);
   if (member == nullptr) return 0;
@@ -43,6 +47,15 @@ void BlockAnnouncer::Owe(std::uint64_t number, const wire::Envelope& block, cons
   owed.block = block;
   owed.peers.insert(peer);
   WindowChanged();
+}
+
+void BlockAnnouncer::PausePushes(const wire::PkiId& peer) { paused_[peer] = executor_.Now() + kPauseOfPushes; }
+
+bool BlockAnnouncer::ReplacePush(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer) {
+  std::erase_if(paused_, [this](const auto& entry) { return entry.second <= executor_.Now(); });
+  if (!paused_.contains(peer) && state_infos_.HeightOf(peer).value_or(0) <= number) return false;
+  Announce(number, block, peer);
+  return true;
 }
 
 void BlockAnnouncer::Heard(std::uint64_t number) {

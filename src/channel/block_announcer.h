@@ -33,9 +33,14 @@ inline std::uint64_t StateInfoNonce(const ChannelConfig& config) {
 // moment after all, unless its state info shows that it has the block. One executor; everything is borrowed.
 class BlockAnnouncer {
  public:
-  BlockAnnouncer(const ChannelParts& parts, const StateInfoExchange& state_infos, const BlockWindow& window,
-                 std::string channel, const ChannelConfig& config)
-      : parts_(parts), state_infos_(state_infos), window_(window), channel_(std::move(channel)), config_(config) {}
+  BlockAnnouncer(base::Executor& executor, const ChannelParts& parts, const StateInfoExchange& state_infos,
+                 const BlockWindow& window, std::string channel, const ChannelConfig& config)
+      : executor_(executor),
+        parts_(parts),
+        state_infos_(state_infos),
+        window_(window),
+        channel_(std::move(channel)),
+        config_(config) {}
 
   // Whether second copies of this data message may be announced.
   bool MayAnnounce(const wire::Envelope& block) const;
@@ -44,6 +49,13 @@ class BlockAnnouncer {
   void Owe(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer);
   // Call this after the window has moved, or has dropped blocks.
   void WindowChanged();
+
+  // Notes that the peer has a faster source than this node's pushes. For a while, large blocks are only announced to
+  // it.
+  void PausePushes(const wire::PkiId& peer);
+  void ResumePushes(const wire::PkiId& peer) { paused_.erase(peer); }
+  // Announces the block and returns true if the peer has it already, or pushes to it are paused.
+  bool ReplacePush(std::uint64_t number, const wire::Envelope& block, const wire::PkiId& peer);
 
   // Notes another peer's announcement. The block is forwarded even if it comes by pull, as its second copy would be.
   void Heard(std::uint64_t number);
@@ -60,6 +72,7 @@ class BlockAnnouncer {
     std::set<wire::PkiId> peers;
   };
 
+  base::Executor& executor_;
   ChannelParts parts_;
   const StateInfoExchange& state_infos_;
   const BlockWindow& window_;
@@ -67,6 +80,7 @@ class BlockAnnouncer {
   const ChannelConfig& config_;
   std::map<std::uint64_t, Owed> owed_;  // by block number
   std::set<std::uint64_t> heard_;
+  std::map<wire::PkiId, base::SteadyTime> paused_;  // until when
 };
 
 }  // namespace grapevine::channel

@@ -36,7 +36,8 @@ BlockExchange::BlockExchange(base::Environment environment, ChannelParts parts, 
                                                   })),
       pull_(environment_, parts.comm, parts.rounds, *this, wire::PullType::kBlock, channel, config.pull),
       repair_(environment_, parts, state_infos, window_, candidates_, pull_, *transfers_, channel, config_),
-      announcer_(std::make_shared<BlockAnnouncer>(parts, state_infos, window_, channel, config_)),
+      announcer_(
+          std::make_shared<BlockAnnouncer>(environment_.executor, parts, state_infos, window_, channel, config_)),
       relay_(std::make_shared<SiteRelay>(environment_, parts, state_infos, window_, *announcer_, channel)) {
   transfers_->SetBusy([weak = std::weak_ptr(relay_)](const wire::PkiId& peer) {
     const auto relay = weak.lock();
@@ -73,6 +74,14 @@ void BlockExchange::Publish(std::uint64_t number, const msp::Block& block) {
   const HeldBlock held = DoesSomebodyLack(number) ? Pack(number, block) : HeldBlock{{}, {}, false, block};
   Hold(number, held);
   if (held.passed_on && !relay_->Push(number, held)) Emit(number, held, std::nullopt);
+  repair_.Changed();
+}
+
+void BlockExchange::Keep(std::uint64_t number, const msp::Block& block) {
+  if (left_ || !window_.Fits(number)) return;
+  HeldBlock held = Pack(number, block);
+  held.passed_on = false;
+  Hold(number, held);
   repair_.Changed();
 }
 
@@ -144,6 +153,7 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
     repair_.SourceHint(message->connection().pki_id, height);
     if (relay_->IsBusy(message->connection().pki_id)) return;
   }
+  if (message->message().As<wire::PullRequest>() != nullptr) announcer_->ResumePushes(message->connection().pki_id);
   pull_.Handle(message, ticket);
 }
 
@@ -156,7 +166,9 @@ void BlockExchange::SetLedgerHeight(std::uint64_t height) {
 }
 
 void BlockExchange::PeerHeight(const wire::PkiId& peer, std::uint64_t height) {
-  if (!left_) repair_.HeightHint(peer, height);
+  if (left_) return;
+  repair_.HeightHint(peer, height);
+  if (parts_.comm.DropQueuedBlocks(peer, channel_, height) > 0) announcer_->PausePushes(peer);
 }
 
 // ---- Verification
@@ -236,9 +248,14 @@ bool BlockExchange::IsAwaited(const comm::Arrival& arrival) const {
 
 void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from) {
   std::function<void(const wire::PkiId&)> announce;
-  if (received_from && announcer_ && announcer_->MayAnnounce(block.envelope)) {
+  std::function<bool(const wire::PkiId&)> replace_push;
+  if (announcer_ && announcer_->MayAnnounce(block.envelope)) {
     announce = [weak = std::weak_ptr(announcer_), number, envelope = block.envelope](const wire::PkiId& peer) {
       if (const auto announcer = weak.lock()) announcer->Announce(number, envelope, peer);
+    };
+    replace_push = [weak = std::weak_ptr(announcer_), number, envelope = block.envelope](const wire::PkiId& peer) {
+      const auto announcer = weak.lock();
+      return announcer != nullptr && announcer->ReplacePush(number, envelope, peer);
     };
   }
   parts_.emitter.Add({.kind = gossip::EmissionKind::kBlock,
@@ -246,7 +263,8 @@ void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::opti
                       .channel = channel_,
                       .key = block.header_hash,
                       .received_from = received_from,
-                      .announce = std::move(announce)});
+                      .announce = std::move(announce),
+                      .replace_push = std::move(replace_push)});
 }
 
 // One timer for all, and none while nothing is held.

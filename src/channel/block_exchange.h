@@ -54,6 +54,8 @@ class BlockExchange final : public gossip::PullItems {
   // A block that this node has verified and gives to gossip: stored, pushed unless everybody in the
   // organisation has it, not delivered locally.
   void Publish(std::uint64_t number, const msp::Block& block);
+  // Like Publish, but the block is pushed only when another peer's copy or announcement of it arrives.
+  void Keep(std::uint64_t number, const msp::Block& block);
 
   // A block that was delivered is not valid under the configuration in force when its turn came: another one of its
   // number is accepted again.
@@ -68,7 +70,8 @@ class BlockExchange final : public gossip::PullItems {
   void SetLedgerHeight(std::uint64_t height);
   // Sets the epoch of the configuration in force, which OnBlock reports.
   void SetEpoch(std::uint64_t epoch) { verified_.SetEpoch(epoch); }
-  // A peer advertises `height` blocks: if this node lacks one of them, repair starts after a jitter.
+  // A peer advertises `height` blocks: if this node lacks one of them, repair starts after a jitter. Blocks that
+  // the peer has are removed from its send queue.
   void PeerHeight(const wire::PkiId& peer, std::uint64_t height);
 
   std::size_t stored() const { return window_.size(); }

@@ -1,11 +1,14 @@
 #include "comm/acked_sends.h"
 
+#include <algorithm>
+
 #include "base/progress.h"
 
 namespace grapevine::comm {
 
 void AckedSends::Start(std::uint64_t nonce, base::Duration timeout, std::size_t min_ack,
-                       const std::vector<RemotePeer>& peers, Moved moved, Done done, base::Handle* handle) {
+                       const std::vector<RemotePeer>& peers, Moved moved, Resend resend, Done done,
+                       base::Handle* handle) {
   Operation& operation = operations_[nonce];
   operation.peers = peers;
   operation.outcomes.resize(peers.size());
@@ -17,9 +20,9 @@ void AckedSends::Start(std::uint64_t nonce, base::Duration timeout, std::size_t 
         base::Fail(base::ErrorCode::kInvalid, "'{}': an acknowledged send needs the PKI-ID", peers[i].endpoint));
   }
   operation.moved = std::move(moved);
-  operation.timer = base::ProgressDeadline(executor_, timeout, operation.moved, [this, nonce] {
-    FailRest(nonce, {base::ErrorCode::kTimeout, "no acknowledgement came in time"});
-  });
+  operation.timeout = timeout;
+  operation.resend = std::move(resend);
+  operation.timer = base::ProgressDeadline(executor_, timeout, operation.moved, [this, nonce] { Expire(nonce); });
   *handle = base::Handle(lifetime_.Guard([this, nonce] { operations_.erase(nonce); }));
   CompleteIfEnough(nonce);
 }
@@ -34,6 +37,39 @@ void AckedSends::Defer(std::uint64_t nonce, base::Duration timeout, base::Task s
     if (operation.moved() == 0) return operation.others.Reset();
     operation.head_start = executor_.After(third, [&operation] { operation.others.Reset(); });
   });
+}
+
+const RemotePeer* AckedSends::Operation::FindAwaited(const wire::PkiId& peer) const {
+  for (std::size_t i = 0; !complete && i < peers.size(); ++i) {
+    if (peers[i].pki_id == peer && !outcomes[i].has_value()) return &peers[i];
+  }
+  return nullptr;
+}
+
+bool AckedSends::IsAwaiting(const wire::PkiId& peer) const {
+  return std::ranges::any_of(operations_, [&](const auto& entry) { return entry.second.FindAwaited(peer) != nullptr; });
+}
+
+void AckedSends::Repeat(const wire::PkiId& peer, base::Duration extra) {
+  for (auto& [nonce, operation] : operations_) {
+    const RemotePeer* const awaited = operation.FindAwaited(peer);
+    if (awaited == nullptr) continue;
+    const base::Duration timeout = operation.timeout + extra;
+    operation.resend(*awaited, timeout);
+    if (std::exchange(operation.is_repeated, true)) continue;
+    operation.timer = base::ProgressDeadline(executor_, timeout, operation.moved, [this, id = nonce] { Expire(id); });
+  }
+}
+
+void AckedSends::Expire(std::uint64_t nonce) {
+  const Operation& operation = operations_.at(nonce);
+  if (!operation.is_repeated) {
+    for (std::size_t i = 0; i < operation.peers.size(); ++i) {
+      if (!operation.outcomes[i].has_value()) overdue_(*operation.peers[i].pki_id);
+    }
+    if (operation.is_repeated) return;
+  }
+  FailRest(nonce, {base::ErrorCode::kTimeout, "no acknowledgement came in time"});
 }
 
 void AckedSends::Set(Operation& operation, std::size_t peer, base::Result<void> outcome) {

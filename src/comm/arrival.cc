@@ -60,6 +60,12 @@ void ReadHead(std::string_view envelope, Arrival& arrival) {
 
 }  // namespace
 
+Arrival DescribeMessage(std::string_view envelope) {
+  Arrival arrival;
+  ReadHead(envelope, arrival);
+  return arrival;
+}
+
 std::optional<Arrival> ArrivalOf(const base::StreamProgress& progress, base::SteadyTime now) {
   if (progress.arriving_size == 0) return std::nullopt;
   const base::SteadyTime at_lowest_rate = progress.arriving_since + base::TransferTime(progress.arriving_received);

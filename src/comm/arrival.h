@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/progress.h"
 #include "wire/pki_id.h"
@@ -28,6 +29,9 @@ struct Arrival {
   std::string channel{};
   std::uint64_t block = 0;  // the number of a pushed block
 };
+
+// Returns the cargo, channel and block of an encoded envelope, of which the beginning is enough.
+Arrival DescribeMessage(std::string_view envelope);
 
 // Describes the message under way on a stream, without its peer. Returns nothing if there is none, if it has stalled,
 // or if it is slower than base::kLowestRate.

@@ -8,6 +8,8 @@ namespace {
 
 // Streams that have ended and whose subscribers are behind; the oldest make room.
 constexpr std::size_t kMaxDraining = 256;
+// A cancellation that waits for acknowledgements is tried again after this time.
+constexpr base::Duration kPostponedCancelInterval = 100ms;
 
 PeerState StateOf(const PeerLink& link) {
   return {.pki_id = link.pki_id(),
@@ -32,7 +34,7 @@ Comm::Comm(base::Environment environment, base::Transport& transport, base::Serv
       demultiplexer_(environment_),
       presumed_dead_(environment_.executor),
       identity_switch_(environment_.executor),
-      acked_sends_(environment_.executor),
+      acked_sends_(environment_.executor, [this](const wire::PkiId& pki_id) { AcknowledgementIsOverdue(pki_id); }),
       dialer_(context_, transport),
       probes_(context_, dialer_),
       acceptor_(context_, server,
@@ -58,6 +60,7 @@ void Comm::Stop() {
   }
   for (auto& [pki_id, link] : links_) link->Close("stopped");
   acked_sends_.FailAll(stopping);
+  postponed_cancels_.clear();
   probes_.FailAll(stopping);
   demultiplexer_.Close();
   draining_.clear();
@@ -184,7 +187,11 @@ base::Handle Comm::SendWithAck(const wire::Message& message, base::Duration time
   const auto upload = std::make_shared<Upload>();
   base::Handle handle;
   acked_sends_.Start(
-      nonce, timeout, min_ack, peers, [this, upload] { return Measure(*upload); }, std::move(done), &handle);
+      nonce, timeout, min_ack, peers, [this, upload] { return Measure(*upload); },
+      [this, envelope, nonce, upload](const RemotePeer& peer, base::Duration time) {
+        SendAcked(envelope, nonce, time, peer, *upload);
+      },
+      std::move(done), &handle);
   if (stopped_) {
     acked_sends_.FailAll({base::ErrorCode::kCancelled, "the communication layer has stopped"});
     return handle;
@@ -357,6 +364,27 @@ void Comm::Retire(const wire::PkiId& pki_id) {
 
 void Comm::CloseConn(const wire::PkiId& pki_id) {
   if (PeerLink* link = FindLink(pki_id)) link->Close("closed");
+}
+
+void Comm::CancelArrival(const wire::PkiId& pki_id) {
+  postponed_cancels_.erase(pki_id);
+  if (!acked_sends_.IsAwaiting(pki_id)) return CloseConn(pki_id);
+  postponed_cancels_[pki_id] = environment_.executor.After(kPostponedCancelInterval, [this, pki_id] {
+    if (IsArriving(pki_id)) return CancelArrival(pki_id);
+    postponed_cancels_.erase(pki_id);
+  });
+}
+
+void Comm::AcknowledgementIsOverdue(const wire::PkiId& pki_id) {
+  PeerLink* const link = FindLink(pki_id);
+  if (postponed_cancels_.erase(pki_id) == 0 || link == nullptr) return;
+  link->ReplaceStreams();
+  acked_sends_.Repeat(pki_id, config_.close_linger + config_.conn_timeout);
+}
+
+std::size_t Comm::DropQueuedBlocks(const wire::PkiId& pki_id, const std::string& channel, std::uint64_t height) {
+  PeerLink* const link = FindLink(pki_id);
+  return link == nullptr ? 0 : link->DropQueuedBlocks(channel, height);
 }
 
 base::Handle Comm::FailSoon(base::Task fail) {

@@ -99,6 +99,11 @@ class Comm : private PeerLinkHost {
 
   // Closes every stream of the peer and gives up the dial in progress; what is queued is dropped.
   void CloseConn(const wire::PkiId& pki_id);
+  // Cancels the message that is arriving from the peer by CloseConn, but not while an acknowledgement of the peer is
+  // awaited. If that times out behind the message, the streams are replaced, and it is asked for once more.
+  void CancelArrival(const wire::PkiId& pki_id);
+  // Removes the channel's pushed blocks below `height` from the peer's send queue. Returns how many there were.
+  std::size_t DropQueuedBlocks(const wire::PkiId& pki_id, const std::string& channel, std::uint64_t height);
 
   // Refuses new streams and sends, closes the streams, closes subscriptions; idempotent and allowed in every callback.
   // What is left to do is to destroy it.
@@ -140,6 +145,7 @@ class Comm : private PeerLinkHost {
   void SendAcked(const wire::Envelope& envelope, std::uint64_t nonce, base::Duration timeout, const RemotePeer& peer,
                  Upload& upload);
   std::uint64_t Measure(Upload& upload) const;
+  void AcknowledgementIsOverdue(const wire::PkiId& pki_id);
   OutgoingMessage MakeOutgoing(const wire::Envelope& envelope, MessageKind kind);
   void SendTo(const RemotePeer& peer, OutgoingMessage&& message);
   void SendToPeer(const wire::PkiId& pki_id, const base::Endpoint& endpoint, OutgoingMessage&& message);
@@ -166,6 +172,7 @@ class Comm : private PeerLinkHost {
   EventSet presumed_dead_;
   EventSet identity_switch_;
   AckedSends acked_sends_;
+  std::map<wire::PkiId, base::Handle> postponed_cancels_;
   PeerDialer dialer_;
   std::map<std::uint64_t, std::unique_ptr<PeerStream>> draining_;
   Probes probes_;

@@ -79,6 +79,20 @@ void PeerLink::DropQueue(const char* reason, const base::Error& error) {
   for (auto& message : queue_.TakeAll()) Drop(std::move(message), reason, error);
 }
 
+std::size_t PeerLink::DropQueuedBlocks(const std::string& channel, std::uint64_t height) {
+  const std::size_t before = queue_.size();
+  queue_.ForEach([&](OutgoingMessage& message) {
+    if (message.options != nullptr || !IsTransfer(message.kind)) return SendQueue::Step::kSkip;
+    const Arrival head = DescribeMessage(message.bytes.view());
+    if (head.cargo != Cargo::kPushedBlock || head.channel != channel || head.block >= height) {
+      return SendQueue::Step::kSkip;
+    }
+    context_.metrics.DroppedSend("known_block");
+    return SendQueue::Step::kTaken;
+  });
+  return before - queue_.size();
+}
+
 PeerStream* PeerLink::Find(std::uint64_t stream_id) {
   if (out_ != nullptr && out_->id() == stream_id) return out_.get();
   const auto found = std::find_if(ins_.begin(), ins_.end(), [&](const auto& s) { return s->id() == stream_id; });
@@ -278,6 +292,11 @@ void PeerLink::Close(const char* reason) {
     EndStream(*stream, reason, "");
   }
   MaybeRetire();
+}
+
+void PeerLink::ReplaceStreams() {
+  while (open()) EndStream(out_ != nullptr ? *out_ : *ins_.front(), "closed", "");
+  EnsureStream();
 }
 
 // What had not left yet goes back to the head of the queue, once.

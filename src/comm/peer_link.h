@@ -57,6 +57,10 @@ class PeerLink final : public PeerStreamOwner {
 
   // CloseConn, purge, Stop: everything ends; what is queued is dropped.
   void Close(const char* reason);
+  // Ends the open streams, and keeps what is queued for new ones.
+  void ReplaceStreams();
+  // Removes the channel's pushed blocks below `height` from the queue, and returns their count.
+  std::size_t DropQueuedBlocks(const std::string& channel, std::uint64_t height);
   // The dial found the peer under another PKI-ID: gives up the dial and the queue.
   std::vector<OutgoingMessage> Abandon();
 

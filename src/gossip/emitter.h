@@ -34,6 +34,8 @@ struct Emission {
   std::size_t repeated = 0;  // the emitter's: batches that it was part of before
   // If set, a block is forwarded on one tree only, and this is called for each of its other targets.
   std::function<void(const wire::PkiId& target)> announce{};
+  // If set, this is asked for each target of a block. It returns true if it has made the push unnecessary.
+  std::function<bool(const wire::PkiId& target)> replace_push{};
 };
 
 struct EmitterConfig {

@@ -104,7 +104,7 @@ void Router::RouteBlock(const Emission& block, const Candidates& members) {
   for (const std::size_t index : push_->Targets(peers_.Self().pki_id, members, block.key, block.received_from)) {
     if (announces && std::ranges::find(essential, index) == essential.end()) {
       block.announce(members[index].pki_id);
-    } else {
+    } else if (!block.replace_push || !block.replace_push(members[index].pki_id)) {
       targets.push_back(&members[index]);
     }
   }

@@ -171,7 +171,7 @@ void TransferWatch::Tick() {
       advanced_ < trial_->since &&
       std::ranges::none_of(trial_->senders, [this](const auto& peer) { return IsSending(peer); });
   // The protocol has no message that cancels an answer.
-  if (!wins && !senders_failed) comm_.CloseConn(*challenger);
+  if (!wins && !senders_failed) comm_.CancelArrival(*challenger);
   EndTrial(wins);
 }
 

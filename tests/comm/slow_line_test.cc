@@ -64,6 +64,46 @@ TEST_F(SlowLineTest, ControlMessagesOvertakeQueuedBlocks) {
   EXPECT_NE(receiver.arrivals[2]->message().As<wire::StateRequest>(), nullptr);
 }
 
+TEST_F(SlowLineTest, OnlyQueuedBlocksOfTheChannelBelowTheHeightAreDropped) {
+  Node& receiver = AddReceiver();
+  for (int i = 0; i < 3; ++i) sender_.comm->Send(Taking(2), {receiver.remote()});
+  EXPECT_EQ(sender_.comm->DropQueuedBlocks(receiver.pki_id(), "other", 2), 0U);
+  EXPECT_EQ(sender_.comm->DropQueuedBlocks(receiver.pki_id(), "channel", 1), 0U);
+  EXPECT_EQ(sender_.comm->DropQueuedBlocks(receiver.pki_id(), "channel", 2), 2U);
+  RunFor(10s);
+  EXPECT_EQ(receiver.arrivals.size(), 2U) << "the greeting, and the block that was leaving";
+}
+
+TEST_F(SlowLineTest, AnArrivalIsCancelledOnlyAfterAnAwaitedAcknowledgement) {
+  Node& receiver = AddReceiver();
+  SendWithAck(100, {receiver.remote()});
+  ASSERT_TRUE(RunUntil([&] { return receiver.arrivals.size() == 2; }));
+  receiver.arrivals[1]->Ack("");
+  receiver.arrivals[0]->Respond(Taking(20));
+  sender_.comm->CancelArrival(receiver.pki_id());
+  EXPECT_TRUE(IsAcknowledged());
+  RunFor(30s);
+  EXPECT_TRUE(sender_.arrivals.empty());
+}
+
+TEST_F(SlowLineTest, AnAcknowledgementBehindACancelledArrivalIsAskedForAgainOnce) {
+  for (const bool answers : {true, false}) {
+    results_.clear();
+    Node& receiver = AddReceiver();
+    receiver.arrivals[0]->Respond(Taking(20));
+    SendWithAck(100, {receiver.remote()});
+    RunFor(1s);
+    sender_.comm->CancelArrival(receiver.pki_id());
+    ASSERT_TRUE(RunUntil([&] { return receiver.arrivals.size() == 3; }));
+    if (answers) receiver.arrivals[2]->Ack("");
+    EXPECT_EQ(IsAcknowledged(), answers);
+    EXPECT_EQ(results_.size(), 1U);
+    RunFor(30s);
+    EXPECT_EQ(receiver.arrivals.size(), 3U);
+    EXPECT_TRUE(sender_.arrivals.empty());
+  }
+}
+
 TEST_F(SlowLineTest, AnAnswerWaitsBehindATransferThatAdvances) {
   Node& receiver = AddReceiver();
   receiver.comm->Send(Text("request"), {sender_.remote()});
