@@ -6,36 +6,45 @@
 namespace grapevine::delivery {
 
 namespace {
-constexpr base::Duration kBacklogInterval = 15s;
-// One rise may be a burst.
-constexpr int kRisesOfGrowingBacklog = 2;
-// A change of leader loses the block under way, so each leader delivers some before it counts as too slow.
-constexpr std::uint64_t kBlocksBeforeTooSlow = 4;
+// A leader that seems to keep up asks for the newest header this seldom, and only while blocks arrive.
+constexpr base::Duration kHeaderIntervalWhileLevel = 1min;
+// An orderer that has sent nothing for so long has no further block.
+constexpr base::Duration kSilenceOfLevelPeer = 4s;
 // An orderer that does not know requests for headers sends the whole block, which must not fill the link.
 constexpr std::size_t kMaxNewestHeaderBytes = 128UL << 10;
+// A leader with so many heights due is late already.
+constexpr std::size_t kMaxDueHeights = 8;
 }  // namespace
 
-BacklogWatch::BacklogWatch(const OrdererStreamContext& context, const OrdererAddress& address,
-                           const BlockReceiver& receiver)
-    : context_(context), address_(address), receiver_(receiver), first_(receiver.received_up_to()) {
-  Ask();
-}
-
-bool BacklogWatch::is_growing() const {
-  return rises_ >= kRisesOfGrowingBacklog && receiver_.received_up_to() - first_ >= kBlocksBeforeTooSlow;
-}
-
-void BacklogWatch::Ask() {
+void BacklogWatch::Look() {
+  const base::StreamProgress progress = receiver_.progress();
+  const bool has_advanced = std::exchange(next_, receiver_.received_up_to()) != receiver_.received_up_to();
+  const bool has_received = std::exchange(bytes_, progress.received) != progress.received;
+  const bool is_waiting = progress.arriving_size > 0 || !receiver_.reading();
+  if (has_advanced && !due_.empty() && Now() - due_.front().since > kLateAfter) late_until_ = Now() + kLateAfter;
+  while (!due_.empty() && due_.front().height <= next_) due_.pop_front();
+  if (progress.arriving_size > 0) SeeBacklog(1);
+  if (has_received || is_waiting) busy_ = Now();
+  if (Now() - busy_ >= kSilenceOfLevelPeer) smallest_backlog_ = 0;
+  if (!has_received) return;
+  if (asked_ && Now() - *asked_ < (is_waiting || was_behind_ ? kLateAfter : kHeaderIntervalWhileLevel)) return;
+  asked_ = Now();
   const OrdererStreamOptions newest{
       .headers_only = true, .max_message_bytes = kMaxNewestHeaderBytes, .from_newest = true};
   stream_.emplace(context_, address_, newest, *this).Read();
-  next_ = context_.environment.executor.After(kBacklogInterval, [this] { Ask(); });
+}
+
+void BacklogWatch::SeeBacklog(std::uint64_t backlog) {
+  if (!smallest_backlog_ || backlog <= *smallest_backlog_ || due_.size() == kMaxDueHeights) return;
+  const std::uint64_t height = receiver_.received_up_to() + backlog - *smallest_backlog_;
+  if (due_.empty() || due_.back().height < height) due_.push_back({.height = height, .since = Now()});
 }
 
 void BacklogWatch::OnBlock(std::uint64_t number, msp::Block /*block*/) {
-  const std::uint64_t before = std::exchange(backlog_, number - std::min(number, receiver_.received_up_to()));
-  if (backlog_ > before) ++rises_;
-  if (backlog_ < before) rises_ = 0;
+  const std::uint64_t backlog = number + 1 - std::min(number + 1, receiver_.received_up_to());
+  smallest_backlog_ = std::min(backlog, smallest_backlog_.value_or(backlog));
+  was_behind_ = backlog > 0;
+  SeeBacklog(backlog);
   stream_.reset();
 }
 

@@ -275,7 +275,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     return receiver_->received_up_to();
   }
 
-  bool IsSourceSending() const override { return source_ && source_->is_receiving(); }
+  bool IsSourceSending() const override { return source_ && source_->is_sending(); }
 
   void OnCensorship(std::uint64_t number) override {
     context_.environment.log.Warn("channel '{}': Block censorship detected, block source endpoint: {}",

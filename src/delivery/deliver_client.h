@@ -52,7 +52,7 @@ struct DeliverState {
   bool has_all = false;                // connected for a second, and without a new block since then: there are no more
   std::uint64_t bytes_per_second = 0;  // received from `endpoint`, on average over the last 20 s
   std::uint64_t orderers_height = 0;   // BFT: what signed headers prove while a block is awaited; else 0
-  bool is_falling_behind = false;      // blocks are ordered faster than they arrive; measured only with `gives_up`
+  bool is_falling_behind = false;      // a block has just arrived late; measured only with `gives_up`
 };
 
 // Delivers from its construction to its destruction. Starts with the block that the sink wants, goes on with the one

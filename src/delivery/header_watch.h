@@ -25,7 +25,7 @@ class HeaderWatchUser {
   // The number after the last block that has come from the source, whatever others have supplied; nothing while the
   // source cannot be blamed, because its stream is not read.
   virtual std::optional<std::uint64_t> ExpectedFromSource() const = 0;
-  // Whether the source sends at base::kLowestRate or faster: then it is slow at worst, and is not accused.
+  // Whether the source is sending, however slowly. It is then compared with other orderers, and not accused.
   virtual bool IsSourceSending() const { return false; }
   // The source has not delivered block `number` within the timeout, although its signed header exists. The watch
   // pauses.

@@ -12,25 +12,32 @@ constexpr base::Duration kRatePeriod = 20s;
 constexpr int kLooksPerRatePeriod = 10;
 // A moment without waiting outweighs so many with it: a link that is busy 80 % of the time keeps up.
 constexpr int kWeightOfRest = 4;
-constexpr base::Duration kWaitBeforeBacklogWatch = 10s;
 constexpr base::Duration kWaitBeforeTrial = 30s;
 // 50 MB take less at 0.5 Mbit/s, so every block gets through between two trials in the end.
 constexpr base::Duration kLongestTrialPause = 16min;
 // A rival that only takes a share of the peer's own link cannot be this many times as fast.
 constexpr std::uint64_t kWinningFactor = 2;
+// Fewer bytes than these say nothing about a rate.
+constexpr std::uint64_t kFewestWinningBytes = 4096;
 }  // namespace
 
 SourceWatch::SourceWatch(Parts parts, Options options)
     : parts_(std::move(parts)),
       options_(options),
       period_(std::min(kRatePeriod, options.censorship_timeout.value_or(kRatePeriod))),
+      wait_before_trial_(std::min(kWaitBeforeTrial, options.censorship_timeout.value_or(kWaitBeforeTrial))),
       meter_(period_),
       first_(parts_.receiver.received_up_to()) {
+  if (options_.watches_backlog) backlog_.emplace(parts_.context, parts_.addresses[options_.source], parts_.receiver);
   Sample();
 }
 
 void SourceWatch::Sample() {
-  meter_.Sample(executor().Now(), parts_.receiver.progress().received);
+  const base::StreamProgress progress = parts_.receiver.progress();
+  meter_.Sample(executor().Now(), progress.received);
+  if (options_.censorship_timeout && progress.arriving_size > 0) {
+    sending_until_ = progress.last_received + *options_.censorship_timeout;
+  }
   next_look_ = executor().After(period_ / kLooksPerRatePeriod, [this] { Look(); });
 }
 
@@ -43,16 +50,13 @@ void SourceWatch::Look() {
   Sample();
   const base::Duration step = period_ / kLooksPerRatePeriod;
   waited_ =
-      std::clamp(waited_ + (IsWaiting() ? step : -kWeightOfRest * step), base::Duration::zero(), kWaitBeforeTrial);
-  if (waited_ == base::Duration::zero()) {
-    backlog_.reset();
-    if (parts_.receiver.received_up_to() > first_) parts_.schedule = {.last_rival = parts_.schedule.last_rival};
+      std::clamp(waited_ + (IsWaiting() ? step : -kWeightOfRest * step), base::Duration::zero(), wait_before_trial_);
+  if (waited_ == base::Duration::zero() && parts_.receiver.received_up_to() > first_) {
+    parts_.schedule = {.last_rival = parts_.schedule.last_rival};
   }
-  if (options_.watches_backlog && !backlog_ && waited_ >= kWaitBeforeBacklogWatch && bytes_per_second() > 0) {
-    backlog_.emplace(parts_.context, parts_.addresses[options_.source], parts_.receiver);
-  }
+  if (backlog_) backlog_->Look();
   if (!trial_) {
-    if (waited_ == kWaitBeforeTrial && executor().Now() >= parts_.schedule.not_before) BeginTrial();
+    if (waited_ == wait_before_trial_ && executor().Now() >= parts_.schedule.not_before) BeginTrial();
   } else if (trial_->result()) {
     EndTrial();
   }
@@ -61,7 +65,7 @@ void SourceWatch::Look() {
 void SourceWatch::BeginTrial() {
   const std::size_t orderers = parts_.addresses.size();
   // A second connection to the only orderer helps only if the first one is stuck.
-  if (is_receiving() ? orderers == 1 : options_.censorship_timeout.has_value()) return;
+  if (is_sending() ? orderers == 1 : options_.censorship_timeout.has_value()) return;
   std::size_t& rival = parts_.schedule.last_rival;
   rival = (rival + 1) % orderers;
   if (rival == options_.source) rival = (rival + 1) % orderers;
@@ -80,7 +84,8 @@ void SourceWatch::EndTrial() {
   schedule.not_before = executor().Now() + base::DoublingPause(doublings, kWaitBeforeTrial, kLongestTrialPause);
 
   const bool is_ahead = rival.has_delivered && parts_.receiver.received_up_to() == block;
-  const bool is_faster = rival.bytes_per_second > std::max(kWinningFactor * rate_before_trial_, base::kLowestRate) &&
+  const bool is_faster = rival.bytes > kFewestWinningBytes &&
+                         rival.bytes_per_second > kWinningFactor * rate_before_trial_ &&
                          rival.bytes > kWinningFactor * (parts_.receiver.progress().received - bytes_before_trial_);
   if (!IsWaiting() || (!is_ahead && !is_faster)) return;
   const base::Endpoint& winner = parts_.addresses[schedule.last_rival].endpoint;

@@ -48,7 +48,10 @@ class SourceWatch {
 
   std::uint64_t bytes_per_second() const { return meter_.bytes_per_second(); }
   bool is_receiving() const { return bytes_per_second() >= base::kLowestRate; }
-  bool is_falling_behind() const { return backlog_ && backlog_->is_growing(); }
+  // Whether the source is receiving, or has sent a part of a message within the censorship timeout. Streams that share
+  // a thin line push each other below any fixed rate, so only a trial shows whether the source is at fault.
+  bool is_sending() const { return is_receiving() || executor().Now() < sending_until_; }
+  bool is_falling_behind() const { return backlog_ && backlog_->is_late(); }
 
  private:
   base::Executor& executor() const { return parts_.context.environment.executor; }
@@ -61,7 +64,9 @@ class SourceWatch {
   Parts parts_;
   Options options_;
   base::Duration period_;  // over which the rate is averaged
+  base::Duration wait_before_trial_;
   RateMeter meter_;
+  base::SteadyTime sending_until_{};
   std::uint64_t first_;      // the first block that the source was asked for
   base::Duration waited_{};  // rises while the peer waits for the source, and falls otherwise
   std::uint64_t rate_before_trial_ = 0;

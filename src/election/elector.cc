@@ -15,7 +15,7 @@ constexpr base::Duration kMinProposalGap = 1s;
 // A declaration may wait so long behind large messages: 50 MB at 0.5 Mbit/s.
 constexpr base::Duration kLongestHoldUp = 15min;
 constexpr base::Duration kHoldUpInterval = 1s;
-// A peer that has offered its leadership lets others stand first for so long.
+// A peer that has offered or conceded its leadership lets others stand first for so long.
 constexpr base::Duration kReluctance = 10min;
 
 }  // namespace
@@ -53,6 +53,7 @@ void Elector::Follow(const wire::PkiId& leader) {
   state_ = State::kFollowing;
   leader_ = leader;
   gone_ = {};
+  predecessor_ = {};
   proposals_.clear();
   silent_since_ = environment_.executor.Now();
   yield_timer_.Reset();
@@ -184,6 +185,7 @@ void Elector::LeadNow() {
   state_ = State::kLeading;
   leader_ = self_;
   proposals_.clear();
+  rivalries_.clear();
   host_.Gained();
   Declare();
 }
@@ -223,7 +225,7 @@ void Elector::Yield() {
 }
 
 bool Elector::OfferLeadership() {
-  if (state_ != State::kLeading || host_.View().empty()) return false;
+  if (state_ != State::kLeading || is_offering_ || host_.View().empty()) return false;
   is_offering_ = true;
   offered_ = environment_.executor.Now();
   // A Fabric peer forgets a proposal that comes in the same window as a declaration.
@@ -231,6 +233,12 @@ bool Elector::OfferLeadership() {
   host_.SendProposal();
   timer_ = environment_.executor.After(config_.failover_bound() + 2 * config_.leader_election_duration,
                                        [this] { Declare(); });
+  return true;
+}
+
+bool Elector::Resign() {
+  if (!OfferLeadership()) return false;
+  timer_.Reset();
   return true;
 }
 
@@ -246,6 +254,8 @@ void Elector::HandleProposal(const wire::PkiId& from) {
   if (state_ == State::kLeading) return DeclareSoon();  // the proposer has not heard of this leader
   const base::SteadyTime now = environment_.executor.Now();
   proposals_.insert_or_assign(from, now);
+  // An offer is a declaration and a proposal in a row. A leader that has restarted takes longer between the two.
+  if (from == leader_ && now - silent_since_ < kAnswerTime) predecessor_ = from;
   if (state_ != State::kElecting) return;
   if (from < self_) {  // it may have come after the proposal, and waits for it (DecideEarly)
     if (now - proposed_ < kMinProposalGap) return;
@@ -261,13 +271,31 @@ void Elector::HandleDeclaration(const wire::PkiId& from) {
     const auto view = host_.View();
     const auto other = std::ranges::find(view, from, &Candidate::pki_id);
     const bool is_fitter = other != view.end() && IsFarBehind(other->height);
-    if (self_ < from && !is_fitter && !is_offering_) return DeclareSoon();
+    if ((self_ < from || from == predecessor_) && !is_fitter && !is_offering_) {
+      if (!RivalPersists(from, other != view.end() && other->height < host_.OwnHeight())) return DeclareSoon();
+      environment_.log.Warn("conceding the leadership to {}, which does not hear this peer or finds it too slow",
+                            from.Short());
+      offered_ = environment_.executor.Now();
+    }
     StepDown();
   }
   Follow(from);
 }
 
 // --- judgement -------------------------------------------------------------------------------------------------------
+
+bool Elector::RivalPersists(const wire::PkiId& rival, bool is_behind) {
+  const base::SteadyTime now = environment_.executor.Now();
+  // A rival that steps down in between, because it hears this node at last, is silent for longer.
+  std::erase_if(rivalries_,
+                [&](const auto& entry) { return now - entry.second.last >= config_.leader_alive_threshold; });
+  Rivalry& rivalry = rivalries_.try_emplace(rival, Rivalry{.first = now, .last = now}).first->second;
+  rivalry.last = now;
+  if (rival != predecessor_) return now - rivalry.first >= 2 * config_.leader_alive_threshold;
+  // A slow predecessor hears this node late, and gets the time to concede first.
+  if (is_behind) rivalry.first = now;
+  return now - rivalry.first >= config_.yield_period();
+}
 
 base::Duration Elector::Reluctance() const {
   if (!offered_) return base::Duration::zero();

@@ -64,10 +64,14 @@ class Elector {
   void Yield();
   // The leader stops declaring itself, so that another peer is elected, and leads until then. It declares itself again
   // if no peer takes over. For some minutes it lets others stand first (docs/protocol/election.md#handing-over).
-  // Returns false and does nothing if this node does not lead, or is alone.
+  // Returns false and does nothing if this node does not lead, is alone, or is offering already.
   bool OfferLeadership();
+  // Like OfferLeadership, but the leader never declares itself again: a slow one may hear its successor very late.
+  bool Resign();
   // The reason for the last offer has gone.
   void WithdrawOffer();
+  // Notes that this leader is being replaced. Its PKI-ID will not win the leadership back from this node.
+  void SetPredecessor(const wire::PkiId& leader) { predecessor_ = leader; }
 
   bool is_leader() const { return state_ == State::kLeading; }
   // The peer whose declaration was heard last and is not overdue, or this node. Empty if the leader is unknown.
@@ -93,7 +97,10 @@ class Elector {
   void DeclareSoon();
   void StepDown();
 
-  // Returns for how much longer this node lets others stand first after an offer.
+  // Notes the declaration of a peer that should step down. Returns whether it has been leading beside this node for
+  // long.
+  bool RivalPersists(const wire::PkiId& rival, bool is_behind);
+  // Returns for how much longer this node lets others stand first after it has offered or conceded the leadership.
   base::Duration Reluctance() const;
   // More blocks than permitted are missing here of what `height` blocks are.
   bool IsFarBehind(std::uint64_t height) const;
@@ -128,6 +135,12 @@ class Elector {
   bool stands_in_ = false;                             // leads although it is far behind, because nobody else did
   bool is_offering_ = false;                           // leads without declarations
   std::optional<base::SteadyTime> offered_;
+  struct Rivalry {
+    base::SteadyTime first;
+    base::SteadyTime last;
+  };
+  std::map<wire::PkiId, Rivalry> rivalries_;  // the declarations of others while this node leads
+  wire::PkiId predecessor_;                   // the last leader, if it has offered the leadership or is too slow
 
   base::Handle timer_;   // what the state waits for
   base::Handle answer_;  // electing: nobody has objected at once

@@ -39,6 +39,7 @@ void LeaderElection::Yield(Term term) {
 void LeaderElection::SetIgnored(const wire::PkiId& peer, bool is_ignored) {
   if (is_ignored) {
     ignored_.insert(peer);
+    if (elector_) elector_->SetPredecessor(peer);
   } else {
     ignored_.erase(peer);
   }

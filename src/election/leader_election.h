@@ -43,12 +43,15 @@ class LeaderElection final : private ElectorHost {
   // Lets another peer take over, and leads until one has. Returns false unless this node is an elected leader with
   // followers.
   bool OfferLeadership() { return elector_ && elector_->OfferLeadership(); }
+  // Like OfferLeadership, but the offer stands until a peer has taken over.
+  bool Resign() { return elector_ && elector_->Resign(); }
   // The reason for the last offer has gone.
   void WithdrawOffer() {
     if (elector_) elector_->WithdrawOffer();
   }
 
-  // While a peer is ignored, this node neither follows it nor waits for it.
+  // While a peer is ignored, this node neither follows it nor waits for it. If this node then leads, that
+  // peer's PKI-ID does not win the leadership back.
   void SetIgnored(const wire::PkiId& peer, bool is_ignored);
   // Returns when another peer's declaration was last heard.
   base::SteadyTime last_declaration() const { return last_declaration_; }

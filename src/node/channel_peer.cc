@@ -176,19 +176,22 @@ void ChannelPeer::OfferToApplications() {
                                      .orderers = [this] { return FindOrderers(); }});
 }
 
-void ChannelPeer::StartDelivery(election::Term term) {
-  environment_.log.Info("Elected as a leader, starting delivery service for channel {} (term {})", setup_.name, term);
+void ChannelPeer::StartDelivery(std::optional<election::Term> term) {
+  if (term) {
+    environment_.log.Info("Elected as a leader, starting delivery service for channel {} (term {})", setup_.name,
+                          *term);
+  }
   deliver_ = std::make_unique<delivery::DeliverClient>(
       environment_, delivery::DeliverParts{.dialer = parts_.orderers, .crypto = parts_.crypto, .blocks = committer_},
       delivery::DeliverOptions{.channel = setup_.name,
                                .identity = parts_.identity,
                                .config = config_.deliver,
                                .overrides = config_.orderer_overrides,
-                               .gives_up = config_.election.use_leader_election,
+                               .gives_up = term && config_.election.use_leader_election,
                                .limits = {}},
       setup_.configuration.orderers, [this, term](const base::Error& error) {
         environment_.log.Warn("blocks of channel {} are no longer pulled: {}", setup_.name, error.message);
-        election_->Yield(term);
+        if (term) election_->Yield(*term);
         deliver_.reset();
       });
 }
@@ -222,10 +225,18 @@ Supply ChannelPeer::LookAtSupply() {
     deliver_->SetPeersHeight(claimed.greatest);
   }
   if (!committer_.health()) supply.has_source = false;
-  hand_over_->Look(supply, deliver_.get());
-  if (leader_watch_) leader_watch_->Look();
+  hand_over_->Look(supply, election_->is_leader() ? deliver_.get() : nullptr);
+  if (leader_watch_) LookAtLeader();
   lag_->Look(supply.height, std::max(claimed.own_organization, claimed.half_of_others), deliver_.get());
   return supply;
+}
+
+void ChannelPeer::LookAtLeader() {
+  leader_watch_->Look();
+  if (election_->is_leader()) return;
+  if (!leader_watch_->has_left_leader()) return deliver_.reset();
+  // While this node may still be elected, it leaves the missing blocks to that term, which pushes them.
+  if (!deliver_ && leader_watch_->follows_successor()) StartDelivery(std::nullopt);
 }
 
 // What waiting does not help against. That orderers or peers are down for a while is none of it.
@@ -276,6 +287,10 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
   if (origin != ledger::BlockOrigin::kOrderer ||
       !delivery::PassesBlocksOn(config_.deliver, setup_.configuration.orderers)) {
     return;
+  }
+  if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name);
+      joined && deliver_ && !election_->is_leader()) {
+    return joined->blocks().Keep(number, block);  // the leader pushes it
   }
   if (const auto given = parts_.gossip.GossipBlock(setup_.name, number, block); !given) {
     environment_.log.Warn("block {} of channel {} is not passed on: {}", number, setup_.name, given.error().message);

@@ -163,7 +163,9 @@ class ChannelPeer {
   void Committed(std::uint64_t number, const base::Bytes& block, bool is_config);
   void Advertise();
   base::Result<void> ApplyConfiguration(const base::Bytes& block);
-  void StartDelivery(election::Term term);
+  // A follower that pulls blocks for itself has no term.
+  void StartDelivery(std::optional<election::Term> term);
+  void LookAtLeader();
   void OfferToApplications();
   void WatchSupply();
   void OfferToPeers();
@@ -186,7 +188,7 @@ class ChannelPeer {
   base::Handle offered_;                                    // what is known here, to applications
   std::unique_ptr<statetransfer::StateResponder> responder_;
   std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null: switched off
-  std::unique_ptr<delivery::DeliverClient> deliver_;              // while this node leads
+  std::unique_ptr<delivery::DeliverClient> deliver_;              // while this node leads, or has left its leader
   base::Handle watched_delivery_;  // keeps gossip from fetching what an orderer is sending
   std::unique_ptr<election::LeaderElection> election_;
   std::unique_ptr<HandOver> hand_over_;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/environment.h"
 #include "delivery/deliver_client.h"
@@ -22,6 +23,8 @@ class HandOver {
   void Look(const Supply& supply, const delivery::DeliverClient* deliver);
 
  private:
+  void Offered(std::string_view reason);
+
   base::Environment environment_;
   std::string channel_;
   SupplyConfig config_;
@@ -29,6 +32,10 @@ class HandOver {
   std::optional<SupplyWatch> orderers_;  // while this peer leads
   base::SteadyTime next_offer_{};
   std::optional<std::uint64_t> cut_off_at_;  // the height at the last offer, if that was for lack of orderers
+  std::optional<std::uint64_t> late_at_;     // the height when a block was late, until the offer is made
+  base::SteadyTime late_since_{};
+  std::uint64_t late_offers_ = 0;
+  base::SteadyTime next_late_offer_{};
 };
 
 }  // namespace grapevine::node

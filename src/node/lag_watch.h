@@ -21,7 +21,7 @@ class LagWatch {
   LagWatch(const LagWatch&) = delete;
   LagWatch& operator=(const LagWatch&) = delete;
 
-  // `known` is the height of other peers. `deliver` is null while this peer does not lead.
+  // `known` is the height of other peers. `deliver` is null while this peer does not pull blocks.
   void Look(std::uint64_t height, std::uint64_t known, const delivery::DeliverClient* deliver);
   const SupplyStatus& status() const { return status_; }
 

@@ -48,11 +48,31 @@ TEST_F(SlowOrdererTest, ALongBacklogIsNotCensorship) {
   EXPECT_EQ(client->state().last_failure, "");
 }
 
-TEST_F(SlowOrdererTest, TricklingBelowTheLowestRateIsCensorship) {
+TEST_F(SlowOrdererTest, AShareOfALineBelowTheLowestRateIsNotCensorship) {
+  world.network().AddSite({&host}, {.download = base::kLowestRate / 2, .upload = 20'000, .latency = 20ms});
+  Connect("BFT", 4);
+  chain.Order(1, 200'000);
+  EXPECT_TRUE(CompletesWithin(125s));
+  EXPECT_EQ(client->state().last_failure, "");
+}
+
+TEST_F(SlowOrdererTest, ATricklingSourceLosesATrialAfterTheCensorshipTimeout) {
+  options.config.block_censorship_timeout = 10s;
   Throttle(Connect("BFT", 4), base::kLowestRate / 2);
   chain.Order(1, 1'000'000);
-  EXPECT_TRUE(CompletesWithin(32s));
-  EXPECT_EQ(Failures("censorship"), 1U);
+  EXPECT_TRUE(CompletesWithin(12s));
+  RunFor(6s);
+  EXPECT_EQ(Failures("slow"), 1U);
+}
+
+TEST_F(SlowOrdererTest, ASourceThatStopsInTheMiddleOfABlockIsAccused) {
+  const std::size_t source = Connect("BFT", 4);
+  Throttle(source, base::kLowestRate / 2);
+  chain.Order(1, 1'000'000);
+  RunFor(2s);
+  hosts[source]->executor().Pause();
+  dialer.refuses = true;  // so that no trial ends the wait
+  EXPECT_TRUE(RunUntil([&] { return Failures("censorship") == 1; }, 33s));
 }
 
 TEST_F(SlowOrdererTest, AnEndlessMessageDoesNotHideCensorship) {
@@ -128,8 +148,8 @@ TEST_F(SlowOrdererTest, PeersThatAreAheadEndALongPause) {
 TEST_F(SlowOrdererTest, CatchingUpIsNotFallingBehind) {
   options.gives_up = true;
   UseSlowLine();
-  Connect("etcdraft", 1);
   chain.Order(60, 50'000);
+  Connect("etcdraft", 1);
   const auto falls_behind = [&] { return client->state().is_falling_behind; };
   for (int i = 0; i < 20; ++i) {
     chain.Order(1, 50'000);
@@ -140,6 +160,30 @@ TEST_F(SlowOrdererTest, CatchingUpIsNotFallingBehind) {
     RunFor(1s);
   }
   EXPECT_TRUE(falls_behind());
+}
+
+TEST_F(SlowOrdererTest, ASlowBlockCountsAsLateWhenItHasArrived) {
+  options.gives_up = true;
+  UseSlowLine();
+  Connect("etcdraft", 1);
+  const auto falls_behind = [&] { return client->state().is_falling_behind; };
+  chain.Order(1, 200'000);
+  EXPECT_FALSE(RunUntil(falls_behind, 1min)) << "10 s are not late";
+  chain.Order(1, 500'000);
+  EXPECT_TRUE(RunUntil(falls_behind, 30s));
+  EXPECT_TRUE(Complete());
+}
+
+TEST_F(SlowOrdererTest, ALeaderAsksForTheNewestHeaderOnlyWhileBlocksArrive) {
+  options.gives_up = true;
+  Connect("etcdraft", 1);
+  RunFor(10min);
+  EXPECT_EQ(dialer.attempts.size(), 1U);
+  for (int i = 0; i < 60; ++i) {
+    chain.Order();
+    RunFor(5s);
+  }
+  EXPECT_EQ(dialer.attempts.size(), 1U + 5U);
 }
 
 }  // namespace

@@ -132,6 +132,62 @@ TEST_F(ElectorTest, AfterAnOfferOthersStandFirst) {
   EXPECT_TRUE(elector_->is_leader());
 }
 
+TEST_F(ElectorTest, ALeaderConcedesToARivalThatPersistsAndLetsOthersStandFirst) {
+  StartLeading({7, 8});
+  for (base::Duration time = 10s; time <= 30s; time += 5s) {
+    RunTo(time);
+    ASSERT_TRUE(elector_->is_leader());
+    Declaration(7);
+  }
+  EXPECT_EQ(elector_->leader(), Peer(7));
+  TakeLog();
+  RunTo(54s);
+  EXPECT_EQ(TakeLog(), (Log{"36000 reach"}));
+}
+
+TEST_F(ElectorTest, ALeaderDoesNotConcedeToARivalThatStepsDownEachTime) {
+  StartLeading({7});
+  for (base::Duration time = 10s; time <= 5min; time += 11s) {
+    RunTo(time);
+    Declaration(7);
+    ASSERT_TRUE(elector_->is_leader());
+  }
+}
+
+TEST_F(ElectorTest, ALeaderThatHasResignedStaysSilentUntilItHearsItsSuccessor) {
+  StartLeading({7});
+  ASSERT_TRUE(elector_->Resign());
+  RunTo(1h);
+  EXPECT_FALSE(elector_->OfferLeadership());
+  Declaration(7);
+  EXPECT_EQ(TakeLog(), (Log{"6000 declaration", "6000 proposal", "3600000 lost"}));
+}
+
+TEST_F(ElectorTest, ASmallerPkiIdDoesNotWinBackWhatItHasOfferedWhileItIsBehind) {
+  Add(3);
+  StartFollowing(3);
+  Proposal(3);
+  own_height_ = 2;
+  for (base::Duration time = 20s; time <= 6min; time += 5s) {
+    RunTo(time);
+    ASSERT_TRUE(elector_->is_leader());
+    Declaration(3);
+    if (time == 5min) Add(3, own_height_);
+  }
+  EXPECT_FALSE(elector_->is_leader());
+}
+
+TEST_F(ElectorTest, TheProposalOfALeaderThatHasRestartedIsNoOffer) {
+  Add(3);
+  StartFollowing(3);
+  RunTo(2s);
+  Proposal(3);
+  RunTo(20s);
+  ASSERT_TRUE(elector_->is_leader());
+  Declaration(3);
+  EXPECT_FALSE(elector_->is_leader());
+}
+
 TEST_F(ElectorTest, AnOfferCanBeWithdrawn) {
   StartLeading({7});
   ASSERT_TRUE(elector_->OfferLeadership());

@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <optional>
+#include <vector>
 
 #include "simulation/node_network.h"
 
@@ -73,6 +75,73 @@ TEST_F(BadSupplyTest, ALeaderThatIsTooSlowHandsOver) {
   }
   EXPECT_TRUE(AllCatchUpWithin(10s));
   EXPECT_THAT(net_->Leaders(0), ::testing::ElementsAre(::testing::Ne(slow)));
+}
+
+TEST_F(BadSupplyTest, ALeaderWithASlowProcessorHandsOverForGood) {
+  Start();
+  const std::size_t slow = net_->Leaders(0).at(0);
+  net_->peer(slow).host().SetReadInterval(1200ms);
+  for (int second = 0; second < 500; ++second) {
+    net_->Order();
+    net_->RunFor(1s);
+    ASSERT_LE(net_->chain_height() - net_->height((slow + 1) % 3), second < 240 ? 40U : 0U) << second;
+  }
+}
+
+// In the first case only the leader can notice it, and in the second only its followers.
+TEST_F(BadSupplyTest, OneLateBlockReplacesALeaderForGood) {
+  for (const bool is_download_slow : {true, false}) {
+    SCOPED_TRACE(is_download_slow);
+    Start();
+    const std::size_t slow = net_->Leaders(0).at(0);
+    const std::uint64_t rate = is_download_slow ? 10'000 : 20'000;
+    net_->network().AddSite({&net_->peer(slow).host()}, {.download = is_download_slow ? rate : 100 * rate,
+                                                         .upload = is_download_slow ? 100 * rate : rate});
+    for (int i = 0; i < 3; ++i) {
+      net_->Order(1, 250'000);
+      net_->RunFor(1s);
+      if (i > 0) {
+        EXPECT_EQ(net_->height((slow + 1) % 3), net_->chain_height());
+      }
+      net_->RunFor(2min);
+      EXPECT_THAT(net_->Leaders(0), ::testing::ElementsAre(::testing::Ne(slow)));
+    }
+  }
+}
+
+TEST_F(BadSupplyTest, AFollowerBehindASlowLineDoesNotTakeOver) {
+  for (const std::size_t peers : {2U, 3U}) {
+    Start({.peers = {peers}});
+    const std::size_t leader = net_->Leaders(0).at(0);
+    net_->network().AddSite({&net_->peer((leader + 1) % peers).host()}, {.download = 20'000, .upload = 20'000});
+    net_->Order(1, 1'000'000);
+    EXPECT_FALSE(net_->RunUntil([&] { return net_->Leaders(0) != std::vector{leader}; }, 90s)) << peers;
+    EXPECT_TRUE(net_->AllHave(net_->chain_height()));
+  }
+}
+
+TEST_F(BadSupplyTest, APushIsAnsweredThoughItsReceiverLosesATrial) {
+  ChannelPeerConfig config;
+  config.election.org_leader = true;
+  config.state.enabled = true;
+  config.deliver.block_gossip_enabled = false;
+  Start({.peers = {3}, .channel = config});
+  SetReachesOrderer(2, false);
+  net_->network().AddSite({&net_->peer(2).host()}, {.download = 20'000, .upload = 20'000, .latency = 20ms});
+  comm::Comm& comm = net_->peer(2).gossip().comm();
+  net_->Order(1, 2'000'000);
+  ASSERT_TRUE(net_->RunUntil([&] { return comm.Arrivals().size() == 2; }, 1min));
+  const wire::PkiId challenger = std::ranges::max(comm.Arrivals(), {}, &comm::Arrival::since).peer;
+  net_->RunFor(2s);
+  std::vector<comm::AckResult> results;
+  const base::Handle push =
+      comm.SendWithAck(wire::NewMessage(wire::PrivateDataMessage{.tx_id = "tx"}, "mychannel"), 3s, 1,
+                       {net_->peer(2).gossip().membership().Find(challenger)->remote()},
+                       [&](std::vector<comm::AckResult> answers) { results = std::move(answers); });
+  ASSERT_TRUE(net_->RunUntil([&] { return !results.empty(); }, 10s));
+  ASSERT_FALSE(results[0].outcome);
+  EXPECT_THAT(results[0].outcome.error().message, ::testing::HasSubstr("set is empty")) << "the receiver's own words";
+  EXPECT_EQ(comm.Arrivals().size(), 1U);
 }
 
 TEST_F(BadSupplyTest, APeerThatIsCutOffSaysSoAndDialsOften) {

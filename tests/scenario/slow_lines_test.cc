@@ -113,6 +113,30 @@ expect: {recovery: 80s, privateCatchUp: 80s, lineBytes: 5 MB, falseDeaths: 0})")
   }
 }
 
+// Each stream gets less than the lowest rate.
+TEST(SlowLines, BftChannelsShareAThinLine) {
+  RunAsExpected(R"(
+organizations: {org1: {peers: 1, supply: orderers}}
+orderers: 4
+consensus: BFT
+channels: {a: [org1], b: [org1], c: [org1], d: [org1]}
+lines: [{site: org1, bandwidth: 100 kbit/s, latency: 20ms}]
+blocks: {count: 1, size: 150 kB}
+expect: {catchUp: 62s, lineBytes: 0.78 MB})");
+}
+
+// No peer can supply the others, so each gets 6 MB from the orderers in the end.
+TEST(SlowLines, BlocksThatTheReceiverHasDoNotFillAnUplink) {
+  RunAsExpected(R"(
+organizations: {org1: 3}
+lines:
+  - {site: peer0.org1, bandwidth: 16 Mbit/s, upload: 500 kbit/s, latency: 20ms}
+  - {site: peer1.org1, bandwidth: 16 Mbit/s, upload: 500 kbit/s, latency: 20ms}
+  - {site: peer2.org1, bandwidth: 16 Mbit/s, upload: 500 kbit/s, latency: 20ms}
+blocks: {count: 60, every: 2s, size: 100 kB}
+expect: {lineBytes: 40 MB})");
+}
+
 constexpr char kNoDirectPath[] = R"(
 organizations: {org1: {peers: 4, supply: orderers}}
 links: [{between: [peer2.org1, peer3.org1], connects: no}]
