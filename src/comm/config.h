@@ -45,13 +45,17 @@ struct CommConfig {
   // Largest handshake message, and all that a stream can make a node buffer of a message before it is authenticated; a
   // certificate chain has a few KiB.
   std::size_t max_handshake_bytes = 64 * 1024;
-  // Others wait in the order in which they were wanted, and their time does not run: a node that meets a hundred peers
-  // at once must not let its handshakes time each other out.
+  // Others wait, those with messages before probes, and their time does not run: a node that meets a hundred peers at
+  // once must not let its handshakes time each other out. Addresses that do not answer do not count (dial_patience).
   std::size_t max_concurrent_dials = 4;
   std::size_t max_peers = 10000;  // connection records; more are refused
   // A subscriber that has been full for so long loses the messages that it has no room for, until it takes one again,
   // so that the liveness messages behind them arrive before anybody expires. Zero: wait for ever.
   base::Duration publish_patience = 10s;
+  // A dial that has no connection after this time goes on outside max_concurrent_dials, and so does every dial of an
+  // endpoint whose last one got no connection. Its handshake waits for a place again.
+  base::Duration dial_patience = 200ms;
+  std::size_t max_unanswered_dials = 256;  // such dials at a time; further ones keep their places
 };
 
 }  // namespace grapevine::comm

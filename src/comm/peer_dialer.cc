@@ -3,6 +3,13 @@
 #include <utility>
 
 namespace grapevine::comm {
+namespace {
+
+// These bound the memory for endpoints that did not answer. One that is not remembered holds a place for a moment.
+constexpr std::size_t kMaxSilentEndpoints = 4096;
+constexpr std::size_t kMaxSilentEndpointBytes = 260;
+
+}  // namespace
 
 base::Handle PeerDialer::Connect(base::Endpoint endpoint, bool probe, OnConnected done) {
   Attempt attempt;
@@ -21,73 +28,105 @@ base::Handle PeerDialer::Probe(base::Endpoint endpoint, OnProbed done) {
 
 base::Handle PeerDialer::Add(Attempt attempt) {
   const std::uint64_t id = next_id_++;
-  auto look_up = transport_.LookUp(attempt.endpoint, context_.config.dial_timeout,
+  Attempt& added = attempts_.emplace(id, std::move(attempt)).first->second;
+  auto look_up = transport_.LookUp(added.endpoint, context_.config.dial_timeout,
                                    [this, id](const base::Result<void>& found) { LookedUp(id, found); });
   if (look_up) {
-    attempt.pending = std::move(*look_up);
-    nameless_.emplace(id, std::move(attempt));
+    added.pending = std::move(*look_up);
   } else {
-    waiting_.emplace(id, std::move(attempt));
-    StartNext();
+    Enqueue(id);
   }
   return base::Handle(lifetime_.Guard([this, id] {
-    nameless_.erase(id);
-    waiting_.erase(id);
-    const auto cancelled = active_.extract(id);
-    if (!cancelled.empty()) StartNext();
+    const auto cancelled = attempts_.extract(id);
+    if (cancelled.empty()) return;
+    Release(id);
+    StartNext();
   }));
 }
 
 void PeerDialer::LookedUp(std::uint64_t id, const base::Result<void>& found) {
-  auto attempt = nameless_.extract(id);
-  if (!found) {
-    context_.metrics.Dial("failed");
-    return End(std::move(attempt), found);
+  if (found) return Enqueue(id);
+  context_.metrics.Dial("failed");
+  Finish(id, found);
+}
+
+void PeerDialer::Enqueue(std::uint64_t id) {
+  const Attempt& attempt = attempts_.at(id);
+  if (silent_.contains(attempt.endpoint) && unanswered_.size() < context_.config.max_unanswered_dials) {
+    unanswered_.insert(id);
+    return Dial(id);
   }
-  waiting_.insert(std::move(attempt));
+  waiting_.emplace(attempt.probe_flag || attempt.probed != nullptr ? Rank::kProbe : Rank::kWithMessages, id);
   StartNext();
 }
 
+void PeerDialer::Release(std::uint64_t id) {
+  for (const Rank rank : {Rank::kConnected, Rank::kWithMessages, Rank::kProbe}) waiting_.erase({rank, id});
+  placed_.erase(id);
+  unanswered_.erase(id);
+}
+
 void PeerDialer::StartNext() {
-  while (!waiting_.empty() && active_.size() < context_.config.max_concurrent_dials) {
-    auto next = waiting_.extract(waiting_.begin());
-    const std::uint64_t id = next.key();
-    active_.insert(std::move(next));
-    Start(id);
+  while (!waiting_.empty() && placed_.size() < context_.config.max_concurrent_dials) {
+    const auto [rank, id] = *waiting_.begin();
+    Release(id);
+    placed_.insert(id);
+    if (rank == Rank::kConnected) {
+      Ping(id);
+    } else {
+      Dial(id);
+    }
   }
 }
 
-void PeerDialer::Start(std::uint64_t id) {
-  Attempt& attempt = active_.at(id);
-  attempt.pending = transport_.Dial(attempt.endpoint, context_.config.dial_timeout,
-                                    [this, id](base::Result<std::unique_ptr<base::Connection>> connection) {
-                                      if (!connection.has_value()) {
-                                        context_.metrics.Dial("failed");
-                                        return Finish(id, std::unexpected(connection.error()));
-                                      }
-                                      active_.at(id).connection = std::move(*connection);
-                                      Ping(id);
-                                    });
+void PeerDialer::Dial(std::uint64_t id) {
+  Attempt& attempt = attempts_.at(id);
+  attempt.pending = transport_.Dial(
+      attempt.endpoint, context_.config.dial_timeout,
+      [this, id](base::Result<std::unique_ptr<base::Connection>> connection) { Dialled(id, std::move(connection)); });
+  if (!placed_.contains(id)) return;
+  attempt.patience = context_.executor().After(context_.config.dial_patience, [this, id] {
+    if (unanswered_.size() >= context_.config.max_unanswered_dials) return;
+    placed_.erase(id);
+    unanswered_.insert(id);
+    StartNext();
+  });
+}
+
+void PeerDialer::Dialled(std::uint64_t id, base::Result<std::unique_ptr<base::Connection>> connection) {
+  Attempt& attempt = attempts_.at(id);
+  attempt.patience.Reset();
+  if (!connection.has_value()) {
+    if (silent_.size() == kMaxSilentEndpoints) silent_.clear();
+    if (attempt.endpoint.size() <= kMaxSilentEndpointBytes) silent_.insert(attempt.endpoint);
+    context_.metrics.Dial("failed");
+    return Finish(id, std::unexpected(connection.error()));
+  }
+  silent_.erase(attempt.endpoint);
+  attempt.connection = std::move(*connection);
+  if (placed_.contains(id)) return Ping(id);
+  waiting_.emplace(Rank::kConnected, id);
+  StartNext();
 }
 
 void PeerDialer::Ping(std::uint64_t id) {
-  Attempt& attempt = active_.at(id);
+  Attempt& attempt = attempts_.at(id);
   attempt.pending = attempt.connection->Unary(
       kPingMethod, base::Bytes(), {.metadata = {}, .timeout = context_.config.conn_timeout},
       [this, id](base::UnaryResult answer) {
         if (!answer.status.ok()) {
           context_.metrics.Dial("ping_failed");
           return Finish(
-              id, base::Fail(base::ErrorCode::kUnavailable, "{} does not answer Ping: {} {}", active_.at(id).endpoint,
+              id, base::Fail(base::ErrorCode::kUnavailable, "{} does not answer Ping: {} {}", attempts_.at(id).endpoint,
                              base::ToString(answer.status.code), answer.status.message));
         }
-        if (active_.at(id).probed != nullptr) return Finish(id, {});
+        if (attempts_.at(id).probed != nullptr) return Finish(id, {});
         OpenStream(id);
       });
 }
 
 void PeerDialer::OpenStream(std::uint64_t id) {
-  Attempt& attempt = active_.at(id);
+  Attempt& attempt = attempts_.at(id);
   const auto limit = attempt.probe_flag ? context_.config.handshake_timeout : base::Duration::zero();
   auto stream = attempt.connection->Open(kGossipStreamMethod, {.metadata = {}, .timeout = limit});
   attempt.handshake = std::make_unique<Handshake>(
@@ -105,12 +144,14 @@ void PeerDialer::OpenStream(std::uint64_t id) {
         const bool own_fault =
             error.failure == HandshakeFailure::kTooLate || error.failure == HandshakeFailure::kOverloaded;
         const auto code = own_fault ? base::ErrorCode::kExhausted : base::ErrorCode::kDenied;
-        Finish(id, base::Fail(code, "handshake with {}: {}: {}", active_.at(id).endpoint, ToString(error.failure),
+        Finish(id, base::Fail(code, "handshake with {}: {}: {}", attempts_.at(id).endpoint, ToString(error.failure),
                               error.text));
       });
 }
 
-void PeerDialer::End(Attempts::node_type finished, base::Result<void> result) {
+void PeerDialer::Finish(std::uint64_t id, base::Result<void> result) {
+  const auto finished = attempts_.extract(id);
+  Release(id);
   Attempt& attempt = finished.mapped();
   const auto alive = lifetime_.Watch();
   if (attempt.probed != nullptr) {

@@ -1,11 +1,12 @@
-// Outgoing attempts: dial, Ping, stream, handshake, a bounded number at a time, not counted while a name is looked up.
-// Internal to the room.
+// Outgoing attempts: dial, Ping, stream, handshake, a bounded number at a time. An attempt does not count while its
+// name is looked up or its address does not answer. Internal to the room.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/transport.h"
@@ -31,6 +32,9 @@ class PeerDialer {
   base::Handle Probe(base::Endpoint endpoint, OnProbed done);
 
  private:
+  // Attempts get places in this order.
+  enum class Rank : std::uint8_t { kConnected, kWithMessages, kProbe };
+
   struct Attempt {
     base::Endpoint endpoint;
     bool probe_flag = false;
@@ -38,26 +42,29 @@ class PeerDialer {
     OnProbed probed;
     std::unique_ptr<base::Connection> connection;
     base::Handle pending;  // look-up, dial or Ping
+    base::Handle patience;
     std::unique_ptr<Handshake> handshake;
   };
 
-  using Attempts = std::map<std::uint64_t, Attempt>;
-
   base::Handle Add(Attempt attempt);
   void LookedUp(std::uint64_t id, const base::Result<void>& found);
+  void Enqueue(std::uint64_t id);
   void StartNext();
-  void Start(std::uint64_t id);
+  void Dial(std::uint64_t id);
+  void Dialled(std::uint64_t id, base::Result<std::unique_ptr<base::Connection>> connection);
+  void Release(std::uint64_t id);
   void Ping(std::uint64_t id);
   void OpenStream(std::uint64_t id);
-  void Finish(std::uint64_t id, base::Result<void> result) { End(active_.extract(id), std::move(result)); }
-  void End(Attempts::node_type finished, base::Result<void> result);
+  void Finish(std::uint64_t id, base::Result<void> result);
 
   const Context& context_;
   base::Transport& transport_;
   std::uint64_t next_id_ = 1;
-  Attempts nameless_;  // attempts whose address is being looked up
-  Attempts waiting_;   // in order of Connect
-  Attempts active_;
+  std::map<std::uint64_t, Attempt> attempts_;
+  std::set<std::pair<Rank, std::uint64_t>> waiting_;  // for a place
+  std::set<std::uint64_t> placed_;
+  std::set<std::uint64_t> unanswered_;  // attempts that have dialled, and have no place
+  std::set<base::Endpoint> silent_;     // endpoints whose last dial got no connection
   base::Lifetime lifetime_;
 };
 
