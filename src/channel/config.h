@@ -53,6 +53,8 @@ struct ChannelConfig {
   // pushes along trees and repairs.
   bool announces_blocks = true;
   bool has_state_transfer = false;  // peer.gossip.state.enabled: the node can fetch blocks that have left the window
+  // Whether state infos are exchanged with foreign members in turn, and not sent to a foreign member that has them all.
+  bool is_scheduled = true;
 };
 
 // What a channel's configuration says of membership.

@@ -41,6 +41,11 @@ GossipConfig Consistent(GossipConfig config) {
   constexpr std::size_t kPeersAskedPerExpiration = 12;
   constexpr base::Duration kSoon = std::chrono::seconds(10);
   const membership::MembershipConfig& membership = config.membership;
+  if (config.models_fabric) {
+    config.router.push = gossip::PushKind::kRandom;
+    config.membership.is_scheduled = config.channel.is_scheduled = false;
+  }
+  if (membership.is_scheduled) config.router.heartbeat_turns = membership::HeartbeatTurns(membership);
   // All sync_peers are asked while a member is overdue. Compared with zero first: the products are unsigned.
   const base::Duration time = membership.alive_expiration - membership::OverdueAfter(membership);
   const bool sync_completes = time > base::Duration::zero() &&
@@ -65,7 +70,8 @@ GossipService::GossipService(base::Environment environment, GossipParts parts, b
       mapper_(environment_, crypto_, std::move(identity), config_.identities),
       comm_(environment_, parts.transport, parts.server, mapper_, crypto_, config_.comm),
       verifier_(environment_, mapper_, crypto_),
-      rounds_(environment_, [this] { return discovery_.UnchangedSince(); }),
+      rounds_(environment_,
+              [this] { return config_.models_fabric ? environment_.executor.Now() : discovery_.UnchangedSince(); }),
       emitter_(environment_, config_.emitter, [this](const auto& batch) { router_.Route(batch); }),
       discovery_(environment_,
                  {.comm = comm_,

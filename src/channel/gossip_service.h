@@ -39,6 +39,9 @@ struct GossipConfig {
   gossip::IntakeConfig intake;               // messages other than liveness
   std::size_t max_relayed = 20000;           // state infos of channels that the node is not in
   std::size_t max_relayed_of_subject = 200;  // per peer, each in a channel of its own
+  // Makes the node choose its partners for members and state infos as Fabric's peer does: three at random for every
+  // push and in every round, and nothing else. It is meant for comparisons in simulated networks.
+  bool models_fabric = false;
 };
 
 // Borrowed; must outlive the service.

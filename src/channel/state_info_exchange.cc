@@ -4,6 +4,8 @@
 
 #include "channel/block_announcer.h"
 #include "channel/site_relay.h"
+#include "channel/state_info_schedule.h"
+#include "crypto/hash.h"
 #include "gossip/select_peers.h"
 #include "msp/channel_mac.h"
 
@@ -49,8 +51,11 @@ StateInfoExchange::StateInfoExchange(base::Environment environment, ChannelParts
           [this] { return HasAudience(); },
           [this](const wire::StateInfo& info, const wire::Envelope& envelope) { Publish(info, envelope); },
           StateInfoNonce(config_)),
+      schedule_(std::make_unique<StateInfoSchedule>(cache_, self_)),
       purges_(parts_.mapper.OnPurge(
           [this](const msp::IdentityMapper::Entry& entry, const std::string&) { Remove(entry.pki_id, "identity"); })) {}
+
+StateInfoExchange::~StateInfoExchange() = default;
 
 void StateInfoExchange::Start() {
   own_.Start();
@@ -265,7 +270,12 @@ void StateInfoExchange::HandlePullRequest(const ReceivedMessagePtr& message) {
   const comm::ConnectionInfo& requester = message->connection();
   if (++asked_[requester.pki_id] > config_.max_state_info_requests) return Refuse(kPullRequest, "budget");
   if (cache_.size() == 0) return;
-  message->Respond(AnswerFor(requester.organization == own_organization()));
+  const bool is_own = requester.organization == own_organization();
+  const std::uint64_t digest = message->message().nonce;
+  if (config_.is_scheduled && !is_own && digest != 0 && digest == ForeignDigest()) {
+    return message->Respond(wire::UnsignedEnvelope(wire::NewMessage(wire::StateInfoSnapshot(), channel_)));
+  }
+  message->Respond(AnswerFor(is_own));
 }
 
 // Foreign peers hear only of those whose external endpoint they may know.
@@ -287,11 +297,18 @@ const wire::Envelope& StateInfoExchange::AnswerFor(bool own_organization) {
   for (const auto& [pki_id, record] : cache_.records()) {
     if (own_organization || MayTellForeigners(pki_id)) snapshot.elements.push_back(record.state_info);
   }
-  answer = {.envelope = wire::UnsignedEnvelope(wire::NewMessage(std::move(snapshot), channel_)),
-            .version = cache_.version(),
-            .made = now,
-            .valid = true};
+  const wire::Envelope envelope = wire::UnsignedEnvelope(wire::NewMessage(std::move(snapshot), channel_));
+  const std::uint64_t digest = envelope == answer.envelope ? answer.digest : 0;
+  answer = {.envelope = envelope, .version = cache_.version(), .made = now, .valid = true, .digest = digest};
   return answer.envelope;
+}
+
+// Two peers that know the same state infos have the same answer for foreign peers, whatever their organisations.
+std::uint64_t StateInfoExchange::ForeignDigest() {
+  const wire::Envelope& envelope = AnswerFor(/*own_organization=*/false);
+  std::uint64_t& digest = answers_[0].digest;
+  if (digest == 0) digest = base::FirstWord(crypto::Sha256(envelope.encoded()).view());
+  return digest;
 }
 
 void StateInfoExchange::Request(base::Random& random, bool quiet) {
@@ -305,12 +322,43 @@ void StateInfoExchange::Request(base::Random& random, bool quiet) {
   if (!InChannel()) return;
   if (config_.announces_blocks) own_.SetNonce(StateInfoNonce(config_) | FindOwnSite(parts_, *this));
   const std::size_t count = ask_one ? std::min<std::size_t>(1, config_.state_info_peers) : config_.state_info_peers;
-  const auto chosen = gossip::SelectPeers(random, count, parts_.peers.Alive(), [this](const gossip::Peer& peer) {
+  auto chosen = gossip::SelectPeers(random, count, parts_.peers.Alive(), [this](const gossip::Peer& peer) {
     return organizations_.contains(peer.organization);
   });
-  std::vector<comm::RemotePeer> peers;
-  for (const gossip::Peer* peer : chosen) peers.push_back(peer->remote());
-  if (!peers.empty()) parts_.comm.Send(request_, peers);
+  if (config_.is_scheduled && count > 0) FollowSchedule(chosen);
+  for (const gossip::Peer* peer : chosen) {
+    wire::Envelope request = request_;
+    if (config_.is_scheduled && peer->organization != own_organization()) {
+      const wire::StateInfoPullRequest content{base::Bytes::Copy(msp::ChannelMac(self_, channel_).view())};
+      request = wire::UnsignedEnvelope(wire::NewMessage(content, {}, ForeignDigest()));
+    }
+    parts_.comm.Send(request, peer->pki_id, peer->endpoint);
+  }
+}
+
+void StateInfoExchange::FollowSchedule(std::vector<const gossip::Peer*>& partners) {
+  if (organizations_.size() < 2 || !parts_.peers.Self().has_external_endpoint()) return;
+  StateInfoSchedule::Members members;
+  for (const gossip::Peer& peer : parts_.peers.Alive()) {
+    if (organizations_.contains(peer.organization)) members.push_back(&peer);
+  }
+  const auto is_local = [this](const gossip::Peer* peer) { return peer->organization == own_organization(); };
+  const auto local = static_cast<std::size_t>(std::ranges::count_if(members, is_local));
+  const std::size_t foreign = members.size() - local;
+  if (foreign <= config_.state_info_peers) return;
+  if (foreign <= local) std::erase_if(members, is_local);
+  std::vector<comm::RemotePeer> told;
+  for (const gossip::Peer* peer : schedule_->ToTell(members, environment_.executor.Now()))
+    told.push_back(peer->remote());
+  if (!told.empty()) {
+    // A snapshot is not forwarded, as a pushed state info would be.
+    const wire::StateInfoSnapshot own{.elements = {cache_.Find(self_)->state_info}};
+    parts_.comm.Send(wire::UnsignedEnvelope(wire::NewMessage(own, channel_)), told);
+  }
+  if (partners.size() > 1) partners.pop_back();
+  for (const gossip::Peer* peer : schedule_->ToAsk(members)) {
+    if (std::ranges::find(partners, peer) == partners.end()) partners.push_back(peer);
+  }
 }
 
 // Meeting a far peer has already taken a dozen round trips, and catching up cannot begin before its height is known.

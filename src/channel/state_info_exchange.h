@@ -30,6 +30,8 @@
 
 namespace grapevine::channel {
 
+class StateInfoSchedule;
+
 // What a channel and its parts use; borrowed, and must outlive them.
 struct ChannelParts {
   comm::Comm& comm;
@@ -58,6 +60,7 @@ class StateInfoExchange {
   };
 
   StateInfoExchange(base::Environment environment, ChannelParts parts, std::string channel, ChannelConfig config);
+  ~StateInfoExchange();
   StateInfoExchange(const StateInfoExchange&) = delete;
   StateInfoExchange& operator=(const StateInfoExchange&) = delete;
 
@@ -127,6 +130,7 @@ class StateInfoExchange {
     std::uint64_t version = 0;  // the cache's version
     base::SteadyTime made{};
     bool valid = false;
+    std::uint64_t digest = 0;  // stands for the envelope in requests to foreign peers; 0: not computed yet
   };
 
   const std::string& own_organization() const { return parts_.peers.Self().organization; }
@@ -149,7 +153,10 @@ class StateInfoExchange {
 
   bool MayTellForeigners(const wire::PkiId& originator) const;
   const wire::Envelope& AnswerFor(bool own_organization);
+  std::uint64_t ForeignDigest();
   void Request(base::Random& random, bool quiet);
+  // Tells the members whose turn it is, and adds those whose turn it is to be asked to `partners`.
+  void FollowSchedule(std::vector<const gossip::Peer*>& partners);
 
   void VerifyAgain();
   void Remove(const wire::PkiId& peer, const char* reason);
@@ -169,6 +176,7 @@ class StateInfoExchange {
   bool answered_ = false;            // since then
   bool asked_early_ = false;         // since then
   OwnStateInfo own_;
+  std::unique_ptr<StateInfoSchedule> schedule_;
   std::set<std::string> organizations_;
   std::uint64_t configuration_ = 0;           // counts SetOrganizations
   std::set<wire::PkiId> snapshots_;           // peers one of whose snapshots is being looked at

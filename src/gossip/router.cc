@@ -137,6 +137,7 @@ void Router::RouteAlive(const Emission& alive) {
   const std::string& own = peers_.Self().organization;
   const Peer* origin = FindWithSelf(alive.originator);
   if (origin == nullptr || origin->organization.empty()) return Drop(EmissionKind::kAlive, "unknown_organization");
+  if (origin == &peers_.Self() && alive.repeated == 0) ++heartbeats_;
   const bool is_own = origin->organization == own;
   const Division& view = View();
   if (is_own && !(view.has_others && origin->has_external_endpoint())) {
@@ -190,10 +191,28 @@ std::vector<const Peer*> Router::Choose(const Emission& emission, bool with_othe
   }
   if (!with_others) return chosen;
   const bool originates = emission.originator == peers_.Self().pki_id;
+  if (originates && emission.kind == EmissionKind::kAlive && config_.heartbeat_turns > 0) {
+    AddScheduled(matches, chosen);
+    return chosen;
+  }
   const auto abroad = Select(emission, originates ? config_.fan_out : 1,
                              [&](const Peer& peer) { return peer.organization != organization && matches(peer); });
   chosen.insert(chosen.end(), abroad.begin(), abroad.end());
   return chosen;
+}
+
+// All members of an organisation have the same turn, so that the copies which they forward are not verified again.
+void Router::AddScheduled(const std::function<bool(const Peer&)>& matches, std::vector<const Peer*>& chosen) {
+  const std::size_t local = View().own.size();
+  const std::size_t foreign = peers_.Alive().size() - local;
+  for (const Peer& peer : peers_.Alive()) {
+    std::size_t turn = heartbeats_;
+    for (const char letter : peer.organization) turn += static_cast<unsigned char>(letter);
+    if (foreign > config_.fan_out && turn % config_.heartbeat_turns != 0) continue;
+    if (peer.organization.empty() || !matches(peer)) continue;
+    const bool is_local = peer.organization == peers_.Self().organization;
+    if (!is_local || (foreign > local && std::ranges::find(chosen, &peer) == chosen.end())) chosen.push_back(&peer);
+  }
 }
 
 // State infos that any peer asked has: of the own organisation, and known to others as well.

@@ -45,6 +45,10 @@ struct RouterConfig {
   // Whether this node pulls what it has missed of the state infos of its organisation within seconds. Others keep both
   // trees: nobody may be able to give them.
   bool pulls_state_infos = true;
+  // With kRing, each foreign member gets one of so many own alive messages, in place of `fan_out` random copies; if
+  // there are no more than `fan_out` of them, each gets all. Local members take part if foreign ones outnumber them.
+  // Zero: random copies.
+  std::size_t heartbeat_turns = 0;
 };
 
 // One executor. Nothing goes to peers of unknown organisation, and secret parts stay in the own one.
@@ -79,6 +83,8 @@ class Router {
   // `matches` tells that of any peer. `with_others` adds some peers of other organisations.
   std::vector<const Peer*> Choose(const Emission& emission, bool with_others, const Candidates& own,
                                   const std::function<bool(const Peer&)>& matches);
+  // Adds the members whose turn it is to get the own alive message.
+  void AddScheduled(const std::function<bool(const Peer&)>& matches, std::vector<const Peer*>& chosen);
   // Returns indexes into `own`: the peers that get a message with this key once the view has settled, regardless of its
   // sender.
   const std::vector<std::size_t>& SettledTargets(base::ByteView key, const Candidates& own, bool enters);
@@ -103,6 +109,7 @@ class Router {
     std::vector<std::size_t> indexes;
   };
   Targets settled_targets_;
+  std::size_t heartbeats_ = 0;  // own alive messages so far
   Division view_;
   std::optional<std::uint64_t> view_version_;
   std::array<base::Counter*, 4> pushes_{};  // by EmissionKind

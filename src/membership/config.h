@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -52,11 +53,25 @@ struct MembershipConfig {
   std::size_t max_alive_bytes = 64 * 1024;  // the largest alive message, certificate included
   std::size_t max_tombstones = 20000;       // timestamps of the forgotten; the oldest makes room
   gossip::IntakeConfig intake{.max_in_work = 128, .max_in_work_per_peer = 64};  // liveness messages
+
+  // Whether overdue members are asked and hints are followed. Without it, members are heard by chance, as in Fabric.
+  bool is_scheduled = true;
+  // Receives a text with the endpoints of the members when they have changed, at most once per alive_interval. It is
+  // called on the executor and must not block. Empty: nothing is stored.
+  std::function<void(std::string text)> store_members{};
+  // The last such text of an earlier start. A damaged one is ignored.
+  std::string stored_members{};
 };
 
 // What the peer's first messages say.
 inline std::string FirstExternalEndpoint(const MembershipConfig& config) {
   return config.hidden ? std::string() : config.external_endpoint;
+}
+
+// Every member gets one of so many heartbeats directly: by default every second one, so that one may be lost.
+inline std::size_t HeartbeatTurns(const MembershipConfig& config) {
+  const auto turns = config.alive_expiration * 2 / 5 / config.alive_interval;
+  return turns > 1 ? static_cast<std::size_t>(turns) : 1;
 }
 
 // The silence after which a member is overdue: its last alive message was missed, or it is dead. A message waits a

@@ -35,7 +35,7 @@ struct Contact {
 // everything up.
 class Connector {
  public:
-  static constexpr std::size_t kMaxAttempts = 16;  // under way at a time; other endpoints wait for their turn
+  static constexpr std::size_t kMaxAttempts = 128;  // under way at a time; other endpoints wait for their turn
   // The least pause between two attempts at one endpoint, whatever is configured, so that no failure makes a tight
   // loop.
   static constexpr base::Duration kLeastPause = std::chrono::milliseconds(100);

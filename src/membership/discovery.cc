@@ -1,9 +1,12 @@
 #include "membership/discovery.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "gossip/select_peers.h"
+#include "membership/hints.h"
+#include "membership/member_watch.h"
 #include "msp/serialized_identity.h"
 
 namespace grapevine::membership {
@@ -76,8 +79,10 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
           }),
       admission_(environment_, parts_.mapper, parts_.verifier, parts_.rounds, config_, roster_, own_, refusals_),
       requester_(environment_, parts_.comm, config_, self_, own_),
-      responder_(environment_, parts_.comm, self_, roster_, admission_, own_, refusals_,
-                 [this](const wire::PkiId& subject, Admission admission) { Learned(subject, admission); }),
+      responder_(
+          environment_, parts_.comm, self_, roster_, admission_, own_, refusals_,
+          [this](const wire::PkiId& subject, Admission admission) { Learned(subject, admission); },
+          std::bind_front(&Discovery::HeardOfUnknown, this)),
       reconnector_(environment_, parts_.comm, config_, roster_, requester_) {
   changes_ = roster_.OnChange([this] { reconnector_.Update(); });
   presumed_dead_ = parts_.comm.OnPresumedDead([this](const wire::PkiId& pki_id) { roster_.PresumeDead(pki_id); });
@@ -85,8 +90,15 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
   purges_ = parts_.mapper.OnPurge([this](const msp::IdentityMapper::Entry& entry, const std::string&) {
     roster_.Purge(entry.pki_id, "its identity was purged");
   });
+  if (config_.is_scheduled) {
+    watch_ = std::make_unique<MemberWatch>(config_, roster_.table());
+    hints_ = std::make_unique<Hints>(environment_, parts_.comm, config_, self_, roster_.table(),
+                                     std::bind_front(&Discovery::Introduce, this));
+  }
   InsertOwnIdentity();
 }
+
+Discovery::~Discovery() = default;
 
 // ---- Start and periodic work
 
@@ -115,10 +127,8 @@ void Discovery::Begin() {
   heartbeat_ = environment_.executor.After(first, [this] { Beat(); });
   synchronization_ = parts_.rounds.Join(config_.sync_interval,
                                         [this](base::Random& random, bool quiet) { Synchronize(random, quiet); });
-  connector_ = std::make_unique<Connector>(
-      environment_, parts_.comm, config_, self_.organization,
-      [this](const comm::ConnectionInfo& remote, const base::Endpoint& endpoint,
-             std::move_only_function<void(bool)> done) { return Introduce(remote, endpoint, std::move(done)); });
+  connector_ = std::make_unique<Connector>(environment_, parts_.comm, config_, self_.organization,
+                                           std::bind_front(&Discovery::Introduce, this));
   std::vector<Contact> contacts;
   for (const base::Endpoint& endpoint : config_.bootstrap) {
     if (!IsOwnEndpoint(endpoint)) {
@@ -132,6 +142,7 @@ void Discovery::Begin() {
 // Nothing is signed while nobody is there to hear it. What fails is tried again at the next beat.
 void Discovery::Beat() {
   heartbeat_ = environment_.executor.After(config_.alive_interval, [this] { Beat(); });
+  if (hints_ != nullptr) hints_->Look(*connector_);
   if (roster_.table().alive() == 0) return;
   own_.Sign(lifetime_.Guard([this](const base::Result<wire::Envelope>& envelope) {
     if (!envelope) {
@@ -144,6 +155,7 @@ void Discovery::Beat() {
                         .channel = {},
                         .originator = self_.pki_id,
                         .key = TreeKey(own_.timestamp())});
+    if (watch_ != nullptr) requester_.Ask(watch_->Due(environment_.executor.Now()), Requester::News::kYoung);
   }));
 }
 
@@ -173,7 +185,10 @@ void Discovery::Handle(const comm::ReceivedMessagePtr& message, const gossip::Ti
 void Discovery::HandleAlive(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket) {
   const auto& alive = *message->message().As<wire::AliveMessage>();
   const bool direct = alive.membership.pki_id == message->connection().pki_id;
-  if (admission_.Screen(Source::kGossip, message->envelope(), alive, direct)) return;
+  if (const auto admission = admission_.Screen(Source::kGossip, message->envelope(), alive, direct)) {
+    if (*admission == Admission::kRefused) HeardOfUnknown(message->connection().pki_id, message->envelope(), alive);
+    return;
+  }
   admission_.Check({.source = Source::kGossip,
                     .direct = direct,
                     .message = message,
@@ -190,6 +205,11 @@ void Discovery::Pushed(const AliveOffer& offer, Admission admission) {
   const wire::PkiId& sender = offer.message->connection().pki_id;
   std::optional<base::Duration> patience;
   if (admission == Admission::kRefreshed) {
+    const bool is_from_abroad = offer.direct && offer.message->connection().organization != self_.organization;
+    if (is_from_abroad && watch_ != nullptr && watch_->is_consortium() &&
+        watch_->NoteHeartbeat(pki_id, environment_.executor.Now())) {
+      return;  // The other local peers get it from its author, too.
+    }
     const bool settled = gossip::HasSettled(roster_.unchanged_since(), environment_.executor.Now());
     patience =
         sender == pki_id && settled ? std::min(config_.gathering, config_.alive_interval / 5) : base::Duration::zero();
@@ -197,11 +217,27 @@ void Discovery::Pushed(const AliveOffer& offer, Admission admission) {
   PassOn(*offer.envelope, offer.alive->timestamp, pki_id, sender, patience);
 }
 
+// A handshake with the author gives each side the other's identity. Within one organisation, pull does that soon
+// enough.
+void Discovery::HeardOfUnknown(const wire::PkiId& sender, const wire::Envelope& envelope,
+                               const wire::AliveMessage& alive) {
+  const wire::Member& author = alive.membership;
+  if (hints_ == nullptr || !watch_->is_consortium() || !parts_.mapper.OrganizationOf(author.pki_id).empty()) return;
+  const bool is_own = envelope.has_secret() && parts_.mapper.OrganizationOf(sender) == self_.organization;
+  hints_->Add(sender, author.pki_id, is_own ? envelope.internal_endpoint() : author.endpoint, is_own);
+}
+
 // Handles an alive message that came in a request or response. The push that it has overtaken will be a duplicate, so
 // it is forwarded now; otherwise the peers that expect it from here would wait for their sync. Members that were not
-// alive here before are not forwarded: at the start that is everybody.
+// alive here before are not forwarded: at the start that is everybody. The exception is a foreign peer that has
+// introduced itself in a consortium, of which the other local peers would hear only by chance.
 void Discovery::Learned(const wire::PkiId& subject, Admission admission) {
   if (admission == Admission::kDoubted) return reconnector_.Contact(subject);
+  if (admission == Admission::kNews && watch_ != nullptr && watch_->is_consortium()) {
+    const MemberRecord& member = *roster_.table().Find(subject);
+    if (member.is_own || member.last_direct != environment_.executor.Now()) return;
+    return PassOn(member.envelope, member.timestamp, subject, subject, std::nullopt);
+  }
   if (admission != Admission::kRefreshed || config_.gathering == base::Duration::zero()) return;
   const MemberRecord& record = *roster_.table().Find(subject);
   // Foreign peers have it without the secret part: it would keep the whole one from the own organisation.

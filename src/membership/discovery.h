@@ -32,6 +32,9 @@
 
 namespace grapevine::membership {
 
+class Hints;
+class MemberWatch;
+
 // An anchor peer of a channel's configuration.
 struct AnchorPeer {
   base::Endpoint endpoint;   // host:port
@@ -70,6 +73,7 @@ struct DiscoveryParts {
 class Discovery final : public gossip::PeerView {
  public:
   Discovery(base::Environment environment, DiscoveryParts parts, MembershipConfig config);
+  ~Discovery() override;
   Discovery(const Discovery&) = delete;
   Discovery& operator=(const Discovery&) = delete;
 
@@ -115,6 +119,7 @@ class Discovery final : public gossip::PeerView {
   void Begin();
   void HandleAlive(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
   void Pushed(const AliveOffer& offer, Admission admission);
+  void HeardOfUnknown(const wire::PkiId& sender, const wire::Envelope& envelope, const wire::AliveMessage& alive);
   void Learned(const wire::PkiId& subject, Admission admission);
   void PassOn(const wire::Envelope& envelope, const wire::PeerTime& timestamp, const wire::PkiId& originator,
               const wire::PkiId& sender, std::optional<base::Duration> patience);
@@ -147,6 +152,8 @@ class Discovery final : public gossip::PeerView {
   Responder responder_;
   Reconnector reconnector_;
   std::unique_ptr<Connector> connector_;  // once the own identity is accepted
+  std::unique_ptr<MemberWatch> watch_;    // null unless is_scheduled
+  std::unique_ptr<Hints> hints_;          // null unless is_scheduled
   std::uint64_t tree_period_ = 0;
   base::Bytes tree_key_;  // that period's key; nearly always the one that is needed
   base::Handle own_identity_;

@@ -140,8 +140,9 @@ MemberTable::Expired MemberTable::Expire(base::SteadyTime now, base::Duration al
 }
 
 bool MemberTable::IsAnybodySilent(base::SteadyTime time) const {
-  return std::ranges::any_of(members_,
-                             [&](const auto& member) { return member.second.alive && member.second.last_seen < time; });
+  return std::ranges::any_of(members_, [&](const auto& member) {
+    return member.second.alive && member.second.is_own && member.second.last_seen < time;
+  });
 }
 
 const MemberRecord* MemberTable::Find(const wire::PkiId& pki_id) const {

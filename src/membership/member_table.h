@@ -83,7 +83,7 @@ class MemberTable {
   Expired Expire(base::SteadyTime now, base::Duration alive_expiration, base::Duration forget_after,
                  const std::function<bool(const MemberRecord&)>& keep);
 
-  // Whether any that is alive was last seen before `time`.
+  // Whether a living member of the own organisation was last seen before `time`.
   bool IsAnybodySilent(base::SteadyTime time) const;
 
   // Null if there is no record.

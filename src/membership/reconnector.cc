@@ -6,7 +6,7 @@
 namespace grapevine::membership {
 namespace {
 
-constexpr std::size_t kProbesAtATime = 16;
+constexpr std::size_t kProbesAtATime = 64;
 // A round comes up to this part of the interval earlier or later, so that peers that lost each other together do not
 // all dial together.
 constexpr int kJitterDivisor = 8;

@@ -29,7 +29,7 @@ void Show(const wire::Envelope& envelope, Disclosure disclosure, std::vector<wir
 
 Responder::Responder(const base::Environment& environment, comm::Comm& comm, const gossip::Peer& self,
                      const Roster& roster, AliveAdmission& admission, OwnAlive& own, Refusals& refusals,
-                     OnAdmitted on_admitted)
+                     OnAdmitted on_admitted, OnRefused on_refused)
     : environment_(environment),
       comm_(comm),
       self_(self),
@@ -37,7 +37,8 @@ Responder::Responder(const base::Environment& environment, comm::Comm& comm, con
       admission_(admission),
       own_(own),
       refusals_(refusals),
-      on_admitted_(std::move(on_admitted)) {}
+      on_admitted_(std::move(on_admitted)),
+      on_refused_(std::move(on_refused)) {}
 
 // ---- Requests
 
@@ -163,8 +164,13 @@ bool Responder::ReadElement(const std::shared_ptr<Reading>& reading, Source sour
   }
   const wire::PkiId& pki_id = alive->membership.pki_id;
   reading->last = pki_id;
-  const bool direct = source == Source::kResponseAlive && pki_id == reading->message->connection().pki_id;
-  if (admission_.Screen(source, envelope, *alive, direct)) return false;
+  const wire::PkiId& sender = reading->message->connection().pki_id;
+  const bool direct = source == Source::kResponseAlive && pki_id == sender;
+  if (const auto admission = admission_.Screen(source, envelope, *alive, direct)) {
+    const bool is_refused = *admission == Admission::kRefused && source == Source::kResponseAlive;
+    if (is_refused && on_refused_) on_refused_(sender, envelope, *alive);
+    return false;
+  }
   admission_.Check({.source = source,
                     .direct = direct,
                     .message = reading->message,

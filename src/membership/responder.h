@@ -24,9 +24,13 @@ class Responder {
 
   // What became of an alive message about `subject` that was worth a look at its signature.
   using OnAdmitted = std::function<void(const wire::PkiId& subject, Admission admission)>;
+  // Reports an alive element of a response that was refused without a look at its signature.
+  using OnRefused =
+      std::function<void(const wire::PkiId& sender, const wire::Envelope& envelope, const wire::AliveMessage& alive)>;
 
   Responder(const base::Environment& environment, comm::Comm& comm, const gossip::Peer& self, const Roster& roster,
-            AliveAdmission& admission, OwnAlive& own, Refusals& refusals, OnAdmitted on_admitted);
+            AliveAdmission& admission, OwnAlive& own, Refusals& refusals, OnAdmitted on_admitted,
+            OnRefused on_refused = {});
 
   void HandleRequest(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
   void HandleResponse(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
@@ -59,6 +63,7 @@ class Responder {
   OwnAlive& own_;
   Refusals& refusals_;
   OnAdmitted on_admitted_;
+  OnRefused on_refused_;
   std::set<wire::PkiId> read_from_;              // peers one of whose responses is being read
   std::map<wire::PkiId, std::size_t> answered_;  // requests of each peer since period_start_
   base::SteadyTime period_start_{};

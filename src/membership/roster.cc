@@ -115,8 +115,12 @@ bool Roster::NoticeArrivals() {
 }
 
 void Roster::Expire() {
-  armed_.reset();
   const base::SteadyTime now = environment_.executor.Now();
+  const bool is_late =
+      now - std::exchange(armed_, std::nullopt).value_or(now) > config_.alive_expiration / kSlackDivisor;
+  // This process has stood still, so the members' messages may be waiting in its sockets.
+  is_postponed_ = is_late && !is_postponed_;
+  if (is_postponed_) return Arm(now);
   if (NoticeArrivals()) Arm(now);
   const auto is_kept = [&](const MemberRecord& member) {
     if (!is_wanted_(member)) {

@@ -67,6 +67,7 @@ class Roster {
   base::SteadyTime unchanged_since_;
   std::optional<base::SteadyTime> armed_;
   base::Handle timer_;
+  bool is_postponed_ = false;  // The timer has fired late, and is armed once more.
   bool notifying_ = false;
   base::Observers<> observers_;
   base::Lifetime lifetime_;

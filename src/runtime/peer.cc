@@ -376,9 +376,11 @@ Result<void> Peer::StartNode() {
                         .orderers = *orderers_,
                         .services = services_.get(),
                         .relay = relay_.get()};
-  node_ = std::make_unique<node::Node>(
-      MakeEnvironment(), hooks_.network ? hooks_.network(parts) : parts, local_->serialized_identity,
-      MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_));
+  node::NodeConfig node_config =
+      MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_);
+  UseStoredMembers(node_config.gossip.membership);
+  node_ = std::make_unique<node::Node>(MakeEnvironment(), hooks_.network ? hooks_.network(parts) : parts,
+                                       local_->serialized_identity, std::move(node_config));
   pki_id_ = node_->pki_id();
   // Durable before anybody hears of it: after a crash the next start must outrank it, whatever the clock says.
   const std::uint64_t incarnation = node_->gossip().membership().incarnation();
@@ -404,6 +406,19 @@ void Peer::PersistIncarnation() {
       [this](const Result<void>& written) {
         if (!written) log_.Warn("the incarnation is not stored: {}", written.error().message);
       });
+}
+
+// Stored members are only hints, so no failure stops the peer.
+void Peer::UseStoredMembers(membership::MembershipConfig& config) {
+  const auto stored = data_->ReadMembers();
+  if (!stored) log_.Warn("the stored members are ignored: {}", stored.error().message);
+  config.stored_members = stored.value_or("");
+  config.store_members = [this](std::string text) {
+    Run([data = data_.get(), text = std::move(text)] { return data->WriteMembers(text); },
+        [this](const Result<void>& written) {
+          if (!written) log_.Warn("the members are not stored: {}", written.error().message);
+        });
+  };
 }
 
 void Peer::StopNode() {

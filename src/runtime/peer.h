@@ -238,6 +238,7 @@ class Peer {
   std::unique_ptr<node::OrdererServices> MakeRelay();
   void StopNode();
   void PersistIncarnation();
+  void UseStoredMembers(membership::MembershipConfig& config);
   void ReserveIncarnation(Done done);
 
   node::NodeConfig MakeNodeConfig(std::uint64_t last_incarnation) const;

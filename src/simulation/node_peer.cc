@@ -39,6 +39,8 @@ base::Result<void> NodePeer::Start() {
   private_data_ = std::move(*private_data);
   node::NodeConfig config{.gossip = options_.gossip, .channel = options_.channel};
   config.gossip.membership.last_incarnation = last_incarnation_;
+  config.gossip.membership.stored_members = stored_members_;
+  config.gossip.membership.store_members = [this](std::string text) { stored_members_ = std::move(text); };
   if (options_.is_relay) {
     relay_ = std::make_unique<node::OrdererServices>(
         host_.environment(), host_.server(), *dialer_,

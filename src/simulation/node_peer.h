@@ -104,6 +104,7 @@ class NodePeer {
   base::Bytes identity_;
   std::map<std::string, JoinedChannel> channels_;
   std::uint64_t last_incarnation_ = 0;
+  std::string stored_members_;
   CrashKind crash_ = CrashKind::kProcess;  // the last one
   OnCommitted committed_;
   std::unique_ptr<SimulatedCrypto> crypto_;

@@ -359,13 +359,15 @@ TEST_F(ConnectorTest, WhoWasReachedMakesRoomForTheNext) {
 
 TEST_F(ConnectorTest, OnlySoManyAttemptsAreUnderWay) {
   std::vector<Contact> contacts;
-  for (int i = 0; i < 40; ++i) contacts.push_back({"nobody" + std::to_string(i) + ":7051", kOrg2, false});
+  constexpr std::size_t kContacts = Connector::kMaxAttempts * 5 / 2;
+  for (std::size_t i = 0; i < kContacts; ++i)
+    contacts.push_back({"nobody" + std::to_string(i) + ":7051", kOrg2, false});
   connector_->Want("channel", contacts);
   world_.scheduler().RunFor(kDial);
   EXPECT_EQ(Attempts("unreachable"), Connector::kMaxAttempts);
   world_.scheduler().RunFor(kDial);
   EXPECT_EQ(Attempts("unreachable"), 2 * Connector::kMaxAttempts);
-  EXPECT_EQ(connector_->under_way(), 40U);
+  EXPECT_EQ(connector_->under_way(), kContacts);
 
   // Those that waited, and were given up before their turn came, are not tried.
   connector_->Want("channel", {});

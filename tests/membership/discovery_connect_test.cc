@@ -142,7 +142,7 @@ TEST_F(ConnectTest, SynchronisationAsksOneWhileNobodyIsOverdue) {
   requests_within(3, 5);
   EXPECT_EQ(requests_within(5, 5), 5U);
   requests_within(2, 4);
-  EXPECT_EQ(requests_within(2, 4), 6U) << "one has been silent for more than 7.5 s";
+  EXPECT_EQ(requests_within(2, 4), 6U + 1U) << "one has been silent for more than 7.5 s, and is asked after 12.5 s";
   requests_within(1, 5);
   EXPECT_EQ(requests_within(5, 5), 5U);
 

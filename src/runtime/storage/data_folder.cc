@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "membership/stored_members.h"
 #include "ordering/names.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/remove_folder.h"
@@ -29,6 +30,7 @@ constexpr const char* kLeftText =
     "The peer has left this channel on request. Its blocks stay; joining the channel again goes on with them.\n";
 constexpr const char* kIncarnationFile = "incarnation";
 constexpr std::size_t kMaxIncarnationBytes = 32;
+constexpr const char* kMembersFile = "members";
 // This file is in the folder of the world states; no channel has such a name.
 constexpr const char* kRulesFile = "judged_by";
 constexpr const char* kStaleEnd = "_stale";
@@ -277,6 +279,20 @@ Result<std::uint64_t> DataFolder::ReadIncarnation() const {
 Result<void> DataFolder::WriteIncarnation(std::uint64_t incarnation) {
   const std::scoped_lock lock(*incarnation_);
   return ledger::WriteFileOnce(files_, own_folder(), kIncarnationFile, fmt::format("{}\n", incarnation));
+}
+
+Result<std::string> DataFolder::ReadMembers() const {
+  auto file = files_.OpenForRead(own_folder() + "/" + kMembersFile);
+  if (!file && file.error().code == ErrorCode::kNotFound) return std::string();
+  if (!file) return std::unexpected(file.error());
+  const auto text = (*file)->ReadAt(0, membership::kMaxStoredMembersBytes);
+  if (!text) return std::unexpected(text.error());
+  return std::string(text->data(), text->size());
+}
+
+Result<void> DataFolder::WriteMembers(const std::string& text) {
+  const std::scoped_lock lock(*incarnation_);
+  return ledger::WriteFileOnce(files_, own_folder(), kMembersFile, text);
 }
 
 }  // namespace grapevine::runtime

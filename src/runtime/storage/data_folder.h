@@ -114,6 +114,9 @@ class DataFolder {
   // The greatest incarnation that the peer has used; 0 if it never ran.
   base::Result<std::uint64_t> ReadIncarnation() const;
   base::Result<void> WriteIncarnation(std::uint64_t incarnation);
+  // These keep membership::MembershipConfig::stored_members. The text is empty if there is no file.
+  base::Result<std::string> ReadMembers() const;
+  base::Result<void> WriteMembers(const std::string& text);
 
  private:
   DataFolder(base::FileSystem& files, std::string folder)
@@ -147,7 +150,7 @@ class DataFolder {
   std::unique_ptr<OnDemandIndex> private_data_;
   std::map<std::string, LevelDbStateFolder> states_;  // by channel
   // The mutexes are behind pointers so that a folder can be moved. They guard the marks of left channels, which a job
-  // and the executor may both write, and the file of the incarnation.
+  // and the executor may both write, and the files of the incarnation and the members.
   std::unique_ptr<std::mutex> marking_ = std::make_unique<std::mutex>();
   std::unique_ptr<std::mutex> incarnation_ = std::make_unique<std::mutex>();
 };

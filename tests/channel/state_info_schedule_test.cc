@@ -1,0 +1,61 @@
+// The members that a channel of many organisations tells and asks in turn.
+#include "channel/state_info_schedule.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+namespace grapevine::channel {
+namespace {
+
+using Turn = StateInfoSchedule::Members;
+
+class StateInfoScheduleTest : public ::testing::Test {
+ protected:
+  static gossip::Peer PeerOf(char letter) {
+    gossip::Peer peer;
+    peer.pki_id = *wire::PkiId::From(std::string(wire::PkiId::kSize, letter));
+    return peer;
+  }
+  void Cache(const gossip::Peer& peer, wire::PeerTime timestamp) {
+    cache_.Put({.peer = peer, .properties = {}, .timestamp = timestamp, .state_info = {}});
+  }
+  Turn TellAt(int second) { return schedule_.ToTell({&a_, &c_, &d_}, base::SteadyTime(std::chrono::seconds(second))); }
+
+  const gossip::Peer a_ = PeerOf('a');
+  const gossip::Peer self_ = PeerOf('b');
+  const gossip::Peer c_ = PeerOf('c');
+  const gossip::Peer d_ = PeerOf('d');
+  StateInfoCache cache_;
+  StateInfoSchedule schedule_{cache_, self_.pki_id};
+};
+
+TEST_F(StateInfoScheduleTest, TellsEachJoinedMemberTwiceAndAgainAfterAChangeOrItsRestart) {
+  Cache(a_, {1, 1});
+  Cache(c_, {1, 1});
+  EXPECT_EQ(TellAt(0), Turn()) << "nothing is published yet";
+  Cache(self_, {1, 1});
+  EXPECT_EQ(TellAt(4), (Turn{&a_, &c_}));
+  EXPECT_EQ(TellAt(8), Turn());
+  EXPECT_EQ(TellAt(16), (Turn{&a_, &c_}));
+  EXPECT_EQ(TellAt(40), Turn());
+  Cache(a_, {1, 2});
+  Cache(c_, {2, 1});
+  EXPECT_EQ(TellAt(44), Turn{&c_});
+  Cache(self_, {1, 2});
+  EXPECT_EQ(TellAt(48), Turn{&a_}) << "no member can raise the rate by restarting";
+  EXPECT_EQ(TellAt(56), Turn{&c_});
+}
+
+TEST_F(StateInfoScheduleTest, AsksJoinedMembersAndOthersInTurn) {
+  Cache(a_, {1, 1});
+  Cache(c_, {1, 1});
+  EXPECT_EQ(schedule_.ToAsk({&a_, &c_, &d_}), (Turn{&c_, &d_}));
+  EXPECT_EQ(schedule_.ToAsk({&a_, &c_, &d_}), (Turn{&a_, &d_}));
+  EXPECT_EQ(schedule_.ToAsk({&a_, &c_}), Turn{&c_});
+  EXPECT_EQ(schedule_.ToAsk({}), Turn());
+}
+
+}  // namespace
+}  // namespace grapevine::channel
