@@ -11,6 +11,16 @@ namespace grapevine::scenario {
 
 using simulation::CrashKind;
 
+namespace {
+
+void SetDiskCost(simulation::Host& host, base::Duration cost) {
+  simulation::WorkCosts costs = host.options().costs;
+  costs.disk = cost;
+  host.SetCosts(costs);
+}
+
+}  // namespace
+
 Director::Director(Stage& stage, std::uint64_t seed, OnEvent on_event, std::function<void()> happened)
     : stage_(stage), random_(~seed), on_event_(std::move(on_event)), happened_(std::move(happened)) {}
 
@@ -125,10 +135,16 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
     case Action::kFreeze:
       stage_.Freeze(index, true);
       return [this, index] { stage_.Freeze(index, false); };
-    case Action::kSlowDisk: {
-      host.SetCosts({.disk = event.by});
-      return [&host] { host.SetCosts({}); };
-    }
+    case Action::kSlowDisk:
+      SetDiskCost(host, event.by);
+      return [&host] { SetDiskCost(host, simulation::WorkCosts().disk); };
+    case Action::kSlowProcessor:
+      host.SetCosts({.sign = event.by,
+                     .verify = event.by,
+                     .identity = event.by,
+                     .block = event.by,
+                     .disk = host.options().costs.disk});
+      return [&host] { host.SetCosts({.disk = host.options().costs.disk}); };
     case Action::kFullDisk: {
       if (IsJoining(index)) return {};  // nobody joins a channel with a full disk
       simulation::SimulatedDisk& disk = stage_.machines()[index].peer->disk();

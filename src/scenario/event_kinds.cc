@@ -32,6 +32,7 @@ constexpr std::array kEventKinds = {
     EventKind{"hostile", Action::kHostile, Targets::kShare, kMay},
     EventKind{"configure", Action::kConfigure, Targets::kChannels, kNo},
     EventKind{"forget", Action::kForget, Targets::kMachines, kNo},
+    EventKind{"slowProcessor", Action::kSlowProcessor, Targets::kPeers, kMay, kMust},
 };
 
 std::string ListText(const Group& words) {

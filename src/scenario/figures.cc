@@ -21,6 +21,8 @@ constexpr std::array kFigureKinds = {
     FigureKind{"rivals", Unit::kTime, "longest time with two leaders"},
     FigureKind{"presumedDead", Unit::kCount, "living peers that others took for dead"},
     FigureKind{"falseDeaths", Unit::kCount, "times that a living peer was taken for dead"},
+    FigureKind{"unprovokedDeaths", Unit::kCount, "of these, without a fault at either peer"},
+    FigureKind{"fabricDeaths", Unit::kCount, "false deaths among the models of Fabric's peers"},
     FigureKind{"missing", Unit::kCount, "blocks missing at the end"},
     FigureKind{"wrongChains", Unit::kCount, "peers with another chain than the orderers"},
     FigureKind{"lost", Unit::kCount, "blocks that peers had and lost"},

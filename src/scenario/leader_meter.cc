@@ -11,21 +11,21 @@ LeaderMeter::LeaderMeter(const Stage& stage) : Meter(stage) {
     for (const Organization& organization : stage_.scenario().organizations) {
       if (organization.supply != Supply::kLeader || !Has(state.description->organizations, organization.name)) continue;
       electorates_.push_back({.chain = state, .channel = name, .organization = organization.name});
+      for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
+        if (stage_.machines()[i].organization == organization.name) electorates_.back().peers.push_back(i);
+      }
     }
   }
 }
 
 std::optional<std::size_t> LeaderMeter::CountLeaders(const Electorate& electorate) const {
-  if (!Stage::HasMember(electorate.chain, electorate.organization)) return std::nullopt;
-  const auto& machines = stage_.machines();
-  bool is_anybody_there = false;
-  for (MachineIndex i = 0; i < machines.size(); ++i) {
-    is_anybody_there |= machines[i].organization == electorate.organization && stage_.IsReachable(i);
+  std::optional<std::size_t> leaders;
+  for (const MachineIndex peer : electorate.peers) {
+    if (!stage_.IsReachable(peer)) continue;
+    auto* member = stage_.machines()[peer].peer->Find(electorate.channel);
+    leaders = leaders.value_or(0) + (member != nullptr && member->status().leader ? 1 : 0);
   }
-  if (!is_anybody_there) return std::nullopt;
-  const std::vector<MachineIndex> leaders = stage_.Leaders(electorate.organization, electorate.channel);
-  return static_cast<std::size_t>(
-      std::ranges::count_if(leaders, [this](MachineIndex leader) { return stage_.IsReachable(leader); }));
+  return leaders == 1U || Stage::HasMember(electorate.chain, electorate.organization) ? leaders : std::nullopt;
 }
 
 bool LeaderMeter::OneEach() const {

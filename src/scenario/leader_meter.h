@@ -26,6 +26,7 @@ class LeaderMeter final : public Meter {
     const Stage::ChainState& chain;
     std::string channel;
     std::string organization;
+    std::vector<MachineIndex> peers{};
     base::SteadyTime one_since{};        // it had one leader then, or nobody who could lead
     base::SteadyTime no_rivals_since{};  // it had one at most
   };

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenario/machines.h"
+
 namespace grapevine::scenario {
 
-LifeMeter::LifeMeter(const Stage& stage) : Meter(stage) {
+LifeMeter::LifeMeter(const Stage& stage) : Meter(stage), troubled_until_(stage.machines().size()) {
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
     if (stage_.machines()[i].joins_later) came_back_[i] = {};
   }
@@ -19,11 +21,32 @@ bool LifeMeter::AllKnowAll() const {
       if (stage_.IsReachable(i) && Stage::HasMember(state, machines[i].organization)) members.push_back(i);
     }
     const bool all = std::ranges::all_of(members, [&](MachineIndex member) {
-      return machines[member].peer->gossip().PeersOfChannel(name).size() + 1 >= members.size();
+      std::set<wire::PkiId> known;
+      for (const auto& other : machines[member].peer->gossip().PeersOfChannel(name)) known.insert(other.peer.pki_id);
+      return std::ranges::all_of(members, [&](MachineIndex other) {
+        return other == member || AreModels(member, other) ||
+               known.contains(machines[other].peer->gossip().Self().pki_id);
+      });
     });
     if (!all) return false;
   }
   return true;
+}
+
+bool LifeMeter::AreModels(MachineIndex one, MachineIndex other) const {
+  return stage_.machines()[one].models_fabric && stage_.machines()[other].models_fabric;
+}
+
+void LifeMeter::Happened(const Event& event) {
+  using enum Action;
+  if (Has(std::vector{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure}, event.action)) return;
+  const bool is_permanent = !event.lasts && !Has(std::vector{kJoin, kReset, kForget}, event.action);
+  const base::SteadyTime until =
+      is_permanent ? base::SteadyTime::max() : stage_.Now() + event.lasts.value_or(0s) + kLongEnough;
+  for (MachineIndex i = 0; i < troubled_until_.size(); ++i) {
+    const bool is_hit = event.action == kLink || event.action == kHostile || Has(event.who, stage_.machines()[i].name);
+    if (is_hit) troubled_until_[i] = std::max(troubled_until_[i], until);
+  }
 }
 
 void LifeMeter::Reachable(MachineIndex machine, bool reachable) {
@@ -32,9 +55,9 @@ void LifeMeter::Reachable(MachineIndex machine, bool reachable) {
   views_.erase(machine);
   const auto& peer = stage_.machines()[machine].peer;
   if (!reachable || peer == nullptr) return;
-  const std::uint64_t counted = false_deaths_;
+  const Deaths counted = deaths_;
   LookAt(machine);
-  false_deaths_ = counted;  // the deaths so far happened while it was cut off
+  deaths_ = counted;  // the deaths so far happened while it was cut off
   // A death may last only a moment, so regular looks would miss it.
   views_[machine].changes = peer->gossip().membership().OnChange([this, machine] { LookAt(machine); });
 }
@@ -42,6 +65,14 @@ void LifeMeter::Reachable(MachineIndex machine, bool reachable) {
 bool LifeMeter::MustBeKnown(MachineIndex peer) const {
   const auto back = came_back_.find(peer);
   return stage_.IsReachable(peer) && (back == came_back_.end() || stage_.Now() - back->second > kLongEnough);
+}
+
+// A dial that found a peer's process gone may report that just after its successor has started. That death is a true
+// one.
+bool LifeMeter::IsEarlierProcess(MachineIndex peer, std::uint64_t incarnation) const {
+  const auto back = came_back_.find(peer);
+  return back != came_back_.end() && stage_.Now() - back->second <= comm::CommConfig().dial_timeout &&
+         incarnation < stage_.machines()[peer].peer->gossip().membership().incarnation();
 }
 
 void LifeMeter::LookClosely() {
@@ -56,24 +87,39 @@ void LifeMeter::LookAt(MachineIndex peer) {
   View& view = views_[peer];
   const std::set<MachineIndex> before = std::exchange(view.dead, {});
   if (membership.sizes().dead == 0) return;
-  std::uint64_t living = 0;
+  Deaths found;
   for (const membership::Member& member : membership.DeadMembers()) {
     const auto dead = stage_.peers().find(member.peer.pki_id);
     if (dead == stage_.peers().end()) continue;
     view.dead.insert(dead->second);
     if (!has_begun_ || !stage_.IsReachable(dead->second)) continue;
-    if (!before.contains(dead->second)) ++living;
+    const bool is_new = !before.contains(dead->second) && !IsEarlierProcess(dead->second, member.timestamp.incarnation);
+    if (AreModels(peer, dead->second)) {
+      if (is_new) ++found.among_models;
+      continue;
+    }
+    if (is_new) ++found.of_living;
+    if (is_new && stage_.Now() > std::max(troubled_until_[peer], troubled_until_[dead->second])) ++found.unprovoked;
     if (!MustBeKnown(peer) || !MustBeKnown(dead->second)) continue;
     if (wrongly_dead_.empty()) mistaken_ = peer;
     wrongly_dead_.insert(dead->second);
   }
   // A member that was first heard of as dead has not died here.
   const std::uint64_t deaths = machine.host->metrics().CounterValue("gossip_membership_deaths");
-  false_deaths_ += std::min(living, deaths - std::exchange(view.deaths, deaths));
+  const std::uint64_t died = deaths - std::exchange(view.deaths, deaths);
+  deaths_.of_living += std::min(found.of_living, died);
+  deaths_.unprovoked += std::min(found.unprovoked, died);
+  deaths_.among_models += std::min(found.among_models, died);
+  if (std::min(found.unprovoked, died) > 0) unprovoked_at_ = peer;
 }
 
 void LifeMeter::AddTo(Figures& figures) const {
-  figures["falseDeaths"].value = static_cast<std::int64_t>(false_deaths_);
+  figures["falseDeaths"].value = static_cast<std::int64_t>(deaths_.of_living);
+  figures["unprovokedDeaths"].value = static_cast<std::int64_t>(deaths_.unprovoked);
+  if (deaths_.unprovoked > 0) figures["unprovokedDeaths"].where = stage_.machines()[unprovoked_at_].name;
+  if (std::ranges::any_of(stage_.machines(), &Stage::Machine::models_fabric)) {
+    figures["fabricDeaths"].value = static_cast<std::int64_t>(deaths_.among_models);
+  }
   Figure& figure = figures["presumedDead"];
   figure.value = static_cast<std::int64_t>(wrongly_dead_.size());
   if (!wrongly_dead_.empty()) figure.where = stage_.machines()[mistaken_].name;

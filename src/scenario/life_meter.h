@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <vector>
 
 #include "scenario/meter.h"
 
@@ -13,8 +14,11 @@ class LifeMeter final : public Meter {
  public:
   explicit LifeMeter(const Stage& stage);
 
-  // Each peer of a channel that runs and reaches the others knows all the others as members.
+  // Each peer of a channel that runs and reaches the others knows all the others as members. Two models of Fabric's
+  // peers need not know each other.
   bool AllKnowAll() const;
+  // Notes a fault, whose machines are named one by one.
+  void Happened(const Event& event);
 
   void Begin() override { has_begun_ = true; }
   void LookClosely() override;
@@ -31,12 +35,22 @@ class LifeMeter final : public Meter {
     base::Handle changes;
   };
 
+  struct Deaths {
+    std::uint64_t of_living = 0;
+    std::uint64_t unprovoked = 0;    // part of of_living
+    std::uint64_t among_models = 0;  // not part of of_living
+  };
+
+  bool AreModels(MachineIndex one, MachineIndex other) const;
   bool MustBeKnown(MachineIndex peer) const;
+  bool IsEarlierProcess(MachineIndex peer, std::uint64_t incarnation) const;
   void LookAt(MachineIndex peer);
 
   bool has_begun_ = false;
   std::map<MachineIndex, View> views_;  // by reachable peer
-  std::uint64_t false_deaths_ = 0;
+  Deaths deaths_;
+  std::vector<base::SteadyTime> troubled_until_;        // by machine: a fault explains deaths until then
+  MachineIndex unprovoked_at_ = 0;                      // the last peer that had an unprovoked death
   std::map<MachineIndex, base::SteadyTime> came_back_;  // machines that were away once
   std::set<MachineIndex> wrongly_dead_;
   MachineIndex mistaken_ = 0;  // the first that took a living peer for dead

@@ -151,6 +151,7 @@ class ScenarioReader {
                      organization.relays = field.Count(1, limits_.machines);
                      names_relays = true;
                    }},
+                  {"gossip", [&](const auto& field) { organization.models_fabric = ReadModelsFabric(field); }},
                   {"core", [&](const auto& field) { core = field; }}});
     if (organization.supply == Supply::kRelays && organization.relays >= organization.peers) {
       value.Fail(fmt::format("{} of {} peers are relays, so there is no peer to relay for; add peers",
@@ -170,6 +171,12 @@ class ScenarioReader {
     if (text == "orderers") return Supply::kOrderers;
     if (text == "relays") return Supply::kRelays;
     value.Fail(fmt::format("'{}' must be leader, orderers or relays", text));
+  }
+
+  static bool ReadModelsFabric(const YamlValue& value) {
+    const std::string text = value.Text();
+    if (text != "grapevine" && text != "fabric") value.Fail(fmt::format("'{}' must be grapevine or fabric", text));
+    return text == "fabric";
   }
 
   // Keys of core.yaml, as there. What a peer would refuse or not know is refused here.

@@ -31,6 +31,7 @@ class OneRun {
             stage_, seed,
             [this](const Event& event) {
               outcome_.events.push_back(event);
+              life_.Happened(event);
               if (recorder_) recorder_->Happened(event);
             },
             [this] {

@@ -31,6 +31,7 @@ struct Organization {
   Supply supply = Supply::kLeader;
   std::size_t relays = 1;
   config::ConfigValues core{};  // keys of core.yaml, for all its peers
+  bool models_fabric = false;   // its peers follow Fabric's rules for members and state infos
 };
 
 struct Channel {
@@ -86,7 +87,8 @@ enum class Action {
   kWithhold,
   kHostile,
   kConfigure,
-  kForget
+  kForget,
+  kSlowProcessor
 };
 
 struct Event {
@@ -95,7 +97,7 @@ struct Event {
   Group who{};
   std::optional<base::Duration> lasts{};  // the field `for`; nothing: to the end
   base::Duration every{};                 // not zero: one after the other, so long apart
-  base::Duration by{};                    // kSlowDisk, kSlowReader, kClock: how much
+  base::Duration by{};                    // kSlowDisk, kSlowProcessor, kSlowReader, kClock: how much
   Group from{};                           // kCut: only from these; empty: from everybody else
   Link link{};                            // kLink
 };

@@ -150,6 +150,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
     machine.peer =
         std::make_unique<simulation::NodePeer>(world_, authority_, PeerOptions(organization, i, *machine.log));
     machine.host = &machine.peer->host();
+    machine.models_fabric = organization.models_fabric;
     machine.joins_later = late.contains(machine.name);
     machine.peer->OnBlock(
         [this, index = machines_.size()](simulation::NodePeer&, const std::string& channel, std::uint64_t number) {
@@ -170,6 +171,7 @@ simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization,
       .channel = node::ToChannelPeerConfig(core),
       .is_relay = organization.supply == Supply::kRelays && index < organization.relays};
   options.host.log = &log;
+  options.gossip.models_fabric = organization.models_fabric;
   for (std::size_t i = 0; i < std::min(kBootstrapPeers, organization.peers); ++i) {
     options.bootstrap.push_back(EndpointOf(PeerName(organization, i)));
   }

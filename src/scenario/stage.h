@@ -79,6 +79,7 @@ class Stage {
     std::unique_ptr<Orderer> orderer{};            // null: a peer, or it does not run
     std::unique_ptr<EndorsingPeer> endorser{};     // exists while a peer with private data runs
     Orderer::Withheld withheld{};                  // by an orderer
+    bool models_fabric = false;
     bool joins_later = false;
     bool was_started = false;
     bool running = false;

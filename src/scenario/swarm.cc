@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <vector>
 
 #include "base/random.h"
@@ -37,7 +38,7 @@ constexpr std::string_view kSettings[] = {"peer.gossip.pullInterval: 8s",
 // One draw in each full expression, since compilers choose the order of the others.
 class Swarm {
  public:
-  explicit Swarm(std::uint64_t seed) : random_(seed) {}
+  explicit Swarm(std::uint64_t seed) : random_(seed), is_consortium_(IsConsortiumSeed(seed)) {}
 
   std::string Draw() {
     std::string text =
@@ -48,13 +49,16 @@ class Swarm {
     text += fmt::format("orderers: {}\nconsensus: {}\n", orderers_, random_.Chance(1, 4) ? "BFT" : "raft");
     text += DrawChannels();
     if (random_.Chance(1, 3)) text += DrawPrivateData();
-    if (random_.Chance(1, 3)) text += fmt::format("links: [{{{}}}]\n", DrawLink(/*passes=*/false));
-    text += fmt::format("blocks: {{{}}}\n",
-                        OneOf({"count: 200, every: 200ms, size: 1 kB", "count: 40, every: 1s, size: 20 kB",
-                               "count: 13, every: 3s, size: 200 kB"}));
+    Words links;
+    if (random_.Chance(1, 3)) links.push_back(DrawLink(/*passes=*/false));
+    const bool may_be_far = links.empty();
+    if (is_consortium_ && random_.Chance(1, 3)) links.push_back(Firewall());
+    if (!links.empty()) text += fmt::format("links: [{{{}}}]\n", fmt::join(links, "}, {"));
+    text += fmt::format("blocks: {{{}}}\n", DrawLoad());
     text += DrawEvents();
-    if (random_.Chance(1, 3)) text += DrawLine(/*may_be_far=*/!text.contains("\nlinks:"));
-    return text + "expect: {recovery: 2m}\n";
+    if (random_.Chance(1, 3)) text += DrawLine(may_be_far);
+    if (is_consortium_) text += "duration: 2m30s\n";  // It outlasts what the faults explain.
+    return text + "expect: {recovery: 2m, unprovokedDeaths: 0}\n";
   }
 
  private:
@@ -70,10 +74,12 @@ class Swarm {
   std::string DrawOrganizations() {
     constexpr std::size_t kMostPeers = 9;  // all organisations together
     std::string text = "organizations:\n";
-    const std::size_t count = 1 + random_.Below(3);
+    const std::size_t count = is_consortium_ ? 4 + random_.Below(OneOf({9U, 17U, 57U})) : 1 + random_.Below(3);
+    const std::size_t most_peers = is_consortium_ ? OneOf({1U, 2U, 3U, 5U}) : kMostPeers / count;
+    const bool is_mixed = is_consortium_ && random_.Chance(1, 2);
     for (std::size_t i = 1; i <= count; ++i) {
       const std::string name = fmt::format("org{}", i);
-      const std::size_t peers = 1 + random_.Below(kMostPeers / count);
+      const std::size_t peers = 1 + random_.Below(most_peers);
       organizations_.push_back(name);
       for (std::size_t k = 0; k < peers; ++k) peers_.push_back(fmt::format("peer{}.{}", k, name));
       const std::string supply =
@@ -82,27 +88,56 @@ class Swarm {
       for (const std::string_view setting : kSettings) {
         if (random_.Chance(1, std::size(kSettings))) settings.emplace_back(setting);
       }
-      text += fmt::format("  {}: {{peers: {}, supply: {}, core: {{{}}}}}\n", name, peers, supply,
-                          fmt::join(settings, ", "));
+      const bool models_fabric = is_mixed && i > 1 && random_.Chance(1, 2);
+      // This setting shortens the expiration timeout to 10 s. A Fabric peer neither says so nor asks before it expires.
+      if (models_fabric) std::erase(settings, "peer.gossip.aliveTimeInterval: 2s");
+      text += fmt::format("  {}: {{peers: {}, supply: {}, {}core: {{{}}}}}\n", name, peers, supply,
+                          models_fabric ? "gossip: fabric, " : "", fmt::join(settings, ", "));
+    }
+    for (std::size_t left = is_consortium_ ? OneOf({0U, 0U, 2U, 12U}) : 0; left > 0; --left) {
+      gone_.push_back(fmt::format("gone{}", left));
+      text += fmt::format("  {}: 1\n", gone_.back());
     }
     return text;
   }
 
+  const char* DrawLoad() {
+    if (is_consortium_) return OneOf({"count: 40, every: 1s, size: 1 kB", "count: 5, every: 8s, size: 20 kB"});
+    return OneOf({"count: 200, every: 200ms, size: 1 kB", "count: 40, every: 1s, size: 20 kB",
+                  "count: 13, every: 3s, size: 200 kB"});
+  }
+
+  // No other organisation can dial the first one.
+  std::string Firewall() const {
+    return fmt::format("from: [{}], to: {}, connects: no",
+                       fmt::join(organizations_.begin() + 1, organizations_.end(), ", "), organizations_.front());
+  }
+
+  Words DrawSomeOrganizations(std::size_t most) {
+    Words members = organizations_;
+    random_.Shuffle(members);
+    members.resize(1 + random_.Below(std::min(most, members.size())));
+    return members;
+  }
+
   std::string DrawChannels() {
     channels_ = {"mychannel"};
-    std::string text = fmt::format("channels:\n  mychannel: [{}]\n", fmt::join(organizations_, ", "));
+    Words all = organizations_;
+    all.insert(all.end(), gone_.begin(), gone_.end());
+    std::string text = fmt::format("channels:\n  mychannel: [{}]\n", fmt::join(all, ", "));
     if (random_.Chance(1, 4)) {
       channels_.emplace_back("other");
       text += fmt::format("  other: {}\n", OneOf(organizations_));
+    }
+    for (const std::size_t count = is_consortium_ ? OneOf({1U, 1U, 5U, 20U}) : 1; channels_.size() < count;) {
+      channels_.push_back(fmt::format("channel{}", channels_.size()));
+      text += fmt::format("  {}: [{}]\n", channels_.back(), fmt::join(DrawSomeOrganizations(8), ", "));
     }
     return text;
   }
 
   std::string DrawPrivateData() {
-    Words members = organizations_;
-    random_.Shuffle(members);
-    members.resize(1 + random_.Below(members.size()));
-    return fmt::format("privateData: [{}]\n", fmt::join(members, ", "));
+    return fmt::format("privateData: [{}]\n", fmt::join(DrawSomeOrganizations(3), ", "));
   }
 
   // Every such line can carry the channels, so all peers must catch up.
@@ -175,7 +210,7 @@ class Swarm {
       case Targets::kChannels:
         return OneOf(channels_);
       case Targets::kShare:
-        return OneOf({"1", "10%", "30%"});
+        return is_consortium_ ? OneOf({"1", "3"}) : OneOf({"1", "10%", "30%"});
       case Targets::kLink:
         return fmt::format("{{{}}}", DrawLinkEvent());
     }
@@ -184,6 +219,7 @@ class Swarm {
   std::string DrawMeasure(Action action) {
     if (action == Action::kClock) return OneOf({"-1h", "-5s", "3s", "10m"});
     if (action == Action::kSlowDisk) return OneOf({"5ms", "50ms", "1s"});
+    if (action == Action::kSlowProcessor) return OneOf({"1ms", "3ms", "10ms"});
     return OneOf({"1ms", "20ms", "300ms"});
   }
 
@@ -199,7 +235,7 @@ class Swarm {
     text += fmt::format("{}: {}", kind.name, DrawTargets(kind));
     if (kind.by != Need::kNo) text += ", by: " + DrawMeasure(kind.action);
     if (kind.from != Need::kNo && random_.Chance(1, 2)) text += ", from: " + DrawMachines();
-    if (kind.every != Need::kNo && random_.Chance(1, 5)) text += ", every: " + Time(100ms, 4s);
+    if (kind.every != Need::kNo && random_.Chance(1, 5)) text += ", every: " + Time(100ms, is_consortium_ ? 500ms : 4s);
     if (kind.lasts != Need::kNo) text += ", for: " + (random_.Chance(1, 2) ? Time(100ms, 3s) : Time(3s, 30s));
     return text + "}\n";
   }
@@ -207,9 +243,11 @@ class Swarm {
     constexpr std::size_t kMostEvents = 10;
     std::vector<const EventKind*> kinds;
     for (const EventKind& kind : EventKinds()) {
+      if (kind.action == Action::kSlowProcessor && !is_consortium_) continue;  // A few peers keep no processor busy.
       if (random_.Chance(1, 3)) kinds.push_back(&kind);
     }
     std::string text;
+    if (!gone_.empty()) text += fmt::format("  - {{at: 0s, powerLoss: [{}]}}\n", fmt::join(gone_, ", "));
     for (std::size_t left = kinds.empty() ? 0 : 1 + random_.Below(kMostEvents); left > 0; --left) {
       text += DrawEvent(*kinds[random_.Below(kinds.size())]);
     }
@@ -217,7 +255,9 @@ class Swarm {
   }
 
   base::Random random_;
+  const bool is_consortium_;
   Words organizations_;
+  Words gone_;  // further organisations, whose machines fall silent at the beginning
   Words peers_;
   Words channels_;
   std::size_t orderers_ = 0;

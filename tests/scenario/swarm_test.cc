@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <span>
+
 #include "scenario/reader.h"
 #include "scenario/run.h"
 #include "support/seeds.h"
@@ -13,6 +15,14 @@ namespace {
 constexpr std::size_t kSeeds = 200;
 constexpr std::size_t kParts = 4;  // run side by side
 
+void ExpectSwarmIsWell(const Scenario& scenario, std::uint64_t seed) {
+  const Outcome outcome = scenario::Run(scenario, seed);
+  for (const Violation& violation : outcome.violations) {
+    const FigureKind& kind = *FindFigure(violation.expectation.figure);
+    ADD_FAILURE() << kind.name << " is " << FigureText(kind.unit, violation.found) << " at " << violation.found.where;
+  }
+}
+
 class SwarmTest : public ::testing::TestWithParam<std::size_t> {};
 
 TEST_P(SwarmTest, IsWellAfterAnyFaults) {
@@ -21,15 +31,21 @@ TEST_P(SwarmTest, IsWellAfterAnyFaults) {
     SCOPED_TRACE(::testing::Message() << "grapevine simulate swarm --seed " << seed);
     const auto scenario = ReadScenario(DrawSwarm(seed), "swarm");
     ASSERT_TRUE(scenario) << scenario.error().message;
-    const Outcome outcome = scenario::Run(*scenario, seed);
-    for (const Violation& violation : outcome.violations) {
-      const FigureKind& kind = *FindFigure(violation.expectation.figure);
-      ADD_FAILURE() << kind.name << " is " << FigureText(kind.unit, violation.found) << " at " << violation.found.where;
-    }
+    if (IsConsortiumSeed(seed)) continue;
+    ExpectSwarmIsWell(*scenario, seed);
   }
 }
 
 INSTANTIATE_TEST_SUITE_P(Part, SwarmTest, ::testing::Range<std::size_t>(0, kParts));
+
+// Consortia take seconds each, so most are left to scripts/swarm.sh.
+TEST(Swarm, ConsortiaAreWellAfterAnyFaults) {
+  constexpr std::uint64_t kConsortia[] = {20, 40, 70};  // They have 7, 19 and 41 organisations.
+  for (const std::uint64_t seed : std::span(kConsortia).first(testing::Quick() ? 1 : std::size(kConsortia))) {
+    SCOPED_TRACE(::testing::Message() << "grapevine simulate swarm --seed " << seed);
+    ExpectSwarmIsWell(ReadScenario(DrawSwarm(seed), "swarm").value(), seed);
+  }
+}
 
 // Whatever the seed is: a network that can be, and the same one again.
 TEST(Swarm, DrawsScenarios) {
