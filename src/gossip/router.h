@@ -45,9 +45,9 @@ struct RouterConfig {
   // Whether this node pulls what it has missed of the state infos of its organisation within seconds. Others keep both
   // trees: nobody may be able to give them.
   bool pulls_state_infos = true;
-  // With kRing, each foreign member gets one of so many own alive messages, in place of `fan_out` random copies; if
-  // there are no more than `fan_out` of them, each gets all. Local members take part if foreign ones outnumber them.
-  // Zero: random copies.
+  // Each foreign member gets one of so many own alive messages, in place of `fan_out` random copies; if there are no
+  // more than `fan_out` of them, each gets all. Local members take part if foreign ones outnumber them. Zero, or
+  // kRandom: random copies.
   std::size_t heartbeat_turns = 0;
 };
 

@@ -27,7 +27,7 @@ struct CommNode {
         crypto(on.environment(), authority, identity),
         mapper(on.environment(), crypto, identity),
         comm(std::make_unique<comm::Comm>(on.environment(), on.transport(), on.server(), mapper, crypto,
-                                          comm::CommConfig{.max_concurrent_dials = 64})),
+                                          comm::CommConfig{.max_concurrent_dials = 256})),
         rounds(on.environment(), testing::AViewInMotion()) {}
 
   const wire::PkiId& pki_id() const { return mapper.own_pki_id(); }
