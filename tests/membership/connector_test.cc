@@ -363,7 +363,7 @@ TEST_F(ConnectorTest, OnlySoManyAttemptsAreUnderWay) {
   for (std::size_t i = 0; i < kContacts; ++i)
     contacts.push_back({"nobody" + std::to_string(i) + ":7051", kOrg2, false});
   connector_->Want("channel", contacts);
-  world_.scheduler().RunFor(kDial);
+  world_.scheduler().RunFor(kDial + 1ms);  // So many names are looked up in two batches.
   EXPECT_EQ(Attempts("unreachable"), Connector::kMaxAttempts);
   world_.scheduler().RunFor(kDial);
   EXPECT_EQ(Attempts("unreachable"), 2 * Connector::kMaxAttempts);
