@@ -103,7 +103,7 @@ class SystemChaincodes::Reading {
   // The callback may destroy this object.
   void End(protos::Response response) { std::exchange(done_, nullptr)(std::move(response)); }
 
-  static constexpr const char* kLeft = "the channel is no longer served here: ask another peer";
+  static constexpr const char* kLeft = "the peer leaves the channel";
 
   SystemChaincodes& owner_;
   const std::weak_ptr<const bool> owner_lives_;
