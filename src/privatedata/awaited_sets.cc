@@ -31,18 +31,13 @@ bool AwaitedSets::InTransaction(std::uint64_t block, std::uint64_t index) const 
   if (found == blocks_.end()) return false;
   const auto& sets = found->second.sets;
   const auto first = sets.lower_bound({.block = block, .transaction = index, .chaincode = {}, .collection = {}});
-  return found->second.has_untracked || (first != sets.end() && first->first.transaction == index && first->second);
+  return with_untracked_.contains(block) || (first != sets.end() && first->first.transaction == index && first->second);
 }
 
 bool AwaitedSets::InCollection(base::ByteView chaincode, base::ByteView collection, std::uint64_t height) const {
-  for (const auto& [number, block] : blocks_) {
-    if (number >= height) break;
-    if (block.has_untracked) return true;
-    for (const auto& [place, is_valid] : block.sets) {
-      if (is_valid && place.chaincode == chaincode && place.collection == collection) return true;
-    }
-  }
-  return false;
+  if (!with_untracked_.empty() && *with_untracked_.begin() < height) return true;
+  const auto found = valid_in_.find(Collection(chaincode, collection));
+  return found != valid_in_.end() && *found->second.begin() < height;
 }
 
 void AwaitedSets::Add(const SetPlace& place, bool is_valid, base::SteadyTime until) {
@@ -51,16 +46,25 @@ void AwaitedSets::Add(const SetPlace& place, bool is_valid, base::SteadyTime unt
   if (sets_ < max_sets_) {
     block.sets.emplace(place, is_valid);
     ++sets_;
+    if (is_valid) valid_in_[{place.chaincode, place.collection}].insert(place.block);
   } else {
-    block.has_untracked = true;
+    with_untracked_.insert(place.block);
   }
 }
 
 void AwaitedSets::Remove(const SetPlace& place) {
   const auto found = blocks_.find(place.block);
   if (found == blocks_.end()) return;
-  sets_ -= found->second.sets.erase(place);
-  if (found->second.sets.empty() && !found->second.has_untracked) blocks_.erase(found);
+  if (const auto removed = found->second.sets.extract(place)) Uncount(place, removed.mapped());
+  if (found->second.sets.empty() && !with_untracked_.contains(place.block)) blocks_.erase(found);
+}
+
+void AwaitedSets::Uncount(const SetPlace& place, bool is_valid) {
+  --sets_;
+  if (!is_valid) return;
+  const auto found = valid_in_.find({place.chaincode, place.collection});
+  found->second.erase(found->second.find(place.block));
+  if (found->second.empty()) valid_in_.erase(found);
 }
 
 void AwaitedSets::SetTimer() {
@@ -72,7 +76,8 @@ void AwaitedSets::SetTimer() {
 
 void AwaitedSets::RemoveOverdue() {
   while (!blocks_.empty() && blocks_.begin()->second.until <= executor_.Now()) {
-    sets_ -= blocks_.begin()->second.sets.size();
+    for (const auto& [place, is_valid] : blocks_.begin()->second.sets) Uncount(place, is_valid);
+    with_untracked_.erase(blocks_.begin()->first);
     blocks_.erase(blocks_.begin());
   }
   SetTimer();

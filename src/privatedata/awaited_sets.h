@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/executor.h"
@@ -36,11 +38,13 @@ class AwaitedSets {
   struct Block {
     base::SteadyTime until;
     std::map<SetPlace, bool> sets{};  // The value says whether the transaction is valid.
-    bool has_untracked = false;
   };
+
+  using Collection = std::pair<std::string, std::string>;  // The chaincode comes first.
 
   void Add(const SetPlace& place, bool is_valid, base::SteadyTime until);
   void Remove(const SetPlace& place);
+  void Uncount(const SetPlace& place, bool is_valid);
   void SetTimer();
   void RemoveOverdue();
 
@@ -50,6 +54,8 @@ class AwaitedSets {
   const std::size_t max_sets_;
   std::map<std::uint64_t, Block> blocks_;  // Blocks are stored in order, so the first one times out first.
   std::size_t sets_ = 0;
+  std::map<Collection, std::multiset<std::uint64_t>> valid_in_;  // It has the block of each valid transaction's set.
+  std::set<std::uint64_t> with_untracked_;                       // These blocks lack further sets.
   base::Handle timer_;
 };
 

@@ -47,6 +47,19 @@ TEST_F(AwaitedSetsTest, OnlyListenersWaitForInvalidTransactionsAndNobodyForOldBl
   EXPECT_FALSE(awaited_.InCollection("cc", "other", 7));
 }
 
+TEST_F(AwaitedSetsTest, ACollectionIsAwaitedUntilItsLastSetIsStoredOrOverdue) {
+  for (std::uint64_t index = 0; index < 2; ++index) Miss(At(1, index));
+  Find(At(1, 0));
+  Find(At(1, 0));
+  EXPECT_TRUE(awaited_.InCollection("cc", "prices", 2));
+  Find(At(1, 1));
+  EXPECT_FALSE(awaited_.InCollection("cc", "prices", 2));
+  Miss(At(2, 0));
+  EXPECT_TRUE(awaited_.InCollection("cc", "prices", 3));
+  scheduler_.RunFor(61s);
+  EXPECT_FALSE(awaited_.InCollection("cc", "prices", 3));
+}
+
 TEST_F(AwaitedSetsTest, EachBlockHasItsOwnTimeout) {
   Miss(At(1, 0));
   scheduler_.RunFor(30s);
@@ -65,7 +78,9 @@ TEST_F(AwaitedSetsTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout) {
   for (std::uint64_t index = 0; index < 3; ++index) Miss(At(1, index));
   for (std::uint64_t index = 0; index < 2; ++index) Find(At(1, index));
   EXPECT_TRUE(awaited_.InTransaction(1, 2));
+  EXPECT_TRUE(awaited_.InCollection("cc", "other", 2));
   scheduler_.RunFor(61s);
+  EXPECT_FALSE(awaited_.InCollection("cc", "other", 2));
   EXPECT_FALSE(awaited_.InBlock(1));
   Miss(At(2, 0));
   EXPECT_FALSE(awaited_.InTransaction(2, 1)) << "the places are free again";
