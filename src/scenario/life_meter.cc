@@ -6,8 +6,23 @@
 #include "scenario/machines.h"
 
 namespace grapevine::scenario {
+namespace {
 
-LifeMeter::LifeMeter(const Stage& stage) : Meter(stage), troubled_until_(stage.machines().size()) {
+// Returns the names of the machines that a fault befalls.
+std::vector<std::string> AffectedMachines(const Scenario& scenario, const Event& event) {
+  if (event.action != Action::kLink) return event.who;
+  Group ends = event.link.from;
+  ends.insert(ends.end(), event.link.to.begin(), event.link.to.end());
+  for (const Group& group : event.link.between) ends.insert(ends.end(), group.begin(), group.end());
+  return Named(scenario, ends.empty() ? Group{"all", "orderers"} : ends);
+}
+
+}  // namespace
+
+LifeMeter::LifeMeter(const Stage& stage)
+    : Meter(stage),
+      troubled_until_(stage.machines().size()),
+      has_sent_(stage.machines().size(), std::vector<bool>(stage.machines().size())) {
   for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
     if (stage_.machines()[i].joins_later) came_back_[i] = {};
   }
@@ -39,14 +54,24 @@ bool LifeMeter::AreModels(MachineIndex one, MachineIndex other) const {
 
 void LifeMeter::Happened(const Event& event) {
   using enum Action;
-  if (Has(std::vector{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure}, event.action)) return;
+  if (Has(std::vector{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile}, event.action)) return;
   const bool is_permanent = !event.lasts && !Has(std::vector{kJoin, kReset, kForget}, event.action);
   const base::SteadyTime until =
       is_permanent ? base::SteadyTime::max() : stage_.Now() + event.lasts.value_or(0s) + kLongEnough;
+  const std::vector<std::string> affected = AffectedMachines(stage_.scenario(), event);
   for (MachineIndex i = 0; i < troubled_until_.size(); ++i) {
-    const bool is_hit = event.action == kLink || event.action == kHostile || Has(event.who, stage_.machines()[i].name);
-    if (is_hit) troubled_until_[i] = std::max(troubled_until_[i], until);
+    if (Has(affected, stage_.machines()[i].name)) troubled_until_[i] = std::max(troubled_until_[i], until);
   }
+}
+
+void LifeMeter::Sent(MachineIndex from, MachineIndex to, const base::Bytes& /*message*/) {
+  if (from != kStranger && to != kStranger) has_sent_[from][to] = true;
+}
+
+// A peer that cannot be dialled is out of reach until it has opened a connection itself.
+bool LifeMeter::IsProvoked(MachineIndex peer, MachineIndex dead) const {
+  return stage_.Now() <= std::max(troubled_until_[peer], troubled_until_[dead]) ||
+         (!has_sent_[dead][peer] && !stage_.CanDial(peer, dead));
 }
 
 void LifeMeter::Reachable(MachineIndex machine, bool reachable) {
@@ -99,7 +124,7 @@ void LifeMeter::LookAt(MachineIndex peer) {
       continue;
     }
     if (is_new) ++found.of_living;
-    if (is_new && stage_.Now() > std::max(troubled_until_[peer], troubled_until_[dead->second])) ++found.unprovoked;
+    if (is_new && !IsProvoked(peer, dead->second)) ++found.unprovoked;
     if (!MustBeKnown(peer) || !MustBeKnown(dead->second)) continue;
     if (wrongly_dead_.empty()) mistaken_ = peer;
     wrongly_dead_.insert(dead->second);

@@ -24,6 +24,7 @@ class LifeMeter final : public Meter {
   void LookClosely() override;
   void AddTo(Figures& figures) const override;
   void Reachable(MachineIndex machine, bool reachable) override;
+  void Sent(MachineIndex from, MachineIndex to, const base::Bytes& message) override;
 
  private:
   // Long enough that everybody must have heard of it.
@@ -44,12 +45,14 @@ class LifeMeter final : public Meter {
   bool AreModels(MachineIndex one, MachineIndex other) const;
   bool MustBeKnown(MachineIndex peer) const;
   bool IsEarlierProcess(MachineIndex peer, std::uint64_t incarnation) const;
+  bool IsProvoked(MachineIndex peer, MachineIndex dead) const;
   void LookAt(MachineIndex peer);
 
   bool has_begun_ = false;
   std::map<MachineIndex, View> views_;  // by reachable peer
   Deaths deaths_;
   std::vector<base::SteadyTime> troubled_until_;        // by machine: a fault explains deaths until then
+  std::vector<std::vector<bool>> has_sent_;             // by sender and receiver
   MachineIndex unprovoked_at_ = 0;                      // the last peer that had an unprovoked death
   std::map<MachineIndex, base::SteadyTime> came_back_;  // machines that were away once
   std::set<MachineIndex> wrongly_dead_;

@@ -137,6 +137,8 @@ class Stage {
   // Changes links until it is taken back with what this returns. Of several changes the last one counts.
   std::uint64_t SetLink(const Link& link);
   void TakeBack(std::uint64_t link_change);
+  // Returns false if a link with `connects: no` forbids it.
+  bool CanDial(MachineIndex from, MachineIndex to) const;
 
  private:
   struct LinkChange {

@@ -71,19 +71,25 @@ void Stage::RenewLinks(const LinkChange& changed) {
   }
 }
 
+bool Stage::CanDial(MachineIndex from, MachineIndex to) const {
+  bool connects = true;
+  for (const auto& [id, change] : link_changes_) {
+    if (!change.is_everywhere() && change.Covers(from, to)) connects = change.link.connects.value_or(connects);
+  }
+  return connects;
+}
+
 // What is said of these two machines counts more than what is said of all.
 void Stage::RenewLink(MachineIndex from, MachineIndex to) {
   simulation::LinkModel model;
-  bool connects = true;
   for (const bool everywhere : {true, false}) {
     for (const auto& [id, change] : link_changes_) {
       if (change.is_everywhere() != everywhere || (!everywhere && !change.Covers(from, to))) continue;
       Change(model, change.link);
-      if (!everywhere) connects = change.link.connects.value_or(connects);
     }
   }
   world_.network().SetLink(*machines_[from].host, *machines_[to].host, model);
-  world_.network().SetDialable(*machines_[from].host, *machines_[to].host, connects);
+  world_.network().SetDialable(*machines_[from].host, *machines_[to].host, CanDial(from, to));
 }
 
 }  // namespace grapevine::scenario

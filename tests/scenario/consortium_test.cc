@@ -121,6 +121,31 @@ TEST(Consortium, APeerThatHasStoodStillReadsItsMessagesBeforeItDeclaresDeaths) {
   }
 }
 
+// The peers of org1 are first heard of through others, and are out of reach until they have dialled.
+TEST(Consortium, PeersBehindAFirewallStayAliveOnceTheyHaveConnected) {
+  RunConsortium(ConsortiumEntries(1, 5, "2"), R"(
+blocks: 0
+links: [{from: [org2, org3, org4, org5], to: org1, connects: no}]
+events: [{at: 5s, join: peer1.org2}]
+duration: 90s
+expect: {unprovokedDeaths: 0, presumedDead: 0})");
+}
+
+TEST(Consortium, AFaultyLinkExplainsOnlyTheDeathsAtItsEnds) {
+  // The first peer expects heartbeats more often than the others send them.
+  const std::string organizations =
+      "org1: {peers: 1, core: {peer.gossip.aliveTimeInterval: 1s, peer.gossip.aliveExpirationTimeout: 2s}}, " +
+      ConsortiumEntries(2, 4, "1");
+  const auto unprovoked = [&](const std::string& ends) {
+    return RunConsortium(organizations,
+                         "blocks: 0\nduration: 30s\nevents: [{at: 0s, link: {between: " + ends + ", latency: 5ms}}]")
+        .at("unprovokedDeaths")
+        .value;
+  };
+  EXPECT_GT(unprovoked("[org3, org4]"), 0);
+  EXPECT_EQ(unprovoked("[org1, org4]"), 0);
+}
+
 constexpr char kReturnsWithoutAnchors[] = R"(
 links: [{from: org2, to: orderers, connects: no}]
 blocks: {count: 2, every: 5m, size: 2 kB}
