@@ -29,3 +29,7 @@ if(GRAPEVINE_JOIN_ROOMS AND MOLD)  # The other builds check the order of the lib
 endif()
 set_tests_properties(off_chain PROPERTIES SKIP_RETURN_CODE 77)
 grapevine_extended(install package off_chain image)
+
+add_test(NAME monitoring COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.sh ${PROJECT_SOURCE_DIR})
+set_tests_properties(monitoring PROPERTIES LABELS static SKIP_RETURN_CODE 77)
+grapevine_extended(monitoring)

@@ -1,0 +1,73 @@
+# Prometheus' alerting rules for Grapevine peers (docs/metrics.md#alerts-and-dashboard).
+# If one Prometheus scrapes the peers of several organisations, give each target the label `organization`.
+groups:
+  - name: grapevine
+    rules:
+      - alert: GrapevinePeerDown
+        # A failed scrape has no metrics, so the target is recognised by those of the last day.
+        expr: up == 0 and on (job, instance) max_over_time(grapevine_troubles[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer at its operations endpoint."
+      - alert: GrapevineTrouble
+        expr: grapevine_troubles > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports a trouble of its component {{ $labels.component }}."
+          description: "`grapevine node status` and /troubles give the cause and the remedy."
+      - alert: GrapevineStateDisputed
+        expr: grapevine_state_disputed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Other peers have computed another world state of {{ $labels.channel }} than {{ $labels.instance }}."
+          description: "`grapevine node status` names the first transaction that differs."
+      - alert: GrapevineCertificateExpires
+        expr: grapevine_certificate_expiration_timestamp_seconds - time() < 7 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has less than a week left."
+      - alert: GrapevineNoLeader
+        # Several leaders are no fault: with `peer.gossip.orgLeader`, every peer is one.
+        expr: sum by (organization, channel) (gossip_leader_election_leader) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No peer pulls the blocks of {{ $labels.channel }} from the ordering service."
+      - alert: GrapevineOrderersUnreachable
+        expr: gossip_leader_election_leader == 1 and grapevine_deliver_connected == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} leads in {{ $labels.channel }}, but no orderer delivers blocks to it."
+      - alert: GrapevineValidationBehind
+        # The validated height has not reached what was stored five minutes ago.
+        expr: grapevine_judged_height < ledger_blockchain_height offset 5m
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} validates the blocks of {{ $labels.channel }} more than five minutes late."
+      - alert: GrapevinePrivateDataMissing
+        expr: min_over_time(gossip_privdata_missing[30m]) > gossip_privdata_missing offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks more private data of {{ $labels.channel }} than an hour ago."
+      - alert: GrapevineMembersFlap
+        # A rolling restart brings each member back once.
+        expr: increase(gossip_membership_resurrections[15m]) > 2 * gossip_membership_alive + 5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps losing and finding other peers; check the endpoints and firewalls."
+      - alert: GrapevineMessagesDropped
+        expr: rate(gossip_comm_overflow_count[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps dropping gossip messages, because a send queue is full."
+      - alert: GrapevineFewFileDescriptors
+        expr: process_open_fds > 0.8 * process_max_fds and on (job, instance) grapevine_troubles
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80 % of its limit of open files."

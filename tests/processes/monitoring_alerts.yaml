@@ -1,0 +1,116 @@
+# Cases for `promtool test rules`. Each alert has a peer `bad` for which it fires, and a peer `good` that looks similar.
+rule_files: [../../packaging/monitoring/alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: A peer that is down, and a target that never was a peer
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="bad"}', values: 1 1 0x20}
+      - {series: 'grapevine_troubles{instance="bad", component="ledger"}', values: 0 0 stale}
+      - {series: 'up{instance="good"}', values: 1 1 0x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="GrapevinePeerDown", instance="bad"}', value: 1}]
+
+  - name: Troubles that last, and disputes at once
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_troubles{instance="bad", component="ledger"}', values: 0 1x3}
+      - {series: 'grapevine_troubles{instance="good", component="ledger"}', values: 0 0 0 1 1}
+      - {series: 'grapevine_state_disputed{instance="bad", channel="a"}', values: 0 0 0 0 1}
+      - {series: 'grapevine_state_disputed{instance="good", channel="a"}', values: 0x4}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="GrapevineTrouble", instance="bad"}', value: 1}
+          - {labels: '{alertname="GrapevineStateDisputed", instance="bad"}', value: 1}
+
+  - name: Certificates with six and with eight days left
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_certificate_expiration_timestamp_seconds{instance="bad", use="tls"}', values: 518400x2}
+      - {series: 'grapevine_certificate_expiration_timestamp_seconds{instance="good", use="tls"}', values: 691200x2}
+    alert_rule_test:
+      - alertname: GrapevineCertificateExpires
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: bad, use: tls}
+            exp_annotations: {summary: The tls certificate of bad has less than a week left.}
+
+  - name: No leader, two static leaders, and an elected one
+    interval: 1m
+    input_series:
+      - {series: 'gossip_leader_election_leader{organization="bad", instance="1", channel="a"}', values: 0x10}
+      - {series: 'gossip_leader_election_leader{organization="static", instance="2", channel="a"}', values: 1x10}
+      - {series: 'gossip_leader_election_leader{organization="static", instance="3", channel="a"}', values: 1x10}
+      - {series: 'gossip_leader_election_leader{organization="good", instance="4", channel="a"}', values: 1x10}
+      - {series: 'gossip_leader_election_leader{organization="good", instance="5", channel="a"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname, organization) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="GrapevineNoLeader", organization="bad"}', value: 1}]
+
+  - name: A leader and a follower without an orderer
+    interval: 1m
+    input_series:
+      - {series: 'gossip_leader_election_leader{instance="bad", channel="a"}', values: 1x10}
+      - {series: 'grapevine_deliver_connected{instance="bad", channel="a"}', values: 0x10}
+      - {series: 'gossip_leader_election_leader{instance="good", channel="a"}', values: 0x10}
+      - {series: 'grapevine_deliver_connected{instance="good", channel="a"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="GrapevineOrderersUnreachable", instance="bad"}', value: 1}]
+
+  - name: Validation that falls behind, and validation that is always a few blocks late
+    interval: 1m
+    input_series:
+      - {series: 'ledger_blockchain_height{instance="bad", channel="a"}', values: 100+100x20}
+      - {series: 'grapevine_judged_height{instance="bad", channel="a"}', values: 100+10x20}
+      - {series: 'ledger_blockchain_height{instance="good", channel="a"}', values: 100+100x20}
+      - {series: 'grapevine_judged_height{instance="good", channel="a"}', values: 95+100x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="GrapevineValidationBehind", instance="bad"}', value: 1}]
+
+  - name: Private data that stays missing, and old gaps
+    interval: 1m
+    input_series:
+      - {series: 'gossip_privdata_missing{instance="bad", channel="a"}', values: 0x30 2x40}
+      - {series: 'gossip_privdata_missing{instance="good", channel="a"}', values: 50x65 60x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{alertname="GrapevinePrivateDataMissing", instance="bad"}', value: 1}]
+
+  - name: Members that flap, and a rolling restart of a hundred
+    interval: 1m
+    input_series:
+      - {series: 'gossip_membership_resurrections{instance="bad"}', values: 0+2x15}
+      - {series: 'gossip_membership_alive{instance="bad"}', values: 4x15}
+      - {series: 'gossip_membership_resurrections{instance="good"}', values: 0+10x10 100x5}
+      - {series: 'gossip_membership_alive{instance="good"}', values: 100x15}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="GrapevineMembersFlap", instance="bad"}', value: 1}]
+
+  - name: Steady and single overflows, and the open files of a peer and of another program
+    interval: 1m
+    input_series:
+      - {series: 'gossip_comm_overflow_count{instance="bad"}', values: 0+1x20}
+      - {series: 'gossip_comm_overflow_count{instance="good"}', values: 0x17 500x3}
+      - {series: 'grapevine_troubles{instance="bad", component="ledger"}', values: 0x20}
+      - {series: 'process_open_fds{instance="bad"}', values: 900x20}
+      - {series: 'process_max_fds{instance="bad"}', values: 1024x20}
+      - {series: 'process_open_fds{instance="good"}', values: 900x20}
+      - {series: 'process_max_fds{instance="good"}', values: 1024x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="GrapevineMessagesDropped", instance="bad"}', value: 1}
+          - {labels: '{alertname="GrapevineFewFileDescriptors", instance="bad"}', value: 1}
