@@ -1,6 +1,7 @@
 #include "scenario/life_meter.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "scenario/machines.h"
@@ -54,8 +55,8 @@ bool LifeMeter::AreModels(MachineIndex one, MachineIndex other) const {
 
 void LifeMeter::Happened(const Event& event) {
   using enum Action;
-  if (Has(std::vector{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile}, event.action)) return;
-  const bool is_permanent = !event.lasts && !Has(std::vector{kJoin, kReset, kForget}, event.action);
+  if (Has(std::array{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile}, event.action)) return;
+  const bool is_permanent = !event.lasts && !Has(std::array{kJoin, kReset, kForget}, event.action);
   const base::SteadyTime until =
       is_permanent ? base::SteadyTime::max() : stage_.Now() + event.lasts.value_or(0s) + kLongEnough;
   const std::vector<std::string> affected = AffectedMachines(stage_.scenario(), event);
