@@ -19,6 +19,9 @@ namespace {
 constexpr std::size_t kSlotOfCommitHash = 4;
 // The timeout allows for a line of so many bytes a second, so that a large block is not requested twice.
 constexpr std::size_t kSlowestComparison = 4UL << 10;
+// An answer that is still arriving at the timeout is waited for, in steps, up to a bound.
+constexpr base::Duration kArrivingAnswerStep = std::chrono::seconds(1);
+constexpr base::Duration kLongestArrivingAnswer = std::chrono::minutes(10);
 
 bool IsValidCode(char code) { return code == static_cast<char>(validation::Code::kValid); }
 
@@ -83,9 +86,24 @@ void PeerComparison::Request(base::Bytes own_block) {
   fetched_.own_block = std::move(own_block);
   nonce_ = statetransfer::ComparisonNonce(parts_.environment.random);
   since_ = parts_.environment.executor.Now();
-  step_ = parts_.environment.executor.After(parts_.config.answer_timeout + transfer, [this] { End("timeout"); });
+  step_ = parts_.environment.executor.After(parts_.config.answer_timeout + transfer, [this] { Overdue(); });
   const wire::StateRequest request{.start = fetched_.number, .end = fetched_.number};
   parts_.gossip.Send(wire::NewMessage(request, parts_.channel, nonce_), {peer_.remote()});
+}
+
+// A Fabric peer adds the block's private data, whose size is not known before. Asking the next peer meanwhile would put
+// another copy on the line.
+void PeerComparison::Overdue() {
+  const bool is_arriving = std::ranges::any_of(parts_.gossip.comm().Arrivals(), [this](const comm::Arrival& arrival) {
+    return arrival.peer == peer_.pki_id && arrival.cargo == comm::Cargo::kStateResponse;
+  });
+  if (!is_arriving) return End("timeout");
+  const base::Duration waited = parts_.environment.executor.Now() - since_;
+  if (waited >= kLongestArrivingAnswer) {
+    transfer_time_ += waited;
+    return End("timeout");
+  }
+  step_ = parts_.environment.executor.After(kArrivingAnswerStep, [this] { Overdue(); });
 }
 
 // Only readers of the channel are asked, so the peer that answers is one.

@@ -82,6 +82,7 @@ class PeerComparison {
 
   void Fetch(std::uint64_t number, Fetched next);
   void Request(base::Bytes own_block);
+  void Overdue();
   void Rechecked(const std::optional<Versions>& versions);
   void CompareNewest();
   void NewestFetched(const std::optional<Versions>& versions);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "statetransfer/nonces.h"
 #include "statetransfer/refusal.h"
 
 namespace grapevine::statetransfer {
@@ -86,7 +87,9 @@ void StateResponder::Read(Id id) {
 
 void StateResponder::AddPrivateData(Id id, std::uint64_t first, std::vector<base::Bytes> blocks,
                                     std::size_t max_bytes) {
-  if (!parts_.find_private_data || blocks.empty()) return Respond(id, first, std::move(blocks));
+  if (!parts_.find_private_data || blocks.empty() || WantsBlocksOnly(turns_.request(id).message().nonce)) {
+    return Respond(id, first, std::move(blocks));
+  }
   std::size_t bytes = 0;
   for (const base::Bytes& block : blocks) bytes += block.size();
   const std::uint64_t end = first + blocks.size();

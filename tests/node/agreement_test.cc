@@ -161,6 +161,22 @@ TEST_F(AgreementTest, ASlowLineIsMostlyLeftAlone) {
   EXPECT_TRUE(RunUntil([&] { return agreement_->last() && agreement_->last()->block == 40; }, 5min));
 }
 
+TEST_F(AgreementTest, WaitsForAnAnswerWithMuchPrivateDataAndAsksNobodyElse) {
+  const Server::Play with_private_data = [](const Server::Request& request) {
+    wire::BlockPayload payload = Server::Payload(request.range.first, PeersBlock(request.range.first));
+    payload.private_data.emplace_back(std::string(3'000'000, 'p'));
+    Server::Answer(request, {payload});
+  };
+  Start({with_private_data, with_private_data});
+  world_.network().AddSite({&node_->host()}, {.download = 50'000});
+  GrowFirst(11);
+  RunFor(40s);
+  ASSERT_FALSE(agreement_->last()) << "the line needs a minute";
+  EXPECT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 40s));
+  EXPECT_EQ(Count("timeout"), 0U);
+  EXPECT_EQ(asked_.size(), 1U);
+}
+
 TEST_F(AgreementTest, AsksOnePeerAboutOneBlockOfSoMany) {
   config_.interval_blocks = 10;
   Start({SayTheTruth, SayTheTruth});

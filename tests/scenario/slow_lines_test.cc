@@ -113,6 +113,17 @@ expect: {recovery: 80s, privateCatchUp: 80s, lineBytes: 5 MB, falseDeaths: 0})")
   }
 }
 
+// The comparison of commit hashes asks for the same block.
+TEST(SlowLines, ALargePrivateValueOfTheNewestBlockComesOnce) {
+  RunAsExpected(R"(
+organizations: {org1: {peers: 3, supply: orderers}}
+privateData: org1
+lines: [{site: peer2.org1, bandwidth: 0.5 Mbit/s, latency: 20ms}]
+blocks: {count: 2, every: 15s, size: 100 B, privateSize: 5 MB}
+events: [{at: 40s, join: peer2.org1}]
+expect: {privateCatchUp: 105s, lineBytes: 6.25 MB})");
+}
+
 // Each stream gets less than the lowest rate.
 TEST(SlowLines, BftChannelsShareAThinLine) {
   RunAsExpected(R"(
