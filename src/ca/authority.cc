@@ -42,6 +42,11 @@ constexpr std::array<Route, 19> kRoutes = {{
 
 Outcome Serve(const Route& route, Call& call) {
   const bool is_open = route.authenticate == nullptr;
+  // Fabric's CA decodes the body of these three before it looks at the header.
+  if (route.path == "register" || route.path == "revoke" || route.path == "gencrl") {
+    if (call.request.body.empty()) return Refuse(400, 4, "Empty request body");
+    if (auto checked = call.CheckBody(); !checked) return std::unexpected(checked.error());
+  }
   if (!is_open && call.request.authorization.empty()) return Refuse(401, 2, "No authorization header");
   std::string name = call.target.Argument("ca");
   if (name.empty()) {

@@ -294,6 +294,15 @@ TEST_F(CaTest, RenamesAffiliationsWithAllBelowThem) {
               ::testing::ElementsAre("a", "a.b", "a.b.department1", "a.b.department2", "org2", "org2.department1"));
 }
 
+TEST_F(CaTest, ReportsAnEmptyBodyBeforeAMissingTokenWhereFabricDoes) {
+  for (const char* target : {"/register", "/revoke", "/gencrl"}) {
+    EXPECT_EQ(Ask({{"method", "POST"}, {"target", target}}), 4) << target;
+    EXPECT_EQ(Ask({{"method", "POST"}, {"target", target}, {"body", "{"}}), 5) << target;
+    EXPECT_EQ(Ask({{"method", "POST"}, {"target", target}, {"body", "{}"}}), 2) << target;
+  }
+  EXPECT_EQ(Ask({{"method", "POST"}, {"target", "/enroll"}}), 2);
+}
+
 TEST_F(CaTest, RefusesMalformedBodies) {
   const std::string deep = std::string(20000, '[') + std::string(20000, ']');
   for (const std::string& body : {std::string("[]"), deep, R"({"attrs":)" + deep + "}",
