@@ -70,13 +70,18 @@ void PrintSummary(const FoundNetwork& network, const std::string& text, std::ost
   row("organisations", organizations);
   row("channels", channels);
   row("chaincodes", chaincodes);
-  std::vector<std::string> lines;
   std::size_t number = 1;
+  bool is_task = false;  // The comment goes on in lines that are indented.
   for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(rest.find('\n') + 1), ++number) {
+    constexpr std::string_view kTaskMark = "# TODO: ";
     const std::string_view line = base::Trim(rest.substr(0, rest.find('\n')));
-    if (line.starts_with("# GUESS:") || line.starts_with("# GAP:")) lines.push_back(std::to_string(number));
+    is_task = line.starts_with(kTaskMark) || (is_task && line.starts_with("#   "));
+    if (line.starts_with(kTaskMark)) {
+      fmt::print(out, "{}:{}: {}\n", kPlanFileName, number, line.substr(kTaskMark.size()));
+    } else if (is_task) {
+      fmt::print(out, " {}\n", line.substr(1));
+    }
   }
-  if (!lines.empty()) row("check lines", lines);
 }
 
 // What the network has copied is no part of the project, and must not change the result of a second search.

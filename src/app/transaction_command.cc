@@ -106,7 +106,7 @@ void PrintDevCall(const json& call, bool is_in_block, std::ostream& out) {
     row("where", "in no block of channel " + call.value("channel", ""));
     for (const char* name : {"creator", "chaincode", "function"}) row(name, call.value(name, ""));
   }
-  for (const char* name : {"response", "remedy"}) row(name, call.value(name, ""));
+  for (const char* name : {"response", "panic", "remedy"}) row(name, call.value(name, ""));
   for (const std::string& warning : call.value("warnings", std::vector<std::string>())) row("warning", warning);
   const auto print_differences = [&](const char* list, const std::vector<std::string>& names) {
     for (const json& one : call.value(list, json::array())) {

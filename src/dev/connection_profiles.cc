@@ -2,6 +2,11 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <ranges>
+
+#include "base/text.h"
+#include "project/project_files.h"
+#include "project/yaml_tree.h"
 
 namespace grapevine::app {
 
@@ -72,7 +77,106 @@ class ProfileMaker {
   const bool is_fablo_;
 };
 
+// Edits the text of a project's profile, so that all other entries, the comments and the layout stay.
+struct ProfileRenewal {
+  using Node = base::YamlNode;
+
+  std::string Run(const Node& root) {
+    const auto renew = [&](const char* list, const DevNode& node, const std::string& alias, const char* scheme,
+                           bool has_tls) {
+      for (const Node& entry : root[list].Entries()) {
+        const std::string name =
+            entry["caName"].TextOr(entry["grpcOptions"]["ssl-target-name-override"].TextOr(entry.key));
+        if (entry.key != node.name && name != alias) continue;
+        Replace(entry["url"], scheme + ((has_tls ? "s://" : "://") + DevAddress(node.port)));
+        RenewPath(entry["tlsCACerts"]["path"], layout.TlsRoot(plan.organization(node.msp_id)));
+        for (const Node* pem : entry["tlsCACerts"]["pem"].Elements())
+          RenewPem(*pem, keys.organizations.at(node.msp_id).tls_ca.certificate);
+      }
+    };
+    for (const DevNode& one : plan.peers) renew("peers", one, one.name, "grpc", plan.has_tls);
+    for (const DevNode& one : plan.orderers) renew("orderers", one, one.name, "grpc", plan.has_tls);
+    for (const DevOrganization& one : plan.organizations) {
+      if (const auto& ca = one.ca)
+        renew("certificateAuthorities", {ca->host, one.msp_id, ca->port}, ca->name, "http", ca->has_tls);
+    }
+    RenewOtherPaths(root);
+    for (const auto& [at, edit] : edits | std::views::reverse) text.replace(at, edit.first, edit.second);
+    return text;
+  }
+
+  std::size_t Find(const Node& node, std::string_view part) const {
+    std::size_t at = 0;
+    for (int line = 1; line < node.line; ++line) at = text.find('\n', at) + 1;
+    at = text.find(part, at + static_cast<std::size_t>(node.column - 1));
+    if (at == std::string::npos) node.Fail("it cannot be renewed: write it without escaped characters");
+    return at;
+  }
+
+  void Replace(const Node& node, const std::string& now) {
+    if (node && node.Text() != now) edits.try_emplace(Find(node, node.text), node.text.size(), now);
+  }
+
+  // The new lines are separated as the old ones are: by \n in JSON, and by indentation in YAML.
+  void RenewPem(const Node& node, const std::string& root) {
+    const std::vector<std::string> lines = project::SplitAt(root, "\n");
+    if (!node.Text().contains(lines.back())) return;
+    const std::size_t begin = Find(node, lines.front()) + lines.front().size();
+    const std::string old = text.substr(begin, text.find(lines.back(), begin) - begin);
+    const std::string separator = old.substr(0, old.find_first_not_of("\\nr\r\n\t "));
+    std::string now;
+    for (std::size_t i = 1; i + 1 < lines.size(); ++i) now += separator + lines[i];
+    edits.try_emplace(begin, old.size(), now + separator);
+  }
+
+  // A relative path begins at the application's working folder, which may be any folder above the profile.
+  void RenewPath(const Node& node, const std::string& now) {
+    const std::string content = ReadPlainFile(now, "a file").value_or("");
+    const auto reaches = [&](const std::string& folder) {
+      return ReadPlainFile(std::filesystem::path(layout.root) / folder / node.text, "a file") == content;
+    };
+    if (!content.empty() && std::ranges::none_of(project::FoldersAbove(file), reaches)) Replace(node, now);
+  }
+
+  void RenewOtherPaths(const Node& node) {
+    for (const Node& child : node.children) RenewOtherPaths(child);
+    for (const DevOrganization& one : plan.organizations) {
+      const std::size_t at = node.text.find("/" + one.domain() + "/");
+      if (node.key != "path" || at == std::string::npos) continue;
+      std::filesystem::path now = layout.Organization(one) + node.text.substr(at + 1 + one.domain().size());
+      RenewPath(node, now.parent_path().filename() == "keystore" ? now.replace_filename(one.key_file) : now);
+    }
+  }
+
+  const DevLayout& layout;
+  const DevPlan& plan;
+  const DevKeys& keys;
+  const std::string& file;
+  std::string text;
+  std::map<std::size_t, std::pair<std::size_t, std::string>> edits{};  // the old size and the new text, by position
+};
+
 }  // namespace
+
+base::Result<void> RenewProfiles(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys, std::ostream& out) {
+  for (const DevCopy& profile : plan.profiles) {
+    const std::string path = layout.root + "/" + profile.to;
+    if (auto inside = CheckInside(layout, path); !inside) return inside;
+    const auto old = ReadPlainFile(path, "a connection profile");
+    if (!old) return base::Wrap(old.error(), "{}", profile.place);
+    ProfileRenewal renewal{layout, plan, keys, profile.to, base::DecodeText(*old)};
+    const auto now = project::ReadYaml(*old, profile.to, [&](const base::YamlNode& root) { return renewal.Run(root); });
+    if (!now) return std::unexpected(now.error());
+    if (*now == *old) continue;
+    const std::string kept = layout.own() + "/profiles/" + profile.to;
+    std::error_code ignored;
+    auto put = std::filesystem::exists(kept, ignored) ? base::Result<void>() : PutFile(kept, *old, kSecretFile);
+    if (put) put = PutFile(path, *now, std::filesystem::status(path, ignored).permissions());
+    if (!put) return std::unexpected(put.error());
+    out << Printable(fmt::format("{}: '{}' is renewed; the original is '{}'", profile.place, profile.to, kept)) << '\n';
+  }
+  return {};
+}
 
 DevFiles ConnectionProfiles(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys) {
   DevFiles files;

@@ -10,4 +10,8 @@ namespace grapevine::app {
 // it. Pure function.
 DevFiles ConnectionProfiles(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys);
 
+// Renews the certificates, paths and addresses in the plan's `profiles`, and writes a line about each file that has
+// changed. It blocks on the disk, and the keys must have been written. An error names the file and the line.
+base::Result<void> RenewProfiles(const DevLayout& layout, const DevPlan& plan, const DevKeys& keys, std::ostream& out);
+
 }  // namespace grapevine::app

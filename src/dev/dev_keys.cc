@@ -10,6 +10,7 @@
 #include "dev/ignored_keys.h"
 #include "dev/planned_identities.h"
 #include "msp/certificate.h"
+#include "project/texts.h"
 #include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
@@ -44,13 +45,21 @@ Result<KeySeed> KeepSeed(const DevLayout& layout) {
   return seed;
 }
 
+// Fabric CA's client names a root after the server's host, its port and this text.
+std::string EnrolledRootSuffix(const DevAuthority& ca) {
+  return (ca.name.empty() ? "" : "-" + project::ReplaceAll(project::ReplaceAll(ca.name, ".", "-"), "/", "-")) + ".pem";
+}
+
 // Adds the names under which Fabric CA's client stores the same certificates. Applications open one name or the other.
 void AddEnrolledNames(const DevOrganization& planned, const testnet::Organization& made, DevFiles& files) {
   // The test network's ordering organisation has its TLS root only once, so replacing that file replaces the root.
   const bool only_orders =
       !made.nodes.empty() && std::ranges::count(made.nodes, testnet::Role::kPeer, &testnet::Member::role) == 0;
   if (!only_orders) files["msp/tlscacerts/ca.crt"] = made.tls_ca.certificate;
+  const std::string root = fmt::format("msp/cacerts/localhost-{}{}", planned.ca->port, EnrolledRootSuffix(*planned.ca));
+  files[root] = made.ca.certificate;
   for (const testnet::Member& user : made.users) {
+    files["users/" + user.name + "/" + root] = made.ca.certificate;
     files["users/" + user.name + "/msp/signcerts/cert.pem"] = user.certificate;
   }
   for (const testnet::Member& node : made.nodes) {
@@ -115,7 +124,7 @@ void KeepEnrolledCertificates(DevFiles& files) {
 
 // Removes what an earlier plan has left and what would confuse clients: a key or root under another name, and the
 // settings of node OUs.
-void RemoveOutdatedFiles(const testnet::Organization& made, const DevFiles& files) {
+void RemoveOutdatedFiles(const DevOrganization& planned, const testnet::Organization& made, const DevFiles& files) {
   std::error_code ignored;
   for (const auto& [name, content] : files) {
     const std::filesystem::path folder = std::filesystem::path(name).parent_path();
@@ -125,7 +134,9 @@ void RemoveOutdatedFiles(const testnet::Organization& made, const DevFiles& file
     const bool has_roots = folder.filename() == "cacerts";
     if (folder.filename() != "keystore" && !has_roots) continue;
     for (const std::string& other : runtime::ListFolder(folder).value_or(std::vector<std::string>())) {
-      if (other == name || (has_roots && !other.ends_with("-cert.pem"))) continue;
+      const bool is_own_name = other.ends_with("-cert.pem") || (planned.ca && other.contains("/cacerts/localhost-") &&
+                                                                other.ends_with(EnrolledRootSuffix(*planned.ca)));
+      if (files.contains(other) || (has_roots && !is_own_name)) continue;
       if (has_roots ? IsRootFile(other, made.ca) : ReadPlainFile(other, "a key") == content)
         std::filesystem::remove(other, ignored);
     }
@@ -197,7 +208,7 @@ Result<std::vector<std::string>> WriteKeys(const DevLayout& layout, const DevPla
     if (done) done = PutFiles(layout, trees.at(planned.msp_id));
     if (done && planned.ca && !planned.ca->home.empty()) done = WriteAuthorityHome(layout, planned, keys, warnings);
     if (!done) return std::unexpected(done.error());
-    RemoveOutdatedFiles(keys.organizations.at(planned.msp_id), trees.at(planned.msp_id));
+    RemoveOutdatedFiles(planned, keys.organizations.at(planned.msp_id), trees.at(planned.msp_id));
   }
   return warnings;
 }

@@ -71,6 +71,7 @@ Result<void> DevNetwork::WriteFiles() {
   if (auto put = PutFiles(layout, ConnectionProfiles(layout, plan, keys_)); !put) return put;
   const auto copied = MakeCopies(layout, plan);
   if (!copied) return std::unexpected(copied.error());
+  if (auto renewed = RenewProfiles(layout, plan, keys_, world_.terminal); !renewed) return renewed;
   for (const std::string& warning : warnings) world_.Say("Warning: " + warning);
   for (const std::string& note : *copied) world_.Say(note);
   const Result<void> cleared = setup_.is_continued ? states().FinishRestore() : RemoveChain();
@@ -92,6 +93,10 @@ void DevNetwork::BeginBuilds() {
     if (std::ranges::count(chaincodes_, planned.name, &DevChaincode::name) > 0) continue;
     DevChaincode& chaincode =
         chaincodes_.emplace_back(world_, processes_, planned.name, static_cast<std::uint16_t>(debug_port));
+    // builder.sh starts a chaincode in Go in this folder, if it exists.
+    const std::string empty = setup_.layout.Chaincode(planned.name) + "/empty";
+    (void)runtime::RemoveFolder(empty);
+    if (options_.is_checked && !chaincode.Built().is_service) (void)files_.MakeFolder(empty);
     chaincode.BeginBuild();
     if (chaincode.is_debugged() && debug_port != 0) debug_port += setup_.plan.peers.size();
   }

@@ -85,8 +85,12 @@ Result<std::unique_ptr<DevLog>> DevNodes::OpenLog(const std::string& node, const
     if (shows_warnings_) show("node", Printable(line));
   };
   const auto correct = [this](std::string_view line) { return CorrectCall(world_.plan, line, "", ""); };
+  const auto said = [this, show, node](std::string_view label, std::string_view line) {
+    show(label, line);
+    calls_.AddOutput(node, label, line);
+  };
   return std::make_unique<DevLog>(world_.layout.Log(node), std::move(*spec),
-                                  DevLog::Listener{.chaincode_said = show, .warned = warn, .find_correction = correct});
+                                  DevLog::Listener{.chaincode_said = said, .warned = warn, .find_correction = correct});
 }
 
 runtime::PeerHost DevNodes::HostOf(DevLog& log) const {

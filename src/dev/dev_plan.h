@@ -117,7 +117,8 @@ struct DevPlan {
   std::vector<DevChannel> channels{};
   std::vector<DevDefinition> chaincodes{};
   std::vector<DevCopy> copies{};
-  std::string chaincodes_place{};  // "FILE:LINE" of that key, or "FILE"; empty if the plan is not from a file
+  std::vector<DevCopy> profiles{};  // Each `to` is a connection profile of the project, which is renewed.
+  std::string chaincodes_place{};   // "FILE:LINE" of that key, or "FILE"; empty if the plan is not from a file
   bool has_tls = true;
   bool has_couchdb_rules = false;
   std::string configtx{};       // the path of the project's configtx.yaml; empty: there is none

@@ -41,7 +41,7 @@ class PlanReader {
   explicit PlanReader(const std::string& file) : file_(file) {}
 
   DevPlan Read(const YamlNode& root) {
-    Allow(root, {"configtx", "tls", "couchdb", "organizations", "channels", "chaincodes", "copies"});
+    Allow(root, {"configtx", "tls", "couchdb", "organizations", "channels", "chaincodes", "copies", "profiles"});
     if (root["configtx"]) plan_.configtx = Path(root["configtx"]);
     plan_.has_tls = FlagOr(root["tls"], true);
     plan_.has_couchdb_rules = FlagOr(root["couchdb"], false);
@@ -57,6 +57,8 @@ class PlanReader {
     if (plan_.channels.empty()) plan_.channels.push_back({.name = "mychannel", .place = Place(root)});
     for (const YamlNode* one : List(root["chaincodes"], kMaxPlannedChaincodes)) ReadChaincode(*one);
     for (const YamlNode* one : root["copies"].Elements()) ReadCopy(*one);
+    for (const YamlNode* one : root["profiles"].Elements())
+      plan_.profiles.push_back({.to = InnerPath(*one), .place = Place(*one)});
     const auto listed = std::ranges::find(root.children, "chaincodes", &YamlNode::key);
     plan_.chaincodes_place = listed == root.children.end() ? file_ : fmt::format("{}:{}", file_, listed->key_line);
     return std::move(plan_);

@@ -16,6 +16,7 @@
 #include <cstring>
 #include <filesystem>
 #include <limits>
+#include <tuple>
 #include <vector>
 
 #include "base/ascii.h"
@@ -38,6 +39,7 @@ constexpr char kControlSocket[] = "/control.sock";
 constexpr char kFolderFile[] = "/folder";
 constexpr char kStartingFile[] = "/starting";  // It names the folder, too, but from the beginning.
 constexpr char kProcessFile[] = "/process";
+constexpr char kOriginFile[] = "/origin";
 constexpr int kMaxEntriesOfPort = 1000;  // networks in namespaces of their own can have equal ports
 constexpr base::Duration kStopTimeout = std::chrono::minutes(1);
 constexpr base::Duration kBetweenLockAttempts = std::chrono::milliseconds(5);  // flock has no timeout
@@ -92,7 +94,8 @@ std::vector<RunningNetwork> ListRunning(const std::string& entries, NetworkStage
                        .plan = *plan,
                        .socket = entry + kControlSocket,
                        .process = process.value_or(0),
-                       .is_ready = is_ready});
+                       .is_ready = is_ready,
+                       .origin = runtime::ReadFile(entry + kOriginFile, "an entry").value_or("")});
   }
   std::ranges::sort(running, {}, [](const RunningNetwork& network) { return network.layout.root; });
   return running;
@@ -170,7 +173,8 @@ NetworkEntry::~NetworkEntry() {
 std::string NetworkEntry::socket() const { return path_ + kControlSocket; }
 
 Result<void> NetworkEntry::PublishStart(const std::string& folder) const {
-  return PutFile(path_ + kStartingFile, folder);
+  const auto put = PutFile(path_ + kOriginFile, FullPath("."));
+  return put ? PutFile(path_ + kStartingFile, folder) : put;
 }
 
 Result<void> NetworkEntry::Publish(const std::string& folder) const {
@@ -205,21 +209,28 @@ Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage
   if (!entries) return std::unexpected(entries.error());
   if (const char* const named = std::getenv("GRAPEVINE_DEV"); folder.empty() && named != nullptr) folder = named;
   const std::string wanted = FullPath(folder.empty() ? "." : folder);
-  const std::vector<RunningNetwork> running = ListRunning(*entries, stage);
-  std::vector<std::string> folders;
-  for (const RunningNetwork& network : running) {
-    if (network.layout.root == wanted || (folder.empty() && running.size() == 1)) return network;
-    folders.push_back(network.layout.root);
+  const auto nearness = [&](const RunningNetwork& network) {
+    const auto above = [&](const std::string& path) {
+      return (wanted + "/").starts_with(path + "/") ? path.size() : 0;
+    };
+    return std::tuple(std::max(above(network.layout.root), above(network.origin)), network.layout.root == wanted,
+                      network.is_ready || stage != NetworkStage::kReady);
+  };
+  std::vector<RunningNetwork> running = ListRunning(*entries, NetworkStage::kStartingOrReady);
+  if (!folder.empty()) std::erase_if(running, [&](const RunningNetwork& one) { return one.layout.root != wanted; });
+  if (running.empty()) {
+    return Fail(ErrorCode::kNotFound, "no development network runs{}: start one with `grapevine dev`",
+                folder.empty() ? "" : " in '" + wanted + "'");
   }
-  for (const RunningNetwork& network : ListRunning(*entries, NetworkStage::kStartingOrReady)) {
-    if (network.is_ready || (folder.empty() ? !running.empty() : network.layout.root != wanted)) continue;
+  const RunningNetwork& nearest = *std::ranges::max_element(running, {}, nearness);
+  if (!nearest.is_ready && stage == NetworkStage::kReady) {
     return Fail(ErrorCode::kNotFound, "the development network in '{}' is still starting: wait until it is ready",
-                network.layout.root);
+                nearest.layout.root);
   }
-  if (!folder.empty()) {
-    return Fail(ErrorCode::kNotFound, "no development network runs in '{}': start one with `grapevine dev`", wanted);
-  }
-  if (running.empty()) return Fail(ErrorCode::kNotFound, "no development network runs: start one with `grapevine dev`");
+  if (std::ranges::count(running, nearness(nearest), nearness) == 1) return nearest;
+  std::vector<std::string> folders;
+  for (const RunningNetwork& one : running)
+    folders.push_back(one.layout.root + (one.origin.empty() ? "" : " (started in " + one.origin + ")"));
   return Fail(ErrorCode::kInvalid, "several development networks run; name one with --folder or GRAPEVINE_DEV: {}",
               fmt::join(folders, ", "));
 }

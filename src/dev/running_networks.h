@@ -48,6 +48,7 @@ struct RunningNetwork {
   std::string socket;    // takes the calls of dev_protocol.h
   pid_t process = 0;     // a network of an earlier release does not tell it
   bool is_ready = true;  // if not, the plan is empty, and the network can only be stopped
+  std::string origin{};  // the working folder in which it was started, if it tells that
 };
 
 enum class NetworkStage { kReady, kStartingOrReady };
@@ -60,8 +61,9 @@ std::string FindAdminSocket(const RunningNetwork& network, const std::string& pe
 // Returns the networks in the order of their folders.
 base::Result<std::vector<RunningNetwork>> ListRunningNetworks(NetworkStage stage = NetworkStage::kReady);
 
-// Returns the network in `folder`; if that is empty, the one that GRAPEVINE_DEV names, else that of the working folder,
-// else the only one. kNotFound if there is none, kInvalid if there are several to choose from.
+// Returns the network in `folder`; if that is empty, the one that GRAPEVINE_DEV names, else the one that runs or was
+// started in the working folder or nearest above it, else the only one. kNotFound if there is none, kInvalid if there
+// are several to choose from.
 base::Result<RunningNetwork> FindRunningNetwork(std::string folder, NetworkStage stage = NetworkStage::kReady);
 
 // Makes a call of dev_protocol.h at the network that FindRunningNetwork finds, and returns the answer.

@@ -229,13 +229,13 @@ base::Result<FoundCa> CaOf(const ComposeService& service, const ProjectFiles& fi
     if (const std::string boot = setting("boot", "-b"); boot.contains(':')) ca.admin = boot;
     ReadCaIdentities(AtPath(root, "registry.identities"), ca);
     if (!IsKnown(ca.admin) || ca.admin.starts_with(':') || ca.admin.ends_with(':')) {
-      ca.notes.emplace_back("GAP: the CA's administrator comes from a variable that nothing sets; correct `admin`.");
+      ca.notes.emplace_back("TODO: the CA's administrator comes from a variable that nothing sets; correct `admin`.");
       ca.admin = FoundCa{}.admin;
     }
     if (ca.port == 0)
       ca.notes.push_back(fmt::format("GUESS: {} publishes no port for the CA, so it gets a free one.", service.file));
     if (!IsKnown(ca.name))
-      ca.notes.push_back(fmt::format("GAP: the CA's name is {}; correct it.", std::exchange(ca.name, "")));
+      ca.notes.push_back(fmt::format("TODO: the CA's name is {}; correct `name`.", std::exchange(ca.name, "")));
     ca.max_enrollments = base::ParseNumber<int>(setting("registry.maxenrollments", "")).value_or(-1);
     if (!setting("ca.certfile", "").contains('/')) ca.subject = RootSubject(root, setting("csr.cn", ""));
     if (is_on("ldap.enabled") || !setting("intermediate.parentserver.url", "-u").empty()) {

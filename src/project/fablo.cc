@@ -154,10 +154,10 @@ class FabloReader {
       if (chaincode.path.empty()) chaincode.path = ".";
     } else {
       chaincode.notes.emplace_back(
-          "GAP: Fablo starts this chaincode from an image. Add its path, or start it yourself.");
+          "TODO: Fablo starts this chaincode from an image. Add its path, or start it yourself.");
     }
     if (chaincode.is_init_required) {
-      chaincode.notes.emplace_back("GAP: Init must be called first: add `calls: [[FUNCTION, ARGUMENT]]`.");
+      chaincode.notes.emplace_back("TODO: Init must be called first: add `calls: [[FUNCTION, ARGUMENT]]`.");
     }
     if (chaincode.policy.empty() && is_fabric_3_) chaincode.policy = "AND (" + Principals(channel->members) + ")";
     std::size_t least = kMaxFoundCount;

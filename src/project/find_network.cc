@@ -271,13 +271,16 @@ void ResolveConflicts(FoundNetwork& network) {
   }
 }
 
-void AvoidForeignKeys(const ProjectFiles& files, FoundNetwork& network) {
+void AvoidForeignKeys(const Evidence& evidence, FoundNetwork& network) {
   for (FoundOrganization& organization : network.organizations) {
-    if (!files.has_foreign_keys(organization.folder)) continue;
+    if (!evidence.files.has_foreign_keys(organization.folder)) continue;
+    const bool is_opened = std::ranges::any_of(evidence.application.paths, [&](const Candidate& one) {
+      return one.place.rank != Rank::kDistant && one.value.contains("/" + LastPartOf(organization.folder));
+    });
     organization.notes.push_back(
-        fmt::format("GAP: {} has the keys of another network, which are never overwritten. If the application looks "
+        fmt::format("{}: {} has the keys of another network, which are never overwritten. If the application looks "
                     "there, move them away and name that folder here.",
-                    organization.folder));
+                    is_opened ? "TODO" : "GAP", organization.folder));
     for (FoundCopy& copy : network.copies) {
       const std::string& profile = organization.connection_profile;
       if (IsWithin(copy.from, organization.folder) || (!profile.empty() && copy.from.starts_with(profile + ".")))
@@ -294,8 +297,9 @@ void AvoidForeignKeys(const ProjectFiles& files, FoundNetwork& network) {
 void CheckFolderOfFablo(const ProjectFiles& files, FoundChaincode& chaincode) {
   if (chaincode.path.empty() || chaincode.path == "." || files.HasFolder(chaincode.path)) return;
   chaincode.is_started = IsWithin(chaincode.path, "..");
-  chaincode.notes.push_back(chaincode.is_started ? "GUESS: the path lies outside the project, and was not checked."
-                                                 : fmt::format("GAP: the project has no folder {}.", chaincode.path));
+  chaincode.notes.push_back(chaincode.is_started
+                                ? "GUESS: the path lies outside the project, and was not checked."
+                                : fmt::format("TODO: the project has no folder {}; correct `path`.", chaincode.path));
 }
 
 void NoteFullLists(const Evidence& evidence, Notes& notes) {
@@ -377,7 +381,7 @@ Result<FoundNetwork> FindNetwork(const ProjectFiles& files, const std::string& s
   ResolveConflicts(*network);
   DecidePaths(evidence, *network);
   NoteUnmetNames(evidence, *network);
-  AvoidForeignKeys(files, *network);
+  AvoidForeignKeys(evidence, *network);
   network->notes.insert(network->notes.end(), limits.begin(), limits.end());
   if (!files.problems.empty())
     network->notes.push_back("GAP: files are ignored. " + SomeOf({files.problems.begin(), files.problems.end()}));

@@ -16,7 +16,8 @@ namespace grapevine::app::project {
 // The readers refuse a count of nodes or users above this one.
 inline constexpr std::size_t kMaxFoundCount = 200;
 
-// Each note is a comment of its own; it begins with "GUESS: " or "GAP: " if the user should check it.
+// Each note is a comment of its own; it begins with "TODO: " and has a remedy if the application will not work as it
+// is, and with "GUESS: " or "GAP: " if it may explain a later surprise.
 using Notes = std::vector<std::string>;
 
 struct FoundNode {
@@ -111,6 +112,7 @@ struct FoundNetwork {
   std::vector<FoundChannel> channels;
   std::vector<FoundChaincode> chaincodes;
   std::vector<FoundCopy> copies;
+  std::vector<FoundCopy> profiles;  // Each `to` is a connection profile of the project, which needs renewing.
   Notes notes;
 };
 

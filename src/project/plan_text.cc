@@ -64,7 +64,7 @@ class PlanWriter {
   std::string Write(const FoundNetwork& network) {
     Comment("The network that `grapevine dev` starts in this folder. `grapevine dev init` wrote this file" +
             (network.source.empty() ? "" : " from " + network.source) +
-            "; it is yours to edit. Check each GUESS and GAP. A port of 0 is any free one.");
+            "; it is yours to edit. Only a TODO needs an action. A port of 0 is any free one.");
     for (const std::string& note : network.notes) Comment(note);
     Optional("configtx", network.configtx);
     Line(fmt::format("tls: {}", network.has_tls));
@@ -89,6 +89,11 @@ class PlanWriter {
     for (const FoundCopy& copy : network.copies) {
       if (std::exchange(last_note, copy.note) != copy.note) Comment(copy.note);
       Line(fmt::format("{}- {{from: {}, to: {}}}", copy.is_made ? "" : "# ", Scalar(copy.from), Scalar(copy.to)));
+    }
+    if (!network.profiles.empty()) Section("profiles");
+    for (const FoundCopy& profile : network.profiles) {
+      if (std::exchange(last_note, profile.note) != profile.note) Comment(profile.note);
+      Line((profile.is_made ? "- " : "# - ") + Scalar(profile.to));
     }
     return std::move(text_);
   }

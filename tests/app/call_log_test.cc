@@ -125,6 +125,48 @@ TEST_F(CallLogTest, WithoutSuccessesOnlyFailuresAreToldAndEachOnce) {
   EXPECT_THAT(Told(), ::testing::MatchesRegex("query  [^\n]*Sell  failed: too low  [^\n]*\n"));
 }
 
+TEST_F(CallLogTest, OutputBelongsToTheCallThatRunsOrHasJustEnded) {
+  Execute("one", "1", {});
+  auto ended = log_.BeginAtPeer("one", ProposalOf("2"));
+  log_.AddOutput("one", "shop_1.0", "<b>\x1b");
+  log_.AddOutput("two", "shop", "of another peer");
+  log_.AddOutput("one", "shopping", "of another chaincode");
+  ended(std::make_shared<const Ran>(Ran{.error = "stream terminated"}));
+  log_.AddOutput("one", "shop", "panic: no luck");
+  scheduler_.RunFor(1h);
+  log_.AddOutput("one", "shop", "much later");
+  EXPECT_FALSE(Details(0).contains("output"));
+  EXPECT_EQ(Details(1)["output"], "<b>\\u001b\npanic: no luck\n");
+  EXPECT_EQ(Details(1)["panic"], "panic: no luck");
+
+  Execute("one", "3", {});
+  for (int i = 0; i < 100; ++i) log_.AddOutput("one", "shop", std::string(1000, 'x'));
+  EXPECT_LE(Details(2)["output"].get<std::string>().size(), 8000U);
+}
+
+TEST_F(CallLogTest, ThePageLearnsWhenACheckBeginsAndEnds) {
+  Execute("one", "1", {});
+  base::Handle check = log_.Retain(IdOf("1"));
+  const auto during = nlohmann::json::parse(log_.List(""));
+  EXPECT_TRUE(during["calls"].at(0).contains("checking"));
+  check.Reset();
+  EXPECT_FALSE(nlohmann::json::parse(log_.List(during["next"].get<std::string>()))["calls"].at(0).contains("checking"));
+}
+
+TEST_F(CallLogTest, AnIgnoredErrorAndAFailureAtOnePeerAreFindings) {
+  std::vector<std::string> kinds;
+  const auto found = [&](const LoggedCall&, const check::Finding& one) {
+    kinds.emplace_back(check::NameOfFinding(one.kind));
+  };
+  const base::Handle observing = log_.Observe({.found = found});
+  Ran ignoring = Writing("new");
+  ignoring.exchanges.back().answer = base::Fail(base::ErrorCode::kDenied, "no writes after a paginated query");
+  Execute("one", "1", ignoring);
+  Execute("one", "2", {.error = "no luck"});
+  Execute("two", "2", Writing("new"));
+  EXPECT_THAT(kinds, ::testing::ElementsAre("ignored-error", "fails-at-one-peer"));
+}
+
 TEST_F(CallLogTest, ALateRequestIsAWarningOnlyIfTheTransactionHasSucceeded) {
   const Request late = Ask(Request::PUT_STATE, "b").request;
   Execute("one", "1", {.error = "timeout"});

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "app/temporary_folder.h"
+#include "base/base64.h"
 #include "dev/check/cause_search.h"
 #include "dev/check/conflict_risks.h"
 #include "dev/check/mistakes.h"
@@ -187,6 +188,23 @@ TEST(CheckReplay, EachCallOfAChaincodeIsAPartWithItsOwnRequestsAndResponse) {
   EXPECT_EQ(described, "cc@one 4 ''; bank@one 1 '1'; bank@one 1 '2'; cc@two 1 '3'; ");
 }
 
+TEST(CheckReplay, AFailureAndOtherPrivateDataAreNoPublicDifference) {
+  const Part part = PartsOf({Answered(Put("a", "1")), Answered(Put("b", "2", "own"))})->front();
+  const auto differs = [&](const std::vector<Message>& requests, const Message& end = Completed()) {
+    Replay replay(part);
+    for (const Message& request : requests) AnswerOf(replay, request);
+    replay.End(end);
+    return replay.DiffersInPublic();
+  };
+  protos::GetState secret;
+  secret.set_collection("other");
+  EXPECT_FALSE(differs({Put("a", "1")}));
+  EXPECT_FALSE(differs({}, MessageOf(Message::ERROR, secret)));
+  EXPECT_FALSE(differs({MessageOf(Message::GET_STATE, secret)}));
+  EXPECT_TRUE(differs({Put("a", "2"), Put("b", "2", "own")}));
+  EXPECT_TRUE(differs({Get("other")}));
+}
+
 TEST(CheckReplay, AnIncompleteRecordIsRefused) {
   EXPECT_FALSE(PartsOf({}, true));
   Exchange timed_out = Answered(Call("bank", "1"));
@@ -363,10 +381,21 @@ TEST(CheckLeaks, OnlyValuesThatAreWorthKeepingSecretCountAndTheyAreNotShown) {
   EXPECT_NE(find("Inn & Sons", R"(Inn \u0026 Sons)"), "");
   EXPECT_NE(find(R"({"to":"Inn & Sons\nDock 4"})", R"(Inn & Sons\nDock 4)"), "");
   EXPECT_EQ(find("Nuts & bolts", "Nuts & bolts"), "");
+  for (const char* text : {"", "a", "ab"})
+    EXPECT_NE(find("broken left arm", base::EncodePaddedBase64(text + std::string("broken left arm!"))), "") << text;
+  EXPECT_NE(find("broken left arm", base::ToHex("broken left arm")), "");
+  for (const char* text : {R"({"id":1,"Price": 7})", R"("{\"price\":\"7.0\"}")", "price=7"})
+    EXPECT_THAT(find(R"({"grade":"B","price":7})", text), HasSubstr("of a key (collection deals)")) << text;
+  for (const char* text : {R"({"price":70})", R"({"price":7.5})", R"({"list_price":7})", R"({"size":7})", "price7"})
+    EXPECT_EQ(find(R"({"grade":"B","price":7})", text), "") << text;
+  for (const char* field :
+       {R"("id":5)", R"("ownerID":5)", R"("version":2)", R"("fee":0)", R"("bicycle":28)", R"("":5)"})
+    EXPECT_EQ(find(std::string("{") + field + "}", field), "") << field;
 }
 
 // `respond` stands for the chaincode. It gets the conditions, and the numbers of the process and of the step in it.
-std::string CauseOf(const std::function<std::string(const Conditions&, int process, std::size_t step)>& respond) {
+std::string CauseOf(const std::function<std::string(const Conditions&, int process, std::size_t step)>& respond,
+                    const std::vector<Use>& uses = {}) {
   const Part part = PartsOf({})->front();
   int processes = 0;
   const auto execute = [&](const Trial& trial) {
@@ -378,20 +407,19 @@ std::string CauseOf(const std::function<std::string(const Conditions&, int proce
     ++processes;
     return result;
   };
-  const TrialResult first = execute({});
-  std::deque<std::pair<Trial, TrialDone>> asked;
-  std::string cause;
-  CauseSearch search(
-      {.first = first, .earlier = {&part}, .effort = {.repetitions = 8, .confirmations = 3}},
-      [&](Trial trial, TrialDone done) { asked.emplace_back(std::move(trial), std::move(done)); },
-      [&](std::string found) { cause = std::move(found); });
-  for (; !asked.empty(); asked.pop_front()) asked.front().second(execute(asked.front().first));
-  return cause;
+  std::vector<TrialResult> results;
+  for (std::variant<std::string, Trial> next = Trial();;
+       next = SearchCause(results, {&part}, {.repetitions = 8, .confirmations = 3})) {
+    if (const auto* cause = std::get_if<std::string>(&next)) return fmt::format("{} ({} processes)", *cause, processes);
+    results.push_back(execute(std::get<Trial>(next)));
+    results.back().uses = uses;
+  }
 }
 
 TEST(CheckCause, TheConditionThatChangesTheResultIsNamed) {
   for (const auto& one : {std::pair(&Conditions::is_clock_stopped, "the clock"),
                           {&Conditions::has_other_zone, "the time zone"},
+                          {&Conditions::has_other_peer, "the MSP id"},
                           {&Conditions::has_other_locale, "the locale"},
                           {&Conditions::has_other_host, "the host"},
                           {&Conditions::has_only_fabric_variables, "an environment"},
@@ -399,7 +427,8 @@ TEST(CheckCause, TheConditionThatChangesTheResultIsNamed) {
     EXPECT_THAT(CauseOf([&](const Conditions& under, int, std::size_t) { return under.*one.first ? "a" : "b"; }),
                 StartsWith(one.second));
   }
-  EXPECT_EQ(CauseOf([](const Conditions&, int, std::size_t step) { return std::to_string(step); }), kMemoryCause);
+  EXPECT_THAT(CauseOf([](const Conditions&, int, std::size_t step) { return std::to_string(step); }),
+              StartsWith(std::string(kMemoryCause)));
   EXPECT_THAT(CauseOf([](const Conditions&, int process, std::size_t step) {
                 return (process + static_cast<int>(step)) % 3 == 0 ? "a,b" : "b,a";
               }),
@@ -417,6 +446,18 @@ TEST(CheckCause, NoConditionIsBlamedForACoincidenceOrForAChangeOutside) {
   }
 }
 
+TEST(CheckCause, AUseThatWasSeenEndsTheSearchOnlyIfItFitsTheControls) {
+  const Use clock{{FindingKind::kReadsClock, "", ""}, "clock at 7"};
+  const Use service{{FindingKind::kOpensConnection, "", ""}, "service at 9"};
+  const auto by_clock = [](const Conditions& under, int, std::size_t) { return under.is_clock_stopped ? "a" : "b"; };
+  const auto by_zone = [](const Conditions& under, int, std::size_t) { return under.has_other_zone ? "a" : "b"; };
+  const auto by_process = [](const Conditions&, int process, std::size_t) { return std::to_string(process); };
+  EXPECT_EQ(CauseOf(by_clock, {service, clock}), "clock at 7 (3 processes)");
+  EXPECT_EQ(CauseOf(by_process, {clock, service}), "service at 9 (3 processes)");
+  EXPECT_THAT(CauseOf(by_process, {clock}), StartsWith("chance"));
+  EXPECT_THAT(CauseOf(by_zone, {clock, service}), StartsWith("the time zone"));
+}
+
 class CheckPackage : public ::testing::Test {
  protected:
   std::string Path(const std::string& name) const { return FullPath(folder_->path()) + "/" + name; }
@@ -427,6 +468,47 @@ class CheckPackage : public ::testing::Test {
 
   const std::unique_ptr<TemporaryFolder> folder_ = TemporaryFolder::Make("test").value();
 };
+
+TEST_F(CheckPackage, AClockThatIsReadOnlyForALogIsNoUse) {
+  // The clock is read in the second line.
+  const auto is_found = [&](const std::string& text) {
+    Write("cc/code", text);
+    return !FindUses("clock\t\ttime.Now\t" + Path("cc/code:2\n"), 0, {"", Path("cc"), "", "go"}, Path("tmp")).empty();
+  };
+  for (const char* text :
+       {"\nconsole.log(new Date());", "this.logger.info(\n  Date.now(), id);",
+        "\n\tstart := time.Now()\n\n\ttook := time.Since(start)\n\tdefer log.Print(took)\n}\nstart++"}) {
+    EXPECT_FALSE(is_found(text)) << text;
+  }
+  for (const char* text :
+       {"", "\nasset.log.push(new Date());", "\nthis.log(ctx, Date.now());", "\nconsole.log(1); put(Date.now());",
+        "\nconst now = Date.now();\nconsole.log(now);\nif (now > end) return;",
+        "\nlast = Date.now();\nconsole.log(last);", "\nnow, id := time.Now(), 1\nlog.Print(id)",
+        "\nnow := time.Now()\nday := now.Day()\nlog.Print(now)\nput(day)"}) {
+    EXPECT_TRUE(is_found(text)) << text;
+  }
+}
+
+TEST_F(CheckPackage, AUseCountsAtTheChaincodesOwnLineUnlessALibraryHasItsOwnPurpose) {
+  for (const char* name : {"cc/rates.json", "rates.json", "tmp/note"}) Write(name);
+  const auto find = [&](const std::string& line, const char* language, bool is_at_start = false,
+                        bool is_service = false) {
+    const std::string list = line + "\t" + Path("cc/lib/a:7\tfabric-shim/lib/handler.js\n");
+    const auto uses = FindUses(list + list + "clock", is_at_start ? 2 * list.size() : 0,
+                               {"", Path("cc"), "", language, is_service}, Path("tmp"));
+    return uses.size() == 1 ? uses[0].finding.brief : std::to_string(uses.size());
+  };
+  EXPECT_EQ(find("random\t\tuuid/v4.js", "node"), "drew random numbers at lib/a:7");
+  EXPECT_EQ(find("random\t\tuuid/v4.js", "node", true), "0");
+  EXPECT_EQ(find("connection\t\tnet/http.Get", "go"), "opened a connection at lib/a:7");
+  for (const char* frame : {"net/http.Get", "log.Print", "fabric-shim/lib/stub.js", "/format.js:3\twinston/index.js"})
+    EXPECT_EQ(find(std::string("clock\t\t") + frame, "go"), "0") << frame;
+  EXPECT_EQ(find("file\trates.json", "go"), "read rates.json at lib/a:7");
+  EXPECT_EQ(find("file\t../rates.json", "node", true), "read ../rates.json at lib/a:7");
+  EXPECT_EQ(find("file\t../rates.json", "node", true, true), "0");
+  for (const std::string& file : {Path("cc/rates.json"), Path("tmp/note"), Path("absent")})
+    EXPECT_EQ(find("file\t" + file, "node"), "0") << file;
+}
 
 TEST_F(CheckPackage, EachFileThatFabricRefusesIsNamed) {
   const std::string index = R"({"index":{"fields":["owner"]}})";

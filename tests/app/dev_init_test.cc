@@ -196,7 +196,7 @@ TEST(DevInit, AMistakeInTheNetworksFileIsAnErrorAndOneInAnotherFileAComment) {
 TEST(DevInit, VariablesThatOnlyAScriptSetsAreGaps) {
   const Texts texts = FilesOfExample("auditors", {{"deploy/.env", "WEST_PORT=8051"}});
   EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: nothing sets the variable"));
-  EXPECT_THAT(WrittenFor(texts), HasSubstr("GAP: the CA's administrator comes from a variable"));
+  EXPECT_THAT(WrittenFor(texts), HasSubstr("TODO: the CA's administrator comes from a variable"));
   EXPECT_EQ(PlanFor(texts).organizations.at(1).ca.value().admin, "admin:adminpw");
 }
 
@@ -232,20 +232,13 @@ TEST(DevInit, ALaterOrganisationIsAMemberOfTheChannelToWhichAScriptAddsIt) {
   }
 }
 
-TEST(DevInit, CopiesAreProposedWhereAnApplicationHasAProfileOrItsTemplate) {
-  const auto network = FindNetwork(InMemory({{"api/ccp-template.json", ""},
-                                             {"api/connection-org2.json", ""},
-                                             {"cli/connection-org1.yaml", ""},
-                                             {"cli/connection-notes", ""},
-                                             {"old/organizations/ccp-template.json", ""},
-                                             {"test-network/addOrg3/ccp-template.json", ""},
-                                             {"test-network/addOrg3/configtx.yaml", "Organizations: []"},
-                                             {"test-network/ccp-template.yaml", ""}}));
-  std::vector<std::string> copies;
-  for (const FoundCopy& copy : network.value().copies) copies.push_back(LastPartOf(copy.from) + " " + copy.to);
-  EXPECT_THAT(copies, ::testing::UnorderedElementsAre("connection-org1.json api/connection-org1.json",
-                                                      "connection-org2.json api/connection-org2.json",
-                                                      "connection-org1.yaml cli/connection-org1.yaml"));
+TEST(DevInit, ACommittedProfileIsRenewedIfTheApplicationOpensIt) {
+  const Texts texts = {{"api/app.js", "const profile = require('./connection-org2.json');"},
+                       {"api/connection-org2.json", "{}"},
+                       {"cli/connection-org1.yaml", ""}};
+  EXPECT_THAT(PlanFor(texts).profiles, ElementsAre(::testing::Field(&DevCopy::to, "api/connection-org2.json")));
+  EXPECT_TRUE(PlanFor(texts).copies.empty());
+  EXPECT_THAT(WrittenFor(texts), HasSubstr("  # - cli/connection-org1.yaml\n"));
 }
 
 TEST(DevInit, NoFolderLiesOutsideTheProjectAndTextsStayTexts) {
@@ -347,6 +340,15 @@ TEST_F(DevInitCommand, AnEditedFileIsReplacedOnlyOnRequest) {
   EXPECT_EQ(File(), "# mine\n");
   EXPECT_THAT(Run({.overwrites = true}), StartsWith("Wrote"));
   EXPECT_EQ(File(), printed);
+}
+
+TEST_F(DevInitCommand, OnlyWhatWillStopTheApplicationIsPrinted) {
+  Put("cc/package.json", kNodePackage);
+  EXPECT_THAT(Run(), Not(HasSubstr("grapevine-dev.yaml:")));
+  EXPECT_THAT(File(), HasSubstr("GUESS"));
+  Put("api/wallet/an-administrator-of-the-mill/admin.id", "CERTIFICATE");
+  EXPECT_THAT(Run({.overwrites = true}),
+              ::testing::ContainsRegex("\ngrapevine-dev.yaml:[0-9]+: the peers refuse .*enrol.*of-the-mill.\nStart"));
 }
 
 TEST_F(DevInitCommand, LinksAndLibrariesAreNeitherReadNorWrittenThrough) {

@@ -14,6 +14,7 @@
 #include "dev/dev_setup.h"
 #include "dev/plan_file.h"
 #include "dev/stored_plan.h"
+#include "project/texts.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/read_file.h"
 
@@ -55,7 +56,9 @@ class DevPlanTest : public ::testing::Test {
     EXPECT_TRUE(PutFiles(setup->layout, ConnectionProfiles(setup->layout, plan_, keys)));
     const auto copied = MakeCopies(setup->layout, plan_);
     if (!copied) return copied.error().message;
-    return (written->empty() ? "" : written->front()) + (copied->empty() ? "" : copied->front());
+    std::ostringstream told;
+    if (auto renewed = RenewProfiles(setup->layout, plan_, keys, told); !renewed) return renewed.error().message;
+    return (written->empty() ? "" : written->front()) + (copied->empty() ? "" : copied->front()) + told.str();
   }
 
   const std::unique_ptr<TemporaryFolder> folder_ = TemporaryFolder::Make("test").value();
@@ -191,6 +194,42 @@ TEST_F(DevPlanTest, KeysOfOthersStayUntouched) {
   EXPECT_EQ(std::filesystem::status(Path("app/priv_sk")).permissions(), kSecretFile);
   Put("keys/peerOrganizations/mill.test/ca/priv_sk", foreign);
   EXPECT_THAT(Write(kMillAndShop), ::testing::HasSubstr("for example ca/priv_sk"));
+}
+
+TEST_F(DevPlanTest, AProjectsProfileKeepsAllButItsCertificatesPathsAndAddresses) {
+  const std::string yaml =
+      "organizations: [{msp_id: A, folder: keys/a.test, peers: {peer0.a.test: 7151}, ca: {name: ca.a, port: "
+      "7154}}]\nprofiles: [api/p.yaml, api/p.json]";
+  const auto as_yaml = [](const std::string& pem, const std::string& key) {
+    return "# ours\nchannels: {bread: {}}\npeers:\n  peer0.a.test:\n    tlsCACerts:\n      pem: |\n        " +
+           project::ReplaceAll(pem, "\n", "\n        ") +
+           "\n  far.b.test: {url: 'grpcs://far:1'}\nadmin: {path: " + key +
+           "}\nroot: {path: ../keys/a.test/msp/cacerts/ca.a.test-cert.pem}\n";
+  };
+  const auto as_json = [](const std::string& pem, const std::string& url, const std::string& path) {
+    return fmt::format(
+        R"({{"certificateAuthorities":{{"ours":{{"caName":"ca.a","url":"{}","tlsCACerts":{{"pem":["{}"],"path":"{}"}}}}}}}})",
+        url, project::ReplaceAll(pem, "\n", "\\n"), path);
+  };
+  const std::string old = "-----BEGIN CERTIFICATE-----\nMIIC\nold\n-----END CERTIFICATE-----\n";
+  const std::string original = as_yaml(old, "/home/ann/a.test/users/Admin@a.test/msp/keystore/0f_sk");
+  Put("api/p.yaml", original);
+  Put("api/p.json", as_json(old, "http://ca:7054", "gone.pem"));
+  EXPECT_THAT(Write(yaml), ::testing::HasSubstr(":2: 'api/p.json' is renewed"));
+  const std::string root = "keys/a.test/tlsca/tlsca.a.test-cert.pem";
+  EXPECT_EQ(Get("api/p.yaml"),
+            as_yaml(Get(root), FullPath(Path("keys/a.test/users/Admin@a.test/msp/keystore/priv_sk"))));
+  const auto port = [this] { return std::to_string(plan_.organization("A").ca->port); };
+  EXPECT_EQ(Get("api/p.json"), as_json(Get(root), "https://localhost:" + port(), FullPath(Path(root))));
+  // The next start has other ports.
+  EXPECT_THAT(Write(yaml), ::testing::Not(::testing::HasSubstr("p.yaml")));
+  EXPECT_EQ(Get("grapevine-dev/profiles/api/p.yaml"), original);
+  EXPECT_THAT(List("keys/a.test/msp/cacerts"),
+              ::testing::ElementsAre("ca.a.test-cert.pem", "localhost-" + port() + "-ca-a.pem"));
+  Put("api/p.json", "{\n\"peers\": 7}");
+  EXPECT_THAT(Write(yaml), ::testing::HasSubstr("api/p.json:2: "));
+  EXPECT_THAT(Write(project::ReplaceAll(yaml, "api/p.json", "../p.json")),
+              ::testing::HasSubstr("grapevine-dev.yaml:2: profiles"));
 }
 
 TEST_F(DevPlanTest, NoLinkLeadsAWriteOutOfTheProject) {

@@ -225,7 +225,7 @@ TEST(InitEvidence, AChaincodeOfFabloOnAnotherMachineIsNotStarted) {
                   "orgs: [{organization: {name: A, domain: a.test}, peer: {instances: 1}}]\n"
                   "channels: [{name: c, orgs: [{name: A, peers: [peer0]}]}]\n"
                   "chaincodes: [{name: k, channel: c, directory: /home/me/k}]"}},
-                {"# - name: k ", "GAP: the project has no folder /home/me/k"});
+                {"# - name: k ", "TODO: the project has no folder /home/me/k"});
 }
 
 TEST(InitEvidence, TheKeyOfACaMayBeAnArgumentWithAVariable) {
@@ -260,7 +260,7 @@ TEST(InitEvidence, AnAffiliationThatNoCaHasIsNamed) {
   ExpectWritten(
       {{"a.js", "ca = new FabricCAServices(url);\nca.register({affiliation: 'mill'});"},
        {"b.js", "registerUser(caClient, 'ann', 'mill.night'); registerUser(caClient, 'bo', 'org1.department1');"}},
-      {"`affiliations`: mill in a.js:2, mill.night in b.js:1."});
+      {"`affiliations` of a `ca`: mill in a.js:2, mill.night in b.js:1."});
 }
 
 TEST(InitEvidence, RegistrationsThatAreNotTakenAreNamed) {

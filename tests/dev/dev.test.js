@@ -223,9 +223,14 @@ test('after a kill neither files nor processes are left', async (t) => {
 });
 
 test('networks run side by side', async (t) => {
-  const networks = await Promise.all([1, 2].map((i) => Network.start(t, ['--orgs', '1', '--channel', `channel${i}`])));
+  const folders = [newFolder(), newFolder()];
+  const networks = await Promise.all(folders.map((cwd, i) => Network.start(t, ['--orgs', '1', '--channel', `channel${i + 1}`], { cwd })));
   assert.deepEqual(networks.map((network) => network.variables().CHANNEL_NAME), ['channel1', 'channel2']);
-  assertFails(grapevine(['dev', 'env']), /several development networks run; name one with --folder/);
+  assertFails(grapevine(['dev', 'env']), /several development networks run; name one with --folder.*started in .*with space/);
+  const inner = path.join(folders[1], 'application');
+  fs.mkdirSync(inner);
+  const channelIn = (cwd) => JSON.parse(grapevine(['dev', 'env', '--json'], { cwd }).stdout).CHANNEL_NAME;
+  assert.deepEqual([folders[0], inner].map(channelIn), ['channel1', 'channel2']);
 });
 
 test('with a block time, transactions wait for others', async (t) => {

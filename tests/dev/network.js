@@ -34,11 +34,11 @@ function copyOfChaincode() {
 
 class Network {
   // The network is killed when the test ends.
-  constructor(test, args) {
+  constructor(test, args, options) {
     this.output = '';
     this.taken = 0;
     this.clients = [];
-    this.process = spawn('grapevine', ['dev', '--port', '0', ...args]);
+    this.process = spawn('grapevine', ['dev', '--port', '0', ...args], options);
     this.closed = once(this.process, 'close');
     for (const stream of [this.process.stdout, this.process.stderr]) {
       stream.on('data', (text) => {
@@ -49,8 +49,8 @@ class Network {
     test.after(() => this.stop('SIGKILL'));
   }
 
-  static async start(test, args) {
-    const network = new Network(test, args);
+  static async start(test, args, options) {
+    const network = new Network(test, args, options);
     network.folder = (await network.says(/below (.*?)( \(removed at the end\))?:\n[^]*Ctrl-C/))[1];
     return network;
   }

@@ -82,6 +82,7 @@ TEST(SourceTree, TestsWaitForEvents) {
   using Exemption = std::pair<std::string_view, std::string_view>;  // the path's beginning, and the problem
   const Exemption exempt[] = {
       {"tests/dev/check/go/main.go", "real time"},  // Reading the clock is one of these chaincodes' mistakes.
+      {"tests/dev/check/node/index.js", "real time"},
       {"tests/dev/faulty/", "real time"},
       {"tests/interop/", "real time"},               // The results say how long things took.
       {"tests/interop/network/waiting.sh", ""},      // It has the polling helper and the durations of faults.

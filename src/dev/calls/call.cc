@@ -85,6 +85,7 @@ void DropDetails(LoggedCall& call) {
   if (call.execution != nullptr) call.response = ShownValue(call.execution->outcome.response.payload(), kDetailBytes);
   call.proposal.reset();
   call.execution.reset();
+  for (LoggedCall::Attempt& attempt : call.attempts) std::string().swap(attempt.output);
   call.are_details_dropped = true;
 }
 
@@ -133,6 +134,8 @@ json CallSummary(const LoggedCall& call) {
   if (call.block) summary["block"] = *call.block;
   if (!call.error.empty()) summary["error"] = call.error;
   if (!call.remedy.empty()) summary["remedy"] = call.remedy;
+  if (!call.panic.empty()) summary["panic"] = call.panic;
+  if (call.retainers > 0) summary["checking"] = true;
   if (call.is_notable) summary["notable"] = true;
   for (const auto& [name, differences] :
        {std::pair("differences", &call.differences), {"checkDifferences", &call.checked}}) {
@@ -150,6 +153,10 @@ json CallDetails(const LoggedCall& call) {
   for (const char* list : {"transient", "reads", "writes"}) details[list] = json::array();
   if (call.are_details_dropped) details["detailsDropped"] = true;
   if (!call.response.empty()) details["response"] = call.response;
+  for (const LoggedCall::Attempt& attempt : call.attempts) {
+    if (!attempt.output.empty() && (attempt.peer == call.peer || !details.contains("output")))
+      details["output"] = attempt.output;
+  }
   if (call.proposal != nullptr) AddInputRows(details, *call.proposal);
   if (call.execution == nullptr) return details;
   const Effects effects = EffectsOf(*call.execution);

@@ -31,6 +31,7 @@ struct LoggedCall {
     std::string peer;
     std::optional<bool> has_succeeded{};  // nothing: it runs
     std::string late_request{};           // the first one that came after the chaincode had ended the transaction
+    std::string output{};                 // the last lines that the chaincode has written meanwhile
   };
 
   std::uint64_t number = 0;
@@ -50,6 +51,7 @@ struct LoggedCall {
   std::vector<Attempt> attempts{};
   std::string error{};
   std::string remedy{};
+  std::string panic{};  // the first line of one in Go
   std::vector<std::string> warnings{};
   std::optional<std::uint64_t> block{};
   std::string peer{};        // whose execution is kept
@@ -69,7 +71,7 @@ struct LoggedCall {
   std::string response{};  // It is set when the details are dropped.
 };
 
-// Frees the proposal and the execution.
+// Frees the proposal, the execution and the output.
 void DropDetails(LoggedCall& call);
 
 // Takes the function and the arguments from a proposal.
@@ -83,10 +85,11 @@ const char* KindName(CallKind kind);
 
 // Returns {"number", "id", "channel", "time", "kind", "state", "creator", "chaincode", "function", "arguments",
 // "peers", "milliseconds", "warnings"}, and if the call has them "block", "error", "remedy", "differences": [{"what",
-// "first", "second"}], "differingPeers", "checkDifferences" (in the same form), "cause" and "notable".
+// "first", "second"}], "differingPeers", "checkDifferences" (in the same form), "cause", "panic", "checking" and
+// "notable".
 nlohmann::json CallSummary(const LoggedCall& call);
 // Adds longer "arguments", "transient" (names), "reads" and "writes": [{"place", "key", "text"}], "response", "event",
-// and "leftOut" (a number of rows) or "detailsDropped" if they apply.
+// "output", and "leftOut" (a number of rows) or "detailsDropped" if they apply.
 nlohmann::json CallDetails(const LoggedCall& call);
 
 }  // namespace grapevine::app

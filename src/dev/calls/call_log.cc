@@ -25,7 +25,11 @@ namespace {
 constexpr std::size_t kCallNameBytes = 250;  // of an id, a channel, a chaincode or a user
 constexpr std::size_t kMaxKnownCreators = 1000;
 constexpr std::size_t kMaxCallWarnings = 20;
-constexpr std::size_t kMaxAttempts = 1000;  // a client that repeats its proposal more often begins another call
+constexpr std::size_t kMaxAttempts = 1000;     // a client that repeats its proposal more often begins another call
+constexpr std::size_t kMaxOutputBytes = 8000;  // of a call at one peer
+constexpr std::size_t kMaxOutputLineBytes = 500;
+constexpr std::size_t kCallsWithOutput = 32;                      // Only so many of the newest calls get further lines.
+constexpr base::Duration kOutputDelay = std::chrono::seconds(5);  // Lines and the response take different ways.
 
 // Returns the first request whose answer the chaincode has not waited for. Iterators are often closed in that way, and
 // no harm comes of it.
@@ -38,12 +42,14 @@ std::string FindUnansweredRequest(const Execution& execution) {
   return {};
 }
 
-// Returns the first error that the peer has answered to a request and that has a remedy. The chaincode may have
+// Returns the first error that the peer has answered to a write, or that has a remedy. The chaincode may have
 // replaced it by a message of its own, or ignored it.
-std::string_view FindCurableRefusal(const Execution& execution) {
+std::string_view FindRefusedRequest(const Execution& execution) {
   for (const endorsement::Exchange& exchange : execution.exchanges) {
     if (!exchange.answer || *exchange.answer) continue;
-    if (!FindRemedy(exchange.answer->error().message).empty()) return exchange.answer->error().message;
+    const bool is_write = exchange.request.type() == chaincode::Message::PUT_STATE ||
+                          exchange.request.type() == chaincode::Message::DEL_STATE;
+    if (is_write || !FindRemedy(exchange.answer->error().message).empty()) return exchange.answer->error().message;
   }
   return {};
 }
@@ -113,8 +119,10 @@ base::Handle CallLog::Retain(std::string_view id) {
   CallPtr call = Find(id);
   if (call == nullptr) return {};
   ++call->retainers;
+  Touch(*call);
   return base::Handle([this, call = std::move(call)] {
     --call->retainers;
+    Touch(*call);
     if (call->number < calls_.front()->number) Retire(call);
   });
 }
@@ -215,16 +223,19 @@ void CallLog::Executed(const CallPtr& call, std::size_t attempt, std::shared_ptr
 void CallLog::Succeeded(LoggedCall& call, const std::string& peer, std::shared_ptr<const Execution> execution) {
   if (!call.differences.list.empty()) return;
   if (call.execution == nullptr) {
-    if (const std::string_view refusal = FindCurableRefusal(*execution); !refusal.empty()) {
-      Warn(call, fmt::format("the chaincode has ignored an error: {}; {}", ShownError(refusal, call.id),
-                             FindRemedy(refusal)));
+    if (const std::string_view refusal = FindRefusedRequest(*execution); !refusal.empty()) {
+      const std::string_view remedy = FindRemedy(refusal);
+      Report(call.id, {check::FindingKind::kIgnoredError, "ignored an error of the peer",
+                       fmt::format("the chaincode has ignored an error: {}; {}", ShownError(refusal, call.id),
+                                   remedy.empty() ? "the transaction lacks that write" : remedy)});
     }
     return Keep(call, peer, std::move(execution));
   }
   if (!call.execution->error.empty()) {
     // A gateway asks another peer as a matter of course, for example if the first one lacks private data.
     if (call.state == CallState::kFailed)
-      Warn(call, fmt::format("it has failed at {}, but not at {}", call.peer, peer));
+      Report(call.id, {check::FindingKind::kFailsAtOnePeer, "failed at one peer, but not at another",
+                       fmt::format("it has failed at {}, but not at {}", call.peer, peer)});
     return Keep(call, peer, std::move(execution));
   }
   if (call.execution->payload == execution->payload) return;
@@ -308,6 +319,30 @@ void CallLog::AskedLate(const std::string& peer, const chaincode::Message& reque
   }
 }
 
+void CallLog::AddOutput(const std::string& peer, std::string_view label, std::string_view line) {
+  bool is_taken = false;
+  for (const CallPtr& call : calls_ | std::views::reverse | std::views::take(kCallsWithOutput)) {
+    const auto attempt = std::ranges::find(call->attempts, peer, &LoggedCall::Attempt::peer);
+    if (attempt == call->attempts.end() || !fmt::format("{}_", label).starts_with(call->chaincode + "_")) continue;
+    const bool is_recent =
+        !std::exchange(is_taken, true) && executor_.Now() < call->began + call->duration + kOutputDelay;
+    if (attempt->has_succeeded.has_value() && !is_recent) continue;
+    const std::string shown = ShownValue(line, kMaxOutputLineBytes);
+    if (call->panic.empty() && (line.starts_with("panic: ") || line.starts_with("fatal error: "))) call->panic = shown;
+    attempt->output += shown + '\n';
+    while (attempt->output.size() > kMaxOutputBytes) attempt->output.erase(0, attempt->output.find('\n') + 1);
+    Touch(*call);
+  }
+}
+
+void CallLog::Report(std::string_view id, const check::Finding& finding) {
+  const CallPtr call = Find(id);
+  if (call == nullptr) return Warn(id, finding.text);
+  for (const Observer& observer : observers_) {
+    if (observer.found) observer.found(*call, finding);
+  }
+}
+
 // ---- The terminal
 
 void CallLog::Fail(LoggedCall& call, std::string_view error, const std::string& peer) {
@@ -317,7 +352,7 @@ void CallLog::Fail(LoggedCall& call, std::string_view error, const std::string& 
   call.remedy = options_.find_correction ? options_.find_correction(call, error) : "";
   if (call.remedy.empty()) call.remedy = FindRemedy(error);
   if (call.remedy.empty() && call.execution != nullptr && !call.execution->error.empty()) {
-    call.remedy = FindRemedy(FindCurableRefusal(*call.execution));
+    call.remedy = FindRemedy(FindRefusedRequest(*call.execution));
   }
   Touch(call);
   Tell(call, WithRemedyOf(call, fmt::format("failed{}: {}", peer.empty() ? "" : " only at " + peer, call.error)));
@@ -343,7 +378,7 @@ void CallLog::WarnOfLateRequest(LoggedCall& call, const std::string& request) {
     if (observer.asked_late) observer.asked_late(call);
   }
   Warn(call, fmt::format("the chaincode used the ledger ({}) after the transaction had ended, so that is lost: is an "
-                         "await missing, or does a goroutine or thread outlive the function?",
+                         "await missing, or does a goroutine or thread outlive the function? [late-request]",
                          request));
 }
 

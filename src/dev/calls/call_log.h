@@ -19,6 +19,7 @@
 #include "base/executor.h"
 #include "base/status.h"
 #include "dev/calls/call.h"
+#include "dev/check/findings.h"
 
 namespace grapevine::app {
 
@@ -55,6 +56,7 @@ class CallLog {
     // The first peer has executed the call, with or without success.
     std::function<void(const LoggedCall&, const endorsement::Execution&)> first_executed{};
     std::function<void(const LoggedCall&)> asked_late{};
+    std::function<void(const LoggedCall&, const check::Finding&)> found{};  // It decides whether to warn.
     bool finds_causes = false;  // The log then does not guess why endorsements differ.
   };
   // The handles of these two must not outlive the log.
@@ -62,7 +64,7 @@ class CallLog {
     return base::Handle(
         [this, added = observers_.insert(observers_.end(), std::move(observer))] { observers_.erase(added); });
   }
-  // Keeps a call however many follow it, because a warning may still come.
+  // Keeps a call however many follow it, and marks it as being checked.
   base::Handle Retain(std::string_view id);
 
   // These report the steps of a call. Proposals and ids may be anything. Each returns the function to call when the
@@ -72,6 +74,10 @@ class CallLog {
   GatewayEnded BeginSubmit(std::string_view id);
   // Reports a request that a peer's chaincode has made after the end of its transaction.
   void AskedLate(const std::string& peer, const chaincode::Message& request);
+  // Gives a line of the process of a package to the calls that it executes, or to the one that has just ended.
+  void AddOutput(const std::string& peer, std::string_view label, std::string_view line);
+  // Passes a finding about a transaction to the observers.
+  void Report(std::string_view id, const check::Finding& finding);
   // Reports a transaction in a block. Returns what its line in the terminal adds about it, which may be empty.
   std::string Committed(std::string_view id, std::uint64_t block, std::uint8_t code, bool is_shown);
   // Reports that a channel has only `height` blocks, as after a restore.

@@ -21,8 +21,10 @@ void PeerTap::Attach(runtime::PeerHooks& hooks) {
 
 bool PeerTap::ShouldReplace(const std::string& package_id, const std::string& transaction_id) {
   if (!replaces_stuck_) return false;
-  calls_.Warn(transaction_id, fmt::format("chaincode {} is stuck in this transaction, so its process at {} is replaced",
-                                          Printable(package_id.substr(0, package_id.rfind(':'))), peer_));
+  calls_.Report(transaction_id,
+                {check::FindingKind::kStuck, "did not end",
+                 fmt::format("chaincode {} is stuck in this transaction, so its process at {} is replaced",
+                             Printable(package_id.substr(0, package_id.rfind(':'))), peer_)});
   return true;
 }
 

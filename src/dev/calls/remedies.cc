@@ -37,10 +37,14 @@ constexpr std::array kKnownErrors = std::to_array<KnownError>({
     {"not defined in the collection config", "", kDefineCollection},
     {"collection ", " could not be found", kDefineCollection},
     {"tx creator does not have", "access permission on privatedata",
-     "call as a user of a member of the collection (`chaincode invoke --org`), or change the file of --collections"},
+     "call as a user of a member of the collection (--org), or change the file of --collections"},
     {"private data matching public hash version is not available", "",
-     "only members of the collection have the value, so let them endorse (`chaincode invoke --endorser`); a network "
-     "from --state has only the hashes"},
+     "only members of the collection have the value, so let their peers execute it (`chaincode query --org`, "
+     "`chaincode invoke --endorser`); a network from --state has only the hashes"},
+    {"did not match schema", " is required",
+     R"(Go's contract API requires even a field with omitempty, unless it has the tag metadata:",optional")"},
+    {"open ", ": no such file or directory",
+     "on Fabric a chaincode has only the files of its package, and one in Go only what it embeds (//go:embed)"},
     {"does not require initialization but called as init", "", "start the network with --init-required NAME"},
     {"must call as init first", "",
      "make the first call with `grapevine chaincode invoke --init`, or start the network without --init-required"},

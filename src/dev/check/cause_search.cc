@@ -7,122 +7,94 @@ namespace grapevine::app::check {
 
 namespace {
 
+constexpr std::pair<bool Conditions::*, std::string_view> kMachineCauses[] = {
+    {&Conditions::has_other_peer, "the MSP id of the peer: the result changes with it. Use that of the client"},
+    {&Conditions::has_other_zone, "the time zone: the result changes with it. Calculate dates in UTC"},
+    {&Conditions::has_other_locale,
+     "the locale: the result changes with it. Name a locale wherever texts are formatted or compared"},
+    {&Conditions::has_only_fabric_variables,
+     "an environment variable of your shell, which Fabric does not pass on. Keep settings in the world state"},
+    {&Conditions::has_other_host, "the host name: the result changes with it, and each peer's container has another"},
+    {&Conditions::has_empty_folder, "the temporary folder: the result changes when it is empty. Use the world state"}};
+
 Trial ControlTrial(std::size_t repetitions = 1) {
   return {.conditions = {.is_clock_stopped = true}, .steps = std::vector<TrialStep>(repetitions)};
 }
 
-Trial ControlWithout(std::initializer_list<bool Conditions::*> conditions) {
-  Trial trial = ControlTrial();
-  for (const auto condition : conditions) trial.conditions.*condition = false;
-  return trial;
+// Returns the cause of the first use that was seen with this kind, or else `otherwise`.
+std::string CauseOfUse(const TrialResult& result, FindingKind kind, const std::string& otherwise) {
+  const auto use = std::ranges::find(result.uses, kind, [](const Use& one) { return one.finding.kind; });
+  return use == result.uses.end() ? otherwise : use->cause;
+}
+
+// Two random numbers can have the same digits, so an order is named only if many executions show nothing else.
+std::string DescribeChance(const std::vector<Replay>& control, const TrialResult& other) {
+  constexpr std::size_t kMinReorderings = 3;
+  std::size_t differing = 0;
+  std::size_t reordered = 0;
+  for (const std::vector<Replay>* replays : {&control, &other.replays}) {
+    for (const Replay& replay : *replays) {
+      differing += replay.Equals(control.front()) ? 0 : 1;
+      reordered += replay.IsReorderingOf(control.front()) ? 1 : 0;
+    }
+  }
+  std::string cause =
+      "the order of a map or of concurrent work: equal executions give the same content in another order. Sort it "
+      "first";
+  if (reordered < kMinReorderings || reordered < differing) {
+    cause = fmt::format(
+        "chance{}: executions differ under equal conditions. Look for the order of a map or of concurrent work, and "
+        "for random numbers",
+        other.same_date_reason.empty() ? "" : " or the clock");
+    cause = CauseOfUse(other, FindingKind::kOpensConnection, cause);
+  }
+  return CauseOfUse(other, FindingKind::kReadsRandom, cause);
 }
 
 }  // namespace
 
-CauseSearch::CauseSearch(Task task, RunTrial run, Done done)
-    : task_(std::move(task)), run_(std::move(run)), done_(std::move(done)) {
-  Run(ControlTrial(task_.effort.repetitions), &CauseSearch::RanControl);
-}
-
-void CauseSearch::Run(Trial trial, void (CauseSearch::*next)(TrialResult&)) {
-  run_(std::move(trial),
-       [this, next](base::Result<TrialResult> result) { result ? (this->*next)(*result) : Finish(kUnconfirmedCause); });
-}
-
-void CauseSearch::RanControl(TrialResult& result) {
-  if (control_.empty()) {
-    control_ = std::move(result.replays);
-    return Run(ControlTrial(task_.effort.repetitions), &CauseSearch::RanControl);
+std::variant<std::string, Trial> SearchCause(const std::vector<TrialResult>& results,
+                                             const std::vector<const Part*>& earlier, TrialEffort effort) {
+  using enum FindingKind;
+  std::size_t next = 3;  // The first result and those of the controls come before it.
+  if (results.size() < next) return ControlTrial(effort.repetitions);
+  const std::vector<Replay>& control = results[1].replays;
+  for (std::size_t i = 0; i < std::min(control.size(), results[2].replays.size()); ++i) {
+    if (!control[i].Equals(results[2].replays[i])) return DescribeChance(control, results[2]);
   }
-  for (std::size_t i = 0; i < std::min(control_.size(), result.replays.size()); ++i) {
-    if (!control_[i].Equals(result.replays[i])) return Finish(DescribeChance(result));
+  const auto is_usual = [&](std::size_t i) { return results[i].replays.front().Equals(control.front()); };
+  // Another order proves nothing about memory, since a process may schedule its first execution differently.
+  const auto is_changed = [&](const Replay& one) { return !one.Equals(control[0]) && !one.IsReorderingOf(control[0]); };
+  std::vector<std::pair<std::string_view, Trial>> suspects;
+  if (!is_usual(0)) {
+    std::string seen = CauseOfUse(results[0], kReadsClock, CauseOfUse(results[0], kOpensConnection, ""));
+    if (!seen.empty()) return seen;
+    if (!results[0].same_date_reason.empty()) return DescribeChance(control, results[0]);
+    suspects = {{"the clock: new processes agree only while it stands still. Use the transaction's timestamp", {}}};
+  } else if (Trial trial = ControlTrial(); results.size() == next) {
+    for (const auto& [condition, cause] : kMachineCauses) trial.conditions.*condition = false;
+    return trial;  // One process usually clears all of these.
+  } else if (!is_usual(next++)) {
+    for (const auto& [condition, cause] : kMachineCauses)
+      suspects.emplace_back(cause, trial).second.conditions.*condition = false;
+  } else if (std::ranges::any_of(control, is_changed)) {
+    return std::string(kMemoryCause);  // Both controls have changed in the same way from one execution to the next.
+  } else if (!earlier.empty()) {
+    for (const Part* part : earlier) trial.steps.insert(trial.steps.end() - 1, {.executes_part = false, .other = part});
+    suspects = {{kMemoryCause, trial}};
   }
-  if (!IsLikeControl(task_.first)) {
-    if (!result.same_date_reason.empty()) return Finish(DescribeChance(task_.first));
-    suspects_.push_back(
-        {"the clock: new processes agree only while it stands still. Use the transaction's timestamp", {}});
-    confirmations_ = 1;
-    return TryNextSuspect();
-  }
-  // One process usually clears five suspects.
-  Run(ControlWithout({&Conditions::has_other_zone, &Conditions::has_other_locale, &Conditions::has_other_host,
-                      &Conditions::has_only_fabric_variables, &Conditions::has_empty_folder}),
-      &CauseSearch::RanOnOwnMachine);
-}
-
-void CauseSearch::RanOnOwnMachine(TrialResult& result) {
-  if (!IsLikeControl(result)) {
-    suspects_ = {
-        {"the time zone: the result changes with it. Calculate dates in UTC",
-         ControlWithout({&Conditions::has_other_zone})},
-        {"the locale: the result changes with it. Name a locale wherever texts are formatted or compared",
-         ControlWithout({&Conditions::has_other_locale})},
-        {"an environment variable of your shell, which Fabric does not pass on. Keep settings in the world state",
-         ControlWithout({&Conditions::has_only_fabric_variables})},
-        {"the host name: the result changes with it, and each peer's container has another one",
-         ControlWithout({&Conditions::has_other_host})},
-        {"the temporary folder: the result changes when it is empty. Keep the data in the world state",
-         ControlWithout({&Conditions::has_empty_folder})}};
-    return TryNextSuspect();
-  }
-  // Both controls have changed their result in the same way from one execution to the next. Another order proves
-  // nothing, since a process may schedule its first execution differently.
-  const auto is_changed = [this](const Replay& replay) {
-    return !replay.Equals(control_.front()) && !replay.IsReorderingOf(control_.front());
-  };
-  if (std::ranges::any_of(control_, is_changed)) return Finish(kMemoryCause);
-  Trial trial = ControlTrial(0);
-  for (const Part* part : task_.earlier) trial.steps.push_back({.executes_part = false, .other = part});
-  trial.steps.emplace_back();
-  if (!task_.earlier.empty()) suspects_.push_back({kMemoryCause, std::move(trial)});
-  TryNextSuspect();
-}
-
-void CauseSearch::TryNextSuspect() {
-  suspects_.empty() ? Finish(kUnconfirmedCause) : Run(suspects_.front().trial, &CauseSearch::RanSuspect);
-}
-
-void CauseSearch::RanSuspect(TrialResult& result) {
-  if (IsLikeControl(result)) {
-    if (confirmations_ > 0) return Finish(kUnconfirmedCause);
-    suspects_.pop_front();
-  } else if (suspects_.front().cause == kMemoryCause && result.replays.front().IsReorderingOf(control_.front())) {
-    return Finish(kUnconfirmedCause);
-  } else if (++confirmations_ >= task_.effort.confirmations) {
-    return Run(ControlTrial(), &CauseSearch::RanLastControl);
-  }
-  TryNextSuspect();
-}
-
-void CauseSearch::RanLastControl(TrialResult& result) {
-  IsLikeControl(result) ? Finish(suspects_.front().cause) : Finish(DescribeChance(result));
-}
-
-// Two random numbers can have the same digits, so an order is named only if many executions show nothing else.
-std::string CauseSearch::DescribeChance(const TrialResult& other) const {
-  constexpr std::size_t kMinReorderings = 3;
-  std::size_t differing = 0;
-  std::size_t reordered = 0;
-  for (const std::vector<Replay>* replays : {&control_, &other.replays}) {
-    for (const Replay& replay : *replays) {
-      differing += replay.Equals(control_.front()) ? 0 : 1;
-      reordered += replay.IsReorderingOf(control_.front()) ? 1 : 0;
+  for (const auto& [cause, trial] : suspects) {
+    std::size_t shown = 0;
+    for (; shown < effort.confirmations; ++shown) {
+      if (results.size() == next) return trial;
+      if (is_usual(next++) || (cause == kMemoryCause && !is_changed(results[next - 1].replays.front()))) break;
     }
+    if (shown == 0) continue;
+    if (shown < effort.confirmations) break;
+    if (results.size() == next) return ControlTrial();
+    return is_usual(next) ? std::string(cause) : DescribeChance(control, results[next]);
   }
-  if (reordered >= kMinReorderings && reordered == differing) {
-    return "the order of a map or of concurrent work: executions under equal conditions give the same content in "
-           "another order. Sort it first";
-  }
-  return fmt::format(
-      "chance{}. Look for random numbers, the order of a map or of concurrent work, and files or services that the "
-      "chaincode uses",
-      other.same_date_reason.empty() ? ": executions differ under equal conditions, even while the clock stands still"
-                                     : " or the clock: executions differ under equal conditions");
-}
-
-void CauseSearch::Finish(std::string_view cause) {
-  auto done = std::move(done_);
-  done(std::string(cause));
+  return std::string(kUnconfirmedCause);
 }
 
 }  // namespace grapevine::app::check

@@ -18,6 +18,9 @@ using endorsement::Execution;
 
 namespace {
 
+constexpr char kPeersCause[] =
+    "not known: new processes repeat the result of each peer. Look for the MSP id of the peer, and for chance";
+
 // What a called chaincode does in another channel is no part of the transaction.
 std::shared_ptr<const Execution> InChannel(const std::string& channel, std::shared_ptr<const Execution> execution) {
   const auto is_elsewhere = [&](const endorsement::Exchange& one) { return one.request.channel_id() != channel; };
@@ -117,7 +120,7 @@ void Checker::Endorsed(const LoggedCall& call, const std::string& peer, const Ex
                                                 .has_late_request = call.has_late_warning});
   reporter_.Report(name, FindIgnoredLimit(*execution));
   is_submitted ? Submit(transaction) : CheckQuery(transaction);
-  is_query ? reporter_.Report(name, FindWriteOfQuery(effects)) : Remember(transaction);
+  if (!is_query) Remember(transaction);
   RememberAsEarlier(name.title(), recording);
 }
 
@@ -150,10 +153,10 @@ void Checker::Remember(const std::shared_ptr<Transaction>& transaction) {
 // The call log shows such a difference. The cause may lie in either peer's process, so both executions are checked.
 void Checker::CompareEndorsers(const std::shared_ptr<Transaction>& transaction, const Recording& other) {
   const Execution* const first = transaction->recording.execution.get();
-  if (!transaction->is_submitted || transaction->endorsers_guess || first == nullptr) return;
+  if (!transaction->is_submitted || transaction->do_endorsers_differ || first == nullptr) return;
   if (first->payload == other.execution->payload || !SawSameState(*first, *other.execution)) return;
   if (IsEditedSince(transaction->call.chaincode, transaction->began)) return;
-  transaction->endorsers_guess = Compare(*first, *other.execution, transaction->time).guess;
+  transaction->do_endorsers_differ = true;
   if (SettleAsDiffering(*transaction)) Enqueue({.transaction = transaction, .recording = other});
 }
 
@@ -164,6 +167,7 @@ void Checker::Submit(const std::shared_ptr<Transaction>& transaction) {
   const std::string& channel = recording.proposal->channel;
   const ExecutionPtr own = InChannel(channel, recording.execution);
   const Effects effects = EffectsOf(*own);
+  transaction->writes = !effects.writes.empty();
   for (const auto& finding :
        {FindReadAfterWrite(effects), FindPrivateLeak(*recording.proposal, own->outcome, effects),
         FindWriteInOtherChannel(channel, *recording.execution), FindEventOfCalledChaincode(*recording.execution)}) {
@@ -203,6 +207,7 @@ void Checker::StartChecks() {
     running_.splice(running_.end(), waiting_, job);
     const auto end = [this, job](const Result<CheckResult>& result) {
       Report(*job, result);
+      if (result) ReportUses(*job->transaction, *result);
       waiting_bytes_ -= job->transaction->bytes;
       running_.erase(job);
     };
@@ -263,14 +268,8 @@ void Checker::Report(const Job& job, const Result<CheckResult>& result) {
   // A request that comes after the end of one execution falls into the next one.
   if (result->differences.list.empty() || (result->is_repetition && transaction.has_late_request)) {
     summary_.Settle(transaction.verdict, {.detail = Printable(result->same_date_reason)});
-    if (++transaction.reproduced > 1) {
-      const std::string_view cause = transaction.endorsers_guess != Cause::kPeer
-                                         ? "not known: new processes repeat the result of each peer. Look for the MSP "
-                                           "id of the peer, and for chance"
-                                         : "the MSP id of the peer: new processes repeat the result of the peer whose "
-                                           "id they get. Use that of the client";
-      return ReportDifference(transaction, "the peers' results differ", {.cause = std::string(cause)});
-    }
+    if (++transaction.reproduced > 1)
+      return ReportDifference(transaction, "the peers' results differ", {.cause = kPeersCause});
     if (result->replaced_event.empty() || IsEditedSince(transaction.call.chaincode, transaction.began)) return;
     return reporter_.Report(transaction.call, DescribeReplacedEvent(result->replaced_event));
   }
@@ -286,6 +285,19 @@ void Checker::Report(const Job& job, const Result<CheckResult>& result) {
       transaction,
       (is_called ? "the called chaincode " + Printable(result->chaincode) : "the result") + " differs in a new process",
       std::move(differences));
+}
+
+// A use that was named as the cause of a difference, or whose difference is accepted, gets no warning of its own.
+void Checker::ReportUses(const Transaction& transaction, const CheckResult& result) {
+  const CallName& call = transaction.call;
+  if (result.uses.empty() || IsEditedSince(call.chaincode, transaction.began)) return;
+  const bool may_differ = !transaction.writes || IsAccepted(FindingKind::kNotDeterministic, call);
+  const auto cause = causes_.find(call.title());
+  for (const auto& use : result.uses) {
+    const bool is_cause = cause != causes_.end() && cause->second == use.cause;
+    if (use.finding.kind != FindingKind::kMissingFile && (may_differ || is_cause)) continue;
+    reporter_.Report({call.id, call.chaincode, use.is_at_start ? "(start)" : call.function}, use.finding);
+  }
 }
 
 // A query may depend on the clock or on chance, since no second peer has to agree with it.

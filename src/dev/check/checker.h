@@ -75,8 +75,9 @@ class Checker {
     Recording recording;  // of the first execution that succeeded; empty once it is no longer recent
     bool is_submitted = false;
     bool has_late_request = false;
-    std::optional<Cause> endorsers_guess{};  // It is set if two peers that read the same have endorsed it differently.
-    std::size_t reproduced = 0;              // executions of peers that a new process has repeated
+    bool writes = false;
+    bool do_endorsers_differ = false;  // Two peers that read the same have endorsed it differently.
+    std::size_t reproduced = 0;        // executions of peers that a new process has repeated
     std::optional<Verdict> verdict{};
   };
   struct Job {
@@ -99,6 +100,7 @@ class Checker {
   base::Result<TransactionCheck::Task> Prepare(const Job& job);
   bool IsEditedSince(const std::string& name, base::SteadyTime time) const;
   void Report(const Job& job, const base::Result<CheckResult>& result);
+  void ReportUses(const Transaction& transaction, const CheckResult& result);
   void ReportQuery(const Transaction& query, const CheckResult& result);
   void ReportDifference(Transaction& transaction, const std::string& what, Differences differences);
   bool SettleAsDiffering(Transaction& transaction);

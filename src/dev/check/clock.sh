@@ -12,7 +12,7 @@ write_clock_overlay() {
   original=$1/src/time/time.go
   grep -q '^func Now() Time {$' "$original" || { echo "--check cannot shift the clock of the Go in '$1'"; return 1; }
   sed -e 's/^package time$/&; import checkSystem "syscall"/' -e 's/^func Now() Time {$/func systemNow() Time {/' \
-    "$original" >"$output/time.go.txt"
+    -e 's/^func \(Since\|Until\)(.*{$/& CheckNote("clock", "");/' "$original" >"$output/time.go.txt"
   cat >>"$output/time.go.txt" <<'GO'
 
 func checkSeconds(variable string) int64 {
@@ -30,7 +30,11 @@ func init() {
 	}
 }
 
-func Now() Time {
+var CheckNote = func(kind, file string) {}
+
+func Now() Time { CheckNote("clock", ""); return checkNow() }
+
+func checkNow() Time {
 	if checkStopped != 0 {
 		return Unix(checkStopped, 0)
 	}
@@ -40,9 +44,64 @@ func Now() Time {
 }
 GO
   overlay "$original" "$output/time.go.txt"
-  sed 's/^func Hostname() .*{$/& if other := Getenv("GRAPEVINE_CHECK_HOST"); other != "" { return other, nil };/' \
-    "$1/src/os/sys.go" >"$output/sys.go.txt"
-  overlay "$1/src/os/sys.go" "$output/sys.go.txt"
+  change time/sleep.go 's/\bNow\(/checkNow(/' # Timers run on the scheduler's stack, where nothing may block.
+  change os/sys.go 's/^func Hostname\(.*\{$/& if other := Getenv("GRAPEVINE_CHECK_HOST"); other != "" { return other, nil };/'
+}
+
+# change FILE SCRIPT: overlays a file of the standard library, if this version of Go has it, with what sed makes of it.
+change() {
+  copy=$output/$(echo "$1" | tr / -).txt
+  [ ! -f "${goroot:?}/src/$1" ] || { sed -E "$2" "$goroot/src/$1" >"$copy" && overlay "$goroot/src/$1" "$copy"; }
+}
+
+# observe FILE FUNCTION KIND [NAME CONDITION]: lets the functions that match report their callers.
+observe() {
+  change "$1" "s/^package \w+$/&; import checkTime \"time\"/; \$s/\$/\nvar _ checkTime.Time/
+    s/^func $2\(.*\{$/& if ${5:-true} { checkTime.CheckNote(\"$3\", ${4:-\"\"}) };/"
+}
+
+# Writes the lines that uses.h describes. Every shim imports the package flag, and gRPC does not.
+write_uses_overlay() {
+  GOFLAGS="$(go env GOFLAGS) -trimpath=false" && export GOFLAGS
+  observe math/rand/rand.go globalRand random
+  observe math/rand/v2/rand.go '\(.?runtimeSource\) Uint64' random
+  for file in rand/rand rand/rand_unix internal/rand/rand; do observe "crypto/$file.go" '(\(r .?reader\) )?Read' random; done
+  observe net/dial.go '\(d .Dialer\) DialContext' connection
+  observe net/http/roundtrip.go '\(t .Transport\) RoundTrip' connection
+  observe os/file.go OpenFile file name 'flag == O_RDONLY'
+  cat >"$output/uses.go.txt" <<'GO'
+package flag
+
+import ("fmt"; "os"; "runtime"; "strings"; "sync"; "time")
+
+func init() {
+	list, err := os.OpenFile(os.Getenv("GRAPEVINE_CHECK_USES"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0600)
+	if err != nil {
+		return
+	}
+	_, own, _, _ := runtime.Caller(0)
+	standard := own[:strings.LastIndex(own, "flag/")]
+	var seen sync.Map
+	time.CheckNote = func(kind, file string) {
+		var stack [50]uintptr
+		frames := runtime.CallersFrames(stack[:runtime.Callers(2, stack[:])])
+		if _, isKnown := seen.LoadOrStore([2]interface{}{stack, file}, true); isKnown {
+			return
+		}
+		line := kind + "\t" + file
+		for frame, _ := frames.Next(); frame.PC != 0; frame, _ = frames.Next() {
+			vendored := "/vendor/" + strings.Split(frame.Function, "/")[0] + "/"
+			if name := frame.File; !strings.HasPrefix(name, standard) && !strings.Contains(name, "@v") &&
+				!strings.Contains(name, vendored) && !strings.Contains(name, "/grapevine-shim-") {
+				frame.Function = fmt.Sprint(name, ":", frame.Line)
+			}
+			line += "\t" + frame.Function
+		}
+		list.WriteString(line + "\n")
+	}
+}
+GO
+  overlay "$1/src/flag/grapevine_uses.go" "$output/uses.go.txt"
 }
 
 # A peer never learns of an event that a later one has replaced, so a changed copy of the shim reports it.
@@ -76,7 +135,7 @@ GO
 }
 
 # shellcheck disable=SC2034 # The builder reads it.
-go_overlays='write_clock_overlay write_shim_overlay'
+go_overlays='write_clock_overlay write_uses_overlay write_shim_overlay'
 
 # The builder does its work here if the name of this script is `compile`; else it only defines its functions.
 # shellcheck source=/dev/null

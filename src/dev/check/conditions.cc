@@ -12,14 +12,14 @@ namespace grapevine::app::check {
 
 namespace {
 
-// English and German write both numbers and dates differently, and most other languages differ from English.
+// English and Swedish differ in numbers, dates and the order of letters, and most other languages differ from English.
 const char* ChooseOtherLocale() {
   const auto environment = runtime::ReadProcessEnvironment();
   for (const char* name : {"LC_ALL", "LC_MESSAGES", "LANG"}) {
     const std::string own = runtime::ReadVariable(environment, name);
-    if (!own.empty()) return own.starts_with("en") || own.starts_with('C') || own == "POSIX" ? "de_DE" : "en_US";
+    if (!own.empty()) return own.starts_with("en") || own.starts_with('C') || own == "POSIX" ? "sv_SE" : "en_US";
   }
-  return "de_DE";
+  return "sv_SE";
 }
 
 }  // namespace

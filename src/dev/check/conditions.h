@@ -20,6 +20,8 @@ inline constexpr std::string_view kSameDateMark = "grapevine-check: ";
 // A process writes this text, the transaction's id and an event's name when a later event replaces that one.
 inline constexpr std::string_view kReplacedEventMark = "grapevine-check-event: ";
 
+inline constexpr char kOtherMspId[] = "AnotherMSP";
+
 struct TimeZone {
   std::string name;
   std::chrono::seconds offset;  // ahead of UTC
@@ -36,6 +38,7 @@ struct Conditions {
   bool has_other_host = true;
   bool has_only_fabric_variables = true;
   bool has_empty_folder = true;  // for temporary files
+  bool has_other_peer = true;    // Its MSP id is kOtherMspId.
 };
 
 // Returns the script's last arguments, for a transaction that was first executed at `time` on this machine.

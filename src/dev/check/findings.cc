@@ -12,11 +12,13 @@ namespace grapevine::app::check {
 
 namespace {
 
+// clang-format off
 constexpr std::array kFindingNames = {
-    "package",          "sort-without-index", "read-after-write", "private-data-in-block",
-    "dropped-write",    "dropped-event",      "late-request",     "ignored-limit",
-    "cut-query",        "query-from-memory",  "hot-key",          "phantom-read",
+    "package", "sort-without-index", "read-after-write", "private-data-in-block", "dropped-write", "dropped-event",
+    "late-request", "ignored-limit", "cut-query", "query-from-memory", "reads-clock", "reads-random",
+    "opens-connection", "missing-file", "ignored-error", "fails-at-one-peer", "stuck", "hot-key", "phantom-read",
     "unrepeated-query", "not-deterministic"};
+// clang-format on
 static_assert(kFindingNames.size() == std::to_underlying(FindingKind::kNotDeterministic) + 1);
 
 }  // namespace
@@ -103,7 +105,7 @@ std::string Findings::Lines() const {
   for (const auto& [key, unused] : entries_)
     accepted += IsAccepted(std::get<0>(key), std::get<1>(key), std::get<2>(key)) ? 1 : 0;
   return section("Fabric would refuse:\n", packages + LinesOf(kPackage, kSortWithoutIndex)) +
-         section("Calls with warnings:\n", LinesOf(kReadAfterWrite, kQueryFromMemory)) +
+         section("Calls with warnings:\n", LinesOf(kReadAfterWrite, kStuck)) +
          section("Transactions that may conflict in production:\n", LinesOf(kHotKey, kUnrepeatedQuery)) +
          (accepted == 0 ? "" : fmt::format("Accepted findings: {}\n", accepted));
 }

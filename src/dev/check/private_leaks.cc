@@ -6,13 +6,19 @@
 #include <array>
 #include <bitset>
 #include <cctype>
+#include <charconv>
 #include <cstring>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "base/ascii.h"
+#include "base/base64.h"
 #include "dev/calls/shown_text.h"
 #include "host/transaction_report.h"
+#include "project/names.h"
+#include "project/texts.h"
 
 namespace grapevine::app::check {
 
@@ -26,7 +32,7 @@ constexpr std::size_t kMaxCommonWordBytes = 20;  // "approved", "IN_TRANSIT", "a
 constexpr std::size_t kMinAmountDigits = 3;      // of a number that makes a document worth keeping secret
 constexpr std::size_t kMinDocumentFields = 3;    // So many fields do that, too, whatever they are.
 constexpr std::size_t kSameTimeDigits = 7;       // Two Unix times that begin with them are minutes apart.
-constexpr std::size_t kMaxEscapedBytes = 4096;   // A longer value is searched for only as it is.
+constexpr std::size_t kMaxEscapedBytes = 4096;   // A longer value is searched for only as it is, and in base64.
 constexpr std::size_t kMaxTimeBytes = 80;
 constexpr std::size_t kMaxTimeWordBytes = 4;  // "Mon", "CEST"
 
@@ -46,11 +52,12 @@ bool IsFormattedTime(ByteView value) {
   return form.contains("9:99:99") && !form.contains(std::string(kMaxTimeWordBytes + 1, 'a'));
 }
 
-// Returns the value as it is, and as it appears in a string of JSON. Go also escapes the characters of HTML there.
-std::vector<std::string> SpellingsOf(ByteView value) {
+// Returns the value as it is, in hexadecimal, in base64, and in a string of JSON, where Go also escapes HTML.
+std::set<std::string> SpellingsOf(ByteView value) {
   constexpr ByteView kEscaped = "\"\\\n\r\t";
   constexpr ByteView kEscapes = R"("\nrt)";
-  if (value.size() > kMaxEscapedBytes) return {std::string(value)};
+  if (value.size() > kMaxEscapedBytes)
+    return {std::string(value), base::EncodeBase64(value.substr(0, value.size() / 3 * 3))};
   std::string in_json;
   std::string in_go;
   for (const char byte : value) {
@@ -59,10 +66,19 @@ std::vector<std::string> SpellingsOf(ByteView value) {
     in_json += text;
     in_go += ByteView("<>&").contains(byte) ? fmt::format("\\u{:04x}", int{byte}) : text;
   }
-  std::vector<std::string> spellings = {std::string(value)};
-  if (in_json != spellings.back()) spellings.push_back(std::move(in_json));
-  if (in_go != spellings.back()) spellings.push_back(std::move(in_go));
-  return spellings;
+  std::set<std::string> all = {std::string(value), in_json, in_go, base::ToHex(value),
+                               project::UpperCase(base::ToHex(value))};
+  // Within a longer text, base64 depends on the position, and on the bytes at both ends.
+  for (std::size_t skipped = 0; skipped < 3; ++skipped)
+    all.insert(base::EncodeBase64(value.substr(skipped)).substr(0, (value.size() - skipped) * 4 / 3));
+  return all;
+}
+
+// Returns the number with which a text begins, or 0.
+double LeadingAmount(ByteView text) {
+  double amount = 0;
+  std::from_chars(text.begin(), text.end(), amount);
+  return amount;
 }
 
 bool IsCommonValue(ByteView value) {
@@ -107,7 +123,7 @@ class LeakSearch {
   }
 
   // Returns the name of the place in the block that has the value or one of its fields, or nothing.
-  std::string Find(ByteView value) {
+  std::string Find(ByteView key, ByteView value) {
     if (searched_ > kMaxLeakSearchBytes) return {};
     const auto document = nlohmann::json::parse(value, nullptr, false);
     if (!document.is_structured() && !document.is_string()) return IsSecret(value) ? FindPlace(value) : "";
@@ -119,6 +135,8 @@ class LeakSearch {
       if (node.is_structured()) {
         for (auto child = node.begin(); child != node.end(); ++child) {
           if (node.is_array() || std::ranges::count(kCommonFields, child.key()) == 0) {
+            if (std::string place = node.is_array() ? "" : FindAmount(key, child.key(), *child); !place.empty())
+              return place;
             left.push_back(&*child);
           } else {
             ++fields;
@@ -135,6 +153,8 @@ class LeakSearch {
     return has_secret && IsSecret(value) ? FindPlace(value) : "";
   }
 
+  bool is_key_hidden = false;  // The key has the amount that was found.
+
  private:
   void AddKnown(ByteView text) { known_.append(1, '\0').append(text); }
 
@@ -142,6 +162,31 @@ class LeakSearch {
     searched_ += 1 + text.size();
     return searched_ <= kMaxLeakSearchBytes && text.size() >= value.size() &&
            memmem(text.data(), text.size(), value.data(), value.size()) != nullptr;
+  }
+
+  // Looks for `"price": 7`, `price=7` and the like, in any case.
+  bool HasAmount(ByteView text, const std::string& name, double amount) {
+    if ((searched_ += 1 + text.size()) > kMaxLeakSearchBytes) return false;
+    const std::string lower = base::ToLower(text);
+    for (std::size_t at = lower.find(name); at != std::string::npos; at = lower.find(name, at + 1)) {
+      const std::size_t number = text.find_first_not_of(R"("'\:= )", at + name.size());
+      const bool is_field = number > at + name.size() && (at == 0 || !project::IsWordLetter(text[at - 1]));
+      if (is_field && number != ByteView::npos && LeadingAmount(text.substr(number)) == amount) return true;
+    }
+    return false;
+  }
+
+  // Both halves of a record may have its id, its version and its time.
+  std::string FindAmount(ByteView key, const std::string& field, const nlohmann::json& value) {
+    const std::string text = value.is_string() ? value.get<std::string>() : value.is_number() ? value.dump() : "";
+    const std::string name = base::ToLower(field);
+    const double amount = text.find_first_not_of("0123456789.", 1) == std::string::npos ? LeadingAmount(text) : 0;
+    const bool is_id = project::ContainsAny("_" + field + " ", {"_id ", "Id ", "ID ", "ersion ", "_ "});
+    if (amount == 0 || is_id || text == key || text.starts_with(time_)) return {};
+    const auto place = std::ranges::find_if(places_, [&](auto& one) { return HasAmount(one.second, name, amount); });
+    if (place == places_.end() || HasAmount(known_, name, amount)) return {};
+    is_key_hidden = key.contains(text);
+    return place->first;
   }
 
   bool IsSecret(ByteView value) {
@@ -167,7 +212,6 @@ class LeakSearch {
 
 }  // namespace
 
-// A value that is part of its key is no secret here, so the key can be shown.
 std::optional<Finding> FindPrivateLeak(const endorsement::Proposal& proposal, const endorsement::Outcome& outcome,
                                        const Effects& effects) {
   std::optional<LeakSearch> search;
@@ -175,10 +219,11 @@ std::optional<Finding> FindPrivateLeak(const endorsement::Proposal& proposal, co
     for (const LedgerAccess& access : *accesses) {
       if (access.collection.empty() || access.kind != LedgerAccess::Kind::kKey || !access.has_succeeded()) continue;
       if (!search) search.emplace(proposal, outcome, effects);
-      const std::string place = search->Find(access.value);
+      const std::string place = search->Find(access.key, access.value);
       if (place.empty()) continue;
       const std::string brief =
-          fmt::format("had private data of {} (collection {}) in {}", DescribeTarget(access, kShownFindingBytes),
+          fmt::format("had private data of {} (collection {}) in {}",
+                      search->is_key_hidden ? "a key" : DescribeTarget(access, kShownFindingBytes),
                       ShownValue(access.collection, kShownFindingBytes), place);
       return Finding{FindingKind::kPrivateDataInBlock, brief,
                      fmt::format("it {}, which is in the block that every member of the channel gets. {}", brief,

@@ -196,6 +196,22 @@ Differences Replay::DescribeDivergence(base::WallTime time) const {
   return differences;
 }
 
+bool Replay::DiffersInPublic() const {
+  const auto without_private = [](const Execution& whole) {
+    Execution execution = whole;
+    const Effects effects = EffectsOf(whole);
+    for (const auto* accesses : {&effects.reads, &effects.writes}) {
+      for (const LedgerAccess& access : *accesses) {
+        if (!access.collection.empty()) execution.exchanges[access.request].request.Clear();
+      }
+    }
+    return execution;
+  };
+  const Execution second = without_private(second_);
+  if (has_diverged_) return !second.exchanges.back().request.payload().empty();
+  return second.error.empty() && !app::Compare(without_private(part_.execution), second, {}).list.empty();
+}
+
 bool Replay::IsReorderingOf(const Replay& other) const {
   return !has_diverged_ && !other.has_diverged_ && app::Compare(second_, other.second_, {}).guess == Cause::kOrder;
 }

@@ -49,6 +49,8 @@ class Replay {
 
   // Says how it differs from the recorded execution, which took place at `time`.
   Differences Compare(base::WallTime time) const;
+  // Tells whether it differs in public reads or writes, the event or the response, and not by failing.
+  bool DiffersInPublic() const;
   // Tells whether two replays of one part did the same.
   bool Equals(const Replay& other) const;
   // Tells whether they differ, but the values look like the same parts in another order.

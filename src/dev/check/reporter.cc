@@ -7,7 +7,9 @@ namespace grapevine::app::check {
 Reporter::Reporter(const DevWorld& world, CallLog& calls)
     : world_(world), calls_(calls), findings_(world.plan.chaincodes) {
   const auto executed = [this](const LoggedCall& call, const endorsement::Execution& execution) {
-    for (const auto& finding : {FindSortWithoutIndex(execution), FindCutQuery(execution)}) {
+    const bool is_answered = call.kind == CallKind::kQuery && execution.error.empty();
+    for (const auto& finding : {FindSortWithoutIndex(execution), FindCutQuery(execution),
+                                is_answered ? FindWriteOfQuery(EffectsOf(execution)) : std::nullopt}) {
       if (finding) Report({call.id, call.chaincode, call.function}, finding);
     }
   };
@@ -16,7 +18,8 @@ Reporter::Reporter(const DevWorld& world, CallLog& calls)
     findings_.Add(call.chaincode, call.function,
                   {FindingKind::kLateRequest, "used the ledger after the transaction had ended", {}});
   };
-  observing_ = calls.Observe({.first_executed = executed, .asked_late = asked_late});
+  const auto found = [this](auto& call, auto& finding) { Report({call.id, call.chaincode, call.function}, finding); };
+  observing_ = calls.Observe({.first_executed = executed, .asked_late = asked_late, .found = found});
 }
 
 void Reporter::Report(const CallName& call, const std::optional<Finding>& finding) {

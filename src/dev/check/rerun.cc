@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "dev/dev_files.h"
 #include "dev/dev_nodes.h"
 #include "runtime/platform/remove_folder.h"
 
@@ -39,7 +40,7 @@ Rerun::~Rerun() {
 
 Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
   std::error_code error;
-  std::filesystem::create_directories(task_.empty_folder, error);
+  std::filesystem::create_directories(task_.empty_folder + "/tmp", error);
   if (error)
     return Fail(ErrorCode::kIo, "cannot make a temporary folder in '{}': {}", world.layout.own(), error.message());
   auto server = rpc::GrpcServer::Listen(world.waiter.loop(), {});
@@ -49,12 +50,14 @@ Result<void> Rerun::Start(const DevWorld& world, base::Processes& processes) {
                                   [this](std::unique_ptr<base::Stream> stream) { Accept(std::move(stream)); });
   const BuiltChaincode& built = task_.chaincode;
   base::Program program{.path = world.layout.builder() + "/bin/check",
-                        .arguments = {built.source, built.output, built.package_id, server_->address(), task_.msp_id},
+                        .arguments = {built.source, built.output, built.package_id, server_->address(),
+                                      task_.trial.conditions.has_other_peer ? kOtherMspId : task_.msp_id,
+                                      "GRAPEVINE_CHECK_USES=" + uses_file()},
                         .variables = InheritedVariables()};
   if (task_.trial.conditions.has_only_fabric_variables && !built.is_service) {
     std::erase_if(program.variables, std::not_fn(IsKeptVariable));
   }
-  for (std::string& argument : ConditionArguments(task_.trial.conditions, task_.time, task_.empty_folder)) {
+  for (std::string& argument : ConditionArguments(task_.trial.conditions, task_.time, task_.empty_folder + "/tmp")) {
     program.arguments.push_back(std::move(argument));
   }
   process_ = processes.Start(
@@ -80,6 +83,7 @@ void Rerun::Accept(std::unique_ptr<base::Stream> stream) {
 void Rerun::BeginStep() {
   if (is_finished_ || !stream_->is_ready()) return;
   if (next_step_ == 0) timer_.Reset();
+  if (next_step_ == 0) start_bytes_ = ReadPlainFile(uses_file(), "a list").value_or("").size();
   error_line_.clear();
   const TrialStep& step = task_.trial.steps[next_step_++];
   if (step.executes_part) Invoke(task_.part, own_);
@@ -148,6 +152,8 @@ void Rerun::Exited(const std::string& how) {
 // An error counts only if the part has not been executed at all.
 void Rerun::Finish(Result<void> outcome) {
   if (std::exchange(is_finished_, true)) return;
+  const std::string uses = ReadPlainFile(uses_file(), "a list").value_or("");
+  result_.uses = FindUses(uses, start_bytes_, task_.chaincode, task_.empty_folder);
   timer_ = environment_.executor.After({}, [this, outcome = std::move(outcome)] {
     auto done = std::move(done_);
     done(outcome || !result_.replays.empty() ? Result<TrialResult>(std::move(result_))

@@ -45,6 +45,7 @@ class Rerun {
   };
 
   base::Result<void> Start(const DevWorld& world, base::Processes& processes);
+  std::string uses_file() const { return task_.empty_folder + "/uses"; }
   void Accept(std::unique_ptr<base::Stream> stream);
   void BeginStep();
   void Invoke(const Part& part, Running& running);
@@ -60,7 +61,8 @@ class Rerun {
   TrialDone done_;
   TrialResult result_;
   std::size_t next_step_ = 0;
-  std::size_t unfinished_ = 0;  // executions of the current step
+  std::size_t start_bytes_ = 0;  // of the list of uses, when the process had connected
+  std::size_t unfinished_ = 0;   // executions of the current step
   bool is_finished_ = false;
   std::string error_line_;  // the last line of the process that names an error
   std::unique_ptr<rpc::GrpcServer> server_;

@@ -12,7 +12,7 @@ using base::Result;
 namespace {
 
 // Go reverses a map with two keys in one of eight loops, so 48 executions show that in 998 of 1,000 checks.
-constexpr TrialEffort kGoEffort{.repetitions = 48, .confirmations = 10};
+constexpr TrialEffort kGoEffort{.repetitions = 48, .confirmations = 8};
 constexpr TrialEffort kNodeEffort{.repetitions = 8, .confirmations = 2};
 // Java's shim forgets a transaction only after it has answered, so an id cannot be used again at once.
 constexpr TrialEffort kJavaEffort{.repetitions = 1, .confirmations = 3};
@@ -21,6 +21,9 @@ constexpr std::size_t kMaxRepeatedRequests = 20'000;
 constexpr std::size_t kMaxRepeatedBytes = std::size_t{32} << 20;
 // After the repetitions the part is executed so often beside another call, and each time once more by itself.
 constexpr std::size_t kOverlaps = 4;
+constexpr const char* kOverlapCause =
+    "concurrent calls: the result changes only while another call runs in the same process. Keep what belongs to one "
+    "call in local variables or in its context, not in a field or a global variable";
 
 TrialEffort ChooseEffort(const Part& part, const std::string& language) {
   TrialEffort effort = language == "node" ? kNodeEffort : language == "java" ? kJavaEffort : kGoEffort;
@@ -64,7 +67,7 @@ std::optional<Deviation> FindDeviation(const std::vector<Replay>& replays, std::
 
 TransactionCheck::TransactionCheck(const DevWorld& world, base::Processes& processes, Task task, Done done)
     : world_(world), processes_(processes), task_(std::move(task)), done_(std::move(done)), left_(task_.parts.size()) {
-  BeginPart();
+  BeginPart(task_.is_repeated);
 }
 
 std::vector<const Part*> TransactionCheck::EarlierParts() const {
@@ -76,6 +79,7 @@ std::vector<const Part*> TransactionCheck::EarlierParts() const {
 }
 
 void TransactionCheck::Run(Trial trial, TrialDone done) {
+  trial.conditions.has_other_peer &= has_other_peer_;
   rerun_.emplace(world_, processes_,
                  Rerun::Task{.part = part(),
                              .chaincode = task_.chaincodes[left_ - 1],
@@ -86,7 +90,8 @@ void TransactionCheck::Run(Trial trial, TrialDone done) {
                  std::move(done));
 }
 
-void TransactionCheck::BeginPart() {
+void TransactionCheck::BeginPart(bool has_other_peer) {
+  has_other_peer_ = has_other_peer;
   effort_ = ChooseEffort(part(), task_.chaincodes[left_ - 1].language);
   Trial trial{.steps = std::vector<TrialStep>(task_.is_repeated ? effort_.repetitions : 1)};
   const std::vector<const Part*> earlier = EarlierParts();
@@ -98,30 +103,35 @@ void TransactionCheck::BeginPart() {
   Run(std::move(trial), std::bind_front(&TransactionCheck::RanFirst, this));
 }
 
+// Sound chaincodes refuse to run at the peers of other organisations, or use private data only at their own.
 void TransactionCheck::RanFirst(Result<TrialResult> result) {
+  const bool may_need_own_peer =
+      result ? !result->replays.front().Compare({}).list.empty() && !result->replays.front().DiffersInPublic()
+             : result.error().code == base::ErrorCode::kUnavailable;
+  if (has_other_peer_ && may_need_own_peer) return BeginPart(false);
   if (!result) return Finish(std::unexpected(result.error()));
-  first_ = std::move(*result);
-  if (!first_.same_date_reason.empty()) result_.same_date_reason = first_.same_date_reason;
-  const auto deviation = FindDeviation(first_.replays, effort_.repetitions);
+  const TrialResult& first = *result;
+  result_.uses.insert(result_.uses.end(), first.uses.begin(), first.uses.end());
+  if (!first.same_date_reason.empty()) result_.same_date_reason = first.same_date_reason;
+  const auto deviation = FindDeviation(first.replays, effort_.repetitions);
   if (!deviation) {
-    if (!part().is_called) result_.replaced_event = first_.replaced_event;
-    return --left_ == 0 ? Finish(std::move(result_)) : BeginPart();
+    if (!part().is_called) result_.replaced_event = first.replaced_event;
+    return --left_ == 0 ? Finish(std::move(result_)) : BeginPart(task_.is_repeated);
   }
   result_.chaincode = part().chaincode;
   result_.is_repetition = deviation->position > 0;
-  result_.differences = first_.replays[deviation->position].Compare(task_.time);
-  const auto finish = [this](std::string cause) {
-    result_.differences.cause = std::move(cause);
-    Finish(std::move(result_));
-  };
-  if (deviation->is_by_overlap) {
-    return finish(
-        "concurrent calls: the result changes only while another call runs in the same process. Keep what belongs to "
-        "one call in local variables or in its context, not in a field or a global variable");
-  }
-  if (!task_.wants_cause()) return finish("");
-  search_.emplace(CauseSearch::Task{.first = first_, .earlier = EarlierParts(), .effort = effort_},
-                  std::bind_front(&TransactionCheck::Run, this), finish);
+  result_.differences = first.replays[deviation->position].Compare(task_.time);
+  result_.differences.cause = deviation->is_by_overlap ? kOverlapCause : "";
+  deviation->is_by_overlap || !task_.wants_cause() ? Finish(std::move(result_)) : Searched(std::move(result));
+}
+
+void TransactionCheck::Searched(Result<TrialResult> result) {
+  if (result) results_.push_back(std::move(*result));
+  auto next = result ? SearchCause(results_, EarlierParts(), effort_) : std::string(kUnconfirmedCause);
+  if (Trial* const trial = std::get_if<Trial>(&next))
+    return Run(std::move(*trial), std::bind_front(&TransactionCheck::Searched, this));
+  result_.differences.cause = std::get<std::string>(next);
+  Finish(std::move(result_));
 }
 
 void TransactionCheck::Finish(Result<CheckResult> result) {

@@ -19,6 +19,7 @@ struct CheckResult {
   bool is_repetition = false;    // The first execution in the new process has agreed.
   std::string same_date_reason;  // why a chaincode ran without another date, or nothing
   std::string replaced_event;    // of the invoked chaincode, or nothing
+  std::vector<Use> uses;
 };
 
 // One executor, the waiter's loop. Destroying it gives the check up.
@@ -31,7 +32,7 @@ class TransactionCheck {
     std::string msp_id;
     base::WallTime time;
     std::string empty_folder;
-    bool is_repeated = true;            // Otherwise the first process executes a part only once.
+    bool is_repeated = true;            // A query is executed only once, and with its peer's MSP id.
     std::function<bool()> wants_cause;  // It is asked when a difference has been found.
   };
   // An error says why the transaction could not be checked.
@@ -46,19 +47,20 @@ class TransactionCheck {
   const Part& part() const { return task_.parts[left_ - 1]; }
   std::vector<const Part*> EarlierParts() const;
   void Run(Trial trial, TrialDone done);
-  void BeginPart();
+  void BeginPart(bool has_other_peer);
   void RanFirst(base::Result<TrialResult> result);
+  void Searched(base::Result<TrialResult> result);
   void Finish(base::Result<CheckResult> result);
 
   const DevWorld world_;
   base::Processes& processes_;
   const Task task_;
   Done done_;
-  std::size_t left_;  // parts; the last of them is running
+  std::size_t left_;             // parts; the last of them is running
+  bool has_other_peer_ = false;  // The processes of this part may have another MSP id.
   TrialEffort effort_;
   CheckResult result_;
-  TrialResult first_;
-  std::optional<CauseSearch> search_;
+  std::vector<TrialResult> results_;  // of the part that is running
   std::optional<Rerun> rerun_;
 };
 

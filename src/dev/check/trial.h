@@ -7,6 +7,7 @@
 
 #include "dev/check/conditions.h"
 #include "dev/check/replay.h"
+#include "dev/check/uses.h"
 
 namespace grapevine::app::check {
 
@@ -26,6 +27,7 @@ struct TrialResult {
   std::vector<Replay> replays{};
   std::string same_date_reason{};  // why the clock was the real one, or nothing
   std::string replaced_event{};    // the name of an event that the part has replaced by another one, or nothing
+  std::vector<Use> uses{};
 };
 
 // An error means that nothing is known about the chaincode, and says why.

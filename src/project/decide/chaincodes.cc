@@ -262,7 +262,7 @@ class ChaincodeDecision {
       network_.notes.push_back(
           fmt::format("{} more folders with chaincodes are not listed.", unnamed - kMaxListedChaincodes));
     if (network_.chaincodes.empty())
-      network_.notes.emplace_back("GAP: no chaincode was found; add yours below `chaincodes`.");
+      network_.notes.emplace_back("TODO: no chaincode was found; add yours below `chaincodes`.");
   }
 
   const Evidence& evidence_;

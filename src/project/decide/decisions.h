@@ -26,7 +26,7 @@ void DecideUsers(const Evidence& evidence, FoundNetwork& network);
 void DecideChaincodes(const Evidence& evidence, FoundNetwork& network);
 // Adds copies and names of key files, so that the application finds what it opens.
 void DecidePaths(const Evidence& evidence, FoundNetwork& network);
-// Adds a GAP for each name that the application asks for and that the network lacks.
+// Adds a TODO for each name that the application asks for and that the network lacks.
 void NoteUnmetNames(const Evidence& evidence, FoundNetwork& network);
 
 // The following functions serve those above.

@@ -37,7 +37,7 @@ void DecideCollections(const ProjectFiles& files, const Deployment* deployment, 
     });
     if (candidates.empty()) {
       if (SourceMentions(files, folder, {"putprivatedata("}) && !SourceMentions(files, folder, {"_implicit_org_"}))
-        chaincode.notes.emplace_back("GAP: it writes private data, but nothing names its `collections`.");
+        chaincode.notes.emplace_back("TODO: this chaincode writes private data. Name the file of its `collections`.");
       return;
     }
     file = *std::ranges::min_element(candidates, {}, &std::string::size);
@@ -51,7 +51,7 @@ void DecideCollections(const ProjectFiles& files, const Deployment* deployment, 
     return;
   }
   chaincode.notes.push_back(fmt::format(
-      "GAP: the collections of {} are left out: {}.", file,
+      "TODO: the collections of {} are left out: {}. Correct that file, and name it as `collections`.", file,
       collections ? "they name organisations that are not members of the channel" : collections.error().message));
 }
 
@@ -96,7 +96,7 @@ void DecideCalls(const Evidence& evidence, const Deployment& deployment, const F
   if (chaincode.is_init_required && chaincode.calls.empty()) {
     chaincode.is_init_required = false;
     chaincode.notes.push_back(
-        fmt::format("GAP: {} requires Init, but its function is unknown. To call it, add `init_required: true` and "
+        fmt::format("TODO: {} requires Init, but its function is unknown. To call it, add `init_required: true` and "
                     "`calls: [[FUNCTION]]`.",
                     deployment.place.Text()));
   }

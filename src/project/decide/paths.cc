@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/ascii.h"
@@ -14,16 +15,6 @@ namespace {
 
 constexpr std::size_t kMaxFoundCopies = 60;
 constexpr char kPeersTree[] = "peerOrganizations";
-
-// Says whether a script makes connection profiles from this template for an application. The templates of the network's
-// own scripts lie in `organizations`, above its keys, or beside a configtx.yaml.
-bool IsTemplateOfApplication(const ProjectFiles& files, const FoundNetwork& network, const std::string& path) {
-  const std::string folder = ParentOf(path);
-  const auto is_below = [&](const FoundOrganization& one) { return IsWithin(one.folder, folder); };
-  return (LastPartOf(path) == "ccp-template.json" || LastPartOf(path) == "ccp-template.yaml") &&
-         LastPartOf(folder) != "organizations" && !files.paths.contains(JoinPath(folder, "configtx.yaml")) &&
-         std::ranges::none_of(network.organizations, is_below);
-}
 
 std::string LabelOf(const FoundOrganization& organization) { return CutAt(LastPartOf(organization.folder), '.').first; }
 
@@ -92,7 +83,7 @@ void DecideCaKeys(const std::vector<Candidate>& keys, FoundNetwork& network) {
     owner->ca->notes.push_back(fmt::format("GUESS: `host` is the key that {} looks for.", key.place.Text()));
   }
   if (!unmet.empty())
-    network.notes.push_back(fmt::format("GAP: no CA has these keys as its `host`: {}.", SomeOf(unmet)));
+    network.notes.push_back(fmt::format("TODO: write each of these keys as the `host` of a `ca`: {}.", SomeOf(unmet)));
 }
 
 class PathDecision {
@@ -118,9 +109,10 @@ class PathDecision {
       if (IsProfileName(path.value)) TakeProfile(path);
     }
     ProposeForCommittedFiles();
-    if (!unmet_.empty())
-      network_.notes.push_back(fmt::format(
-          "GAP: the network writes nothing to these paths; change them, a `folder`, or `copies`: {}.", SomeOf(unmet_)));
+    for (const auto& [mark, paths] : unmet_)
+      network_.notes.push_back(
+          fmt::format("{}: the network writes nothing to these paths; change them, a `folder`, or `copies`: {}.", mark,
+                      SomeOf(paths)));
   }
 
  private:
@@ -130,20 +122,20 @@ class PathDecision {
   }
 
   void NoteUnmet(const Candidate& path) {
-    if (told_.insert(path.value).second) unmet_.push_back(path.value + " in " + path.place.Text());
+    if (told_.insert(path.value).second)
+      unmet_[path.place.rank == Rank::kApplication ? "TODO" : "GAP"].push_back(path.value + " in " + path.place.Text());
   }
 
-  void Copy(const std::string& from, const std::string& to, const std::string& note, bool is_wanted = true) {
+  void Copy(const std::string& from, const std::string& to, const std::string& note) {
     if (to.empty() || IsWithin(to, from) || ContainsAny("/" + to, {"*", "/.git", "/grapevine-dev"}) ||
         std::ranges::count(network_.copies, to, &FoundCopy::to) > 0)
       return;
     if (network_.copies.size() >= kMaxFoundCopies)
       return AddOnce(network_.notes, fmt::format("GAP: only the first {} copies are listed.", kMaxFoundCopies));
-    const bool is_made = is_wanted && !files_.HasFile(to) && !files_.HasFolder(to);
+    const bool is_made = !files_.HasFile(to) && !files_.HasFolder(to);
+    const std::string proposal = note.starts_with("GUESS") ? "TODO: the application opens" : "GAP: scripts copy to";
     network_.copies.push_back(
-        {from, to, is_made,
-         is_made ? note
-                 : "GAP: if the application reads one of these, remove the # to have it overwritten at each start."});
+        {from, to, is_made, is_made ? note : proposal + " these; remove the # to have them overwritten."});
   }
 
   void TakeUserAndKeyName(const Candidate& path) {
@@ -275,6 +267,7 @@ class PathDecision {
     const auto reaches = [&](const std::string& target) {
       return path.value.contains('/') ? Reaches(path, target) : MatchesGlob(path.value, LastPartOf(target));
     };
+    std::ranges::copy_if(profiles_, std::inserter(opened_profiles_, opened_profiles_.end()), reaches);
     if (std::ranges::any_of(profiles_, reaches) || std::ranges::any_of(network_.copies, reaches, &FoundCopy::to))
       return;
     for (const FoundOrganization& one : network_.organizations) {
@@ -307,7 +300,12 @@ class PathDecision {
 
   void ProposeForCommittedFiles() {
     for (const std::string& path : profiles_) {
-      if (!IsUsableProfile(path)) Copy(ProfileOf(OwnerOfProfile(path), path), path, "", false);
+      if (IsUsableProfile(path) || network_.profiles.size() == kMaxFoundCopies) continue;
+      const bool is_opened = opened_profiles_.contains(path);
+      network_.profiles.push_back(
+          {"", path, is_opened,
+           is_opened ? "The application opens these, so each start renews their certificates, paths and addresses."
+                     : "GAP: if the application reads one of these, remove the # to have it renewed at each start."});
     }
     std::set<std::string> wallets;
     for (const std::string& path : files_.paths) {
@@ -315,17 +313,10 @@ class PathDecision {
           (path.ends_with("_sk") && !IsOwn(path) && !ContainsAny(path, {"fabric-ca", "explorer", "ordererOrg"}))) {
         if (!IsInSamples(files_, path)) wallets.insert(ParentOf(path.substr(0, path.find(kPeersTree))));
       }
-      if (!path.contains("ccp-template") || IsInSamples(files_, path) ||
-          !IsTemplateOfApplication(files_, network_, path))
-        continue;
-      for (const FoundOrganization& one : network_.organizations) {
-        if (!one.peers.empty())
-          Copy(ProfileOf(one, path), JoinPath(ParentOf(path), LastPartOf(ProfileOf(one, path))), "", false);
-      }
     }
     if (!wallets.empty())
       network_.notes.push_back(
-          fmt::format("GAP: the peers refuse identities of another network. If the application has such in these "
+          fmt::format("TODO: the peers refuse identities of another network. If the application has such in these "
                       "folders, remove them and enrol again: {}.",
                       SomeOf({wallets.begin(), wallets.end()})));
   }
@@ -334,7 +325,8 @@ class PathDecision {
   FoundNetwork& network_;
   std::vector<Candidate> opened_;
   Words profiles_;  // those that the project has
-  Words unmet_;
+  std::set<std::string> opened_profiles_;
+  std::map<std::string, Words> unmet_;  // by mark
   std::set<std::string> told_;
   std::set<std::string> named_keys_;  // the MSP ids for which the application names the key's file
 };

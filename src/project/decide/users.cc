@@ -158,7 +158,7 @@ void NoteUnknownAffiliations(const ApplicationEvidence& application, FoundNetwor
       unknown.push_back(one.value + " in " + one.place.Text());
   }
   if (application.uses_ca && !unknown.empty())
-    network.notes.push_back(fmt::format("GAP: no CA has these in its `affiliations`: {}.", SomeOf(unknown)));
+    network.notes.push_back(fmt::format("TODO: add these to the `affiliations` of a `ca`: {}.", SomeOf(unknown)));
 }
 
 // Names a script that registers users at the organisation's CA, if none of them was taken.

@@ -37,7 +37,7 @@ std::string ExplainName(const std::string& name, const std::vector<NameCandidate
     if (one.value == name && files.insert(one.place.entry.empty() ? "" : one.place.file).second &&
         (one.place.entry.empty() || files.insert(">" + one.place.entry).second))
       sources.push_back(one.place.Text());
-    if (!is_weak && IsKnown(one.value) && seen.insert(one.value).second)
+    if (!is_weak && !one.value.empty() && IsKnown(one.value) && seen.insert(one.value).second)
       others.push_back(one.value + " in " + one.place.Text());
   };
   for (const NameCandidate& one : asked) weigh(one, one.is_weak);
@@ -79,7 +79,8 @@ void NoteUnmetNames(const Evidence& evidence, FoundNetwork& network) {
       unmet.push_back("the chaincode " + one.value + " in " + one.place.Text());
   }
   if (!unmet.empty())
-    network.notes.push_back(fmt::format("GAP: this file lacks what the application also names: {}.", SomeOf(unmet)));
+    network.notes.push_back(
+        fmt::format("TODO: add to `channels` or `chaincodes` what the application also names: {}.", SomeOf(unmet)));
   Words unread;
   for (const Candidate& one : evidence.application.unread_options) {
     if (one.place.rank != Rank::kDistant) AddOnce(unread, one.value + " in " + one.place.Text());

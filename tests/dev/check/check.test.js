@@ -22,6 +22,11 @@ function runChecked(options, calls) {
 const inGo = ['-c', 'one', '-c', 'two', '--chaincode', 'cc@one=go', '--chaincode', 'cc@two=go'];
 const nameOf = (call) => call.split(' ')[0];
 
+// Returns FILE:LINE of the first line that has the text.
+function placeOf(file, text) {
+  return `${path.basename(file)}:${fs.readFileSync(path.join(__dirname, file), 'utf8').split('\n').findIndex((line) => line.includes(text)) + 1}`;
+}
+
 function assertCauses({ status, output }, sound, causes) {
   assert.equal(status, 3, output);
   assert.match(output, new RegExp(`Check: ${sound} deterministic, ${Object.keys(causes).length} not deterministic, 0 not checked\n`));
@@ -32,13 +37,22 @@ function assertCauses({ status, output }, sound, causes) {
   assert.ok(Number(second) > Number(first), output);
 }
 
-const causes = { Year: 'the clock', LocalDay: 'the time zone', Host: 'the host name', Random: 'chance', Count: 'a global variable' };
+const causes = {
+  Year: 'the clock: it read the clock at', Random: 'chance: it drew random numbers at', LocalDay: 'the time zone', Count: 'a global variable',
+};
 // Node.js takes long to start, so what does not depend on the language is tested in Go only.
 const causesInGo = {
   ...causes, YearInKey: 'the clock', Expiry: 'the clock', Seeded: 'the clock', Pointer: 'chance', Cache: 'a global variable',
-  UseRates: 'a global variable', Variable: 'an environment variable', File: 'the temporary folder',
+  Peer: 'the MSP id of the peer', Host: 'the host name', UseRates: 'a global variable', Variable: 'an environment variable', File: 'the temporary folder',
 };
 const warnings = {
+  Warranty: `1 read the clock at ${placeOf('go/main.go', 'return time.Now()')}: cc Warranty [reads-clock]`,
+  Draw: `1 drew random numbers at ${placeOf('go/main.go', 'draw(1)')}: cc Draw [reads-random]`,
+  Exchange: `1 opened a connection at ${placeOf('go/main.go', 'http.Get')}: cc Exchange [opens-connection]`,
+  Tariff: `1 read tariff.txt at ${placeOf('go/main.go', 'ReadFile("tariff')}: cc Tariff [missing-file]`,
+  Ignore: '1 ignored an error of the peer: cc Ignore [ignored-error]',
+  Hire: 'in the response: cc Hire [private-data-in-block]',
+  Encode: 'in a public value: cc Encode [private-data-in-block]',
   Pay: "1 read 'purse' of cc after changing it: cc Pay [read-after-write]",
   Reveal: 'in the response: cc Reveal [private-data-in-block]',
   'Diagnose patient-0815 "broken left arm"': 'in argument 2: cc Diagnose [private-data-in-block]',
@@ -66,10 +80,10 @@ test('Go: the order of a map is found, and nothing else is blamed for it', limit
 });
 
 test('Go: endorsements that differ get one cause, which the check has confirmed', limited, () => {
-  const { status, output } = runChecked(inGo, ['Peer || true', 'OwnPeer || true']);
+  const { status, output } = runChecked(inGo, ['OwnPeer || true', 'KnownPeer || true']);
   assert.equal(status, 3, output);
-  assert.match(output, /1 not deterministic: cc Peer; likely cause: the MSP id of the peer: new processes/);
-  assert.match(output, /cc OwnPeer; likely cause: not known: .*Look for the MSP id/);
+  assert.match(output, /1 not deterministic: cc OwnPeer; likely cause: the MSP id of the peer/);
+  assert.match(output, /cc KnownPeer; likely cause: not known: .*Look for the MSP id/);
   assert.doesNotMatch(output, /a guess/);
 });
 
@@ -78,12 +92,12 @@ test('Go: each deterministic mistake gets one warning, and the status is 0', lim
   assert.equal(status, 0, output);
   for (const line of Object.values(warnings)) assert.ok(output.includes(`${line}\n`), `${line}\n${output}`);
   assert.deepEqual(output.match(/(?<=^Warning: \w{8} {2}cc )\w+/gm).sort(), Object.keys(warnings).map(nameOf).sort());
-  assert.doesNotMatch(output, /48000|left arm/);
+  assert.doesNotMatch(output, /48000|left arm|74650/);
 });
 
 test('Go: the sound functions pass --strict, and so does a mistake that is accepted', limited, () => {
-  const sound = [...Object.keys(causesInGo), ...warnedCalls, 'MapOfTwo ann bob', 'MapOfRanges', 'Peer', 'GetSorted'].map((call) => `Sound${call}`);
-  const { status, output } = runChecked(['--orgs', '1', ...inGo, '--strict', '--accept', 'read-after-write:Pay'], ['Prepare', ...sound, 'Pay']);
+  const sound = [...Object.keys(causesInGo), ...warnedCalls, 'MapOfTwo ann bob', 'MapOfRanges', 'Guard', 'GetSorted'].map((call) => `Sound${call}`);
+  const { status, output } = runChecked(['--orgs', '1', ...inGo, '--strict', '--accept', 'read-after-write:Pay'], ['Prepare', ...sound, 'Guard', 'Pay']);
   assert.equal(status, 0, output);
   assert.match(output, /0 not deterministic, 0 not checked\nAccepted findings: 1\n$/);
   assert.doesNotMatch(output, /Warning/);
@@ -96,13 +110,24 @@ test('Go: a sort without an index fails the run', limited, () => {
 });
 
 test('JavaScript: what is not deterministic is found with one peer, with its cause', limited, () => {
-  const expected = { ...causes, Price: 'the locale', 'Share bob': 'concurrent calls' };
+  const expected = { ...causes, Names: 'the locale', 'Share bob': 'concurrent calls' };
   // The first calls of Count and Share are deterministic.
-  const sound = ['Count', 'Share ann', 'Stamp a', 'Stamp b', 'TwoEvents'];
-  const result = runChecked(['--orgs', '1', '--chaincode', 'cc=node'], [...sound, ...Object.keys(expected)]);
+  const sound = ['Count', 'Share ann', 'Stamp a', 'Stamp b', 'TwoEvents', 'Sound', 'Faulty warranty,draw,exchange,tariff,ignore,hire', 'Unsteady:Faulty encode'];
+  // An accepted difference is counted without a search for its cause, which the tests in Go cover.
+  const accepted = ['Peer', 'Host'];
+  const options = ['--orgs', '1', '--chaincode', 'cc=node', ...accepted.map((name) => `--accept=not-deterministic:${name}`)];
+  const result = runChecked(options, [...sound, ...accepted, ...Object.keys(expected)]);
+  for (const name of accepted) assert.ok(result.output.includes(`1 accepted, though not deterministic: cc ${name}\n`), result.output);
   assertCauses(result, sound.length, expected);
   assert.ok(result.output.includes(warnings.TwoEvents), result.output);
-  assert.doesNotMatch(result.output, /cc Stamp|would refuse/);
+  for (const line of [
+    `read the clock at ${placeOf('node/index.js', 'warranty:')}: cc Faulty [reads-clock]`,
+    `drew random numbers at ${placeOf('node/index.js', 'draw:')}: cc Faulty [reads-random]`,
+    `opened a connection at ${placeOf('node/index.js', 'exchange:')}: cc Faulty [opens-connection]`,
+    `read ../go/tariff.txt at ${placeOf('node/index.js', 'tariff:')}: cc Faulty [missing-file]`,
+    'cc Faulty [ignored-error]', 'cc Faulty [private-data-in-block]', 'cc Unsteady:Faulty [private-data-in-block]',
+  ]) assert.ok(result.output.includes(line), `${line}\n${result.output}`);
+  assert.doesNotMatch(result.output, /cc Stamp|cc Sound|would refuse|74650|left arm/);
 });
 
 test('JavaScript: what the package would lack fails the run, unless the chaincode is a service', limited, () => {

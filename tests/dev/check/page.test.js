@@ -54,6 +54,13 @@ test('the page shows what the terminal knows', { timeout: 900_000 }, async (t) =
     await browser.shows('#detail', /^cc Append Outcome valid/);
   });
 
+  await t.test('a call has its output as text, and its panic; the tab counts warnings', async () => {
+    invoke('Crash');
+    await searchFor('Crash  failed');
+    await browser.shows('#detail', /^cc Crash Outcome failed .*panic: runtime error.* Output <b>about to crash<\/b> .*main\.go:\d+/);
+    await browser.shows('#tabs', /^Calls ?\d+ failed ?\d+ warnings/);
+  });
+
   await t.test('what Fabric would refuse is shown until it is corrected', async () => {
     await browser.shows('#refusals', /^Fabric would refuse chaincode cc: .*broken\.json/);
     fs.rmSync(index);

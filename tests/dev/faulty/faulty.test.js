@@ -23,6 +23,7 @@ test('the terminal shows each call, and what is wrong with it', async (t) => {
     await contract.evaluateTransaction('Get', 'a');
     await network.says(/^query {2}\w{8} {2}assets Get {2}answered {2}\[by User1.*; arguments 'a'; read 'a']\n/m);
     await contract.evaluateTransaction('Put', 'b', 'x'.repeat(100000));
+    await network.says(/Warning: .*assets Put: it wrote 'b' of assets in a query.*\[dropped-write]/);
     await network.says(/assets Put {2}answered; what a query writes is not stored .*'x{80}\.\.\. \(100000 bytes\)'/);
   });
 
@@ -57,7 +58,7 @@ test('the terminal shows each call, and what is wrong with it', async (t) => {
   });
 
   assert.equal(await network.stop(), 0);
-  assert.equal(network.output.match(/^Warning: \w{8} /gm).length, 1, network.output);
+  assert.equal(network.output.match(/^Warning: \w{8} /gm).length, 2, network.output);
   assert.doesNotMatch(network.output, /\[node |\x1b\[2J/); // eslint-disable-line no-control-regex
 });
 

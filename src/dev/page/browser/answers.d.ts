@@ -124,6 +124,8 @@ interface CallRow {
   differingPeers?: [string, string];
   checkDifferences?: Difference[]; // between the peer and a new process
   cause?: string;
+  panic?: string;
+  checking?: boolean; // --check has not ended
   notable?: boolean; // it is kept longer
 }
 
@@ -133,6 +135,7 @@ interface Call extends CallRow {
   writes?: Access[];
   response?: string;
   event?: string;
+  output?: string;
   leftOut?: number;
   detailsDropped?: boolean;
 }

@@ -11,13 +11,13 @@ export const hasFailed = (call) => call.state === 'failed' || call.state === 'in
 const isCommitted = (call) => call.state === 'valid' || call.state === 'invalid';
 
 /** @type {(call: CallRow) => HTMLElement} */
-const stateText = (call) => span(hasFailed(call) ? 'bad' : '', call.state);
+const stateText = (call) => span(hasFailed(call) ? 'bad' : '', call.state, call.checking && make('div', {className: 'muted'}, 'checking'));
 
 /** @type {import('./elements.mjs').Column<CallRow>[]} */
 const callColumns = [
   {title: 'Time', className: 'wide', cell: (call) => timeText(call.time)},
   {title: 'Call', className: 'grow', cell: (call) => span('', callText(call, call.arguments.join(', ')),
-    call.error && make('div', {className: 'bad'}, call.error), call.warnings?.[0] && make('div', {className: 'warning'}, call.warnings[0]))},
+    call.error && make('div', {className: 'bad'}, call.panic ?? call.error), call.warnings?.[0] && make('div', {className: 'warning'}, call.warnings[0]))},
   {title: 'User', className: 'wide', cell: (call) => shortUser(call.creator)},
   {title: 'Kind', cell: (call) => call.kind},
   {title: 'Outcome', cell: stateText},
@@ -31,7 +31,7 @@ const callColumns = [
 function callDetails(visit, call, transaction) {
   const access = (/** @type {Access} */ one) => accessText(visit, one, call.chaincode);
   return [make('h2', {}, callText(call)), facts([
-    ['Outcome', stateText(call), call.error, ...(transaction?.reasons.slice(1) ?? [])],
+    ['Outcome', stateText(call), call.error, call.panic && span('bad', call.panic), ...(transaction?.reasons.slice(1) ?? [])],
     ...findingFacts(call),
     ['Arguments', ...call.arguments.map((argument) => code(argument || '""'))],
     ['Transient data', ...(call.transient ?? []).map(code)],
@@ -39,6 +39,8 @@ function callDetails(visit, call, transaction) {
     [call.state === 'valid' ? 'Written' : ['endorsed', 'submitted'].includes(call.state) ? 'To be written' : 'Not written', ...(call.writes ?? []).map(access)],
     ['Response', call.response && code(call.response)],
     ['Event', call.event && code(call.event)],
+    // The network has escaped the colours and the tabs.
+    ['Output', call.output && make('pre', {}, call.output.replace(/\\u001b\[[\d;]*m/g, '').replace(/^\\t/gm, '  '))],
     ['Left out', (call.leftOut ?? 0) > 0 && counted(call.leftOut ?? 0, 'more row'), call.detailsDropped && 'the details, which are kept for newer calls only'],
     ['Called by', `${call.creator}, as a ${call.kind}`],
     ['Executed by', ...call.peers],

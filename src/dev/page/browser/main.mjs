@@ -1,7 +1,7 @@
 // Shows what the address names, and shows it again when the network has changed. The address is #VIEW?ARGUMENTS.
 import {hasFailed, showCalls} from './calls.mjs';
 import {showBlocks, showTransactions} from './chain.mjs';
-import {byId, choice, count, link, make, optionsOf, span} from './elements.mjs';
+import {byId, choice, count, counted, link, make, optionsOf, span} from './elements.mjs';
 import {showKeys, showSearch} from './keys.mjs';
 import {calls, refusals, updateCalls} from './known_calls.mjs';
 import {fillRegion, request, Visit} from './visit.mjs';
@@ -37,10 +37,12 @@ function showHead(visit) {
   const {view, channel, query, overview: {channels, peers}} = visit;
   const peer = peers.find(({name}) => name === query.peer) ?? peers[0];
   const failures = [...calls.values()].filter(hasFailed).length;
+  const warnings = [...calls.values()].reduce((sum, call) => sum + (call.warnings?.length ?? 0), 0);
   document.title = `${views.get(view)?.title} \u2013 ${channel} \u2013 Grapevine`;
-  fillRegion('tabs', [view, channel, query.peer, failures], () => [
+  fillRegion('tabs', [view, channel, query.peer, failures, warnings], () => [
     ...[...views].filter(([name]) => name !== 'search').map(([name, {title}]) => make('a', {href: visit.address(name), ariaCurrent: name === view ? 'page' : null},
-      title, name === 'calls' && failures > 0 && span('bad', `${count(failures)} failed`))),
+      title, name === 'calls' && failures > 0 && span('bad', `${count(failures)} failed`),
+      name === 'calls' && warnings > 0 && span('warning', counted(warnings, 'warning')))),
     link('network', 'Network')]);
   fillRegion('choices', [view, channel, query, channels, peers.map(({name}) => name)], () => [
     choice('Channel', optionsOf(channels), channel, (value) => visit.address(view === 'calls' || view === 'search' ? 'transactions' : view, {channel: value})),

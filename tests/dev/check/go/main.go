@@ -3,10 +3,15 @@
 package main
 
 import (
+	_ "embed"
+	"encoding/json"
 	"fmt"
+	"io"
 	"log"
 	"maps"
 	"math/rand"
+	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,6 +32,12 @@ var (
 	rates  *struct{ euro string }
 	note   = filepath.Join(os.TempDir(), "note of the chaincode")
 )
+
+//go:embed tariff.txt
+var tariff string
+
+// The chaincode has its own web service, so that the test needs no other.
+var service = must(net.Listen("tcp", "127.0.0.1:0"))
 
 type call struct {
 	shim.ChaincodeStubInterface
@@ -59,7 +70,13 @@ func (c call) get(key string) string     { return string(must(c.GetState(key))) 
 func (c call) number(key string) int     { return must(strconv.Atoi("0" + c.get(key))) }
 func (c call) put(key string, value any) { check(c.PutState(key, []byte(fmt.Sprint(value)))) }
 func (c call) submitted() time.Time      { return must(c.GetTxTimestamp()).AsTime() }
-func (c call) now() time.Time            { return choose(c, time.Now().UTC(), c.submitted()) }
+
+func (c call) now() time.Time {
+	if c.isSound {
+		return c.submitted()
+	}
+	return time.Now().UTC()
+}
 
 func (c call) putNames(names []string) {
 	if c.isSound {
@@ -91,7 +108,11 @@ func (c call) unsteady(function string) {
 	case "LocalDay":
 		c.put("day", choose(c, c.submitted().Local(), c.submitted()).Day())
 	case "Random":
-		c.put("ticket", choose(c, fmt.Sprint(rand.Int()), c.GetTxID()))
+		if c.isSound {
+			c.put("ticket", c.GetTxID())
+		} else {
+			c.put("ticket", rand.Int())
+		}
 	case "Pointer":
 		c.put("call", choose(c, fmt.Sprintf("%p", &c), fmt.Sprint(c.args)))
 	case "MapOfTwo", "MapOfThree":
@@ -114,7 +135,17 @@ func (c call) unsteady(function string) {
 		c.put("by", choose(c, must(os.Hostname()), c.GetChannelID()))
 	case "Peer":
 		c.put("by", choose(c, must(shim.GetMSPID()), c.GetChannelID()))
-	case "OwnPeer":
+	case "Guard": // Both are sound: one refuses other peers, and one writes private data only at its own.
+		isOwn := must(shim.GetMSPID()) == "Org1MSP"
+		if isOwn {
+			check(c.PutPrivateData(collection, "guarded", []byte("yes")))
+		} else if c.isSound {
+			check(fmt.Errorf("the peer is not of the client's organisation"))
+		}
+	case "OwnPeer", "KnownPeer":
+		if function == "KnownPeer" && !strings.HasPrefix(must(shim.GetMSPID()), "Org") {
+			check(fmt.Errorf("the peer is unknown"))
+		}
 		c.put("own", must(shim.GetMSPID()) == "Org1MSP")
 	case "File":
 		text, _ := os.ReadFile(note)
@@ -126,6 +157,9 @@ func (c call) unsteady(function string) {
 func (c call) remembering(function string) (response string) {
 	switch function {
 	case "Prepare":
+		if _, err := os.Stat("check.test.js"); err == nil {
+			check(fmt.Errorf("the chaincode runs in the network's working folder"))
+		}
 		calls, cached, rates = 1, "2", &struct{ euro string }{"2"}
 		check(os.WriteFile(note, []byte("2"), 0o600))
 		c.put("rate", 2)
@@ -145,6 +179,33 @@ func (c call) remembering(function string) (response string) {
 	return ""
 }
 
+// outside has the functions that use something outside the ledger, but get the same result this time.
+func (c call) outside(function string) {
+	switch function {
+	case "Warranty":
+		start := time.Now()
+		c.put("covered", c.now().Before(c.submitted().AddDate(5, 0, 0)))
+		log.Print("took ", time.Since(start))
+	case "Draw":
+		draw := choose(c, rand.Intn, rand.New(rand.NewSource(c.submitted().Unix())).Intn)
+		c.put("winner", draw(1))
+	case "Exchange":
+		if c.isSound {
+			c.put("euro", c.get("rate"))
+			return
+		}
+		answer := must(http.Get("http://" + service.Addr().String()))
+		c.put("euro", must(io.ReadAll(answer.Body)))
+	case "Tariff":
+		if c.isSound {
+			c.put("vat", tariff)
+			return
+		}
+		text, _ := os.ReadFile("tariff.txt")
+		c.put("vat", text)
+	}
+}
+
 // losing has the functions that are deterministic, but lose money, secrets or data.
 func (c call) losing(function string) (response string) {
 	secret := must(c.GetTransient())["terms"]
@@ -158,6 +219,17 @@ func (c call) losing(function string) (response string) {
 	case "Diagnose":
 		record := fmt.Sprintf(`{"id":%q,"diagnosis":%q}`, c.args[0], choose(c, c.args[1], string(secret)))
 		check(c.PutPrivateData(collection, c.args[0], []byte(record)))
+	case "Hire":
+		check(c.PutPrivateData(collection, "clerk", []byte(`{"id":3,"salary":74650}`)))
+		return choose(c, `{"id":3,"Salary":74650}`, `{"id":3}`)
+	case "Encode":
+		check(c.PutPrivateData(collection, "deal-4711", secret))
+		c.put("deal", string(must(json.Marshal(choose(c, secret, []byte("deal-4711"))))))
+	case "Ignore":
+		_ = c.PutPrivateData(choose(c, "misspelt", collection), "note", secret)
+	case "Crash":
+		fmt.Println("<b>about to crash</b>")
+		c.put("price", rates.euro)
 	case "Announce":
 		check(c.SetEvent("paid", nil))
 	case "TwoEvents":
@@ -215,10 +287,12 @@ func (chaincode) Invoke(stub shim.ChaincodeStubInterface) (response *peer.Respon
 	function, isSound := strings.CutPrefix(name, "Sound")
 	c := call{stub, isSound, args}
 	c.unsteady(function)
+	c.outside(function)
 	return shim.Success([]byte(c.remembering(function) + c.losing(function)))
 }
 
 func main() {
+	go http.Serve(service, http.HandlerFunc(func(answer http.ResponseWriter, _ *http.Request) { fmt.Fprint(answer, 2) }))
 	if err := shim.Start(chaincode{}); err != nil {
 		log.Fatal(err)
 	}

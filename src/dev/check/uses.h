@@ -1,0 +1,27 @@
+// Finds where a chaincode's own code uses the clock, random numbers, connections, or files that its package lacks.
+//
+// A process of `grapevine dev --check` lists each use in a line: "clock", "random", "connection" or "file", the file's
+// path, and the stack from the inside out, all separated by tabs. A frame is /FILE:LINE, or a name in a library.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dev/check/findings.h"
+#include "dev/check/package_check.h"
+
+namespace grapevine::app::check {
+
+struct Use {
+  Finding finding;
+  std::string cause;  // It explains a difference by this use.
+  bool is_at_start = false;
+};
+
+// Returns the first use of each kind. The first `start_bytes` of the list are from before the first transaction, where
+// only files count. Those in `temporary_folder` never do. It blocks on the disk, to read the chaincode's source.
+std::vector<Use> FindUses(std::string_view list, std::size_t start_bytes, const BuiltChaincode& chaincode,
+                          const std::string& temporary_folder);
+
+}  // namespace grapevine::app::check
