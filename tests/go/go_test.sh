@@ -46,5 +46,6 @@ ln -s grapevine "$work/bin/peer"
 FABRIC_CFG_PATH=$SOURCES/packaging/peer peer lifecycle chaincode package assets.tar.gz --lang golang --label assets --path "$TMPDIR"/tutorial*/assets
 tar -xOf assets.tar.gz code.tar.gz | tar -xz
 rm -r "$TMPDIR"/tutorial*
+if find src -name 'cov*' | grep .; then echo "The package has the coverage"; exit 1; fi
 cd src
 go build -mod=readonly -o /dev/null .

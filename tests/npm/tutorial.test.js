@@ -13,7 +13,10 @@ const { says } = require('./support');
 const page = fs.readFileSync(`${process.env.SOURCES}/docs/${process.env.TUTORIAL ?? 'tutorial.md'}`, 'utf8');
 
 test('the tutorial leads from an empty folder to tests that pass', async (t) => {
-  let cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'tutorial '));
+  // The tutorials begin in the folder of the sources, and make the project beside it.
+  let cwd = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'tutorial ')), 'grapevine');
+  fs.mkdirSync(cwd);
+  for (const name of fs.readdirSync(process.env.SOURCES)) fs.symlinkSync(path.join(process.env.SOURCES, name), path.join(cwd, name));
   let output = '';
   let outputsSeen = 0;
   for (const [, before, language, text, following] of page.matchAll(/([^]*?)```(\w+)\n([^]*?)```\n(?=\n(.*))/g)) {
@@ -30,11 +33,11 @@ test('the tutorial leads from an empty folder to tests that pass', async (t) => 
       t.after(() => process.kill(-terminal.pid, 'SIGINT') && closed);
       await says(terminal.stdout, /Ctrl-C/);
     } else {
-      const result = spawnSync('bash', ['-ec', `${text}pwd >&3`], { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit', 'pipe'] });
+      const result = spawnSync('bash', ['-ec', `exec 2>&1\n${text}pwd >&3`], { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit', 'pipe'] });
       assert.equal(result.status, 0, text + result.stdout);
       [output, cwd] = [result.stdout, result.output[3].trim()];
     }
   }
   assert.equal(outputsSeen, page.match(/```text/g).length);
-  assert.match(output, /fail 0|^PASS$/m);
+  assert.match(output, /^Check: 1 deterministic/m);
 });
