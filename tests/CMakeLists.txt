@@ -22,7 +22,7 @@ target_compile_options(grapevine_golden_folder PRIVATE -O1)
 target_link_libraries(grapevine_golden_folder PUBLIC grapevine_validation nlohmann_json::nlohmann_json)
 target_include_directories(grapevine_golden_folder PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 
-grapevine_test(base DEPENDS base LABELS unit)
+grapevine_test(base DEPENDS base simulation LABELS unit)
 grapevine_test(view DEPENDS view LABELS unit)
 grapevine_test(wire DEPENDS wire crypto LABELS unit)
 grapevine_test(crypto DEPENDS crypto LIBRARIES OpenSSL::Crypto LABELS unit)

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/client_channel.h"
 #include "base/utc_time.h"
 #include "common/common.pb.h"
 #include "delivery/deliver_messages.h"
@@ -38,8 +39,12 @@ std::string Explain(std::int32_t status, base::WallTime now) {
 OrdererStream::OrdererStream(const OrdererStreamContext& context, const OrdererAddress& address,
                              OrdererStreamOptions options, OrdererStreamUser& user)
     : context_(context), options_(options), user_(user), next_(options.start) {
-  pending_ = context_.dialer.Dial(
-      address, context_.conn_timeout,
+  pending_ = base::ClientChannel::Connect(
+      context_.environment.executor,
+      [&dialer = context_.dialer, address](base::Duration timeout, base::ClientChannel::Dialled done) {
+        return dialer.Dial(address, timeout, std::move(done));
+      },
+      context_.conn_timeout,
       [this](base::Result<std::unique_ptr<base::Connection>> connection) { Connected(std::move(connection)); });
 }
 

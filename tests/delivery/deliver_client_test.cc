@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/unseen_call.h"
 #include "common/common.pb.h"
 #include "crypto/hash.h"
 #include "delivery/deliver_client_world.h"
@@ -17,6 +18,20 @@ namespace {
 
 using simulation::ModelOrderer;
 using simulation::OrdererBehaviour;
+
+TEST(DeliverClientTest, ARequestThatFindsItsConnectionRetiredIsRepeatedWithoutAPause) {
+  DeliverClientWorld world;
+  world.AddOrderer();
+  int requests = 0;
+  const base::Handle retiring = world.hosts[0]->server().ServeStream(
+      "/orderer.AtomicBroadcast/Deliver", [&](std::unique_ptr<base::Stream> stream) {
+        ++requests;
+        stream->Finish(base::UnseenStatus(base::Unseen::kRetired, "retired"));
+      });
+  world.Start();
+  ASSERT_TRUE(world.RunUntil([&] { return world.client->state().failures > 0; }, 5s));
+  EXPECT_EQ(requests, 10);
+}
 
 // What the orderer is asked for, and by whom.
 TEST(DeliverClientTest, TheRequestIsTheSpecifications) {

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/unseen_call.h"
 #include "services/gateway/peer_trust.h"
 #include "simulation/world.h"
 #include "testnet/network.h"
@@ -79,6 +80,22 @@ TEST(PeerConnections, EndWhenTheirPeerIsNoLongerTrusted) {
   EXPECT_EQ(world.world.network().connections(), connections - 1);
   world.trusted = "Org2MSP";
   EXPECT_EQ(world.Ask(), "answered");
+}
+
+// A proposal may have private data, so the connection that replaces a retired one is checked before it gets any.
+TEST(PeerConnections, AreCheckedAgainWhenTheyAreRetired) {
+  ConnectedWorld world;
+  int calls = 0;
+  world.serving.Reset();
+  world.serving = world.other.server().ServeUnary("/method", [&](std::unique_ptr<base::UnaryCall> call) {
+    if (++calls == 3) world.trusted = "another";
+    call->Respond(
+        {.status = calls % 2 == 1 ? base::UnseenStatus(base::Unseen::kRetired, "") : base::Status(), .response = {}});
+  });
+  EXPECT_EQ(world.Ask(), "answered");
+  EXPECT_FALSE(world.peers.IsAvoided({.organization = "Org2MSP", .endpoint = world.other.endpoint()}));
+  EXPECT_EQ(world.Ask(), "not of Org2MSP");
+  EXPECT_EQ(calls, 3);
 }
 
 TEST(PeerConnections, ADialOutlastsACallerThatGivesUp) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/client_channel.h"
 #include "chaincode/held_stream.h"
 #include "rpc/tls.h"
 
@@ -48,17 +49,18 @@ base::Handle ServiceDialer::Dial(const chaincode::Connection& connection, chainc
   }
   options->proxies = proxies_;
   if (options->tls) options->tls->workers = &workers_;
-  auto transport = std::make_unique<rpc::GrpcTransport>(loop_, workers_, std::move(*options), metrics_);
-  auto dialling = transport->DialOnce(
-      connection.address, connection.dial_timeout,
+  const auto dial = [transport = std::make_shared<rpc::GrpcTransport>(loop_, workers_, std::move(*options), metrics_),
+                     address = connection.address](base::Duration timeout, base::ClientChannel::Dialled done) {
+    // The handle keeps the transport, whose end would give up the dial without a word.
+    return base::Handle(
+        [transport, dialling = transport->DialOnce(address, timeout, std::move(done))]() mutable { dialling.Reset(); });
+  };
+  return base::ClientChannel::Connect(
+      loop_, dial, connection.dial_timeout,
       [this, launched = std::move(launched)](Result<std::unique_ptr<base::Connection>> dialled) mutable {
         if (!dialled) return launched(std::unexpected(std::move(dialled.error())));
         launched(OnlyStream(loop_, std::move(*dialled)));
       });
-  return base::Handle([transport = std::move(transport), dialling = std::move(dialling)]() mutable {
-    dialling.Reset();
-    transport.reset();
-  });
 }
 
 }  // namespace grapevine::runtime

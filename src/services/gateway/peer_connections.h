@@ -1,7 +1,6 @@
 // Connections to other peers, made when there is something to ask and shared by all who ask. Internal to the room.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -41,8 +40,8 @@ class PeerConnections {
 
   // `transport` is borrowed and must outlive it.
   PeerConnections(const base::Environment& environment, base::Transport& transport, const PeerConnectionsConfig& config,
-                  Check check)
-      : environment_(environment), transport_(transport), config_(config), check_(std::move(check)) {}
+                  Check check);
+  ~PeerConnections();
   PeerConnections(const PeerConnections&) = delete;
   PeerConnections& operator=(const PeerConnections&) = delete;
 
@@ -59,39 +58,13 @@ class PeerConnections {
   bool IsAvoided(const PeerAddress& address) const;
 
  private:
-  struct Pending {
-    Request request;
-    std::move_only_function<void(Answer)> done;
-    base::Handle running{};
-  };
-  struct Peer {
-    base::Handle dial{};
-    std::unique_ptr<base::Connection> connection{};
-    base::SteadyTime checked_at{};
-    std::map<std::uint64_t, Pending> calls{};  // destroyed before the connection
-    base::Handle idle{};
-    bool is_dialling = false;
-    bool is_lost = false;
-  };
-
-  bool IsTrusted(const PeerAddress& address, Peer& peer);
-  void Dialled(const PeerAddress& address, base::Result<std::unique_ptr<base::Connection>> connection);
-  void DialLonger(const PeerAddress& address);
-  void Start(const PeerAddress& address, std::uint64_t id);
-  void Answered(const PeerAddress& address, std::uint64_t id, base::UnaryResult result);
-  void Complete(const PeerAddress& address, std::uint64_t id, Answer answer);
-  void Forget(const PeerAddress& address, std::uint64_t id);
-  void CloseWhenIdle(const PeerAddress& address, Peer& peer);
-  void Lose(PeerAddress address, std::string reason);
+  class Peer;
 
   base::Environment environment_;
   base::Transport& transport_;
   PeerConnectionsConfig config_;
   Check check_;
-  std::uint64_t next_id_ = 0;
-  std::map<PeerAddress, Peer> peers_;
-  std::map<PeerAddress, base::SteadyTime> avoided_until_;
-  std::map<PeerAddress, base::Handle> long_dials_;
+  std::map<PeerAddress, std::unique_ptr<Peer>> peers_;  // each until it has been idle for long
 };
 
 }  // namespace grapevine::services

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <optional>
-#include <ranges>
 
+#include "base/client_channel.h"
 #include "orderer/ab.pb.h"
 
 namespace grapevine::services {
@@ -28,10 +28,10 @@ Result<BroadcastAnswer> ParseAnswer(const base::Bytes& message) {
 
 }  // namespace
 
-// The connection to one orderer, made when there is something to send, with the envelopes that wait for answers.
+// The channel to one orderer, with the envelopes that wait for answers.
 class OrdererLinks::Link {
  public:
-  Link(OrdererLinks& links, delivery::OrdererAddress address);
+  Link(OrdererLinks& links, const delivery::OrdererAddress& address);
 
   Upload Send(base::Bytes envelope, Done<BroadcastAnswer> done);
   bool IsDistrusted() const { return failed_ && executor().Now() - *failed_ < links_.config_.distrust; }
@@ -40,21 +40,12 @@ class OrdererLinks::Link {
   friend class OrdererLinks::Exchange;
 
   base::Executor& executor() const { return links_.environment_.executor; }
-  void Connected(Result<std::unique_ptr<base::Connection>> connection);
-  void DialLonger();
-  void CloseWhenIdle();
-  void Forget(std::uint64_t id);
-  void Break(const base::Error& reason);
 
   OrdererLinks& links_;
-  const delivery::OrdererAddress address_;
   std::optional<base::SteadyTime> failed_;
-  std::optional<base::Handle> dial_;
-  std::optional<base::Handle> long_dial_;
-  std::unique_ptr<base::Connection> connection_;
-  base::Handle idle_;
+  base::ClientChannel channel_;
   std::uint64_t next_id_ = 0;
-  std::map<std::uint64_t, std::unique_ptr<Exchange>> exchanges_;  // their streams end before the connection
+  std::map<std::uint64_t, std::unique_ptr<Exchange>> exchanges_;
   base::Lifetime lifetime_;
 };
 
@@ -63,123 +54,79 @@ class OrdererLinks::Link {
 class OrdererLinks::Exchange final : public base::StreamHandler {
  public:
   Exchange(Link& link, std::uint64_t id, base::Bytes envelope, Done<BroadcastAnswer> done)
-      : link_(link), id_(id), envelope_(std::move(envelope)), done_(std::move(done)) {}
-
-  bool is_answered() const { return done_ == nullptr; }
-  std::uint64_t sent() const { return stream_ != nullptr ? stream_->progress().sent : 0; }
-
-  void Begin(base::Connection& connection) {
-    stream_ = connection.Open(kOrdererBroadcast, {});
+      : link_(link), id_(id), done_(std::move(done)), stream_(link.channel_.OpenStream(kOrdererBroadcast, {})) {
     stream_->SetHandler(*this);
     stream_->SetReceiveLimit(kMaxAnswerBytes);
-    stream_->Send(std::exchange(envelope_, {}));
+    stream_->Send(std::move(envelope));
     stream_->HalfClose();
     stream_->Read(1);
-    deadline_ = base::ProgressDeadline(
-        link_.executor(), link_.links_.config_.answer_timeout, [this] { return sent(); },
-        [this] {
-          if (is_answered()) return link_.Forget(id_);
-          link_.Break({ErrorCode::kTimeout, "it does not answer"});
-        });
+    AwaitAnswer();
   }
-  void Complete(Result<BroadcastAnswer> answer) {
-    if (auto done = std::exchange(done_, nullptr)) done(std::move(answer));
-  }
+
+  bool is_answered() const { return done_ == nullptr; }
+  std::uint64_t sent() const { return stream_->progress().sent; }
 
   void OnMessage(base::Bytes message) override {
     link_.failed_.reset();
-    Complete(ParseAnswer(message));
+    if (auto done = std::exchange(done_, nullptr)) done(ParseAnswer(message));
   }
-  void OnSent(std::size_t) override {}
+  // The orderer's time begins anew when the envelope has left, however long the connection has taken.
+  void OnSent(std::size_t) override { AwaitAnswer(); }
   void OnHalfClose() override {}
   void OnEnd(const base::Status& status) override {
     auto done = std::exchange(done_, nullptr);
-    if (done != nullptr) link_.failed_ = link_.executor().Now();
-    link_.Forget(id_);  // destroys this object
-    if (done == nullptr) return;
-    done(Fail(ErrorCode::kUnavailable, "it ended the stream without an answer: {} {}", ToString(status.code),
-              status.message));
+    if (done == nullptr) return Forget();
+    link_.failed_ = link_.executor().Now();
+    base::Error reason = stream_->failure().value_or(base::Error{
+        ErrorCode::kUnavailable,
+        fmt::format("it ended the stream without an answer: {} {}", ToString(status.code), status.message)});
+    Forget();
+    done(std::unexpected(std::move(reason)));
   }
 
  private:
+  void AwaitAnswer() {
+    deadline_ = base::ProgressDeadline(
+        link_.executor(), link_.links_.config_.answer_timeout, [this] { return sent(); },
+        [this] {
+          if (is_answered()) return Forget();
+          if (stream_->is_waiting()) return AwaitAnswer();  // The dial has a timeout of its own.
+          if (!stream_->failure()) link_.channel_.Close({ErrorCode::kTimeout, "it does not answer"});
+        });
+  }
+  // Destroys this object.
+  void Forget() { const auto gone = link_.exchanges_.extract(id_); }
+
   Link& link_;
   std::uint64_t id_;
-  base::Bytes envelope_;
   Done<BroadcastAnswer> done_;  // null: has run
-  std::unique_ptr<base::Stream> stream_;
+  std::unique_ptr<base::ChannelStream> stream_;
   base::Handle deadline_;
 };
 
-OrdererLinks::Link::Link(OrdererLinks& links, delivery::OrdererAddress address)
-    : links_(links), address_(std::move(address)) {}
+OrdererLinks::Link::Link(OrdererLinks& links, const delivery::OrdererAddress& address)
+    : links_(links),
+      channel_(executor(),
+               [&dialer = links.dialer_, address](base::Duration timeout, base::ClientChannel::Dialled done) {
+                 return dialer.Dial(address, timeout, std::move(done));
+               },
+               {.dial_timeout = links.config_.dial_timeout,
+                .long_dial_timeout = links.config_.long_dial_timeout,
+                .idle_timeout = links.config_.idle_timeout,
+                .on_unreachable = [this] { failed_ = executor().Now(); }}) {}
 
 OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, Done<BroadcastAnswer> done) {
-  idle_.Reset();
   const std::uint64_t id = next_id_++;
-  Exchange& exchange =
-      *exchanges_.emplace(id, std::make_unique<Exchange>(*this, id, std::move(envelope), std::move(done)))
-           .first->second;
-  if (connection_ != nullptr) {
-    exchange.Begin(*connection_);
-  } else if (!dial_) {
-    dial_ = links_.dialer_.Dial(
-        address_, links_.config_.dial_timeout,
-        [this](Result<std::unique_ptr<base::Connection>> connection) { Connected(std::move(connection)); });
-  }
+  exchanges_.emplace(id, std::make_unique<Exchange>(*this, id, std::move(envelope), std::move(done)));
   base::Handle handle(lifetime_.Guard([this, id] {
     const auto found = exchanges_.find(id);
-    if (found != exchanges_.end() && !found->second->is_answered()) Forget(id);
+    if (found != exchanges_.end() && !found->second->is_answered()) exchanges_.erase(found);
   }));
   const auto sent = [this, id] {
     const auto found = exchanges_.find(id);
     return found != exchanges_.end() ? found->second->sent() : 0;
   };
   return {.handle = std::move(handle), .sent = sent};
-}
-
-void OrdererLinks::Link::Connected(Result<std::unique_ptr<base::Connection>> connection) {
-  dial_.reset();
-  if (!connection && connection.error().code == ErrorCode::kTimeout) DialLonger();
-  if (!connection) return Break(connection.error());
-  long_dial_.reset();
-  CloseWhenIdle();
-  connection_ = std::move(*connection);
-  connection_->OnClosed([this](const base::Status& status) {
-    Break({ErrorCode::kUnavailable, fmt::format("the connection is lost: {}", status.message)});
-  });
-  for (const auto& [id, exchange] : exchanges_) exchange->Begin(*connection_);
-}
-
-// No envelope waits for this dial, because the orderer may be down.
-void OrdererLinks::Link::DialLonger() {
-  if (links_.config_.long_dial_timeout <= links_.config_.dial_timeout || long_dial_) return;
-  long_dial_ = links_.dialer_.Dial(address_, links_.config_.long_dial_timeout,
-                                   [this](Result<std::unique_ptr<base::Connection>> connection) {
-                                     const auto ended = std::exchange(long_dial_, std::nullopt);
-                                     if (connection) Connected(std::move(connection));
-                                   });
-}
-
-void OrdererLinks::Link::Forget(std::uint64_t id) {
-  exchanges_.erase(id);
-  CloseWhenIdle();
-}
-
-void OrdererLinks::Link::CloseWhenIdle() {
-  if (!exchanges_.empty()) return;
-  idle_ = executor().After(links_.config_.idle_timeout, [this] { connection_.reset(); });
-}
-
-// The connection is of no use, if there is one: everybody who waits is told.
-void OrdererLinks::Link::Break(const base::Error& reason) {
-  failed_ = executor().Now();
-  const auto ids = exchanges_ | std::views::keys;
-  const std::vector<std::uint64_t> waiting(ids.begin(), ids.end());
-  const std::unique_ptr<base::Connection> broken = std::move(connection_);
-  for (const std::uint64_t id : waiting) {
-    // A callback may cancel other exchanges.
-    if (const auto exchange = exchanges_.extract(id)) exchange.mapped()->Complete(std::unexpected(reason));
-  }
 }
 
 OrdererLinks::OrdererLinks(const base::Environment& environment, delivery::Dialer& dialer, OrdererLinksConfig config)
