@@ -58,6 +58,7 @@ void HttpConnection::Close() {
   alive_timer_.Reset();
   flush_.Reset();
   answer_.Reset();
+  pause_.Reset();
   if (session_ && !session_->busy()) {
     session_->GoAway();
     // Best effort: what fits into the socket now.
@@ -91,7 +92,18 @@ void HttpConnection::OnReceived(ByteView plaintext) {
     Fail(received.error());
   } else if (session_->over()) {
     OnOutput();
+  } else {
+    const bool was_paused = is_paused_;
+    Pace();
+    if (!was_paused && is_paused_ && !session_->is_backlogged() && callbacks_.slowed) callbacks_.slowed();
   }
+}
+
+void HttpConnection::Pace() {
+  const base::Duration pause = session_->receive_pause();
+  is_paused_ = pause > base::Duration::zero() || session_->is_backlogged();
+  link_.SetReading(!is_paused_);
+  if (pause > base::Duration::zero()) pause_ = loop_.After(pause, [this] { Pace(); });
 }
 
 void HttpConnection::OnDrained() {
@@ -100,7 +112,10 @@ void HttpConnection::OnDrained() {
   OnOutput();
 }
 
-void HttpConnection::OnBroken(const Error& error) { Fail(error); }
+void HttpConnection::OnBroken(const Error& error) {
+  if (!session_ || !session_->has_only_answered_calls()) return Fail(error);
+  alive_timer_.Reset();  // Flush ends the connection after the last of them.
+}
 
 void HttpConnection::OnOutput() {
   if (closed_ || std::exchange(flush_scheduled_, true)) return;
@@ -128,6 +143,7 @@ void HttpConnection::Flush() {
   std::size_t budget = kTurnBytes;
   while (WriteBatch(budget)) {
     if (budget > 0) continue;
+    if (!closed_ && is_paused_) Pace();
     // Output that handlers add schedules nothing until this runs: BeforeWait would go on in this turn.
     loop_.Post([weak = weak_from_this()] {
       const auto self = weak.lock();
@@ -138,6 +154,7 @@ void HttpConnection::Flush() {
     return;
   }
   flush_scheduled_ = false;
+  if (!closed_ && is_paused_) Pace();
   if (!closed_ && link_.drained() && session_->over()) EndInGoodOrder();
 }
 
@@ -153,7 +170,7 @@ void HttpConnection::EndInGoodOrder() {
 }
 
 bool HttpConnection::WriteBatch(std::size_t& budget) {
-  if (closed_ || !link_.drained()) return false;
+  if (closed_ || !link_.is_open() || !link_.drained()) return false;
   std::string& out = link_.buffers().output;
   out.clear();
   if (const auto produced = session_->Produce(out, kBatchBytes); !produced) {
@@ -198,6 +215,7 @@ void HttpConnection::Fail(const Error& error) {
   alive_timer_.Reset();
   flush_.Reset();
   answer_.Reset();
+  pause_.Reset();
   link_.Close();
   if (session_) session_->Break({.code = StatusCode::kUnavailable, .message = error.message, .details = {}});
   if (auto closed = std::exchange(callbacks_.closed, nullptr)) closed(error);

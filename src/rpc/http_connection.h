@@ -30,6 +30,7 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
     std::function<void()> ready;    // and the remote's SETTINGS have come
     std::function<void(std::shared_ptr<StreamCore>)> request;
     std::function<void(const base::Error&)> closed;  // by itself; the last callback
+    std::function<void()> slowed{};                  // reading pauses, because the client cancels calls too fast
   };
 
   // `loop` must outlive it.
@@ -59,6 +60,8 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   void OnSettings() override;
   void OnRequest(std::shared_ptr<StreamCore> stream) override;
 
+  // Stops or resumes reading, as the session asks.
+  void Pace();
   void Flush();
   // One batch; false when nothing more can be written now.
   bool WriteBatch(std::size_t& budget);
@@ -84,6 +87,8 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   base::SteadyTime pinged_at_{};
   bool ping_pending_ = false;
   base::Handle alive_timer_;
+  bool is_paused_ = false;  // nothing is read
+  base::Handle pause_;
 };
 
 }  // namespace grapevine::rpc

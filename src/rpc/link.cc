@@ -44,7 +44,16 @@ void Link::Watch() {
     const auto keep = events_.lock();  // the owner of this link
     if (keep) OnReady(ready);
   });
-  watch_->SetInterest(true, !pending_.empty());
+  WaitToWrite(!pending_.empty());
+}
+
+void Link::WaitToWrite(bool is_waiting) {
+  waits_to_write_ = is_waiting;
+  if (watch_) watch_->SetInterest(is_reading_, waits_to_write_);
+}
+
+void Link::SetReading(bool is_on) {
+  if (std::exchange(is_reading_, is_on) != is_on && watch_) watch_->SetInterest(is_reading_, waits_to_write_);
 }
 
 void Link::Close() {
@@ -155,7 +164,7 @@ Result<void> Link::SendBytes(ByteView bytes) {
       metrics_.Sent(static_cast<std::size_t>(sent));
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
-    if (!bytes.empty() && watch_) watch_->SetInterest(true, writable_later);
+    if (!bytes.empty()) WaitToWrite(writable_later);
   }
   pending_.append(bytes);
   return {};
@@ -169,7 +178,7 @@ void Link::SendPending() {
       if (errno == EINTR) continue;
       if (errno == EAGAIN || errno == EWOULDBLOCK) return;
       if (RemoteHasClosed(errno)) {
-        watch_->SetInterest(true, false);
+        WaitToWrite(false);
         return;
       }
       Broken({ErrorCode::kUnavailable, fmt::format("connection lost: {}", std::strerror(errno))});
@@ -180,7 +189,7 @@ void Link::SendPending() {
   }
   std::string().swap(pending_);
   pending_sent_ = 0;
-  watch_->SetInterest(true, false);
+  WaitToWrite(false);
   if (const auto events = events_.lock()) events->OnDrained();
 }
 

@@ -84,6 +84,8 @@ class Link {
   // what it had sent before. Only after OnSecured.
   base::Result<void> Write(base::ByteView plaintext);
   bool drained() const { return pending_.empty(); }
+  // While reading is off, what the other side sends waits in the socket. A broken connection is still read to its end.
+  void SetReading(bool is_on);
   // Says farewell and closes the socket; no event follows.
   void Close();
   bool is_open() const { return socket_.is_open(); }
@@ -93,6 +95,7 @@ class Link {
 
  private:
   void Watch();
+  void WaitToWrite(bool is_waiting);
   void OnReady(base::IoReady ready);
   void ReadAvailable();
   void Decrypt();
@@ -119,6 +122,8 @@ class Link {
   std::string pending_;  // ciphertext, or plaintext without TLS, that the operating system has not taken
   std::size_t pending_sent_ = 0;
   bool secured_ = false;
+  bool is_reading_ = true;
+  bool waits_to_write_ = false;
   base::Handle start_;         // the first step of the handshake, or the one on a worker
   base::Handle counted_step_;  // in the gate of `buffers_`
 };

@@ -35,7 +35,9 @@ struct SessionLimits {
   std::uint32_t max_concurrent_streams = 50'000;
   // Client: after so many calls a connection ends in good order, for a new one. HTTP/2 has no numbers for more.
   std::uint32_t max_calls = 1U << 30;
-  std::size_t max_header_list_bytes = 16UL << 10;
+  // A call with more metadata is refused. At most 64 KiB are announced, because nghttp2 ends the connection at a single
+  // field that is longer; proxies send their tokens and certificates regardless.
+  std::size_t max_header_list_bytes = 128UL << 10;
   std::size_t max_kept_header_bytes = 64UL << 20;  // all requests whose streams are open
   // What the remote may send on a stream before the consumer reads: the initial window until a second message has been
   // read, and the maximum once a message larger than the window is being received for a consumer that waits for it.
@@ -45,11 +47,10 @@ struct SessionLimits {
   std::uint32_t connection_window_bytes = 4U << 20;
   // Received and not yet read, of all streams of the connection: beyond it the whole connection is slowed down.
   std::size_t max_buffered_bytes = 8UL << 20;
-  // Frames that carry nothing (SETTINGS, PING, PRIORITY, empty DATA) and resets of streams that were opened just now:
-  // burst, and how many per second go on.
+  // Frames that carry nothing (SETTINGS, PING, PRIORITY, empty DATA): burst, and how many per second go on.
   std::uint32_t idle_frame_burst = 1000;
   std::uint32_t idle_frames_per_second = 100;
-  std::size_t max_queued_frames = 10000;  // server: what the remote causes and does not read
+  std::size_t max_queued_frames = 10000;  // server: nothing is read while more wait for the remote to read them
   // How long a finished stream that its owner has let go may wait for a remote that does not read.
   base::Duration finish_linger = 30s;
   // Server: the time from the first bytes of a message to its last; enough for 100 MB at half a megabit a second.
@@ -57,6 +58,9 @@ struct SessionLimits {
   // The largest window after base::Stream::AllowLargeWindow; enough for 100 Mbit/s with a round trip of 1.2 s.
   std::uint32_t max_grown_window_bytes = 32U << 20;
   std::shared_ptr<WindowBudget> window_budget = nullptr;  // null: each stream has its own
+  // Server: a client may cancel so many young calls at once, and so many per second. Reading pauses to keep it to that.
+  std::uint32_t reset_burst = 10'000;
+  std::uint32_t resets_per_second = 10'000;
 };
 
 struct Keepalive {
@@ -102,7 +106,7 @@ struct ServerOptions {
   // The first message of each call until the call is over, and later messages until they are complete, of all clients
   // together. One host gets half; beyond that a call ends with kResourceExhausted. Grows with a larger message limit.
   std::size_t max_request_bytes = 2UL << 30;
-  // Optional. A limit on connections turns a client away; the text names the limit.
+  // Optional. A limit on connections turns a client away or slows it down; the text names the limit.
   std::function<void(const std::string& text)> overloaded = {};
 };
 

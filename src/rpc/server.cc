@@ -234,7 +234,14 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
                                    const auto keep = shared_from_this();
                                    if (!methods_.Dispatch(std::move(request))) metrics_->Refused("unknown_method");
                                  },
-                             .closed = [this, id](const Error& error) { Closed(id, error); }});
+                             .closed = [this, id](const Error& error) { Closed(id, error); },
+                             .slowed = [this, id] { Slowed(id); }});
+  }
+
+  void Slowed(std::uint64_t id) {
+    Overloaded("reset", fmt::format("slowed down the connection from {}: more than {} of its calls per second are "
+                                    "cancelled or time out",
+                                    connections_.at(id).client, options_.limits.resets_per_second));
   }
 
   void Ready(std::uint64_t id) {

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/unseen_call.h"
 #include "rpc/session_native.h"
 #include "rpc/status_mapping.h"
+#include "rpc/status_size.h"
 
 namespace grapevine::rpc {
 
@@ -22,6 +24,15 @@ namespace {
 constexpr char kUserAgent[] = "grapevine";
 constexpr std::uint32_t kDefaultConnectionWindow = 65535;
 constexpr base::Duration kLongCall = 1s;
+// nghttp2 decodes no longer field, and sends no larger header block.
+constexpr std::size_t kMaxAnnouncedHeaderBytes = 64UL << 10;
+// Node.js accepts a little less than 64 KiB without announcing it, and Envoy this much.
+constexpr std::size_t kMaxSentHeaderBytes = 60UL << 10;
+// gRPC's C library announces 16 KiB by default, but refuses some of the header lists above 8 KiB.
+constexpr std::size_t kHardHeaderLimit = 16UL << 10;
+constexpr std::size_t kSoftHeaderLimit = 8UL << 10;
+// The fields `:status` and `content-type` share a header list with the status of a call without messages.
+constexpr std::size_t kResponseFieldBytes = 102;
 
 // A list of header fields on its way to nghttp2, which copies it.
 class FieldList {
@@ -43,6 +54,7 @@ class FieldList {
 
 // Text of a status as header fields. Owns what the fields point to.
 struct StatusFields {
+  StatusFields(const Status& status, std::size_t max_bytes) : StatusFields(Shorten(status, max_bytes)) {}
   explicit StatusFields(const Status& status)
       : code(std::to_string(static_cast<int>(status.code))),
         message(PercentEncode(status.message)),
@@ -76,7 +88,8 @@ Session::~Session() { Silence(); }
 void Session::SubmitSettings() {
   std::vector<nghttp2_settings_entry> entries = {
       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, limits().initial_window_bytes},
-      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(limits().max_header_list_bytes)},
+      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE,
+       static_cast<std::uint32_t>(std::min(limits().max_header_list_bytes, kMaxAnnouncedHeaderBytes))},
   };
   if (settings_.side == StreamCore::Side::kClient) {
     entries.push_back({NGHTTP2_SETTINGS_ENABLE_PUSH, 0});
@@ -104,12 +117,6 @@ Result<void> Session::Receive(ByteView bytes) {
     termination_ = nghttp2_strerror(error);
     return Fail(ErrorCode::kUnavailable, "HTTP/2 protocol error: {}", nghttp2_strerror(error));
   }
-  // Answers and resets that the remote causes faster than it reads them.
-  if (settings_.side == StreamCore::Side::kServer &&
-      nghttp2_session_get_outbound_queue_size(native_->session) > limits().max_queued_frames) {
-    EndWith(NGHTTP2_ENHANCE_YOUR_CALM, "queued_frames");
-    return Fail(ErrorCode::kDenied, "the remote is refused: {}", termination_);
-  }
   if (has_output()) events_.OnOutput();
   return {};
 }
@@ -123,7 +130,9 @@ Result<void> Session::Produce(std::string& out, std::size_t target) {
   output_ = nullptr;
   if (result != 0) return Fail(ErrorCode::kUnavailable, "HTTP/2: {}", nghttp2_strerror(result));
   // nghttp2 answers most violations of the protocol by itself: with a GOAWAY, after which it neither reads nor writes.
-  if (!over() && !nghttp2_session_want_read(native_->session) && !nghttp2_session_want_write(native_->session)) {
+  // It does the same when the last stream of a retired connection is closed.
+  if (!over() && !nghttp2_session_want_read(native_->session) && !nghttp2_session_want_write(native_->session) &&
+      (!going_away_ || HasOpenStreams())) {
     metrics_.Refused("http2");
     terminating_ = true;
     termination_ = "it broke HTTP/2";
@@ -140,14 +149,33 @@ void Session::Flushed() {
 
 bool Session::has_output() const { return !broken_ && nghttp2_session_want_write(native_->session) != 0; }
 
+bool Session::is_backlogged() const {
+  return settings_.side == StreamCore::Side::kServer &&
+         nghttp2_session_get_outbound_queue_size(native_->session) > limits().max_queued_frames;
+}
+
+bool Session::HasOpenStreams() const {
+  return std::ranges::any_of(streams_, [](const auto& entry) { return entry.second->id != 0; });
+}
+
+bool Session::has_only_answered_calls() const {
+  return settings_.side == StreamCore::Side::kClient && going_away_ && !over() && !HasOpenStreams();
+}
+
+// nghttp2 knows a request's stream from the moment at which it begins to write the headers.
+bool Session::IsUnsent(const StreamCore& stream) const {
+  return stream.id != 0 && nghttp2_session_find_stream(native_->session, stream.id) == nullptr;
+}
+
 std::shared_ptr<StreamCore> Session::Open(std::string_view method, const base::CallOptions& options) {
   auto stream = std::make_shared<StreamCore>(*this, StreamCore::Side::kClient);
-  const auto refuse = [&](StatusCode code, std::string message) {
+  const auto refuse = [&](Status reason) {
     stream->Unlink();
-    executor_.Post([stream, status = Status{code, std::move(message), {}}] { stream->End(status); });
+    executor_.Post([stream, status = std::move(reason)] { stream->End(status); });
   };
   if (broken_ || going_away_) {
-    refuse(StatusCode::kUnavailable, broken_ ? "the connection is over" : "the connection is about to end");
+    refuse(base::UnseenStatus(base::Unseen::kRetired,
+                              broken_ ? "the connection is over" : "the connection is about to end"));
     return stream;
   }
   FieldList fields;
@@ -168,7 +196,7 @@ std::shared_ptr<StreamCore> Session::Open(std::string_view method, const base::C
   for (const auto& [key, value] : options.metadata) {
     auto encoded = EncodeMetadataValue(key, value);
     if (!IsMetadataKey(key) || !encoded) {
-      refuse(StatusCode::kInternal, fmt::format("metadata '{}' cannot be sent: bad key or value", key));
+      refuse({StatusCode::kInternal, fmt::format("metadata '{}' cannot be sent: bad key or value", key), {}});
       return stream;
     }
     values.push_back(std::move(*encoded));
@@ -178,7 +206,7 @@ std::shared_ptr<StreamCore> Session::Open(std::string_view method, const base::C
   const auto id =
       nghttp2_submit_request(native_->session, nullptr, fields.data(), fields.size(), &provider, stream.get());
   if (id < 0) {
-    refuse(StatusCode::kUnavailable, fmt::format("HTTP/2: {}", nghttp2_strerror(id)));
+    refuse(base::UnseenStatus(base::Unseen::kRetired, fmt::format("HTTP/2: {}", nghttp2_strerror(id))));
     return stream;
   }
   stream->id = id;
@@ -227,7 +255,7 @@ void Session::Break(const Status& status) {
     const auto stream = streams_.begin()->second;
     streams_.erase(streams_.begin());
     if (client) {
-      stream->End(status);
+      stream->End(IsUnsent(*stream) ? base::UnseenStatus(base::Unseen::kRetired, status.message) : status);
     } else {
       stream->End({.code = StatusCode::kCancelled, .message = status.message, .details = {}});
     }
@@ -257,13 +285,19 @@ void Session::OutputReady(StreamCore& stream) {
   events_.OnOutput();
 }
 
+std::size_t Session::MaxStatusBytes() const {
+  std::size_t bytes = nghttp2_session_get_remote_settings(native_->session, NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE);
+  if (bytes == kHardHeaderLimit) bytes = kSoftHeaderLimit;
+  return std::clamp(bytes, kResponseFieldBytes, kMaxSentHeaderBytes) - kResponseFieldBytes;
+}
+
 void Session::SubmitResponse(StreamCore& stream) {
   stream.headers_sent = true;
   FieldList fields;
   fields.Add(":status", "200");
   fields.Add("content-type", "application/grpc");
   if (stream.finish() && stream.queued_bytes() == 0) {  // trailers only
-    const StatusFields status(*stream.finish());
+    const StatusFields status(*stream.finish(), MaxStatusBytes());
     status.AddTo(fields);
     nghttp2_submit_response(native_->session, stream.id, fields.data(), fields.size(), nullptr);
     return;
@@ -274,7 +308,7 @@ void Session::SubmitResponse(StreamCore& stream) {
 
 void Session::SubmitTrailers(StreamCore& stream) {
   FieldList fields;
-  const StatusFields status(*stream.finish());
+  const StatusFields status(*stream.finish(), MaxStatusBytes());
   status.AddTo(fields);
   nghttp2_submit_trailer(native_->session, stream.id, fields.data(), fields.size());
 }
@@ -396,9 +430,6 @@ void Session::OnStreamClosed(std::int32_t id, std::uint32_t http2_error) {
   if (found == streams_.end()) return;
   const auto stream = found->second;
   stream->id = 0;
-  if (settings_.side == StreamCore::Side::kServer && executor_.Now() - stream->opened_at >= kLongCall) {
-    long_calls_over_ = std::min(long_calls_over_ + 1, limits().max_concurrent_streams);
-  }
   if (stream->ended()) {
     Forget(*stream);
     return;
@@ -433,16 +464,26 @@ void Session::AnswerPing() {
   if (result != 0) EndWith(NGHTTP2_ENHANCE_YOUR_CALM, "queued_frames");
 }
 
-// A client that opens calls and cancels them at once causes work for nothing. Calls that have lasted may all be given
-// up together, as when their time is over; then this side may have ended them just before.
+// A client that opens calls and cancels them at once causes work without ever reaching the limit of open streams, so it
+// is slowed down. That limit bounds the calls that have lasted, which may all be given up together.
 void Session::OnReset(std::int32_t id) {
+  const base::SteadyTime now = executor_.Now();
   const StreamCore* const stream = Find(id);
-  if (stream != nullptr && executor_.Now() - stream->opened_at >= kLongCall) return;
-  if (stream == nullptr && long_calls_over_ > 0) {
-    --long_calls_over_;
-    return;
+  if (stream != nullptr && now - stream->opened_at >= kLongCall) return;
+  const base::Duration share = base::Duration(1s) / std::max<std::uint32_t>(limits().resets_per_second, 1);
+  paused_until_ = std::max(paused_until_, now - limits().reset_burst * share) + share;
+}
+
+// nghttp2 closes the streams that the server has left out. It would keep requests that it has not sent until the
+// server's limit of open streams lets them go, which may be never.
+void Session::OnGoAway() {
+  going_away_ = true;
+  if (settings_.side == StreamCore::Side::kServer) return;
+  std::vector<std::shared_ptr<StreamCore>> unsent;
+  for (const auto& [id, stream] : streams_) {
+    if (IsUnsent(*stream)) unsent.push_back(stream);
   }
-  OnIdleFrame("reset");
+  for (const auto& stream : unsent) stream->Closed(NGHTTP2_REFUSED_STREAM, going_away_);
 }
 
 void Session::OnIdleFrame(const char* kind) {

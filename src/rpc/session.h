@@ -4,6 +4,7 @@
 // once that has left). The link does so in production, a fuzz target with arbitrary bytes.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -66,6 +67,15 @@ class Session {
   // Nothing more will happen: it is going away and has no streams, or has ended because of the remote's conduct.
   bool over() const { return terminating_ || (going_away_ && streams_.empty()); }
   bool terminating() const { return terminating_; }
+  // Server: how long the owner must not call Receive, because the client cancels calls too fast.
+  base::Duration receive_pause() const {
+    const base::SteadyTime now = executor_.Now();
+    return std::max(paused_until_, now) - now;
+  }
+  // Server: the client causes answers faster than it reads them, so the owner must Produce before it calls Receive.
+  bool is_backlogged() const;
+  // Client: the connection is retired, and its last calls are complete but wait for their readers. They need no socket.
+  bool has_only_answered_calls() const;
   // Inside Receive or Produce, where neither may be called again.
   bool busy() const { return receiving_ || output_ != nullptr; }
 
@@ -109,6 +119,9 @@ class Session {
   };
 
   StreamCore* Find(std::int32_t id);
+  bool IsUnsent(const StreamCore& stream) const;
+  bool HasOpenStreams() const;
+  std::size_t MaxStatusBytes() const;
   void SubmitSettings();
   void SubmitResponse(StreamCore& stream);
   void SubmitTrailers(StreamCore& stream);
@@ -123,6 +136,7 @@ class Session {
   void AnswerPing();
   void OnIdleFrame(const char* kind);
   void OnReset(std::int32_t id);
+  void OnGoAway();
   void EndWith(std::uint32_t http2_error, const char* reason);
 
   base::Executor& executor_;
@@ -153,7 +167,7 @@ class Session {
   static constexpr std::size_t kPingBytes = 8;
   std::optional<std::array<std::uint8_t, kPingBytes>> ping_;  // the remote's ping, not yet answered
   FloodGuard idle_frames_;
-  std::uint32_t long_calls_over_ = 0;  // ended calls that clients may cancel at the same moment
+  base::SteadyTime paused_until_ = base::SteadyTime::min();  // each reset adds its share of a second
   base::SteadyTime last_ping_{};
   bool ping_seen_ = false;
   bool sent_since_ping_ = false;

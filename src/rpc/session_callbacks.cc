@@ -30,8 +30,12 @@ Session::Native::Native(Session& owner, bool server) {
   nghttp2_option_set_no_closed_streams(option, 1);
   nghttp2_option_set_max_outbound_ack(option, kMaxQueuedAnswers);
   nghttp2_option_set_no_auto_ping_ack(option, 1);
-  // nghttp2 counts every reset; the session knows which ones cost nothing.
+  // nghttp2 would end the connection after many resets; the session slows the client down instead.
   nghttp2_option_set_stream_reset_rate_limit(option, kNoResetLimit, kNoResetLimit);
+#if NGHTTP2_VERSION_NUM >= 0x014300
+  // It would do the same after many frames that were on their way when their calls were cancelled.
+  nghttp2_option_set_glitch_rate_limit(option, kNoResetLimit, kNoResetLimit);
+#endif
   if (server) {
     nghttp2_session_server_new2(&session, callbacks, &owner, option);
   } else {
@@ -122,7 +126,7 @@ int Session::Callbacks::FrameReceived(nghttp2_session* /*session*/, const nghttp
       self.OnIdleFrame("priority");
       break;
     case NGHTTP2_GOAWAY:
-      self.going_away_ = true;
+      self.OnGoAway();
       break;
     default:
       break;
@@ -218,16 +222,12 @@ int Session::Callbacks::FrameSent(nghttp2_session* session, const nghttp2_frame*
   return 0;
 }
 
-// A request that can no longer be sent, because the server goes away or the user has let go; or an answer whose status
-// is too long for a header block: the client must not wait for it for ever.
-int Session::Callbacks::FrameNotSent(nghttp2_session* session, const nghttp2_frame* frame, int error, void* user) {
+// A request can no longer be sent when the server goes away or the user has let go.
+int Session::Callbacks::FrameNotSent(nghttp2_session* /*session*/, const nghttp2_frame* frame, int error, void* user) {
   Session& self = Self(user);
-  if (frame->hd.type != NGHTTP2_HEADERS) return 0;
-  if (self.settings_.side == StreamCore::Side::kClient) {
-    self.OnStreamClosed(frame->hd.stream_id, NGHTTP2_REFUSED_STREAM);
-  } else if (error == NGHTTP2_ERR_FRAME_SIZE_ERROR) {
-    nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_INTERNAL_ERROR);
-  }
+  if (frame->hd.type != NGHTTP2_HEADERS || self.settings_.side == StreamCore::Side::kServer) return 0;
+  const bool is_too_large = error == NGHTTP2_ERR_FRAME_SIZE_ERROR;
+  self.OnStreamClosed(frame->hd.stream_id, is_too_large ? NGHTTP2_FRAME_SIZE_ERROR : NGHTTP2_REFUSED_STREAM);
   return 0;
 }
 

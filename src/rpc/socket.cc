@@ -15,6 +15,7 @@
 #include <optional>
 
 #include "base/ascii.h"
+#include "rpc/listen_address.h"
 
 namespace grapevine::rpc {
 
@@ -154,7 +155,7 @@ Result<Socket> Listen(const base::Endpoint& endpoint) {
   if (!parts) return std::unexpected(parts.error());
   const auto addresses = LookUp(*parts, AI_PASSIVE);
   if (!addresses) return Wrap(addresses.error(), "listen address '{}'", endpoint);
-  const SocketAddress& address = addresses->front();
+  const SocketAddress address = ChooseListenAddress(*addresses);
   // 0.0.0.0 includes IPv6, as in Go. A system without IPv6 has no such socket.
   if (IsAnyAddress(address)) {
     auto socket = ListenAt(AnyAddress(address.port()), endpoint);

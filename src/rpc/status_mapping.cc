@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
+#include <utility>
+
 #include "base/ascii.h"
+#include "base/unseen_call.h"
 
 namespace grapevine::rpc {
 
@@ -14,7 +17,6 @@ using base::StatusCode;
 namespace {
 
 StatusCode CodeOfReset(std::uint32_t http2_error) {
-  if (http2_error == NGHTTP2_REFUSED_STREAM) return StatusCode::kUnavailable;
   if (http2_error == NGHTTP2_CANCEL) return StatusCode::kCancelled;
   if (http2_error == NGHTTP2_ENHANCE_YOUR_CALM) return StatusCode::kResourceExhausted;
   if (http2_error == NGHTTP2_INADEQUATE_SECURITY) return StatusCode::kPermissionDenied;
@@ -33,10 +35,10 @@ StatusCode CodeOfHttp(int status) {
 }  // namespace
 
 Status StatusOfReset(std::uint32_t http2_error) {
-  return {
-      .code = CodeOfReset(http2_error),
-      .message = fmt::format("stream ended by RST_STREAM with HTTP/2 error {}", nghttp2_http2_strerror(http2_error)),
-      .details = {}};
+  std::string message =
+      fmt::format("stream ended by RST_STREAM with HTTP/2 error {}", nghttp2_http2_strerror(http2_error));
+  if (http2_error == NGHTTP2_REFUSED_STREAM) return base::UnseenStatus(base::Unseen::kRefused, std::move(message));
+  return {.code = CodeOfReset(http2_error), .message = std::move(message), .details = {}};
 }
 
 Status StatusOfHttp(int http_status) {
@@ -53,17 +55,23 @@ Status StatusOfTrailers(ByteView code, ByteView message, ByteView details) {
             .message = fmt::format("unknown grpc-status '{}': {}", PercentEncode(code), PercentDecode(message)),
             .details = std::string(details)};
   }
-  return {.code = static_cast<StatusCode>(value), .message = PercentDecode(message), .details = std::string(details)};
+  Status status{
+      .code = static_cast<StatusCode>(value), .message = PercentDecode(message), .details = std::string(details)};
+  if (base::IsUnseen(status)) status.details.clear();  // A server that answers has seen the call.
+  return status;
 }
 
 std::string PercentEncode(ByteView text) {
   std::string encoded;
   encoded.reserve(text.size());
-  for (const char c : text) {
-    if (c >= ' ' && c <= '~' && c != '%') {
-      encoded += c;
+  constexpr ByteView kDigits = "0123456789ABCDEF";
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto c = static_cast<unsigned char>(text[i]);
+    const bool is_outer_space = c == ' ' && (i == 0 || i + 1 == text.size());  // RFC 9113, 8.2.1, forbids it.
+    if (c >= ' ' && c <= '~' && c != '%' && !is_outer_space) {
+      encoded += text[i];
     } else {
-      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+      encoded += {'%', kDigits[c / 16], kDigits[c % 16]};
     }
   }
   return encoded;

@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/unseen_call.h"
 #include "rpc/session.h"
 #include "rpc/status_mapping.h"
 #include "rpc/window_growth.h"
@@ -251,7 +252,7 @@ void StreamCore::Closed(std::uint32_t http2_error, bool going_away) {
   if (!client()) {
     End(MakeStatus(StatusCode::kCancelled, "the client cancelled the stream"));
   } else if (going_away && http2_error == NGHTTP2_REFUSED_STREAM) {
-    End(MakeStatus(StatusCode::kUnavailable, "the server is going away"));
+    End(base::UnseenStatus(base::Unseen::kRetired, "the server is going away"));
   } else {
     End(StatusOfReset(http2_error));
   }

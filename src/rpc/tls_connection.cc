@@ -232,6 +232,8 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::Accept(const TlsContext& c
     native->trust = trust;
     crypto::Required(SSL_set1_verify_cert_store(ssl, trust->native().store.get()));
     X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
+    // Go does not apply a CA's DNS constraints to the common name.
+    X509_VERIFY_PARAM_set_hostflags(SSL_get0_param(ssl), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
     const STACK_OF(X509)* const certificates = trust->native().certificates.get();
     for (int i = 0; i < sk_X509_num(certificates); ++i)
       crypto::Required(SSL_add_client_CA(ssl, sk_X509_value(certificates, i)));
@@ -293,6 +295,8 @@ Result<bool> TlsConnection::Handshake(std::string& out) {
   const unsigned char* protocol = nullptr;
   unsigned int size = 0;
   SSL_get0_alpn_selected(ssl, &protocol, &size);
+  // Proxies that add TLS often name no protocol. Go's gRPC accepts that of a client, but not of a server.
+  if (size == 0 && !native_->client) return true;
   if (size != 2 || std::memcmp(protocol, "h2", 2) != 0) {
     return Fail(ErrorCode::kDenied, "TLS handshake: the other side does not offer HTTP/2 (ALPN 'h2')");
   }

@@ -42,6 +42,13 @@ bool HasUsage(X509* certificate, std::uint32_t usages) {
   return (X509_get_extended_key_usage(certificate) & (usages | XKU_ANYEKU)) != 0;
 }
 
+// OpenSSL wants 2048 bits on most systems.
+bool HasRsaKeyThatGoAccepts(X509* certificate) {
+  constexpr int kShortestRsaBits = 1024;
+  const EVP_PKEY* const key = X509_get0_pubkey(certificate);
+  return key != nullptr && EVP_PKEY_get_base_id(key) == EVP_PKEY_RSA && EVP_PKEY_get_bits(key) >= kShortestRsaBits;
+}
+
 // The certificate is only at hand during the verification, so a connection gets the description here.
 void RecordRefusal(X509_STORE_CTX* verification, TlsRole role) {
   const auto* const ssl =
@@ -61,6 +68,7 @@ int AcceptAsGo(int good, X509_STORE_CTX* verification) {
     const char* const host = X509_VERIFY_PARAM_get0_host(X509_STORE_CTX_get0_param(verification), 0);
     accepted = host != nullptr && NamesHost(certificate, host);
   }
+  if (error == X509_V_ERR_EE_KEY_TOO_SMALL && kUsages == XKU_SSL_CLIENT) accepted = HasRsaKeyThatGoAccepts(certificate);
   if (accepted) {
     X509_STORE_CTX_set_error(verification, X509_V_OK);
     return 1;
@@ -126,6 +134,7 @@ Result<void> TlsIdentity::CheckFor(TlsRole role, const TlsTrust& trust) const {
   X509_STORE_CTX_set_verify_cb(verification.get(), is_server ? AcceptServerAsGo() : AcceptClientAsGo());
   X509_VERIFY_PARAM* const parameters = X509_STORE_CTX_get0_param(verification.get());
   X509_VERIFY_PARAM_set_flags(parameters, X509_V_FLAG_NO_CHECK_TIME);
+  X509_VERIFY_PARAM_set_hostflags(parameters, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   X509_VERIFY_PARAM_set_auth_level(parameters, 1);  // no SHA-1, no MD5
   const bool good = X509_verify_cert(verification.get()) == 1;
   ERR_clear_error();

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "rpc/http2_frames.h"
+#include "rpc/listen_address.h"
 #include "rpc/raw_peer.h"
 #include "rpc/rpc_fixture.h"
 
@@ -224,17 +225,25 @@ TEST_F(RpcFixture, CallsAndConnectionsAreCounted) {
   EXPECT_TRUE(Wait([&] { return ServerCount("grpc_comm_conn_closed") == 1; }, "the end of the connection"));
 }
 
-// A status that fits into no header block ends the stream all the same.
-TEST_F(RpcFixture, StatusThatIsTooLongEndsTheStream) {
+TEST_F(RpcFixture, ALongStatusAfterAMessageIsShortened) {
   auto server = Listen(PlainServer());
   auto service = server->ServeStream("/test/Long", [](std::unique_ptr<Stream> stream) {
-    stream->Finish({.code = base::StatusCode::kInternal, .message = std::string(70000, 'x'), .details = {}});
+    stream->Send(Bytes("first"));
+    stream->Finish({.code = base::StatusCode::kAborted, .message = std::string(70000, 'x'), .details = {}});
   });
   auto transport = Transport(PlainClient());
   auto connection = Dial(*transport, server->address());
   auto stream = Open(*connection, "/test/Long");
+  stream->ReadAll();
   ASSERT_TRUE(Wait([&] { return stream->end().has_value(); }, "the end of the stream"));
-  EXPECT_EQ(stream->end()->code, base::StatusCode::kInternal);
+  EXPECT_EQ(stream->end()->code, base::StatusCode::kAborted);
+  EXPECT_TRUE(stream->end()->message.starts_with(std::string(50000, 'x')));
+}
+
+TEST(ListenAddress, IsTheFirstOfIpv4) {
+  const auto of = [](const char* host) { return ParseNumeric({.host = host, .port = "7051"}).value().front(); };
+  EXPECT_EQ(ChooseListenAddress({of("::1"), of("127.0.0.1"), of("127.0.0.2")}).ToString(), "127.0.0.1:7051");
+  EXPECT_EQ(ChooseListenAddress({of("::1"), of("::2")}).ToString(), "[::1]:7051");
 }
 
 }  // namespace

@@ -196,17 +196,21 @@ TEST_F(MalformedInput, EmptyContinuationFlood) {
   ExpectConnectionEnds(*peer);
 }
 
-// Headers that exceed the announced list size are refused for their stream alone.
+// Proxies ignore the announced size. Headers beyond the limit are refused for their stream alone.
 TEST_F(MalformedInput, HeadersLargerThanTheLimit) {
   auto peer = ConnectPolitely();
-  HeaderFields fields = Request("/oracle.Test/Echo", {{"x-large-a", std::string(9'000, 'a')}});
-  std::string block = HeaderBlockOf(fields);
-  peer->Send(Encode({kHeaders, kNoFlags, 1, block}) +
-             Encode({kContinuation, kEndHeaders, 1, HeaderBlockOf({{"x-large-b", std::string(9'000, 'b')}})}));
-  EXPECT_TRUE(
-      Wait([&] { return peer->closed() || peer->Find(kRstStream, 1) || StatusArrived(*peer, 1); }, "a refusal"));
+  const auto send = [&](std::uint32_t stream, int fields) {
+    peer->Send(Encode({kHeaders, kNoFlags, stream, HeaderBlockOf(Request("/oracle.Test/Wait"))}));
+    for (int left = fields; left > 0; --left) {
+      peer->Send(Encode({kContinuation, left == 1 ? kEndHeaders : kNoFlags, stream,
+                         HeaderBlockOf({{"x-token", std::string(16'350, 't')}})}));
+    }
+  };
+  send(1, 8);
+  ExpectStreamEnds(*peer, 1);
   EXPECT_EQ(ForeignStreams(), 0U);
-  ExpectHonestStreamWorks();
+  send(3, 7);
+  EXPECT_TRUE(Wait([&] { return ForeignStreams() == 1; }, "a call with 114 kB of headers"));
 }
 
 // A few bytes that refer to a large entry of HPACK's table, many times.
@@ -223,15 +227,49 @@ TEST_F(MalformedInput, HeaderBomb) {
   ExpectHonestStreamWorks();
 }
 
-TEST_F(MalformedInput, RapidResetFlood) {
-  auto peer = ConnectPolitely();
-  for (std::uint32_t i = 0; i < 20'000; ++i) {
-    std::uint32_t stream = 2 * i + 1;
-    peer->Send(OpenStream(stream, "/oracle.Test/Echo") + Encode({kRstStream, kNoFlags, stream, Number(8)}));
+// While the time stands still, the server reads no more than its burst and the rest of one buffer.
+TEST_F(MalformedInput, RapidResetFloodIsSlowedDown) {
+  constexpr std::uint32_t kCalls = 3000;
+  ServerOptions options = PlainServer();
+  options.limits.reset_burst = 100;
+  options.limits.resets_per_second = 1000;
+  std::string warning;
+  options.overloaded = [&](const std::string& text) { warning = text; };
+  rpc_loop_ = &manual_time_;
+  const auto server = Listen(options);
+  const TestService service(*server);
+  auto peer = RawPeer::Connect(loop_, PortOf(server->address()));
+  std::string flood = Hello() + OpenStream(1, "/oracle.Test/Echo");
+  for (std::uint32_t stream = 3; stream < 3 + 2 * kCalls; stream += 2) {
+    flood += OpenStream(stream, "/oracle.Test/Echo") + Encode({kRstStream, kNoFlags, stream, Number(8)});
   }
-  ExpectConnectionEnds(*peer);
-  EXPECT_LT(ForeignStreams(), 10'000U);
-  EXPECT_TRUE(Wait([&] { return service_->open_streams() == 1; }, "every stream of the flood to end"));
+  peer->Send(flood + Encode({kData, kNoFlags, 1, Message("still there?")}));
+  ASSERT_TRUE(Wait([&] { return !warning.empty(); }, "the pause"));
+  EXPECT_THAT(warning, ::testing::HasSubstr("more than 1000 of its calls per second are cancelled"));
+  const std::size_t accepted = service.accepted();
+  EXPECT_LT(accepted, 700U);
+  ExpectEcho(*Dial(*transport_, server->address()));
+  EXPECT_EQ(service.accepted(), accepted + 1);
+  const base::SteadyTime start = manual_time_.Now();
+  while (peer->Find(kData, 1) == nullptr && !peer->closed()) manual_time_.Advance(10ms);
+  EXPECT_FALSE(peer->closed());
+  EXPECT_EQ(service.accepted(), kCalls + 2);
+  EXPECT_GT(manual_time_.Now() - start, 2s);
+}
+
+// That happens when many calls time out together, as after a stall.
+TEST_F(MalformedInput, ManyAnswersAtOnceOnlyPauseTheReading) {
+  constexpr std::uint32_t kCalls = 2000;
+  ServerOptions options = PlainServer();
+  options.limits.max_queued_frames = 10;
+  const auto server = Listen(options);
+  const TestService service(*server);
+  auto peer = RawPeer::Connect(loop_, PortOf(server->address()));
+  std::string calls = Hello();
+  for (std::uint32_t i = 0; i < kCalls; ++i) calls += OpenStream(2 * i + 1, "/oracle.Test/EarlyOk");
+  peer->Send(calls);
+  ASSERT_TRUE(Wait([&] { return peer->closed() || peer->Count(kHeaders) == kCalls; }, "all answers"));
+  EXPECT_FALSE(peer->closed());
 }
 
 TEST_F(MalformedInput, SettingsFlood) {

@@ -101,6 +101,13 @@ TEST_P(ServerAgainst, ReceivesMetadata) {
   EXPECT_EQ(Text(binary), " 01feff");
 }
 
+TEST_P(ServerAgainst, ReceivesALargeToken) {
+  Serve();
+  auto done = RunClient({"--method", "/oracle.Test/Headers", "--header", "x-text=" + std::string(60'000, 't')});
+  EXPECT_EQ(done.at("code"), 0) << done;
+  EXPECT_EQ(done.at("bytes"), 60'001);
+}
+
 TEST_P(ServerAgainst, AnswersUnknownMethods) {
   Serve();
   for (const char* method : {"/oracle.Test/Nothing", "/other.Service/Echo"}) {
@@ -138,6 +145,15 @@ TEST_P(ServerAgainst, SeesCancellations) {
   ASSERT_TRUE(Wait([&] { return service_->ended().size() == 50; }, "every stream to end"));
   for (const base::Status& status : service_->ended()) EXPECT_EQ(status.code, StatusCode::kCancelled);
   EXPECT_EQ(service_->open_streams(), 0U);
+}
+
+TEST_P(ServerAgainst, SlowsDownAClientThatCancelsTooFastAndKeepsItsConnection) {
+  ServerOptions options = SecureServer();
+  options.limits.reset_burst = 0;
+  Serve(options);
+  EXPECT_EQ(RunClient({"--scenario", "cancel", "--count", "100", "--size", "200"}).at("received"), 100);
+  EXPECT_GT(server_metrics_.CounterValue("rpc_refused", {{"reason", "reset"}}), 0U);
+  EXPECT_EQ(ServerCount("grpc_comm_conn_opened"), 1U);
 }
 
 TEST_P(ServerAgainst, LetsTheClientsDeadlinePass) {

@@ -175,23 +175,61 @@ TEST_F(SessionTest, WindowGrowsWithTheSecondMessage) {
   EXPECT_EQ(window_updates(), 0U);
 }
 
-// An application that waits for thousands of transactions gives all of them up at once when their time is over; and
-// this side may have ended them a moment before.
-TEST_F(SessionTest, CallsThatHaveLastedMayBeGivenUpTogether) {
-  constexpr std::uint32_t kCalls = 5000;
+// An application that waits for thousands of transactions gives all of them up at once when their time is over.
+TEST_F(SessionTest, OnlyResetsOfYoungCallsCauseAPause) {
+  constexpr std::uint32_t kCalls = 3000;
   StoppedClock clock;
-  StartOn(clock, Settings());
-  std::string resets;
-  for (std::uint32_t i = 0; i < kCalls; ++i) {
-    ASSERT_TRUE(session_->Receive(OpenStream(2 * i + 1, "/test/Method")).has_value());
-    resets += Encode({kRstStream, kNoFlags, 2 * i + 1, Number(8)});
+  SessionSettings settings = Settings();
+  settings.limits.reset_burst = 1000;
+  settings.limits.resets_per_second = 500;
+  StartOn(clock, settings);
+  std::uint32_t next = 1;
+  const auto cancel_after = [&](base::Duration age) {
+    std::string resets;
+    for (std::uint32_t i = 0; i < kCalls; ++i, next += 2) {
+      EXPECT_TRUE(session_->Receive(OpenStream(next, "/test/Method")));
+      resets += Encode({kRstStream, kNoFlags, next, Number(8)});
+    }
+    clock.now += age;
+    EXPECT_TRUE(session_->Receive(resets));
+    return session_->receive_pause();
+  };
+  EXPECT_EQ(cancel_after(1min), 0s);
+  EXPECT_EQ(cancel_after(0s), 4s);
+  clock.now += 1h;
+  EXPECT_EQ(session_->receive_pause(), 0s);
+  EXPECT_EQ(cancel_after(0s), 4s) << "a quiet hour earns no more than one burst";
+}
+
+TEST_F(SessionTest, AClientThatReadsNoAnswersIsNotReadEither) {
+  SessionSettings settings = Settings();
+  settings.limits.max_queued_frames = 10;
+  StoppedClock clock;
+  StartOn(clock, settings);
+  for (std::uint32_t id = 1; id < 25; id += 2) {
+    ASSERT_TRUE(session_->Receive(OpenStream(id, "/test/Method")));
+    stream_->Finish({});
   }
-  clock.now += 1min;
-  for (int i = 0; i < 2; ++i) {
-    const auto received = session_->Receive(resets);
-    ASSERT_TRUE(received.has_value()) << received.error().message;
+  EXPECT_TRUE(session_->is_backlogged());
+  (void)ConnectionWindowUpdates();
+  EXPECT_FALSE(session_->is_backlogged());
+}
+
+// Newer releases of gRPC's C library announce 16 KiB, and refuse some of what exceeds 8 KiB.
+TEST_F(SessionTest, AStatusFitsTheAnnouncedHeaderList) {
+  for (const auto& [announced, most] : {std::pair{1000U, 1000U}, {16384U, 8192U}, {1U << 30, 60U << 10}}) {
+    StoppedClock clock;
+    StartOn(clock, Settings());
+    ASSERT_TRUE(session_->Receive(Encode({kSettings, kNoFlags, 0, std::string("\0\6", 2) + Number(announced)}) +
+                                  OpenStream(1, "/test/Method")));
+    // Huffman's code does not make this character shorter.
+    stream_->Finish({.code = base::StatusCode::kUnknown, .message = std::string(100'000, '~'), .details = {}});
+    std::string out;
+    ASSERT_TRUE(session_->Produce(out, 1 << 20));
+    EXPECT_LT(out.size(), most);
+    EXPECT_GT(out.size(), most * 3 / 4);
+    session_.reset();
   }
-  EXPECT_FALSE(session_->Receive(resets).has_value()) << "a flood all the same";
 }
 
 TEST_F(SessionTest, HeadersOfOpenCallsHaveABound) {

@@ -276,9 +276,10 @@ TEST_F(Tls, ServerRefusesOlderVersions) {
   ExpectRefused({.min_version = TLS1_VERSION, .max_version = TLS1_1_VERSION, .ciphers = "ALL:@SECLEVEL=0"});
 }
 
-TEST_F(Tls, ServerRefusesClientsWithoutHttp2) {
+TEST_F(Tls, ServerRefusesOnlyClientsThatAskForAnotherProtocol) {
   Serve();
-  ExpectRefused({.alpn = ""});
+  ExpectAccepted({.alpn = ""}, "TLSv1.3");
+  ExpectAccepted({.max_version = TLS1_2_VERSION, .alpn = ""}, "TLSv1.2");
   ExpectRefused({.alpn = "http/1.1"});
 }
 

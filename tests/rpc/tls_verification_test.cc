@@ -1,13 +1,17 @@
 // Certificates are accepted and refused as in Go, and so in every Fabric program.
 #include <gmock/gmock.h>
 
+#include <fstream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "msp/certificate_maker.h"
+#include "rpc/raw_peer.h"
 #include "rpc/rpc_fixture.h"
 #include "rpc/tls.h"
+#include "rpc/tls_probe.h"
+#include "support/scratch_folder.h"
 
 namespace grapevine::rpc {
 namespace {
@@ -94,6 +98,17 @@ class GoCertificates : public RpcFixture {
     transport_ = Transport(client);
     return TryDial(*transport_, "localhost:" + std::to_string(PortOf(server_->address())));
   }
+  bool AcceptsClient(const msp::TestIdentity& leaf, const msp::TestIdentity& root) {
+    ServerOptions server = SecureServer();
+    server.tls->client_trust = [trust = TrustIn({root.pem()})] { return trust; };
+    server_ = Listen(server);
+    const test::ScratchFolder folder;
+    const std::string file = folder.path() / "client.pem";
+    std::ofstream(file) << leaf.pem() << leaf.key_pem();
+    const TlsProbe probe(loop_, ConnectTo(PortOf(server_->address())), {.identity = {file, file, {}}});
+    Wait([&] { return probe.over() || !probe.received().empty(); }, "an answer");
+    return !probe.received().empty();
+  }
   // Valid now, whenever the test runs.
   static msp::CertificateSpec ServerSpec(Extensions extensions) {
     msp::CertificateSpec spec = LeafSpec(std::move(extensions));
@@ -118,6 +133,26 @@ TEST_F(GoCertificates, WhatOnlyOpenSslMindsIsAccepted) {
   const auto client_only =
       msp::Issue(root, ServerSpec({{"subjectAltName", "DNS:localhost"}, {"extendedKeyUsage", "clientAuth"}}));
   EXPECT_FALSE(DialServerWith(client_only, {root.pem()}));
+}
+
+TEST_F(GoCertificates, AClientMayHaveAnRsaKeyOf1024Bits) {
+  const auto root = msp::MakeRoot(msp::CaSpec("root"));
+  for (const std::size_t bits : {1024UL, 1016UL}) {
+    const std::shared_ptr<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", bits), EVP_PKEY_free);
+    EXPECT_EQ(AcceptsClient(msp::Issue(root, ServerSpec({}), key), root), bits == 1024) << bits;
+  }
+}
+
+TEST_F(GoCertificates, DnsConstraintsDoNotApplyToAClientsCommonName) {
+  msp::CertificateSpec constrained = msp::CaSpec("root");
+  constrained.extensions.emplace_back("nameConstraints", "critical,permitted;DNS:example.com");
+  const auto root = msp::MakeRoot(constrained);
+  msp::CertificateSpec client = ServerSpec({});
+  client.common_name = "user.example.org";
+  const auto leaf = msp::Issue(root, client);
+  EXPECT_TRUE(AcceptsClient(leaf, root));
+  EXPECT_TRUE(IdentityOf(leaf)->CheckFor(TlsRole::kClient, *TrustIn({root.pem()})));
+  EXPECT_FALSE(AcceptsClient(msp::Issue(root, ServerSpec({{"subjectAltName", "DNS:user.example.org"}})), root));
 }
 
 TEST_F(GoCertificates, ARefusalSaysWhatWasComparedWithWhat) {
