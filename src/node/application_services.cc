@@ -59,21 +59,8 @@ void ApplicationServices::Grown(const std::string& channel) {
 
 void ApplicationServices::Add(const std::string& channel, Offered& offered) {
   if (stopped_) return;
-  if (events_ == nullptr) {
-    events_ = std::make_unique<services::BlockEvents>(environment_, server_, event_config_);
-    OfferQueries();
-    if (more_.transport != nullptr) {
-      gateway_ = std::make_unique<services::Gateway>(
-          environment_,
-          services::GatewayParts{.server = server_,
-                                 .transport = *more_.transport,
-                                 .queries = queries_.get(),
-                                 .opens_channels = [this] { return opens_channels(); },
-                                 .orderers = more_.orderers},
-          identity_, more_.gateway);
-    }
-    OfferDiscovery(nullptr);
-  }
+  OfferQueries();
+  OfferDiscovery(nullptr);
   std::optional<privatedata::CommittedReader> private_data;
   if (offered.private_blocks != nullptr) private_data = offered.private_blocks->reader();
   offered.judged = std::make_unique<FollowedChannel>(offered.follower, std::move(private_data));
@@ -98,6 +85,16 @@ void ApplicationServices::OfferQueries() {
   if (queries_ || stopped_) return;
   queries_ = std::make_unique<services::ProposalService>(
       environment_, server_, identity_, query_config_, chaincodes_ ? &chaincodes_->endorser() : nullptr, more_.control);
+  events_ = std::make_unique<services::BlockEvents>(environment_, server_, event_config_);
+  if (more_.transport == nullptr) return;
+  gateway_ =
+      std::make_unique<services::Gateway>(environment_,
+                                          services::GatewayParts{.server = server_,
+                                                                 .transport = *more_.transport,
+                                                                 .queries = queries_.get(),
+                                                                 .opens_channels = [this] { return opens_channels(); },
+                                                                 .orderers = more_.orderers},
+                                          identity_, more_.gateway);
 }
 
 void ApplicationServices::Remove(const std::string& channel, Offered& offered) {

@@ -62,8 +62,8 @@ struct ChannelSources {
 };
 
 // Block events, queries and discovery of every channel of which something is judged: its genesis block, or the snapshot
-// with which it begins. Before the first such channel the methods do not exist, so that clients turn to another peer;
-// OfferQueries and ShowPeers make exceptions. One executor.
+// with which it begins. The methods exist from the first such channel on, or from OfferQueries and ShowPeers; until
+// then the server tells clients that it is starting. One executor.
 class ApplicationServices {
  public:
   // `server` is borrowed and must outlive it. `identity` answers queries.
@@ -81,8 +81,7 @@ class ApplicationServices {
   base::Handle Offer(const std::string& channel, follower::Follower& follower,
                      const services::Members* members = nullptr, HeldPrivateBlocks* private_blocks = nullptr,
                      ChannelSources more = {});
-  // Offers the queries on a peer without channels, so that it can say that it has none. Ends when the first one begins
-  // to be judged.
+  // Offers queries, events and the gateway on a peer without channels, so that it can say that it has none.
   void OfferQueries();
   // Null if no chaincode is executed here.
   const ChaincodeSupport* chaincodes() const { return chaincodes_.get(); }
@@ -120,9 +119,9 @@ class ApplicationServices {
   std::unique_ptr<SnapshotQueue> snapshots_;                     // null: none are made
   std::unique_ptr<services::SnapshotService> snapshot_service_;  // null in the same case, and after Stop
   std::map<std::string, Offered> channels_;
-  // Null before the first channel.
+  // These are null before the first channel and OfferQueries.
   std::unique_ptr<services::BlockEvents> events_;
-  std::unique_ptr<services::ProposalService> queries_;  // and after Stop; but for OfferQueries
+  std::unique_ptr<services::ProposalService> queries_;  // and after Stop
   std::unique_ptr<services::Gateway> gateway_;          // and without transport; asks queries_
   std::unique_ptr<services::Discovery> discovery_;      // but for ShowPeers; and after Stop, or if it is off
 };

@@ -172,6 +172,22 @@ TEST_F(ApplicationsTest, AreAnsweredByAPeerWithoutChannels) {
   EXPECT_THAT(answer(), HasSubstr(kRefused));
 }
 
+TEST_F(ApplicationsTest, FindEveryServiceOfFabricBeforeTheFirstChannel) {
+  const auto peer = world_.Start(world_.Options(0, 0, "first"));
+  Dial(*peer);
+  for (const char* method :
+       {"/gateway.Gateway/Evaluate", "/gateway.Gateway/Endorse", "/gateway.Gateway/Submit",
+        "/gateway.Gateway/CommitStatus", "/gateway.Gateway/ChaincodeEvents", "/protos.Deliver/Deliver",
+        "/protos.Deliver/DeliverWithPrivateData", "/discovery.Discovery/Discover", "/protos.Snapshot/QueryPendings"}) {
+    const base::Status status = Call(method, "\xff").status;
+    EXPECT_NE(status.code, base::StatusCode::kUnimplemented) << method;
+    EXPECT_NE(status.code, base::StatusCode::kUnavailable) << method;
+  }
+  const auto listener = Listen(From(Newest(), Specified(1000)));
+  ASSERT_TRUE(Hears(*listener, 1));
+  EXPECT_EQ(listener->heard()[0], "NOT_FOUND");
+}
+
 TEST_F(ApplicationsTest, FindNoServiceThatIsSwitchedOff) {
   const auto is_served = [&](const std::string& method) {
     return Call(method, "\xff").status.code != base::StatusCode::kUnimplemented;

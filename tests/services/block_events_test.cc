@@ -134,12 +134,6 @@ TEST(BlockEvents, ARevokedListenerIsToldInPlaceOfTheNextBlock) {
   EXPECT_THAT(other->heard(), ElementsAre("block 3", "block 4"));
 }
 
-TEST(BlockEvents, PrivateDataIsNotOffered) {
-  EventWorld world;
-  EXPECT_THAT(world.Answer("/protos.Deliver/DeliverWithPrivateData", From(Newest(), Newest())),
-              ElementsAre("end UNIMPLEMENTED"));
-}
-
 // As `peer channel fetch` does it.
 TEST(BlockEvents, AClientThatEndsItsSideIsServed) {
   EventWorld world;

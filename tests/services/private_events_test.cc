@@ -67,10 +67,9 @@ TEST(PrivateEvents, EachKindOfEventsChecksItsAclEveryTime) {
   world.service->RemoveChannel("mychannel");
 }
 
-// Clients ask another peer then.
 TEST(PrivateEvents, APeerWithoutPrivateData) {
   EventWorld world;
-  EXPECT_THAT(world.Answer(kPrivateBlocks, From(Newest(), Forever())), ElementsAre("end UNIMPLEMENTED"));
+  EXPECT_THAT(world.Answer(kPrivateBlocks, From(Newest(), Forever())), ElementsAre("NOT_FOUND", "end OK"));
 }
 
 }  // namespace

@@ -108,6 +108,7 @@ BlockEvents::BlockEvents(const base::Environment& environment, base::Server& ser
                          delivery::DeliverServiceConfig config)
     : environment_(environment), responses_(environment, kMaxKeptBytes), streams_(environment, server, config) {
   for (const EventMethod& method : kMethods) streams_.Serve(ToDeliverMethod(method));
+  streams_.Serve(ToDeliverMethod(kPrivateMethod));
 }
 
 BlockEvents::~BlockEvents() = default;
@@ -118,7 +119,6 @@ void BlockEvents::AddChannel(const std::string& name, JudgedChannel& channel, Pr
     streams_.AddChannel(method.path, name, served.sources.emplace_back(environment_, responses_, channel, method));
   }
   if (private_blocks == nullptr) return;
-  if (!std::exchange(serves_private_data_, true)) streams_.Serve(ToDeliverMethod(kPrivateMethod));
   streams_.AddChannel(kPrivateMethod.path, name,
                       served.private_source.emplace(environment_, responses_, channel, *private_blocks));
 }

@@ -16,13 +16,12 @@
 
 namespace grapevine::services {
 
-// Serves the first two methods from construction to destruction, the third one once there is a channel with private
-// data. An application may read what the channel's ACLs "event/Block" and "event/FilteredBlock" say, and of private
-// data what its collections admit it to. The limits hold for all together. One executor.
+// Serves the methods from construction to destruction. An application may read what the channel's ACLs "event/Block"
+// and "event/FilteredBlock" say, and of private data what its collections admit it to. The limits hold for all
+// together. One executor.
 class BlockEvents {
  public:
-  // `server` is borrowed and must outlive it. Make it once there is a channel that is judged: before that clients are
-  // better off with UNIMPLEMENTED.
+  // `server` is borrowed and must outlive it.
   BlockEvents(const base::Environment& environment, base::Server& server, delivery::DeliverServiceConfig config = {});
   ~BlockEvents();
   BlockEvents(const BlockEvents&) = delete;
@@ -43,7 +42,6 @@ class BlockEvents {
   base::Environment environment_;
   BlockResponses responses_;
   std::map<std::string, std::unique_ptr<Served>> channels_;
-  bool serves_private_data_ = false;
   delivery::DeliverStreams streams_;
 };
 

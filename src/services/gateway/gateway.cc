@@ -55,6 +55,8 @@ class Gateway::Impl {
   }
 
   void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources) {
+    // A peer without channels has had no reason to meet other organisations.
+    if (context_.channels.empty()) context_.started = context_.environment.executor.Now();
     context_.channels.emplace(
         name, std::make_unique<GatewayChannel>(context_.environment, channel, members, std::move(sources)));
   }
