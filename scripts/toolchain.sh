@@ -45,12 +45,27 @@ missing_packages() {
       "#"*) heading=$package section=${package#\# } section=${section%%[:, ]*}; continue ;;
       "") continue ;;
       npm) ! command -v npm >/dev/null || continue ;; # Many developers have Node.js from elsewhere.
+      nginx | haproxy) [ ! -x "/usr/sbin/$package" ] || continue ;; # A proxy from another package may be in use.
       clang-19) [[ -z ${CXX:-} || $# -eq 0 ]] || continue ;;
       chromium*) grep -qx ID=debian /etc/os-release || continue ;; # Ubuntu has Chromium only as a snap.
     esac
     [[ $# -eq 0 && $heading != *"(on request)"* || " $* " == *" $section "* ]] || continue
     [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || echo "$package"
   done <scripts/packages.txt
+}
+
+# switch_off_services SUDO PACKAGE...: stops and disables the servers among these packages, which apt has just started.
+# The tests need only their programs, and nginx would serve port 80. SUDO is "sudo" or "env".
+switch_off_services() {
+  local package
+  for package in "${@:2}"; do
+    [[ $package == nginx || $package == haproxy || $package == prometheus ]] || continue
+    if [ -d /run/systemd/system ]; then
+      "$1" systemctl disable --now "$package"
+    else
+      "$1" /usr/sbin/invoke-rc.d "$package" stop && "$1" /usr/sbin/update-rc.d "$package" disable
+    fi >&2 || fail "$package was installed for the tests, and its service could not be switched off; stop and disable it"
+  done
 }
 
 # install_packages [SECTION...]: installs the missing packages with apt.
@@ -68,6 +83,7 @@ install_packages() {
   "${sudo[@]}" apt-get update -q >&2
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >&2 ||
     fail "apt cannot install the packages; the demo and the tests also work with GRAPEVINE_TOOLCHAIN=conda"
+  switch_off_services "${sudo[0]:-env}" "${missing[@]}"
 }
 
 install_conda_packages() {

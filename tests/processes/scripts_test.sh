@@ -36,6 +36,10 @@ mock apt-get true
 expect '-B build/demo' 'sudo apt-get update.*install.* clang-19 npm'
 expect '-B build/demo' '' GRAPEVINE_INSTALL=no
 
+: >calls
+env -i PATH="$work/bin" bash -c '. scripts/common.sh; switch_off_services sudo git haproxy' scripts/test.sh
+[[ $(<calls) == *haproxy* && $(<calls) == *disable* && $(<calls) != *git* ]] || fail "services: $(<calls)"
+
 mock mamba 'echo mamba >>calls; exit 1'
 expect 'installing the compiler' mamba
 mock mamba 'echo mamba >>calls; mkdir -p "$5/bin"; cp bin/c++ "$5/bin/clang++"'
