@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <thread>
 #include <vector>
 
@@ -63,6 +64,14 @@ class RocksDbIndexTest : public ::testing::Test {
     base::IndexBatch batch;
     batch.Put(key, LargeValueOf(key));
     return index_->Write(batch, true);
+  }
+  // A compaction ends by writing one more table, which has no entries of the test.
+  std::filesystem::path OldestTable() const {
+    std::set<std::filesystem::path> tables;
+    for (const auto& entry : std::filesystem::directory_iterator(folder_)) {
+      if (entry.path().extension() == ".sst") tables.insert(entry.path());
+    }
+    return tables.empty() ? "" : *tables.begin();
   }
   bool IsInAFile(const std::string& text) const {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_)) {
@@ -146,10 +155,9 @@ TEST_F(RocksDbIndexTest, OfADamagedTableAllIsKeptButTheDamagedBlock) {
   ASSERT_TRUE(index_->Write(batch, true));
   ASSERT_TRUE(index_->Compact("1", "2"));
   index_.reset();
-  for (const auto& entry : std::filesystem::directory_iterator(folder_)) {
-    if (entry.path().extension() != ".sst") continue;
-    std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);
-    file.seekp(static_cast<std::streamoff>(std::filesystem::file_size(entry.path()) / 2));
+  {
+    std::fstream file(OldestTable(), std::ios::in | std::ios::out | std::ios::binary);
+    file.seekp(static_cast<std::streamoff>(std::filesystem::file_size(OldestTable()) / 2));
     file << "wrong bytes";
   }
   Open();
@@ -179,10 +187,7 @@ TEST_F(RocksDbIndexTest, ARepairThatWasInterruptedGoesOn) {
   ASSERT_TRUE(index_->Compact("k", "l"));
   index_.reset();
   std::filesystem::create_directory(folder_ / "lost");
-  std::filesystem::path table;
-  for (const auto& entry : std::filesystem::directory_iterator(folder_)) {
-    if (entry.path().extension() == ".sst") table = entry.path();
-  }
+  const std::filesystem::path table = OldestTable();
   const std::string kept = folder_.string() + ".kept";
   std::filesystem::copy(table, kept);
   std::filesystem::remove_all(folder_);
@@ -323,6 +328,20 @@ TEST_F(RocksDbIndexTest, ARepairOnAFullDiskLosesNothing) {
   }
   Open();
   EXPECT_TRUE(index_->Get("key") == LargeValueOf("key"));
+}
+
+// The manifest names the first and the last key of each table.
+TEST_F(RocksDbIndexTest, ARemovedKeyAtTheEdgeOfATableLeavesTheManifest) {
+  const std::string secret = "k9-7d1f0c5e9a";
+  Put("k1", "stays");
+  Put(secret, "");
+  ASSERT_TRUE(index_->Compact("k", "l"));
+  Delete(secret);
+  ASSERT_TRUE(index_->Compact("k", "l"));
+  index_.reset();  // Closing writes no manifest, and waits for the thread that deletes the previous one.
+  EXPECT_FALSE(IsInAFile(secret));
+  Open();
+  EXPECT_EQ(index_->Get("k1").value(), "stays");
 }
 
 }  // namespace

@@ -159,6 +159,15 @@ rocksdb::Status WriteUnwatched(rocksdb::DB& database, const rocksdb::WriteOption
   return status;
 }
 
+// A new manifest has the state before a change, and then the change. So it names the tables that a compaction has
+// removed until there is another change. This makes one, by flushing the deletion of a key that is never used.
+rocksdb::Status ForgetRemovedTables(rocksdb::DB& database) {
+  rocksdb::WriteBatch batch;
+  batch.Delete("\xff\xff new manifest");
+  const rocksdb::Status written = WriteUnwatched(database, {}, batch);
+  return written.ok() ? database.Flush({}) : written;
+}
+
 bool IsDiskFull(const std::string& folder) {
   std::error_code error;
   const fs::space_info space = fs::space(folder, error);
@@ -354,7 +363,11 @@ Result<void> RocksDbIndex::Compact(base::ByteView first, base::ByteView end) {
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   const rocksdb::Slice from = AsSlice(first);
   const rocksdb::Slice to = AsSlice(end);
-  const rocksdb::Status status = database_->CompactRange(options, &from, &to);
+  rocksdb::Status status = database_->CompactRange(options, &from, &to);
+  if (status.ok() && !files_->has_failed()) {
+    status = ForgetRemovedTables(*database_);
+    files_->Check(status);  // RocksDB takes no more writes after an error
+  }
   if (!status.ok() || files_->has_failed()) return Refused("compact", status);
   return {};
 }
