@@ -61,8 +61,9 @@ int NoPassPhrase(char* /*buffer*/, int /*size*/, int /*writing*/, void* /*data*/
 
 // An authority's renewed certificate may have another Subject Key Identifier for the same key than those issued before
 // name, or another key under the same name, which those do not tell apart that name no identifier: then the signature
-// decides. Whether it may sign is checked later.
-int IsIssuer(X509_STORE_CTX* /*verification*/, X509* certificate, X509* issuer) {
+// decides. Whether it may sign is checked later. The certificates are const from OpenSSL 4 on.
+template <typename Certificate>
+int IsIssuer(X509_STORE_CTX* /*verification*/, Certificate* certificate, Certificate* issuer) {
   const int verdict = X509_check_issued(issuer, certificate);
   const bool fits = verdict == X509_V_OK || verdict == X509_V_ERR_KEYUSAGE_NO_CERTSIGN;
   if (fits && X509_get0_authority_key_id(certificate) != nullptr) return 1;

@@ -48,7 +48,8 @@ std::string Replaced(std::string text, const std::string& from, const std::strin
 
 std::string BytesOf(const ASN1_STRING* text) {
   Demand(text != nullptr, "a field is missing");
-  return {reinterpret_cast<const char*>(text->data), static_cast<std::size_t>(text->length)};
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+          static_cast<std::size_t>(ASN1_STRING_length(text))};
 }
 
 std::string DottedOid(const ASN1_OBJECT* object) {
@@ -119,7 +120,7 @@ void DescribeExtensions(X509* certificate, json& described) {
     described["alternative_names"].push_back(DescribeAlternativeName(sk_GENERAL_NAME_value(names.get(), i)));
   }
   for (int i = 0; i < X509_get_ext_count(certificate); ++i) {
-    X509_EXTENSION* const extension = X509_get_ext(certificate, i);
+    auto* const extension = X509_get_ext(certificate, i);
     if (DottedOid(X509_EXTENSION_get_object(extension)) != "1.2.3.4.5.6.7.8.1") continue;
     described["attributes"] = BytesOf(X509_EXTENSION_get_data(extension));
   }

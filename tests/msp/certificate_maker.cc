@@ -79,9 +79,11 @@ TestIdentity Make(const TestIdentity* issuer, const CertificateSpec& spec, std::
   const std::shared_ptr<X509> x509(X509_new(), &X509_free);
   X509_set_version(x509.get(), X509_VERSION_3);
   ASN1_INTEGER_set(X509_get_serialNumber(x509.get()), spec.serial);
-  X509_NAME* subject = X509_get_subject_name(x509.get());
+  X509_NAME* subject = X509_NAME_new();
   for (const std::string& unit : spec.organizational_units) AddName(subject, "OU", unit);
   AddName(subject, "CN", spec.common_name);
+  X509_set_subject_name(x509.get(), subject);
+  X509_NAME_free(subject);
   X509* parent = issuer == nullptr ? x509.get() : issuer->x509.get();
   X509_set_issuer_name(x509.get(), X509_get_subject_name(parent));
   SetTime(X509_getm_notBefore(x509.get()), spec.not_before);
