@@ -65,7 +65,9 @@ test("without the processor's program, that comes from PATH, but is never the co
   const links = folderWith({});
   fs.symlinkSync(command, path.join(links, 'grapevine'));
   fs.symlinkSync(process.execPath, path.join(links, 'node'));
-  const PATH = `${path.dirname(command)}:${links}`;
+  // Yarn and pnpm install such scripts. This one ends at once, so that a mistake does not start processes without end.
+  const shim = script(`exit 9; exec node "${fs.realpathSync(command)}" "$@"`);
+  const PATH = `${path.dirname(command)}:${path.dirname(shim)}:${links}`;
   assert.match(run([], { PATH }).stderr, /^error: this package has no program for .*\n$/);
   assert.equal(run([], { PATH: `${PATH}:${path.dirname(script('echo found'))}` }).stdout, 'found\n');
   assert.match(run([], { GRAPEVINE_PROGRAM: links }).stderr, /GRAPEVINE_PROGRAM names .* not an executable file/);

@@ -1,9 +1,10 @@
 // Finds the program `grapevine`, or says in one line why this system has none.
-import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import * as path from 'node:path';
 
 const OLDEST_GLIBC = '2.34';
 const PROCESSORS = ['x64', 'arm64'];
+const LARGEST_SHIM = 64 * 1024;
 
 function glibcVersion(): string | undefined {
   // Without this setting the report looks up the host name of every open socket.
@@ -36,13 +37,23 @@ function isExecutable(file: string): boolean {
   }
 }
 
+// A package manager installs the command as a link to it, or as a short script that names it, as Yarn and pnpm do.
+function isOwnCommand(file: string): boolean {
+  if (realpathSync(file).endsWith('.js')) return true;
+  try {
+    return statSync(file).size <= LARGEST_SHIM && readFileSync(file).includes('/dist/command.js');
+  } catch {
+    return false; // A script that cannot be read cannot run either.
+  }
+}
+
 // PATH may also have the command of this package, which would start itself without end.
 function findInPath(): string | undefined {
   return (process.env.PATH ?? '')
     .split(path.delimiter)
     .filter((folder) => path.isAbsolute(folder) && !folder.includes('node_modules/.bin'))
     .map((folder) => path.join(folder, 'grapevine'))
-    .find((file) => isExecutable(file) && !realpathSync(file).endsWith('.js'));
+    .find((file) => isExecutable(file) && !isOwnCommand(file));
 }
 
 /** Returns the program that GRAPEVINE_PROGRAM names, else the package's own, else the one in PATH. */
