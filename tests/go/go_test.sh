@@ -23,6 +23,8 @@ cp "$SOURCES/tests/go/library_test.go" .
 go test .
 
 echo "The result of a test with a network is not cached, although its chaincode is in another module"
+# Some projects run their tests twice in one process.
+printf '%s\n' 'package test' 'import "testing"' 'func TestMain(m *testing.M) { m.Run(); m.Run() }' >twice_test.go
 go test -run TestAssets/price .
 sed -i 's/return string(price)/return string(price[:1])/' ../main.go
 expect 'got "2", want "250"' go test -run TestAssets/price .

@@ -74,10 +74,13 @@ func Start(t testing.TB, options ...Option) *Network {
 }
 
 // `go test` reuses a result while the files that the test itself has read are unchanged, and those of a chaincode are
-// not among them. It stores no result if its list of these files is missing.
+// not among them. It stores no result if its list of these files is empty. The test keeps writing to the removed file,
+// and a second run of the tests in the same process opens the new one.
 func disableTestCache() {
 	if list := flag.Lookup("test.testlogfile"); list != nil {
-		os.Remove(list.Value.String())
+		if path := list.Value.String(); os.Remove(path) == nil {
+			os.WriteFile(path, nil, 0o666)
+		}
 	}
 }
 
