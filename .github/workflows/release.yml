@@ -20,7 +20,7 @@ jobs:
       - name: Install Git
         # The upgrade brings installed libraries to the versions whose sources the mirror has.
         run: apt-get update -q && apt-get upgrade -y -q && apt-get install -y -q --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Check that the tag is the project's version
@@ -38,7 +38,7 @@ jobs:
           ../../packaging/archive/fetch_lgpl_sources.sh "grapevine-${GITHUB_REF_NAME#v}-lgpl-sources.tar" grapevine-*-linux-*.tar.gz
           sha256sum -- * > ../SHA256SUMS
           mv ../SHA256SUMS .
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: build/packages/
@@ -53,7 +53,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: packages
           path: packages
