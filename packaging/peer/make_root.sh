@@ -32,8 +32,12 @@ done | cut -d: -f1 | sort -u > "$work/packages"
 ln -s bash "$root/bin/sh"
 for tool in $(busybox --list); do [ -e "$root/bin/$tool" ] || ln -s busybox "$root/bin/$tool"; done
 
-# Scanners find the packages as in other images without dpkg. Those that are named here are linked into the program.
-for package in $(cat "$work/packages") librocksdb-dev libicu-dev; do
+# Scanners look packages up by the distribution that these files of base-files name.
+install -m 644 /usr/lib/os-release "$root/usr/lib"
+ln -s ../usr/lib/os-release "$root/etc/os-release"
+install -m 644 /etc/debian_version "$root/etc"
+# They find the packages as in other images without dpkg. RocksDB and ICU are linked into the program.
+for package in $(cat "$work/packages") base-files librocksdb-dev libicu-dev; do
   dpkg-query -s "$package" > "$root/var/lib/dpkg/status.d/$package"
   [ ! -e "/usr/share/doc/$package/copyright" ] || install -D -m 644 {,"$root"}"/usr/share/doc/$package/copyright"
 done

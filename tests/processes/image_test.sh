@@ -11,6 +11,9 @@ trap '[ ! -s "$work/pids" ] || xargs kill < "$work/pids" 2> /dev/null || true; w
 for variable in $(compgen -e); do [[ $variable != @(CORE|FABRIC)_* ]] || unset "$variable"; done
 
 "$source/packaging/peer/make_root.sh" "$grapevine" "$work/root"
+for file in etc/os-release etc/debian_version var/lib/dpkg/status.d/{base-files,libc6}; do
+  [ -s "$work/root/$file" ] || { echo "scanners need /$file" >&2; exit 1; }
+done
 sed -i /bootstrap:/d "$work/root/etc/hyperledger/fabric/core.yaml" # The node must not dial a peer of this machine.
 make_network "$grapevine" 1
 mkfifo "$work/out"
