@@ -5,7 +5,6 @@
 #include <link.h>
 #include <p11-kit/p11-kit.h>
 
-#include <array>
 #include <filesystem>
 #include <utility>
 
@@ -19,8 +18,9 @@ using base::Result;
 
 namespace {
 
-constexpr std::size_t kMaxKeysOfOneId = 64;  // all keys of an organisation may have the same AltID
-constexpr std::size_t kMaxKeyIdBytes = 1024;
+constexpr std::size_t kMaxFoundKeys =
+    256;  // All keys of an organisation may have the same AltID, and a YubiHSM holds so many.
+constexpr std::size_t kMaxAttributeBytes = 1024;
 constexpr std::size_t kMaxTokenSignatureBytes = 132;  // P-521
 
 // One login must not initialise a library while another one finalises it.
@@ -145,6 +145,21 @@ Result<void> Pkcs11Login::LogIn(const Slot& slot, const std::string& pin, PinGua
   });
 }
 
+// The peer changes nothing in the token, but some tokens have only the read-write sessions that Fabric asks for.
+Pkcs11Login::Object Pkcs11Login::OpenSession(Session& session) {
+  if (const CK_FLAGS known = session_flags_; known != 0)
+    return module_->C_OpenSession(slot_, known, nullptr, nullptr, &session);
+  CK_FLAGS flags = CKF_SERIAL_SESSION;
+  CK_RV status = module_->C_OpenSession(slot_, flags, nullptr, nullptr, &session);
+  if (status != CKR_OK) {
+    flags |= CKF_RW_SESSION;
+    const CK_RV writable = module_->C_OpenSession(slot_, flags, nullptr, nullptr, &session);
+    if (writable != CKR_TOKEN_WRITE_PROTECTED) status = writable;
+  }
+  if (status == CKR_OK) session_flags_ = flags;
+  return status;
+}
+
 // A session does one thing at a time. Callers wait for each other if the token has no more sessions.
 Result<Pkcs11Login::Session> Pkcs11Login::TakeSession() {
   std::unique_lock lock(mutex_);
@@ -152,7 +167,7 @@ Result<Pkcs11Login::Session> Pkcs11Login::TakeSession() {
     ++busy_;
     lock.unlock();
     Session session = 0;
-    const CK_RV status = module_->C_OpenSession(slot_, CKF_SERIAL_SESSION, nullptr, nullptr, &session);
+    const CK_RV status = OpenSession(session);
     if (status == CKR_OK) return session;
     lock.lock();
     --busy_;
@@ -178,14 +193,15 @@ auto Pkcs11Login::InSession(Use use) -> decltype(use(Session())) {
   return result;
 }
 
+// Finds the EC keys of a class whose `attribute` has `value`, or all of them if there is no value.
 Result<std::vector<Pkcs11Login::Object>> Pkcs11Login::Find(Session session, Object kind, Object attribute,
-                                                           std::string value) {
+                                                           std::optional<std::string> value) {
   CK_KEY_TYPE type = CKK_EC;
-  std::array<CK_ATTRIBUTE, 3> wanted = {
-      {{CKA_CLASS, &kind, sizeof(kind)}, {CKA_KEY_TYPE, &type, sizeof(type)}, {attribute, value.data(), value.size()}}};
+  std::vector<CK_ATTRIBUTE> wanted = {{CKA_CLASS, &kind, sizeof(kind)}, {CKA_KEY_TYPE, &type, sizeof(type)}};
+  if (value) wanted.push_back({attribute, value->data(), value->size()});
   CK_RV status = module_->C_FindObjectsInit(session, wanted.data(), wanted.size());
   if (status != CKR_OK) return Failure("C_FindObjectsInit", status);
-  std::vector<Object> objects(kMaxKeysOfOneId);
+  std::vector<Object> objects(kMaxFoundKeys);
   CK_ULONG count = 0;
   status = module_->C_FindObjects(session, objects.data(), objects.size(), &count);
   module_->C_FindObjectsFinal(session);
@@ -194,20 +210,29 @@ Result<std::vector<Pkcs11Login::Object>> Pkcs11Login::Find(Session session, Obje
   return objects;
 }
 
+std::optional<std::string> Pkcs11Login::ReadAttribute(Session session, Object object, Object type) const {
+  std::string value(kMaxAttributeBytes, '\0');
+  CK_ATTRIBUTE attribute{type, value.data(), value.size()};
+  if (module_->C_GetAttributeValue(session, object, &attribute, 1) != CKR_OK) return std::nullopt;
+  return value.substr(0, attribute.ulValueLen);
+}
+
 Result<std::vector<Pkcs11Login::Object>> Pkcs11Login::FindPrivateKeys(base::ByteView id) {
   return InSession([&](Session session) { return Find(session, CKO_PRIVATE_KEY, CKA_ID, std::string(id)); });
 }
 
 Result<std::vector<std::string>> Pkcs11Login::FindIdsOfPoint(base::ByteView point) {
   return InSession([&](Session session) -> Result<std::vector<std::string>> {
-    const auto keys = Find(session, CKO_PUBLIC_KEY, CKA_EC_POINT, crypto::DerOctetString(point));
+    const std::string encoded = crypto::DerOctetString(point);
+    auto keys = Find(session, CKO_PUBLIC_KEY, CKA_EC_POINT, encoded);
+    // Some libraries, such as YubiHSM's, cannot search by this attribute, but they show it.
+    const bool is_matched = keys && !keys->empty();
+    if (!is_matched) keys = Find(session, CKO_PUBLIC_KEY, CKA_EC_POINT, std::nullopt);
     if (!keys) return std::unexpected(keys.error());
     std::vector<std::string> ids;
     for (const Object key : *keys) {
-      std::string id(kMaxKeyIdBytes, '\0');
-      CK_ATTRIBUTE attribute{CKA_ID, id.data(), id.size()};
-      if (module_->C_GetAttributeValue(session, key, &attribute, 1) != CKR_OK) continue;
-      ids.push_back(id.substr(0, attribute.ulValueLen));
+      if (!is_matched && ReadAttribute(session, key, CKA_EC_POINT) != encoded) continue;
+      if (auto id = ReadAttribute(session, key, CKA_ID)) ids.push_back(std::move(*id));
     }
     return ids;
   });

@@ -1,10 +1,12 @@
 // One login to a PKCS #11 token, with its library and sessions. Internal to the room.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstddef>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,16 +46,20 @@ class Pkcs11Login {
   base::Result<void> Load(const std::string& library);
   base::Result<Slot> FindSlot();
   base::Result<void> LogIn(const Slot& slot, const std::string& pin, PinGuard& guard);
+  Object OpenSession(Session& session);
   base::Result<Session> TakeSession();
   template <typename Use>
   auto InSession(Use use) -> decltype(use(Session()));
-  base::Result<std::vector<Object>> Find(Session session, Object kind, Object attribute, std::string value);
+  base::Result<std::vector<Object>> Find(Session session, Object kind, Object attribute,
+                                         std::optional<std::string> value);
+  std::optional<std::string> ReadAttribute(Session session, Object object, Object type) const;
   std::unexpected<base::Error> Failure(const char* function, Object status) const;
 
   const std::string label_;
   _CK_FUNCTION_LIST* module_ = nullptr;
   bool is_initialized_ = false;
   Object slot_ = 0;
+  std::atomic<Object> session_flags_ = 0;  // those that the token has accepted; 0 before the first session
 
   std::mutex mutex_;  // guards the members below
   std::condition_variable session_returned_;
