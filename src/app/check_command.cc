@@ -14,6 +14,7 @@
 #include "config/value.h"
 #include "rpc/socket.h"
 #include "runtime/configuration_file.h"
+#include "runtime/key_exchange_check.h"
 #include "runtime/peer_check.h"
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/folder_owner.h"
@@ -123,6 +124,7 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   runtime::EventLoop loop;
   std::ranges::move(CheckAsOwner(*loaded, loop.WallNow()), std::back_inserter(findings));
   std::ranges::move(config::Advise(configuration), std::back_inserter(findings));
+  std::ranges::move(runtime::CheckKeyExchange(configuration), std::back_inserter(findings));
   std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
   (options.json ? PrintJson : PrintText)(loaded->path, findings, out);

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <string>
 
+#include "runtime/key_exchange_check.h"
 #include "support/listener.h"
 #include "support/peer_folder.h"
 
@@ -38,6 +39,20 @@ vm: {endpoint: "unix:///no/docker.sock"}
   return text;
 }
 
+// Whether this note appears depends on the system's OpenSSL.
+std::vector<config::ConfigFinding> KeyExchangeNotes() {
+  config::Configuration configuration;
+  configuration.tls.enabled = true;
+  return runtime::CheckKeyExchange(configuration);
+}
+
+// Returns the end of the output for a file with one note of its own.
+std::string LastLines(const std::string& path, const std::string& counts) {
+  const auto notes = KeyExchangeNotes();
+  const std::string summary = path + ": " + counts;
+  return notes.empty() ? summary + ", 1 note\n" : "note    " + ToString(notes.at(0)) + "\n" + summary + ", 2 notes\n";
+}
+
 struct CheckRun {
   explicit CheckRun(const CheckOptions& options) {
     std::ostringstream out_stream, err_stream;
@@ -56,7 +71,7 @@ TEST(CheckCommandTest, AGoodConfigurationHasNoError) {
   EXPECT_EQ(run.out,
             "note    not applicable = peer.profile: have no effect here, and ignoring them allows nothing more and "
             "changes no result; remove them if you like\n" +
-                folder / "core.yaml" + ": 0 errors, 0 warnings, 1 note\n");
+                LastLines(folder / "core.yaml", "0 errors, 0 warnings"));
   EXPECT_EQ(run.err, "");
   EXPECT_EQ(run.status, 0);
 }
@@ -75,7 +90,7 @@ TEST(CheckCommandTest, ErrorsComeFirstAndMakeItFail) {
                 "peer.gossip.orgLeader\n"
                 "note    not applicable = peer.profile: have no effect here, and ignoring them allows nothing more "
                 "and changes no result; remove them if you like\n" +
-                folder / "core.yaml" + ": 1 error, 1 warning, 1 note\n");
+                LastLines(folder / "core.yaml", "1 error, 1 warning"));
   EXPECT_EQ(run.status, 1);
 }
 
@@ -95,8 +110,8 @@ TEST(CheckCommandTest, PrintsJson) {
   EXPECT_EQ(json["file"], folder / "core.yaml");
   EXPECT_EQ(json["errors"], 1);
   EXPECT_EQ(json["warnings"], 0);
-  EXPECT_EQ(json["notes"], 1);
-  ASSERT_EQ(json["findings"].size(), 2u);
+  EXPECT_EQ(json["notes"], 1 + KeyExchangeNotes().size());
+  ASSERT_EQ(json["findings"].size(), 2 + KeyExchangeNotes().size());
   EXPECT_EQ(json["findings"][0], (nlohmann::json{{"severity", "error"},
                                                  {"key", "peer.localMspType"},
                                                  {"value", "idemix"},

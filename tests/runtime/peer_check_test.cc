@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <openssl/opensslv.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "msp/certificate_maker.h"
+#include "runtime/key_exchange_check.h"
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/storage/data_folder.h"
@@ -345,6 +347,14 @@ TEST_F(PeerCheckTest, AKeyThatCannotBeReadIsNotCalledMissing) {
   const std::vector<std::string> lines = Check(Good());
   EXPECT_THAT(lines, ::testing::Contains(HasSubstr("let the user of this process read the file")));
   EXPECT_THAT(lines, ::testing::Each(::testing::Not(HasSubstr("there is no file"))));
+}
+
+TEST(KeyExchangeCheckTest, NotesAnOpenSslWithoutThePostQuantumKeyExchange) {
+  config::Configuration configuration;
+  configuration.tls.enabled = false;
+  EXPECT_TRUE(CheckKeyExchange(configuration).empty());
+  configuration.tls.enabled = true;
+  EXPECT_EQ(CheckKeyExchange(configuration).size(), OPENSSL_VERSION_PREREQ(3, 5) ? 0U : 1U);
 }
 
 }  // namespace
