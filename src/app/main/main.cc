@@ -17,6 +17,7 @@
 
 #include "app/command_line.h"
 #include "crypto/openssl_check.h"
+#include "runtime/platform/first_process.h"
 #include "runtime/platform/simulation_memory.h"
 
 // The settings of jemalloc, which the variable MALLOC_CONF can override. Free memory goes back to the system within two
@@ -27,6 +28,7 @@ extern "C" {
 }
 
 int main(int argc, char** argv) {
+  grapevine::runtime::SuperviseIfFirstProcess(argv);
   // A thread that waits for a token is left behind at the end, and may still use OpenSSL while the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   if (argc > 1 && std::string_view(argv[1]) == "simulate") grapevine::runtime::TuneForSimulation(argv);
