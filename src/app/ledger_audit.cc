@@ -17,6 +17,7 @@
 #include "ledger/transaction_id.h"
 #include "msp/block_verifier.h"
 #include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/processors.h"
 #include "state/memory_state.h"
 #include "state/state_store.h"
 #include "validation/chain_judge.h"
@@ -124,7 +125,7 @@ class Auditor {
         store_(store),
         options_(options),
         judge_(store.state(), options.database, store.FindId(), {}),
-        lanes_(std::max(1U, std::thread::hardware_concurrency())) {}
+        lanes_(runtime::UsableProcessors()) {}
 
   Result<AuditReport> Run() {
     while (report_.difference.empty()) {

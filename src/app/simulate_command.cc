@@ -8,7 +8,6 @@
 #include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <thread>
 
 #include "app/output_end.h"
 #include "app/seed_sweep.h"
@@ -17,6 +16,7 @@
 #include "app/text_table.h"
 #include "base/ascii.h"
 #include "client/printable.h"
+#include "runtime/platform/processors.h"
 #include "runtime/platform/read_file.h"
 #include "scenario/event_kinds.h"
 #include "scenario/library.h"
@@ -39,7 +39,7 @@ struct SimulateOptions {
   std::string scenario;  // file, or name in the library
   std::string seeds = "1";
   std::string events;  // instead of the scenario's
-  std::size_t jobs = std::max(1U, std::thread::hardware_concurrency());
+  std::size_t jobs = runtime::UsableProcessors();
   std::string report;  // file
   bool list = false;
   bool print = false;

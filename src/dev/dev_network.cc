@@ -2,7 +2,6 @@
 
 #include <filesystem>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "dev/adopted_snapshot.h"
@@ -11,6 +10,7 @@
 #include "dev/dev_files.h"
 #include "dev/first_calls.h"
 #include "dev/stored_plan.h"
+#include "runtime/platform/processors.h"
 #include "runtime/platform/remove_folder.h"
 
 namespace grapevine::app {
@@ -21,7 +21,7 @@ using base::Result;
 
 DevNetwork::DevNetwork(Waiter& waiter, DevNetworkOptions options, std::ostream& terminal)
     : options_(std::move(options)),
-      workers_(waiter.loop(), std::max(2U, std::thread::hardware_concurrency())),
+      workers_(waiter.loop(), std::max(2U, runtime::UsableProcessors())),
       world_{waiter, workers_, files_, terminal, setup_.layout, setup_.plan, keys_},
       processes_(waiter.loop()) {}
 

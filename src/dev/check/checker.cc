@@ -1,12 +1,12 @@
 #include "dev/check/checker.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "client/printable.h"
 #include "dev/check/mistakes.h"
 #include "dev/check/private_leaks.h"
+#include "runtime/platform/processors.h"
 #include "runtime/platform/remove_folder.h"
 
 namespace grapevine::app::check {
@@ -47,7 +47,7 @@ Checker::Checker(const DevWorld& world, base::Processes& processes, DevNodes& no
       processes_(processes),
       nodes_(nodes),
       reporter_(reporter),
-      max_running_(std::max(2U, std::thread::hardware_concurrency() / 2)) {
+      max_running_(std::max(2U, runtime::UsableProcessors() / 2)) {
   (void)runtime::RemoveFolder(temporary_folder());  // A network that was killed may have left it.
   const auto committed = [this](std::string_view id) {
     if (const auto found = recent_.find(std::string(id)); found != recent_.end()) Submit(found->second);
