@@ -74,14 +74,15 @@ Histogram& Metrics::GetHistogram(const std::string& name, const std::string& hel
   return FindOrMake(histograms_, name, help, labels, [&] { return MakeHistogram(std::move(bounds), 1); });
 }
 
-Histogram& Metrics::GetTimeHistogram(const std::string& name, const std::string& help, const Labels& labels) {
+Histogram& Metrics::GetTimeHistogram(const std::string& name, const std::string& help, const Labels& labels,
+                                     TimeBuckets buckets) {
   static constexpr std::uint64_t kMillisecond = 1'000'000;
   static constexpr std::uint64_t kSecond = 1000 * kMillisecond;
-  return FindOrMake(histograms_, name, help, labels, [this] {
-    std::vector<std::uint64_t> bounds;
-    for (const std::uint64_t milliseconds : {5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000}) {
-      bounds.push_back(milliseconds * kMillisecond);
-    }
+  return FindOrMake(histograms_, name, help, labels, [this, buckets] {
+    using Bounds = std::vector<std::uint64_t>;
+    Bounds bounds = buckets == TimeBuckets::kLedger ? Bounds{5, 10, 15, 50, 100, 1000, 10000}
+                                                    : Bounds{5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000};
+    for (std::uint64_t& bound : bounds) bound *= kMillisecond;
     return MakeHistogram(std::move(bounds), kSecond);
   });
 }

@@ -86,6 +86,12 @@ class Histogram {
   std::optional<Sample> sample_;
 };
 
+// The bounds of a histogram of times. Peers whose buckets are added up must have the same ones.
+enum class TimeBuckets {
+  kUsual,   // Prometheus' default, from 5 ms to 10 s
+  kLedger,  // those of Fabric's ledger_* histograms
+};
+
 // Owns the metrics of a node. References stay valid as long as the registry lives: look them up once.
 class Metrics {
  public:
@@ -93,8 +99,9 @@ class Metrics {
   Gauge& GetGauge(const std::string& name, const std::string& help, const Labels& labels = {});
   Histogram& GetHistogram(const std::string& name, const std::string& help, std::vector<std::uint64_t> bounds,
                           const Labels& labels = {});
-  // Observes nanoseconds, shown in seconds, with Prometheus' usual bounds (5 ms to 10 s).
-  Histogram& GetTimeHistogram(const std::string& name, const std::string& help, const Labels& labels = {});
+  // Observes nanoseconds, shown in seconds.
+  Histogram& GetTimeHistogram(const std::string& name, const std::string& help, const Labels& labels = {},
+                              TimeBuckets buckets = TimeBuckets::kUsual);
 
   // Makes all histograms keep their samples from now on, for exporters that send observations one by one.
   void KeepSamples();
