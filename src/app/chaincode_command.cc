@@ -14,6 +14,7 @@
 #include "client/printable.h"
 #include "client/unknown_outcome.h"
 #include "host/admin_protocol.h"
+#include "host/moved_socket.h"
 #include "peer/endorser.pb.h"
 #include "runtime/platform/read_file.h"
 #include "runtime/platform/worker_pool.h"
@@ -151,7 +152,7 @@ Result<void> ShowTransactionOutcome(const ChaincodeCaller& caller) {
 
 Result<void> ShowChaincodeStatus(const ChaincodeCaller& caller) {
   json executed;
-  if (std::error_code error; std::filesystem::exists(caller.chosen.admin_socket, error)) {
+  if (std::error_code error; std::filesystem::exists(ResolveAdminSocket(caller.chosen.admin_socket), error)) {
     const NodeTarget target{.socket = caller.chosen.admin_socket, .config = {}};
     const auto info = CallNode(target, kAdminGetInfo, CompactJson({{"channel", caller.request.channel}}));
     if (info) executed = info->value("chaincodes", json());

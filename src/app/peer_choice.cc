@@ -6,6 +6,7 @@
 
 #include "app/client_choice.h"
 #include "dev/running_networks.h"
+#include "host/moved_socket.h"
 #include "runtime/configuration_file.h"
 
 namespace grapevine::app {
@@ -28,7 +29,8 @@ Result<ConfiguredPeer> FindConfiguredPeer(const NodeTarget& target, const runtim
     const std::string& socket = loaded->reading.configuration.admin_socket;
     const bool is_stock = loaded->path.starts_with("/etc/") || socket.starts_with("/var/hyperledger/production/");
     std::error_code ignored;
-    return ConfiguredPeer{socket, !is_stock || !folder.empty() || std::filesystem::exists(socket, ignored)};
+    return ConfiguredPeer{socket,
+                          !is_stock || !folder.empty() || std::filesystem::exists(ResolveAdminSocket(socket), ignored)};
   }
   if (target.config.empty() && !folder.empty()) return ConfiguredPeer{folder + "/grapevine/admin.sock"};
   return Fail(ErrorCode::kNotFound,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "host/admin_protocol.h"
+#include "host/moved_socket.h"
 
 namespace grapevine::app {
 
@@ -43,7 +44,7 @@ Result<std::unique_ptr<AdminClient>> AdminClient::Connect(const std::string& soc
   const base::SteadyTime end = loop.Now() + patience;
   for (;;) {
     std::unique_ptr<AdminClient> client(new AdminClient);
-    const auto dialled = client->Dial(socket);
+    const auto dialled = client->Dial(ResolveAdminSocket(socket));
     if (dialled) return client;
     if (dialled.error().code != ErrorCode::kUnavailable || loop.Now() >= end) return std::unexpected(dialled.error());
     loop.RunUntil([] { return false; }, kConnectPause);

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "host/moved_socket.h"
+
 namespace grapevine::app {
 
 using base::Result;
@@ -34,18 +36,34 @@ Result<std::unique_ptr<HostedPeer>> HostedPeer::Open(runtime::PeerHost host, run
 void HostedPeer::StopListening() {
   operations_.reset();
   admin_.reset();
+  moved_socket_.Reset();
 }
 
 Result<void> HostedPeer::Listen() {
   if (const std::string& socket = peer_->configuration().admin_socket; !socket.empty()) {
-    auto admin = AdminService::Listen(loop_, *peer_, socket, services_.program.version);
-    if (!admin && admin.error().code == base::ErrorCode::kIo && !services_.fallback_socket.empty()) {
-      admin = AdminService::Listen(loop_, *peer_, services_.fallback_socket, services_.program.version);
-    }
-    if (!admin) return std::unexpected(admin.error());
-    admin_ = std::move(*admin);
+    if (auto listening = ListenForAdmin(socket); !listening) return listening;
   }
   return ListenForOperations();
+}
+
+Result<void> HostedPeer::ListenForAdmin(const std::string& socket) {
+  RemoveSocketLeftovers(socket);
+  auto admin = AdminService::Listen(loop_, *peer_, socket, services_.program.version);
+  if (!admin && admin.error().code == base::ErrorCode::kIo) {
+    std::string fallback = services_.fallback_socket;
+    if (fallback.empty()) {
+      auto moved = MoveAdminSocket(socket);
+      if (!moved) return base::Wrap(moved.error(), "{}; set that key to another place", admin.error().message);
+      fallback = moved->path;
+      moved_socket_ = std::move(moved->removal);
+      base::Logger(&services_.log, "nodeCmd")
+          .Info("{}; commands find it at '{}' instead", admin.error().message, fallback);
+    }
+    admin = AdminService::Listen(loop_, *peer_, fallback, services_.program.version);
+  }
+  if (!admin) return std::unexpected(admin.error());
+  admin_ = std::move(*admin);
+  return {};
 }
 
 Result<void> HostedPeer::ListenForOperations() {

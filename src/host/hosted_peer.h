@@ -19,7 +19,8 @@ class HostedPeer {
     runtime::ProgramVersion program{};
     // Optional: adds to what the operations endpoint shows, each time that it begins to listen.
     std::function<void(runtime::OperationsSources&)> extend{};
-    // The admin socket moves here if the file system refuses the configured one. An empty path makes that an error.
+    // The admin socket moves here if the file system refuses the configured one. If the path is empty, MoveAdminSocket
+    // chooses one.
     std::string fallback_socket{};
   };
 
@@ -40,12 +41,14 @@ class HostedPeer {
 
  private:
   HostedPeer(base::IoLoop& loop, Services services, runtime::TlsMaterial operations_tls);
+  base::Result<void> ListenForAdmin(const std::string& socket);
   base::Result<void> ListenForOperations();
 
   base::IoLoop& loop_;
   const Services services_;
   runtime::TlsMaterial operations_tls_;
   std::unique_ptr<runtime::Peer> peer_;
+  base::Handle moved_socket_;  // removes the folder of a socket that has moved
   std::unique_ptr<AdminService> admin_;
   std::unique_ptr<runtime::OperationsServer> operations_;
 };

@@ -10,6 +10,7 @@
 #include "runtime/docker/docker_chaincodes.h"
 #include "runtime/launching/build_folder.h"
 #include "runtime/launching/package_build.h"
+#include "runtime/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 
@@ -76,6 +77,14 @@ chaincode::Build BuildInDocker(DockerChaincodes* docker, chaincode::Build servic
   };
 }
 
+std::string PackagesFolderOf(const Configuration& configuration) {
+  return ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "lifecycle") + "/chaincodes";
+}
+
+std::string BuildersFolderOf(const Configuration& configuration) {
+  return ChaincodeFolder(configuration.data_folder, configuration.shared_folder, "externalbuilder");
+}
+
 }  // namespace
 
 base::Endpoint ChaincodeListenAddress(const Configuration& configuration) {
@@ -90,7 +99,7 @@ base::Endpoint ChaincodeListenAddress(const Configuration& configuration) {
 Result<std::unique_ptr<ChaincodeHost>> ChaincodeHost::Open(const base::Environment& environment,
                                                            const ChaincodeHostParts& parts,
                                                            const Configuration& configuration) {
-  auto installed = chaincode::InstalledPackages::List(parts.files, configuration.data_folder + "/lifecycle/chaincodes");
+  auto installed = chaincode::InstalledPackages::List(parts.files, PackagesFolderOf(configuration));
   if (!installed) return base::Wrap(installed.error(), "the installed chaincode packages");
   if (configuration.chaincode.mode == config::kDevelopmentMode) *installed = installed->InDevelopment();
   return std::unique_ptr<ChaincodeHost>(new ChaincodeHost(environment, parts, configuration, std::move(*installed)));
@@ -102,10 +111,9 @@ ChaincodeHost::ChaincodeHost(const base::Environment& environment, const Chainco
       parts_(parts),
       configuration_(configuration),
       processes_(parts.loop),
-      builders_(environment, processes_, configuration.chaincode.builders,
-                configuration.data_folder + "/externalbuilder"),
+      builders_(environment, processes_, configuration.chaincode.builders, BuildersFolderOf(configuration)),
       docker_(MakeDocker()),
-      packages_(environment, parts.files, configuration.data_folder + "/lifecycle/chaincodes", std::move(installed),
+      packages_(environment, parts.files, PackagesFolderOf(configuration), std::move(installed),
                 BuildWith(builders_,
                           BuildInDocker(docker_.get(), BuildAndKeepServices(
                                                            environment.workers, configuration.chaincode.service_values,
@@ -173,7 +181,7 @@ Result<void> ChaincodeHost::Listen() {
   ProcessSetup setup{.address = {},
                      .organization = configuration_.organization,
                      .authority = {},
-                     .folder = configuration_.data_folder + "/externalbuilder"};
+                     .folder = BuildersFolderOf(configuration_)};
   if (configuration_.tls.enabled && !is_development()) {
     auto authority = LaunchAuthority::Make(environment_.executor.WallNow());
     if (!authority) return std::unexpected(authority.error());
@@ -206,7 +214,7 @@ void ChaincodeHost::Stop() {
   server_.reset();
   setup_.reset();
   if (docker_ != nullptr) docker_->Stop();
-  RemoveRunFolders(configuration_.data_folder + "/externalbuilder");
+  RemoveRunFolders(BuildersFolderOf(configuration_));
 }
 
 void ChaincodeHost::AwaitContainers(base::Task done) { docker_ ? docker_->AwaitRemovals(std::move(done)) : done(); }

@@ -16,6 +16,7 @@
 #include "runtime/takeover/fabric_folder.h"
 #include "runtime/takeover/fabric_sets_import.h"
 #include "runtime/takeover/import_step.h"
+#include "runtime/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 
@@ -170,7 +171,8 @@ Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::stri
     if (!ledger.left_out.empty() && !ledger.was_here && !ledger.is_leaving) left_out[ledger.channel] = ledger.left_out;
   }
   if (auto recorded = LeftOutRecords(files, to).Record(left_out); !recorded) return std::unexpected(recorded.error());
-  auto packages = (*folder)->CopyPackages(to + "/lifecycle/chaincodes");
+  auto packages =
+      (*folder)->CopyPackages(ChaincodeFolder(to, to == OwnPartOf(from) ? from : "", "lifecycle") + "/chaincodes");
   if (!packages) return std::unexpected(packages.error());
   done.packages = std::move(*packages);
   return done;

@@ -23,6 +23,12 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
+std::string ChaincodeFolder(const std::string& data_folder, const std::string& shared_folder, const std::string& name) {
+  std::error_code error;
+  const bool is_own = shared_folder.empty() || fs::exists(data_folder + "/" + name, error);
+  return (is_own ? data_folder : shared_folder) + "/" + name;
+}
+
 Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& files, const std::string& folder,
                                                              const std::string& organization, base::Logger log,
                                                              const std::function<bool()>& stop_asked) {
@@ -80,10 +86,9 @@ Result<void> SharedFolder::ShareChaincodes() {
   if (auto made = files_.MakeFolder(OwnPartOf(folder_)); !made) return made;
   for (const char* const name : {"/lifecycle", "/externalbuilder"}) {
     if (auto made = files_.MakeFolder(folder_ + name); !made) return made;
-    const std::string link = OwnPartOf(folder_) + name;
-    if (symlink((std::string("..") + name).c_str(), link.c_str()) != 0 && errno != EEXIST) {
-      return Fail(ErrorCode::kIo, "cannot make the link '{}': {}", link, std::strerror(errno));
-    }
+    // The link serves a node that is later given only its own part. ChaincodeFolder does without it.
+    std::error_code ignored;
+    fs::create_directory_symlink(std::string("..") + name, OwnPartOf(folder_) + name, ignored);
   }
   return {};
 }

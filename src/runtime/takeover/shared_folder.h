@@ -21,6 +21,10 @@ class WayBack;
 // Returns the node's data folder within a shared one.
 inline std::string OwnPartOf(const std::string& shared_folder) { return shared_folder + "/grapevine-node"; }
 
+// Returns the path of `lifecycle` or `externalbuilder` for a node. Its data folder links to those of the shared one,
+// unless the volume has no symbolic links. `shared_folder` is empty if nothing is shared.
+std::string ChaincodeFolder(const std::string& data_folder, const std::string& shared_folder, const std::string& name);
+
 // Keeps the Fabric peer and other nodes from starting while it lives. The node's own part must not be open during a
 // call. All calls block on the disk; one thread.
 class SharedFolder {
