@@ -1,6 +1,9 @@
 // Everything outside that a component may use, passed in by its constructor. No globals, no singletons.
 #pragma once
 
+#include <string>
+#include <string_view>
+
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/metrics.h"
@@ -17,5 +20,17 @@ struct Environment {
   Metrics& metrics;
   Logger log;
 };
+
+// Returns the environment of a component that logs under Fabric's name `logger` (Logger::Renamed).
+inline Environment WithLogger(Environment environment, std::string_view logger) {
+  environment.log = environment.log.Renamed(logger);
+  return environment;
+}
+
+// Does the same for a component of one channel, which all its lines name in the field `channel`.
+inline Environment WithLogger(Environment environment, std::string_view logger, const std::string& channel) {
+  environment.log = environment.log.Renamed(logger).With("channel", channel);
+  return environment;
+}
 
 }  // namespace grapevine::base

@@ -4,10 +4,15 @@
 
 #include <fmt/format.h>
 
+#include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "base/executor.h"
 
@@ -16,6 +21,12 @@ namespace grapevine::base {
 enum class LogLevel { kDebug, kInfo, kWarn, kError, kOff };
 
 const char* ToString(LogLevel level);
+
+// A named value that structured formats show beside a line's text, such as `channel`.
+struct LogField {
+  std::string key;
+  std::variant<std::string, Duration> value;
+};
 
 // The destination of log lines. It is called on the executor of the logging code; an implementation shared by several
 // threads locks by itself.
@@ -28,18 +39,27 @@ class LogSink {
   // Asked after Enabled and before the line is made: false holds it back. `format` tells the lines of one cause from
   // others.
   virtual bool Admit(LogLevel /*level*/, std::string_view /*logger*/, std::string_view /*format*/) { return true; }
+  // Takes the place of Write for a line that has fields. By default they are left out.
+  virtual void WriteWithFields(LogLevel level, std::string_view logger, std::string_view line,
+                               std::span<const LogField> /*fields*/) {
+    Write(level, logger, line);
+  }
 };
 
 // A named view of a sink. Copy freely. Default-constructed: silent.
 class Logger {
  public:
   Logger() = default;
-  Logger(LogSink* sink, std::string name) : sink_(sink), name_(std::move(name)) {}
+  Logger(LogSink* sink, std::string name) : sink_(sink), name_(std::move(name)), root_size_(name_.size()) {}
 
   // gossip.comm -> Named("comm") of gossip.
-  Logger Named(std::string_view child) const {
-    return {sink_, name_.empty() ? std::string(child) : name_ + "." + std::string(child)};
-  }
+  Logger Named(std::string_view child) const;
+  // Returns the logger that has this whole name at a Fabric peer, such as "kvledger" or "gossip.state". A root other
+  // than "gossip" tells the nodes of one process apart, and stays in front: "a" gives "a.kvledger" and "a.state".
+  Logger Renamed(std::string_view name) const;
+  // Returns a logger whose lines have this field, in place of an earlier one with the same key.
+  Logger With(std::string key, std::variant<std::string, Duration> value) const;
+  bool Enabled(LogLevel level) const { return sink_ != nullptr && sink_->Enabled(level, name_); }
 
   template <typename... Args>
   void Debug(fmt::format_string<Args...> format, Args&&... args) const {
@@ -61,8 +81,7 @@ class Logger {
   // that remote parties can cause at will.
   template <typename... Args>
   void Audit(fmt::format_string<Args...> format, Args&&... args) const {
-    if (sink_ == nullptr || !sink_->Enabled(LogLevel::kInfo, name_)) return;
-    sink_->Write(LogLevel::kInfo, name_, fmt::format(format, std::forward<Args>(args)...));
+    if (Enabled(LogLevel::kInfo)) Write(LogLevel::kInfo, fmt::format(format, std::forward<Args>(args)...));
   }
 
  private:
@@ -73,13 +92,17 @@ class Logger {
 #else
     const fmt::string_view cause = format;
 #endif
-    if (sink_ != nullptr && sink_->Enabled(level, name_) && sink_->Admit(level, name_, {cause.data(), cause.size()})) {
-      sink_->Write(level, name_, fmt::format(format, std::forward<Args>(args)...));
+    if (Enabled(level) && sink_->Admit(level, name_, {cause.data(), cause.size()})) {
+      Write(level, fmt::format(format, std::forward<Args>(args)...));
     }
   }
 
+  void Write(LogLevel level, std::string_view line) const;
+
   LogSink* sink_ = nullptr;
   std::string name_;
+  std::size_t root_size_ = 0;                            // The name begins with the one that the constructor got.
+  std::shared_ptr<const std::vector<LogField>> fields_;  // null: none
 };
 
 // Lets through at most `burst` lines per `period` and counts the others.
