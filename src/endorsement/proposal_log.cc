@@ -38,16 +38,23 @@ std::string DescribeProposal(base::ByteView signed_proposal) {
                      DescribeCreator(target.creator));
 }
 
+base::Logger WithProposal(const base::Logger& log, base::ByteView signed_proposal) {
+  return log.With("channel", ShortenForLog(ChannelOf(signed_proposal), kMaxLoggedName))
+      .With("txID", ShortenForLog(TransactionIdOf(signed_proposal), kMaxLoggedName));
+}
+
 void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason) {
-  log.Named(kEndorserLogger).Warn("refused {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
+  WithProposal(log.Renamed(kEndorserLogger), signed_proposal)
+      .Warn("refused {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
 }
 
 void LogFailure(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason) {
-  log.Named(kEndorserLogger).Warn("failed to endorse {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
+  WithProposal(log.Renamed(kEndorserLogger), signed_proposal)
+      .Warn("failed to endorse {}: {}", LoggedProposal{signed_proposal}, ShortenForLog(reason));
 }
 
 void LogChaincodeError(const base::Logger& log, base::ByteView signed_proposal, int status, std::string_view message) {
-  log.Named(kEndorserLogger)
+  WithProposal(log.Renamed(kEndorserLogger), signed_proposal)
       .Info("the chaincode answered {} with status {}: {}", LoggedProposal{signed_proposal}, status,
             ShortenForLog(message));
 }

@@ -23,7 +23,10 @@ struct LoggedProposal {
   base::ByteView signed_proposal;
 };
 
-// Each function writes one line with the logger `endorser` below `log`. The log rations each kind of line by itself.
+// Returns `log` with the fields `channel` and `txID` that a serialised protos.SignedProposal claims.
+base::Logger WithProposal(const base::Logger& log, base::ByteView signed_proposal);
+
+// Each function writes one line with the logger `endorser`. The log rations each kind of line by itself.
 // The peer has not run the proposal.
 void LogRefusal(const base::Logger& log, base::ByteView signed_proposal, std::string_view reason);
 // The peer has accepted the proposal and could not finish it.

@@ -77,8 +77,9 @@ void ApplicationServices::Add(const std::string& channel, Offered& offered) {
   if (discovery_ && offered.members != nullptr) {
     discovery_->AddChannel(channel, *offered.judged, *offered.members);
   }
-  environment_.log.Info("channel {}: applications get its blocks and queries, {} blocks are validated", channel,
-                        offered.judged->height());
+  environment_.log.With("channel", channel)
+      .Info("channel {}: applications get its blocks and queries, {} blocks are validated", channel,
+            offered.judged->height());
 }
 
 void ApplicationServices::OfferQueries() {

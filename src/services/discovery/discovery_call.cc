@@ -36,7 +36,7 @@ std::string DescribeFailure(const Chaincodes& chaincodes, Name name, const base:
 // A client that gets this error sends no proposal, so nothing else tells of its call.
 void LogMissingEndorsers(const DiscoveryContext& context, base::ByteView client, const std::string& error) {
   if (!context.config.logs_missing_endorsers) return;
-  context.environment.log.Named("discovery")
+  context.environment.log.Renamed("discovery")
       .Warn("refused to name endorsers to {}: {}", endorsement::DescribeCreator(client),
             endorsement::ShortenForLog(error));
 }
@@ -260,7 +260,7 @@ void DiscoveryCall::Add(const discovery::QueryResult& result) { AddSerialized(re
 void DiscoveryCall::Deny(std::string_view reason) {
   if (!std::exchange(has_logged_denial_, true)) {
     const std::string& channel = request_.queries(answered_).channel();
-    context_.environment.log.Named("discovery")
+    context_.environment.log.Renamed("discovery")
         .Warn("refused discovery of {} by {}: {}",
               channel.empty() ? "local peers" : "channel '" + endorsement::ShortenForLog(channel) + "'",
               endorsement::DescribeCreator(signature_.identity), endorsement::ShortenForLog(reason));

@@ -252,4 +252,8 @@ std::vector<Standing> EndorseCall::Standings() const {
   return standings;
 }
 
+base::Logger EndorseCall::Log() const {
+  return endorsement::WithProposal(context_.environment.log, request_.signed_proposal);
+}
+
 }  // namespace grapevine::services

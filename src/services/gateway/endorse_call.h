@@ -51,7 +51,7 @@ class EndorseCall final : public GatewayTask {
   void Fail(base::StatusCode code, std::string message);
 
   std::vector<Standing> Standings() const;
-  base::Logger Log() const { return context_.environment.log.Named("gateway"); }
+  base::Logger Log() const;
   bool is_first() const { return request_.organizations.empty() && config_ == nullptr; }
 
   GatewayContext& context_;

@@ -86,7 +86,7 @@ class Gateway::Impl {
               call.OnStatus(observer->Begin(path, call.request()));
             if (stopped_) return call.Fail(StatusCode::kUnavailable, "the peer stops");
             if (call.Enter(limit)) return begin(call);
-            context_.environment.log.Named("gateway").Warn(
+            context_.environment.log.Warn(
                 "refused a call: too many at a time (peer.limits.concurrency.gatewayService, or too many that wait)");
           };
           calls_.emplace(id, std::make_unique<GatewayCall>(
@@ -132,7 +132,7 @@ class Gateway::Impl {
 
 Gateway::Gateway(const base::Environment& environment, const GatewayParts& parts, EndorserIdentity identity,
                  GatewayConfig config)
-    : impl_(std::make_unique<Impl>(environment, parts, std::move(identity), config)) {}
+    : impl_(std::make_unique<Impl>(base::WithLogger(environment, "gateway"), parts, std::move(identity), config)) {}
 Gateway::~Gateway() = default;
 
 void Gateway::AddChannel(const std::string& name, JudgedChannel& channel, const Members* members,
