@@ -25,8 +25,9 @@ struct CommandContext {
   std::string commit;   // the commit of its sources; empty: not known
   std::ostream& out;
   std::ostream& err;
-  int status = 0;                  // exit status
-  bool checks_its_output = false;  // The command itself reports output that cannot be written.
+  int status = 0;                   // exit status
+  bool checks_its_output = false;   // The command itself reports output that cannot be written.
+  std::string fabric_release = {};  // as in ProgramInfo
 
   // Says why the command failed.
   void Fail(const base::Error& error);

@@ -32,7 +32,11 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   });
   app.require_subcommand(1);
   app.set_version_flag("--version", "grapevine " + program.version);
-  CommandContext context{.version = program.version, .commit = program.commit, .out = out, .err = err};
+  CommandContext context{.version = program.version,
+                         .commit = program.commit,
+                         .out = out,
+                         .err = err,
+                         .fabric_release = program.fabric_release};
   AddDevCommand(app, context);
   AddChaincodeCommand(app, context);
   AddNodeCommand(app, context);

@@ -9,7 +9,8 @@ namespace grapevine::app {
 
 struct ProgramInfo {
   std::string version;
-  std::string commit;  // the commit of the sources; empty: not known
+  std::string commit;               // the commit of the sources; empty: not known
+  std::string fabric_release = {};  // the release of Fabric that it follows, if it runs as `peer`
 };
 
 // Parses the arguments, without the program's name, runs what they say and returns the exit status.

@@ -197,10 +197,12 @@ void AddStart(CLI::App& node, CommandContext& context) {
   start
       ->add_option("--ready-fd", options->ready_fd, "File descriptor to which a line is written when the peer is ready")
       ->type_name("N");
-  context.OnRun(*start, [&context, options] {
+  start->callback([&context, options] {
     options->version = context.version;
     options->commit = context.commit;
-    return RunNodeStart(*options, context.out);
+    options->fabric_release = context.fabric_release;
+    context.checks_its_output = true;
+    context.status = RunNodeStart(*options, context.out, context.err);
   });
   start->footer(
       "Examples:\n"

@@ -1,20 +1,20 @@
 #include "app/node_start.h"
 
 #include <fmt/format.h>
-#include <fmt/ostream.h>
 #include <fmt/ranges.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
+#include <iostream>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ranges>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -33,7 +33,9 @@
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/file_watch.h"
 #include "runtime/platform/folder_owner.h"
+#include "runtime/platform/log_writer.h"
 #include "runtime/platform/posix_files.h"
+#include "runtime/platform/processors.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/platform/storage_trimmer.h"
@@ -53,6 +55,8 @@ using base::Result;
 namespace {
 
 constexpr const char* kServiceUser = "grapevine";
+constexpr const char* kNodeLogger = "nodeCmd";
+constexpr base::Duration kPrinterExitWait = std::chrono::seconds(1);
 constexpr base::Duration kLogSummaryInterval = std::chrono::seconds(10);
 // A state that is built anew takes longer, and nobody waits for that.
 constexpr base::Duration kStatesOpenSoon = std::chrono::seconds(10);
@@ -77,12 +81,47 @@ bool IsStopPending() {
   return sigpending(&pending) == 0 && (sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1);
 }
 
+// Prints the lines that are not the log's own. They often share its reader, so they have its format and do not block.
+class NodePrinter {
+ public:
+  // The printer writes to `descriptor` itself if `stream` is `standard`, the stream of that descriptor.
+  NodePrinter(std::ostream& stream, const std::ostream& standard, int descriptor, runtime::LogFormat format)
+      : stream_(stream), format_(format) {
+    if (stream.rdbuf() == standard.rdbuf()) writer_.emplace(descriptor, runtime::LogLimits().max_waiting_bytes);
+  }
+  ~NodePrinter() {
+    if (writer_) writer_->Flush(std::chrono::steady_clock::now() + kPrinterExitWait);
+  }
+  NodePrinter(const NodePrinter&) = delete;
+  NodePrinter& operator=(const NodePrinter&) = delete;
+
+  void Print(base::LogLevel level, const std::string& text) {
+    const std::string line =
+        format_ == runtime::LogFormat::kConsole
+            ? text + "\n"
+            : runtime::FormatLogEntry(format_, std::chrono::system_clock::now(), level, kNodeLogger, text);
+    if (writer_) {
+      writer_->Write(line);
+    } else {
+      stream_ << line << std::flush;
+    }
+  }
+
+ private:
+  std::ostream& stream_;
+  const runtime::LogFormat format_;
+  std::optional<runtime::LogWriter> writer_;
+};
+
 // Everything of a running node, in the order in which it is made.
 class NodeProcess {
  public:
   // The destructor sets `given_back` to an error if a Fabric peer would not find everything in a shared folder.
   NodeProcess(const NodeStartOptions& options, runtime::LogOptions log, std::ostream& out, Result<void>& given_back)
-      : options_(options), out_(out), given_back_(given_back), sink_(std::move(log)) {}
+      : options_(options),
+        out_(out, std::cout, STDOUT_FILENO, log.format),
+        given_back_(given_back),
+        sink_(std::move(log)) {}
 
   Result<void> Run() {
     if (auto read = ReadConfiguration(); !read) return read;
@@ -99,6 +138,10 @@ class NodeProcess {
   }
 
  private:
+  runtime::ProgramVersion Program() const {
+    return {.version = options_.version, .commit = options_.commit, .fabric_release = options_.fabric_release};
+  }
+
   Result<void> ReadConfiguration() {
     auto environment = runtime::ReadProcessEnvironment();
     if (options_.is_development) environment["CORE_CHAINCODE_MODE"] = config::kDevelopmentMode;
@@ -140,8 +183,7 @@ class NodeProcess {
     if (!may_use_token) used.key_provider = "SW";
     const auto tls =
         used.operations.tls.enabled ? runtime::ReadPeerFiles(used).files.operations_tls : runtime::TlsMaterial();
-    auto probes = runtime::StartupEndpoint::Listen(used.operations, tls, sink_,
-                                                   {.version = options_.version, .commit = options_.commit});
+    auto probes = runtime::StartupEndpoint::Listen(used.operations, tls, sink_, Program());
     if (!probes) return;
     probes_ = std::move(*probes);
     log_.Info("starting; /healthz answers at {}", probes_->address());
@@ -202,7 +244,7 @@ class NodeProcess {
                                     .hooks = std::move(hooks_),
                                     .seed = {},
                                     .opens_in_background = true},
-                                   {.log = sink_, .program = {.version = options_.version, .commit = options_.commit}});
+                                   {.log = sink_, .program = Program()});
     if (!hosted) return std::unexpected(hosted.error());
     hosted_ = std::move(*hosted);
     peer_ = &hosted_->peer();
@@ -230,7 +272,7 @@ class NodeProcess {
 
   void SendMetrics() {
     if (configuration_.operations.metrics_provider != "statsd") return;
-    runtime::ShowVersion(options_.version, peer_->metrics());
+    runtime::ShowVersion(options_.version, peer_->metrics(), options_.fabric_release);
     statsd_.emplace(
         runtime::StatsdSender::Parts{.loop = loop_, .resolvers = workers_, .metrics = peer_->metrics(), .log = sink_},
         configuration_.operations.statsd);
@@ -277,9 +319,9 @@ class NodeProcess {
     if (!stopped.empty()) {
       joined += fmt::format(", stopped {} (why: grapevine node status)", fmt::join(stopped | std::views::keys, ", "));
     }
-    fmt::print(out_, "grapevine {}: {} of {} at {}, {}\n", options_.version, configuration_.id,
-               configuration_.organization, peer_->endpoint(), joined);
-    out_.flush();
+    out_.Print(base::LogLevel::kInfo,
+               fmt::format("grapevine {}: {} of {} at {}, {}", options_.version, configuration_.id,
+                           configuration_.organization, peer_->endpoint(), joined));
     if (options_.ready_fd < 0) return;
     constexpr std::string_view kReady = "ready\n";
     if (write(options_.ready_fd, kReady.data(), kReady.size()) < 0) {
@@ -357,11 +399,11 @@ class NodeProcess {
   }
 
   const NodeStartOptions& options_;
-  std::ostream& out_;
+  NodePrinter out_;
   Result<void>& given_back_;
   config::Configuration configuration_;
   runtime::LogOutput sink_;
-  base::Logger log_{&sink_, "node"};
+  base::Logger log_{&sink_, kNodeLogger};
   runtime::PosixFileSystem file_system_;
   runtime::PeerHooks hooks_;
   base::Handle giving_back_;  // runs when all below has let go of the data folder, also after a failed start
@@ -371,7 +413,7 @@ class NodeProcess {
   std::optional<runtime::SignalWatch> interrupt_{std::in_place, loop_, SIGINT, [this] { Stop(SIGINT); }};
   runtime::SignalWatch hang_up_{loop_, SIGHUP, [this] { PrepareReload(); }};
   runtime::SignalWatch report_{loop_, SIGUSR1, [this] { LogState(); }};
-  runtime::WorkerPool workers_{loop_, std::max(2U, std::thread::hardware_concurrency())};
+  runtime::WorkerPool workers_{loop_, std::max(2U, runtime::UsableProcessors())};
   std::shared_ptr<runtime::Token> token_;             // stays open between the check and the start
   std::unique_ptr<runtime::StartupEndpoint> probes_;  // until the peer's own operations endpoint listens
   std::unique_ptr<HostedPeer> hosted_;
@@ -399,14 +441,19 @@ void RaiseDescriptorLimit() {
 
 }  // namespace
 
-Result<void> RunNodeStart(const NodeStartOptions& options, std::ostream& out) {
+int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostream& err) {
   std::signal(SIGPIPE, SIG_IGN);  // the reader of the log may exit first
   RaiseDescriptorLimit();
-  auto log = ReadLogOptions(runtime::ReadProcessEnvironment());
-  if (!log) return std::unexpected(log.error());
+  const runtime::ProcessEnvironment environment = runtime::ReadProcessEnvironment();
+  auto log = ReadLogOptions(environment);
   Result<void> given_back;
-  const Result<void> ran = NodeProcess(options, std::move(*log), out, given_back).Run();
-  return ran ? given_back : ran;
+  const Result<void> ran =
+      log ? NodeProcess(options, std::move(*log), out, given_back).Run() : std::unexpected(log.error());
+  if (ran && given_back) return 0;
+  const auto format = runtime::ParseLogFormat(runtime::ReadVariable(environment, "FABRIC_LOGGING_FORMAT"));
+  NodePrinter(err, std::cerr, STDERR_FILENO, format.value_or(runtime::LogFormat::kConsole))
+      .Print(base::LogLevel::kError, "Error: " + (ran ? given_back : ran).error().message);
+  return 1;
 }
 
 }  // namespace grapevine::app

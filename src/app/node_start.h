@@ -4,8 +4,6 @@
 #include <ostream>
 #include <string>
 
-#include "base/result.h"
-
 namespace grapevine::app {
 
 struct NodeStartOptions {
@@ -13,12 +11,13 @@ struct NodeStartOptions {
   bool is_development = false;  // has the effect of chaincode.mode: dev
   int ready_fd = -1;            // a line is written to this descriptor, and it is closed, when the node takes part
   std::string version;
-  std::string commit;  // the commit of the program's sources
+  std::string commit;          // the commit of the program's sources
+  std::string fabric_release;  // as in ProgramInfo
 };
 
-// Returns after SIGTERM or SIGINT, or with the reason why the node cannot start. A second such signal ends the process
-// at once. SIGHUP, and a change of their files, takes up renewed certificates and keys. SIGUSR1 writes the node's state
-// to the log.
-base::Result<void> RunNodeStart(const NodeStartOptions& options, std::ostream& out);
+// Returns the exit status after SIGTERM or SIGINT, or after printing why the node cannot start. A second such signal
+// ends the process at once. SIGHUP, and a change of their files, takes up renewed certificates and keys. SIGUSR1 writes
+// the node's state to the log.
+int RunNodeStart(const NodeStartOptions& options, std::ostream& out, std::ostream& err);
 
 }  // namespace grapevine::app

@@ -268,8 +268,10 @@ void ChaincodeStream::Ask(const Key& key, const Request& request) {
   }
   Transaction& transaction = *found->second;
   if (transaction.asking) {
-    environment_.log.Warn("[{}] dropped {}: the chaincode has not waited for the answer to its last request",
-                          transaction.id, NameOf(request.type));
+    environment_.log.With("channel", std::string(transaction.channel))
+        .With("txID", std::string(transaction.id))
+        .Warn("[{}] dropped {}: the chaincode has not waited for the answer to its last request", transaction.id,
+              NameOf(request.type));
     return;
   }
   transaction.asking = request.type;

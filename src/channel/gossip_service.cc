@@ -67,7 +67,7 @@ GossipService::GossipService(base::Environment environment, GossipParts parts, b
     : environment_(std::move(environment)),
       crypto_(parts.crypto),
       config_(Consistent(std::move(config))),
-      mapper_(environment_, crypto_, std::move(identity), config_.identities),
+      mapper_(base::WithLogger(environment_, "gossip.gossip"), crypto_, std::move(identity), config_.identities),
       comm_(environment_, parts.transport, parts.server, mapper_, crypto_, config_.comm),
       verifier_(environment_, mapper_, crypto_),
       rounds_(environment_,
@@ -82,7 +82,8 @@ GossipService::GossipService(base::Environment environment, GossipParts parts, b
                   .verifier = verifier_},
                  config_.membership),
       router_(environment_, comm_, discovery_, *this, config_.router),
-      identity_exchange_(environment_, comm_, rounds_, mapper_, crypto_, discovery_, config_.identity_exchange),
+      identity_exchange_(base::WithLogger(environment_, "gossip.gossip"), comm_, rounds_, mapper_, crypto_, discovery_,
+                         config_.identity_exchange),
       relay_(environment_, emitter_, verifier_,
              {.time_to_live = config_.channel.publish_state_info_interval * 100,
               .capacity = config_.max_relayed,
@@ -197,7 +198,8 @@ bool GossipService::Join(const std::string& name, const JoinMessage& join, Block
     Channel::Observers observers{.block = std::move(on_block),
                                  .delivered = [this](const ReceivedMessagePtr& message) { Deliver(message); },
                                  .sink = blocks};
-    auto channel = std::make_unique<Channel>(environment_, parts, name, config_.channel, std::move(observers));
+    auto channel = std::make_unique<Channel>(base::WithLogger(environment_, "gossip.channel", name), parts, name,
+                                             config_.channel, std::move(observers));
     found = channels_.emplace(name, Joined{.channel = std::move(channel), .removal = {}}).first;
     macs_.Add(name);
     relay_.Clear();

@@ -36,7 +36,7 @@ base::Duration Positive(base::Duration configured, base::Duration fallback) {
 }
 
 base::Environment Named(base::Environment environment) {
-  environment.log = environment.log.Named("blocksprovider");
+  environment.log = environment.log.Renamed("peer.blocksprovider");
   return environment;
 }
 

@@ -30,7 +30,7 @@ class DeliverStreams::Impl {
                  .refusals = base::LogLimit(environment.executor, kRefusalLines, kRefusalPeriod),
                  .budget = SendBudget(config.max_total_unsent_bytes)},
         server_(server) {
-    context_.environment.log = environment.log.Named("deliver");
+    context_.environment.log = environment.log.Renamed("common.deliver");
   }
 
   void Serve(DeliverMethod method) {

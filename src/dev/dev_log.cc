@@ -13,7 +13,7 @@ namespace grapevine::app {
 namespace {
 
 // A peer logs what the programs of the builder `dev` write under this name, followed by the package's label.
-constexpr std::string_view kBuilderLogger = "gossip.dev.";
+constexpr std::string_view kBuilderLogger = "chaincode.externalbuilder.dev.";
 
 // Returns whether a warning is about a proposal of which the log of calls says more. That log has no proposals for
 // system chaincodes, and none that a peer turns away because it has too many.
@@ -45,7 +45,12 @@ bool DevLog::Admit(base::LogLevel level, std::string_view logger, std::string_vi
 }
 
 void DevLog::Write(base::LogLevel level, std::string_view logger, std::string_view line) {
-  output_.Write(level, logger, line);
+  WriteWithFields(level, logger, line, {});
+}
+
+void DevLog::WriteWithFields(base::LogLevel level, std::string_view logger, std::string_view line,
+                             std::span<const base::LogField> fields) {
+  output_.WriteWithFields(level, logger, line, fields);
   if (logger.starts_with(kBuilderLogger)) return listener_.chaincode_said(logger.substr(kBuilderLogger.size()), line);
   if (level < base::LogLevel::kWarn || IsToldAsCall(line)) return;
   if (!line.contains("refused ")) return listener_.warned(line);

@@ -3,6 +3,7 @@
 
 #include <fstream>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -26,6 +27,8 @@ class DevLog final : public base::LogSink {
   bool Enabled(base::LogLevel level, std::string_view logger) const override;
   bool Admit(base::LogLevel level, std::string_view logger, std::string_view format) override;
   void Write(base::LogLevel level, std::string_view logger, std::string_view line) override;
+  void WriteWithFields(base::LogLevel level, std::string_view logger, std::string_view line,
+                       std::span<const base::LogField> fields) override;
 
   runtime::LogOutput& output() { return output_; }
 

@@ -17,7 +17,7 @@ LeaderElection::LeaderElection(base::Environment environment, channel::GossipSer
       gauge_(environment_.metrics.GetGauge("gossip_leader_election_leader",
                                            "Whether this peer leads its organisation in the channel: 1 or 0",
                                            {{"channel", channel_}})) {
-  environment_.log = environment_.log.Named("election");
+  environment_.log = environment_.log.Renamed("gossip.election");
   gauge_.Set(0);
   if (!config.use_leader_election) {
     if (config.org_leader) Gained();

@@ -164,16 +164,17 @@ void Follower::Indexed(const Result<IndexProgress>& progress) {
   IndexNext();
 }
 
-// Scripts and dashboards look for these words of Fabric's peers. Each block gets its share of the group's time.
+// Scripts and dashboards look for these words of Fabric's peers. Each block gets its share of the group's time, in
+// which nothing is spent on storing it: the ledger has done that before.
 void Follower::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration judging,
                             base::Duration writing) const {
   static constexpr const char* kLine =
-      "[{}] Committed block [{}] with {} transaction(s) in {}ms (state_validation={}ms state_commit={}ms) "
-      "commitHash=[{}]";
+      "[{}] Committed block [{}] with {} transaction(s) in {}ms (state_validation={}ms "
+      "block_and_pvtdata_commit=0ms state_commit={}ms) commitHash=[{}]";
   const auto share = [&](base::Duration time) {
     return std::chrono::floor<std::chrono::milliseconds>(time / std::ssize(blocks)).count();
   };
-  const base::Logger log = environment_.log.Named("kvledger");
+  const base::Logger log = environment_.log.Renamed("kvledger");
   for (const auto& [number, transactions, commit_hash] : blocks) {
     const std::string hash = base::ToHex(commit_hash);
     if (ledger_.height() - number <= config_.near_blocks) {

@@ -33,16 +33,17 @@ void LogChanges(const base::Logger& log, const std::string& channel, const Chain
 
 ChaincodeSupport::ChaincodeSupport(const base::Environment& environment, const services::EndorserIdentity& identity,
                                    ChaincodeParts parts, ChaincodeSupportConfig config)
-    : environment_(environment),
+    : environment_(base::WithLogger(environment, "lifecycle")),
       organization_(identity.msp->id()),
       packages_(parts.packages),
       pause_(config.pause),
       own_chaincodes_(parts.chaincodes != nullptr
                           ? nullptr
-                          : std::make_unique<chaincode::Chaincodes>(environment, parts.launcher, config.chaincodes)),
+                          : std::make_unique<chaincode::Chaincodes>(base::WithLogger(environment, "chaincode"),
+                                                                    parts.launcher, config.chaincodes)),
       chaincodes_(parts.chaincodes != nullptr ? *parts.chaincodes : *own_chaincodes_),
       private_sets_(environment.executor),
-      endorser_(environment,
+      endorser_(base::WithLogger(environment, "endorser"),
                 {.msp = identity.msp,
                  .identity = identity.identity,
                  .sign = identity.sign,
@@ -71,7 +72,8 @@ void ChaincodeSupport::AddChannel(const std::string& name, follower::Follower& f
                                     .advertise = std::move(parts.advertise)})
           .first->second;
   if (follower.database() == state::StateDatabase::kCouchDb) {
-    served.indexes = std::make_shared<ChannelIndexes>(environment_, packages_, follower, parts.private_data);
+    served.indexes = std::make_shared<ChannelIndexes>(base::WithLogger(environment_, "lifecycle", name), packages_,
+                                                      follower, parts.private_data);
   }
   endorser_.AddChannel(name, *served.channel);
   served.growth = follower.OnGrowth([this, name] { Look(name); });
@@ -116,14 +118,15 @@ void ChaincodeSupport::Found(const std::string& channel, Result<Invocable> invoc
   });
   if (!invocable) {
     if (std::exchange(served.trouble, invocable.error().message) != invocable.error().message) {
-      environment_.log.Warn("channel {}: its chaincodes are not known: {}", channel, served.trouble);
+      environment_.log.With("channel", channel)
+          .Warn("channel {}: its chaincodes are not known: {}", channel, served.trouble);
     }
     served.changed = true;
     return;
   }
   served.trouble.clear();
   if (served.invocable == *invocable) return;
-  LogChanges(environment_.log, channel, served.invocable.value_or(Invocable()), *invocable);
+  LogChanges(environment_.log.With("channel", channel), channel, served.invocable.value_or(Invocable()), *invocable);
   served.invocable = std::move(*invocable);
   if (served.indexes != nullptr) {
     std::map<std::string, std::string> package_ids;

@@ -59,7 +59,8 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
       parts_(std::move(parts)),
       setup_(std::move(setup)),
       config_(std::move(config)),
-      committer_(environment_, parts_.crypto, setup_.ledger, WithChannel(config_.committer, setup_.name),
+      committer_(base::WithLogger(environment_, "gossip.state"), parts_.crypto, setup_.ledger,
+                 WithChannel(config_.committer, setup_.name),
                  {.verified = [this](std::uint64_t number, const msp::Block& block,
                                      ledger::BlockOrigin origin) { PassOn(number, block, origin); },
                   .committed = [this](std::uint64_t number, const base::Bytes& block,
@@ -73,19 +74,20 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   Advertise();
   if (setup_.state != nullptr) {
     parts_.gossip.UpdateChaincodes(setup_.name, {services::LifecycleOfNode()});
-    follower_ = std::make_unique<follower::Follower>(environment_, setup_.ledger, *setup_.state, setup_.name,
-                                                     config_.follower, setup_.configuration.config);
+    follower_ =
+        std::make_unique<follower::Follower>(base::WithLogger(environment_, "committer"), setup_.ledger, *setup_.state,
+                                             setup_.name, config_.follower, setup_.configuration.config);
     follower_->SetStoredConfig(setup_.configuration.config);
     growth_ = follower_->OnGrowth([this] {
       Advertise();
       if (private_data_) private_data_->HeightChanged();
     });
-    agreement_ =
-        std::make_unique<AgreementCheck>(environment_, parts_.gossip, *follower_, setup_.name, config_.agreement);
+    agreement_ = std::make_unique<AgreementCheck>(base::WithLogger(environment_, "committer"), parts_.gossip,
+                                                  *follower_, setup_.name, config_.agreement);
   }
   if (setup_.private_data != nullptr) {
     private_data_ = std::make_unique<privatedata::PrivateData>(
-        environment_,
+        base::WithLogger(environment_, "gossip.privdata"),
         privatedata::PrivateDataParts{
             .gossip = parts_.gossip,
             .crypto = parts_.crypto,
@@ -117,11 +119,12 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
                                               setup_.ledger.height());
     };
   }
-  responder_ = std::make_unique<statetransfer::StateResponder>(environment_, std::move(responder), setup_.name,
-                                                               config_.state, config_.state_limits);
+  responder_ = std::make_unique<statetransfer::StateResponder>(base::WithLogger(environment_, "gossip.state"),
+                                                               std::move(responder), setup_.name, config_.state,
+                                                               config_.state_limits);
   if (config_.state.enabled) {
     state_transfer_ = std::make_unique<statetransfer::StateTransfer>(
-        environment_,
+        base::WithLogger(environment_, "gossip.state"),
         statetransfer::StateTransferParts{.gossip = parts_.gossip, .crypto = parts_.crypto, .blocks = committer_},
         setup_.name, config_.state, config_.state_limits);
   }
@@ -137,12 +140,13 @@ void ChannelPeer::WatchSupply() {
     watched_delivery_ = joined->blocks().transfers()->WatchOrderer(
         [this] { return deliver_ ? deliver_->progress() : base::StreamProgress(); });
   }
-  hand_over_ = std::make_unique<HandOver>(environment_, setup_.name, config_.supply, *election_);
-  lag_ = std::make_unique<LagWatch>(environment_, setup_.name, config_.supply, parts_.gossip);
+  hand_over_ = std::make_unique<HandOver>(base::WithLogger(environment_, "gossip.election"), setup_.name,
+                                          config_.supply, *election_);
+  lag_ = std::make_unique<LagWatch>(base::WithLogger(environment_, "peer"), setup_.name, config_.supply, parts_.gossip);
   if (config_.election.use_leader_election) {
     leader_watch_ = std::make_unique<LeaderWatch>(
-        LeaderWatch::Parts{.context = {environment_, parts_.orderers, parts_.crypto, setup_.name, parts_.identity,
-                                       config_.deliver.conn_timeout},
+        LeaderWatch::Parts{.context = {base::WithLogger(environment_, "gossip.election"), parts_.orderers,
+                                       parts_.crypto, setup_.name, parts_.identity, config_.deliver.conn_timeout},
                            .gossip = parts_.gossip,
                            .election = *election_,
                            .blocks = committer_,
@@ -190,7 +194,8 @@ void ChannelPeer::StartDelivery(std::optional<election::Term> term) {
                                .gives_up = term && config_.election.use_leader_election,
                                .limits = {}},
       setup_.configuration.orderers, [this, term](const base::Error& error) {
-        environment_.log.Warn("blocks of channel {} are no longer pulled: {}", setup_.name, error.message);
+        environment_.log.Renamed("deliveryClient")
+            .Warn("blocks of channel {} are no longer pulled: {}", setup_.name, error.message);
         if (term) election_->Yield(*term);
         deliver_.reset();
       });
@@ -198,7 +203,8 @@ void ChannelPeer::StartDelivery(std::optional<election::Term> term) {
 
 void ChannelPeer::OfferToPeers() {
   ordered_ = std::make_unique<OrderedLedger>(
-      environment_, setup_.name, setup_.ledger, [this] { return LookAtSupply(); }, config_.supply);
+      base::WithLogger(environment_, "peer"), setup_.name, setup_.ledger, [this] { return LookAtSupply(); },
+      config_.supply);
   ConfigureOrdered();
   relayed_ = parts_.relay->Offer(setup_.name, *ordered_);
 }

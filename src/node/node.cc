@@ -72,7 +72,7 @@ base::Result<void> Node::JoinChannel(ChannelSetup setup) {
   setup.stopped = [this, name, stopped = std::move(setup.stopped)](const base::Error& reason) {
     StopChannel(name, stopped, reason);
   };
-  channels_.emplace(name, std::make_unique<ChannelPeer>(environment_,
+  channels_.emplace(name, std::make_unique<ChannelPeer>(base::WithLogger(environment_, "gossip.service", name),
                                                         ChannelPeerParts{.gossip = gossip_,
                                                                          .crypto = parts_.crypto,
                                                                          .orderers = parts_.orderers,

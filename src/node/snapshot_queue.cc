@@ -9,6 +9,14 @@ using base::ErrorCode;
 using base::Fail;
 using base::Result;
 
+namespace {
+
+base::Logger SnapshotLogger(const base::Environment& environment, const std::string& channel) {
+  return environment.log.Renamed("kvledger").With("channel", channel);
+}
+
+}  // namespace
+
 void SnapshotQueue::AddChannel(const std::string& name, follower::Follower& follower) {
   Channel& channel = channels_.try_emplace(name, environment_.workers, follower).first->second;
   follower.HoldAt(0);  // until it is known where to stop
@@ -32,7 +40,8 @@ void SnapshotQueue::WasRead(const std::string& name, Result<std::set<std::uint64
     channel.pending = std::move(*pending);
     *channel.accepted = channel.pending;
   } else {
-    environment_.log.Error("channel {}: requests for snapshots are forgotten: {}", name, pending.error().message);
+    SnapshotLogger(environment_, name)
+        .Error("channel {}: requests for snapshots are forgotten: {}", name, pending.error().message);
   }
   Hold(channel);
   MakeNext(name);
@@ -129,7 +138,7 @@ void SnapshotQueue::Withdraw(const std::string& name, Channel& channel, std::uin
 
 void SnapshotQueue::Forget(const std::string& name, Channel& channel, std::uint64_t block) {
   channel.pending.erase(block);
-  Withdraw(name, channel, block, [log = environment_.log, name](const Result<void>& written) {
+  Withdraw(name, channel, block, [log = SnapshotLogger(environment_, name), name](const Result<void>& written) {
     if (!written) log.Warn("channel {}: requests for snapshots are not stored: {}", name, written.error().message);
   });
 }
@@ -142,15 +151,17 @@ void SnapshotQueue::MakeNext(const std::string& name) {
     if (block + 1 >= height) break;
     if (block < channel.reported_below) continue;
     channel.reported_below = block + 1;
-    environment_.log.Warn(
-        "channel {}: the snapshot of block {} was not complete when the peer stopped: cancel its request, and ask for "
-        "another",
-        name, block);
+    SnapshotLogger(environment_, name)
+        .Warn(
+            "channel {}: the snapshot of block {} was not complete when the peer stopped: cancel its request, and ask "
+            "for "
+            "another",
+            name, block);
   }
   Hold(channel);
   if (height == 0 || !channel.pending.contains(height - 1)) return;
   channel.making = height - 1;
-  environment_.log.Info("channel {}: Generating snapshot, last block {}", name, *channel.making);
+  SnapshotLogger(environment_, name).Info("channel {}: Generating snapshot, last block {}", name, *channel.making);
   channel.job = environment_.workers.Run(
       base::WorkKind::kDisk, [blocks = channel.follower.blocks()] { return blocks.AtOneMoment(); },
       [this, name](const Result<follower::JudgedBlocks>& moment) {
@@ -170,10 +181,10 @@ void SnapshotQueue::Made(const std::string& name, const Result<void>& made) {
   Channel& channel = channels_.at(name);
   const std::uint64_t block = *std::exchange(channel.making, std::nullopt);
   if (made) {
-    environment_.log.Info("channel {}: Generated snapshot, last block {}", name, block);
+    SnapshotLogger(environment_, name).Info("channel {}: Generated snapshot, last block {}", name, block);
   } else {
-    environment_.log.Error("channel {}: Failed to generate snapshot, last block {}: {}", name, block,
-                           made.error().message);
+    SnapshotLogger(environment_, name)
+        .Error("channel {}: Failed to generate snapshot, last block {}: {}", name, block, made.error().message);
   }
   Forget(name, channel, block);
   MakeNext(name);

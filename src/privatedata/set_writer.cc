@@ -168,16 +168,17 @@ void SetWriter::Count(const StoreOutcome& outcome) {
 
 void SetWriter::TellOfPurged(const std::vector<PurgedValue>& values) const {
   if (values.empty()) return;
+  const base::Logger log = environment_.log.Renamed("pvtdatastorage");
   std::set<std::tuple<std::string, std::string, std::string>> keys;
   for (const auto& [place, key] : values) {
     keys.emplace(place.chaincode, place.collection, key);
     if (!config_.logs_purged_keys) continue;
-    environment_.log.Audit(
+    log.Audit(
         "Purging private data from private data storage channel={} chaincode={} collection={} key={} blockNum={} "
         "tranNum={}",
         channel_, place.chaincode, place.collection, key, place.block, place.transaction);
   }
-  environment_.log.Info(
+  log.Info(
       "Purged private data from private data storage channel={} numKeysPurged={} numPrivateDataStoreRecordsPurged={}",
       channel_, keys.size(), values.size());
 }

@@ -38,7 +38,7 @@ Meaning MeaningOf(PeerCertificate::Use use) {
 const char* ToString(PeerCertificate::Use use) { return MeaningOf(use).label; }
 
 CertificateWatch::CertificateWatch(const base::Environment& environment)
-    : executor_(environment.executor), metrics_(environment.metrics), log_(environment.log) {}
+    : executor_(environment.executor), metrics_(environment.metrics), log_(environment.log.Renamed("certmonitor")) {}
 
 void CertificateWatch::Watch(std::vector<PeerCertificate> certificates) {
   certificates_ = std::move(certificates);

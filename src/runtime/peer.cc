@@ -13,6 +13,8 @@
 #include "msp/pem.h"
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
+#include "runtime/operations/log_spec.h"
+#include "runtime/operations/logged_calls.h"
 #include "runtime/peer_channels.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/token/token_work.h"
@@ -110,10 +112,10 @@ Peer::Peer(PeerHost host, PeerOptions options)
       files_(std::move(options.files)),
       hooks_(std::move(options.hooks)),
       random_(options.seed ? *options.seed : SystemSeed()),
-      log_(&host.log, std::move(options.log_name)),
+      log_(base::Logger(&host.log, std::move(options.log_name)).Renamed("peer")),
       opens_in_background_(options.opens_in_background),
       workers_(host.workers),
-      token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_) : nullptr) {}
+      token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_.Renamed("bccsp_p11")) : nullptr) {}
 
 Peer::~Peer() {
   stop_.request_stop();
@@ -135,7 +137,8 @@ Result<void> Peer::Open() {
   if (!identity) return std::unexpected(identity.error());
   if (auto taken = TakeFiles(std::move(files_), std::move(*identity)); !taken) return taken;
   if (auto opened = OpenDataFolder(); !opened) return opened;
-  auto chaincodes = ChaincodeHost::Open(MakeEnvironment(), {host_.loop, host_.workers, host_.files}, configuration_);
+  auto chaincodes = ChaincodeHost::Open(base::WithLogger(MakeEnvironment(), "chaincode"),
+                                        {host_.loop, host_.workers, host_.files}, configuration_);
   if (!chaincodes) return std::unexpected(chaincodes.error());
   chaincode_host_ = std::move(*chaincodes);
   if (auto opened = OpenChannels(); !opened) return opened;
@@ -249,17 +252,20 @@ Result<void> Peer::Listen() {
   options.unary_methods.assign(services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end());
   options.refused = [this, limit = base::LogLimit(host_.loop, kRefusalLines, kRefusalPeriod)](
                         const std::string& client, const base::Error& reason) mutable {
-    if (limit.Allow()) log_.Warn("refused a connection from {}: {}", client, reason.message);
+    if (limit.Allow()) log_.Renamed("core.comm").Warn("refused a connection from {}: {}", client, reason.message);
   };
   options.overloaded = [this, limit = base::LogLimit(host_.loop, 1, kRefusalPeriod)](const std::string& text) mutable {
-    if (limit.Allow()) log_.Warn("{}", text);
+    if (limit.Allow()) log_.Renamed("core.comm").Warn("{}", text);
   };
   auto server = rpc::GrpcServer::Listen(host_.loop, std::move(options), &metrics_);
   if (!server) return base::Wrap(server.error(), "peer.listenAddress '{}'", configuration_.listen_address);
   server_ = std::move(*server);
+  logged_server_ = LogCalls(host_.loop, *server_, log_.Renamed(kCallLogger),
+                            {services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end()});
   std::set<std::string> gated(services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end());
   gated.insert("/protos.Endorser/ProcessProposal");
-  endorse_gate_ = std::make_unique<CallGate>(host_.loop, *server_, std::set<std::string>{"/gateway.Gateway/Endorse"});
+  endorse_gate_ =
+      std::make_unique<CallGate>(host_.loop, *logged_server_, std::set<std::string>{"/gateway.Gateway/Endorse"});
   gate_ = std::make_unique<CallGate>(host_.loop, *endorse_gate_, std::move(gated));
   if (hooks_.application_server) application_server_ = hooks_.application_server(*gate_);
   server_->ExpectMethods(
@@ -299,7 +305,8 @@ Result<void> Peer::Start() {
   if (auto started = chaincode_host_->Start(); !started) return started;
   chaincode::ChaincodeConfig launching = LaunchingOf(configuration_);
   if (hooks_.chaincode_config) hooks_.chaincode_config(launching);
-  chaincodes_ = std::make_unique<chaincode::Chaincodes>(MakeEnvironment(), chaincode_host_->launcher(), launching);
+  chaincodes_ = std::make_unique<chaincode::Chaincodes>(base::WithLogger(MakeEnvironment(), "chaincode"),
+                                                        chaincode_host_->launcher(), launching);
   return StartNode();
 }
 
@@ -359,7 +366,7 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
 std::unique_ptr<node::OrdererServices> Peer::MakeRelay() {
   const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
   return std::make_unique<node::OrdererServices>(
-      MakeEnvironment(), *server_, *orderers_,
+      MakeEnvironment(), *logged_server_, *orderers_,
       node::OrdererServicesConfig{
           .blocks = {.time_window = configuration_.authentication_time_window, .mutual_tls = mutual_tls},
           .envelopes = {.mutual_tls = mutual_tls}});
@@ -371,7 +378,7 @@ Result<void> Peer::StartNode() {
   if (configuration_.validation.enabled) services_ = MakeServices();
   if (configuration_.relay_enabled) relay_ = MakeRelay();
   node::NodeParts parts{.transport = *transport_,
-                        .server = *server_,
+                        .server = *logged_server_,
                         .crypto = *crypto_,
                         .orderers = *orderers_,
                         .services = services_.get(),
@@ -379,8 +386,9 @@ Result<void> Peer::StartNode() {
   node::NodeConfig node_config =
       MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_);
   UseStoredMembers(node_config.gossip.membership);
-  node_ = std::make_unique<node::Node>(MakeEnvironment(), hooks_.network ? hooks_.network(parts) : parts,
-                                       local_->serialized_identity, std::move(node_config));
+  node_ = std::make_unique<node::Node>(base::WithLogger(MakeEnvironment(), "gossip"),
+                                       hooks_.network ? hooks_.network(parts) : parts, local_->serialized_identity,
+                                       std::move(node_config));
   pki_id_ = node_->pki_id();
   // Durable before anybody hears of it: after a crash the next start must outrank it, whatever the clock says.
   const std::uint64_t incarnation = node_->gossip().membership().incarnation();
@@ -440,6 +448,7 @@ void Peer::Kill() {
   application_server_.reset();
   gate_.reset();
   endorse_gate_.reset();
+  logged_server_.reset();
   server_.reset();
 }
 

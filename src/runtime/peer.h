@@ -85,7 +85,7 @@ struct PeerOptions {
   config::Configuration configuration;
   PeerFiles files;
   PeerHooks hooks;
-  std::string log_name = "gossip";
+  std::string log_name = "gossip";    // the root of its loggers (base::Logger::Renamed)
   std::optional<std::uint64_t> seed;  // seeds its randomness; nothing: the operating system's
   // Open waits neither for the ledgers, so that each channel is joined when its own is open (OpeningChannels), nor for
   // the store of private data.
@@ -270,6 +270,7 @@ class Peer {
   std::unique_ptr<chaincode::Chaincodes> chaincodes_;  // outlive a node that is built anew
   std::shared_ptr<rpc::WindowBudget> window_budget_;   // shared by all connections
   std::unique_ptr<rpc::GrpcServer> server_;
+  std::unique_ptr<base::Server> logged_server_;  // All services get their calls through it.
   // Both stand between the server and the services for applications. The gateway's Endorse waits at the outer one.
   std::unique_ptr<CallGate> endorse_gate_;
   std::unique_ptr<CallGate> gate_;

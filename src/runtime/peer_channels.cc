@@ -195,7 +195,8 @@ Result<void> PeerChannels::Open(bool in_background) {
   if (auto read = ReadLeftOut(); !read) return read;
   paused_ = parts_.data.PausedChannels();
   for (const std::string& name : paused_) {
-    log_.Warn("channel {0} is paused: stop the peer and run `grapevine node resume -c {0}` to take part again", name);
+    log_.With("channel", name)
+        .Warn("channel {0} is paused: stop the peer and run `grapevine node resume -c {0}` to take part again", name);
     PausedGauge(parts_.environment.metrics, name).Set(1);
   }
   for (const std::string& name : *names) channels_[name].state = State::kQueued;
@@ -238,10 +239,10 @@ void PeerChannels::OpenNext() {
 
 void PeerChannels::Opened(const std::string& name, Result<StoredChannel> stored) {
   if (stored && stored->is_empty()) {
-    log_.Warn("channel '{}' was never joined completely: join it again", name);
+    log_.With("channel", name).Warn("channel '{}' was never joined completely: join it again", name);
     End(name);
   } else if (auto taken = Take(name, std::move(stored)); taken) {
-    log_.Info("channel {}: height {}", name, channels_.at(name).ledger->height());
+    log_.With("channel", name).Info("channel {}: height {}", name, channels_.at(name).ledger->height());
     TakePart(name);
   } else {
     Stop(name, taken.error());
@@ -367,7 +368,7 @@ void PeerChannels::FinishJoin(const std::string& name, const Result<void>& outco
   ForgetReason(name);
   // The folder of a paused channel may have been removed by hand.
   if (std::erase(paused_, name) > 0) PausedGauge(parts_.environment.metrics, name).Set(0);
-  log_.Info("joined channel {}: height {}", name, channels_.at(name).ledger->height());
+  log_.With("channel", name).Info("joined channel {}: height {}", name, channels_.at(name).ledger->height());
   TakePart(name);
   done(name);
 }
@@ -381,7 +382,8 @@ Result<void> PeerChannels::Take(const std::string& name, Result<StoredChannel> s
   if (!config) return base::Wrap(config.error(), "its newest configuration cannot be applied");
   if (auto used = UseConfig(name, std::move(*config)); !used) return used;
   Channel& channel = channels_.at(name);
-  channel.ledger = std::make_unique<ledger::Ledger>(parts_.environment, std::move(stored->ledger));
+  channel.ledger = std::make_unique<ledger::Ledger>(base::WithLogger(parts_.environment, "blkstorage", name),
+                                                    std::move(stored->ledger));
   ++channel.users;
   return {};
 }
@@ -404,7 +406,7 @@ void PeerChannels::CheckOwnCertificates(const std::string& name) const {
   if (channel.config == nullptr) return;
   channel.warnings = {CheckOwnIdentity(parts_, *channel.config), CheckOwnTls(parts_, *channel.config)};
   std::erase(channel.warnings, "");
-  for (const std::string& warning : channel.warnings) log_.Warn("channel {}: {}", name, warning);
+  for (const std::string& warning : channel.warnings) log_.With("channel", name).Warn("channel {}: {}", name, warning);
 }
 
 std::vector<std::string> PeerChannels::CertificateWarnings(const std::string& name) const {
@@ -448,7 +450,7 @@ void PeerChannels::TakePart(const std::string& name) {
        .state = parts_.configuration.validation.enabled ? &parts_.data.state(name) : nullptr,
        .stopped = [this, name](const base::Error& reason) { Stop(name, reason); },
        .previous_private_store = &private_stores_[name]});
-  if (!joined) return log_.Error("channel {}: {}", name, joined.error().message);
+  if (!joined) return log_.With("channel", name).Error("channel {}: {}", name, joined.error().message);
   parts_.taking_part(name);
 }
 
@@ -499,7 +501,7 @@ Result<void> PeerChannels::Drop(const std::string& name) {
   channel.stop.request_stop();
   ForgetReason(name);
   End(name);
-  log_.Info("left channel {}: its ledger stays in {}", name, parts_.data.LedgerFolder(name));
+  log_.With("channel", name).Info("left channel {}: its ledger stays in {}", name, parts_.data.LedgerFolder(name));
   TellOpen();
   return {};
 }
@@ -511,7 +513,7 @@ void PeerChannels::Stop(const std::string& name, const base::Error& reason) {
                                  : fmt::format("repair its ledger in '{}', or remove that folder and join it again",
                                                parts_.data.LedgerFolder(name));
   base::Error error{reason.code, fmt::format("{}; {}", reason.message, remedy)};
-  log_.Error("channel {} is stopped: {}", name, error.message);
+  log_.With("channel", name).Error("channel {} is stopped: {}", name, error.message);
   StoppedGauge(parts_.environment.metrics, name).Set(1);
   stopped_.insert_or_assign(name, std::move(error));
   End(name);
@@ -528,7 +530,7 @@ void PeerChannels::End(const std::string& name) {
   if (std::exchange(channel.config, nullptr) == nullptr) return Settle(name);
   if (crypto_ != nullptr) crypto_->RemoveChannel(name);
   if (auto trusted = parts_.tls.SetChannel(name, {}); !trusted) {
-    log_.Error("channel {}: {}", name, trusted.error().message);
+    log_.With("channel", name).Error("channel {}: {}", name, trusted.error().message);
   }
   // The ledger may be what is calling, and be writing.
   channel.ledger->Close(lifetime_.Guard([this, name] {

@@ -15,6 +15,11 @@ set_tests_properties(allocator PROPERTIES LABELS unit ENVIRONMENT MALLOC_CONF=st
 
 add_library(refuse_sockets MODULE refuse_sockets.cc)
 add_test(NAME hosts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hosts_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:refuse_sockets>)
+add_test(NAME as_peer COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/as_peer_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} $<TARGET_FILE:refuse_sockets>)
+add_test(NAME first_process COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/first_process_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
+add_library(strict_token MODULE strict_token.cc)
+target_include_directories(strict_token SYSTEM PRIVATE ${P11KIT_INCLUDE_DIRS})
+add_test(NAME strict_token COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/strict_token_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR} $<TARGET_FILE:strict_token>)
 add_test(NAME scripts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts_test.sh ${PROJECT_SOURCE_DIR})
 add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
 add_test(NAME package COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_test.sh ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
@@ -22,13 +27,13 @@ add_test(NAME off_chain COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/off_chain_test.sh $<
 add_test(NAME files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/files_test.sh $<TARGET_FILE:grapevine> ${CMAKE_SOURCE_DIR})
 add_test(NAME take_over COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/take_over_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
 add_test(NAME image COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/image_test.sh $<TARGET_FILE:grapevine> ${PROJECT_SOURCE_DIR})
-set_tests_properties(hosts package off_chain files take_over image PROPERTIES LABELS loopback)
+set_tests_properties(hosts as_peer first_process strict_token package off_chain files take_over image PROPERTIES LABELS loopback)
 set_tests_properties(install PROPERTIES LABELS static COST 20)
 if(GRAPEVINE_JOIN_ROOMS AND MOLD)  # The other builds check the order of the libraries, with the system's linker.
   set_tests_properties(install PROPERTIES ENVIRONMENT LDFLAGS=-fuse-ld=mold)
 endif()
-set_tests_properties(off_chain PROPERTIES SKIP_RETURN_CODE 77)
-grapevine_extended(install package off_chain image)
+set_tests_properties(first_process strict_token off_chain PROPERTIES SKIP_RETURN_CODE 77)
+grapevine_extended(install package off_chain image strict_token)
 
 add_test(NAME monitoring COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.sh ${PROJECT_SOURCE_DIR})
 set_tests_properties(monitoring PROPERTIES LABELS static SKIP_RETURN_CODE 77)

@@ -148,7 +148,7 @@ TEST_F(ChaincodeHostTest, ABuilderGetsALargeFileWhole) {
   AddBuilder("wc -c < \"$1/source\" >&2\n");
   Start();
   Install(PackageOfType("golang", std::string(2'500'000, 'x')));
-  EXPECT_THAT(log_.lines, ::testing::Contains("INFO peer.externalbuilder.any: 2500000"));
+  EXPECT_THAT(log_.lines, ::testing::Contains("INFO peer.chaincode.externalbuilder.any: 2500000"));
 }
 
 TEST_F(ChaincodeHostTest, APortThatOtherMachinesReachWithoutTlsIsWarnedOf) {

@@ -397,7 +397,7 @@ TEST_F(DockerTest, AContainerThatExitsEarlyFailsTheLaunchAndItsOutputIsOnlyInThe
   Start();
   Install();
   StartContainer();
-  ASSERT_TRUE(Until([&] { return !log_.With("INFO peer.docker." + name_ + ": panic: a secret").empty(); }));
+  ASSERT_TRUE(Until([&] { return !log_.With("INFO peer.peer.chaincode." + name_ + ": panic: a secret").empty(); }));
   Exit(2);
   EXPECT_EQ(LaunchFailure(), "chaincode registration failed: container exited with 2");
   EXPECT_THAT(log_.With("WARN"), Contains(HasSubstr("its last lines: panic: a secret")));

@@ -193,5 +193,36 @@ TEST_F(LogOutputTest, NoCharacterControlsTheReadersTerminalOrBreaksJson) {
   EXPECT_TRUE(nlohmann::json::accept(lines_[0]));
 }
 
+TEST_F(LogOutputTest, RenamedLoggersHaveFabricsNamesBelowAnyOtherRoot) {
+  LogOutput output(Options());
+  for (const char* root : {"gossip", "gossip.peer0"}) {
+    const Logger log = Logger(&output, root).Named("comm").Renamed("peer");
+    log.Renamed("kvledger").Audit("a");
+    log.Renamed("gossip").Named("state").Audit("b");
+  }
+  using ::testing::EndsWith;
+  EXPECT_THAT(lines_, ElementsAre(EndsWith(" [kvledger] a\n"), EndsWith(" [gossip.state] b\n"),
+                                  EndsWith(" [gossip.peer0.kvledger] a\n"), EndsWith(" [gossip.peer0.state] b\n")));
+}
+
+TEST_F(LogOutputTest, FieldsFollowTheTextInEachFormat) {
+  for (const LogFormat format : {LogFormat::kJson, LogFormat::kLogfmt, LogFormat::kConsole}) {
+    LogOptions options = Options();
+    options.format = format;
+    LogOutput output(std::move(options));
+    const Logger log = Logger(&output, "a").With("channel", "old").With("channel", "c").Named("b");
+    log.With("error", "x \"y\"\n").With("time", 1500us).Info("text");
+  }
+  EXPECT_THAT(
+      lines_,
+      ElementsAre(R"({"level":"info","ts":1795390809.123,"name":"a.b","msg":"text","channel":"c",)"
+                  R"("error":"x \"y\"\n","time":0.001500000})"
+                  "\n",
+                  R"(ts=1795390809.123 level=info name=a.b msg="text" channel=c error="x \"y\"\n" time=0.001500000)"
+                  "\n",
+                  R"(2026-11-22T23:40:09.123Z INFO  [a.b] text error="x \"y\"\n" time=1.5ms)"
+                  "\n"));
+}
+
 }  // namespace
 }  // namespace grapevine::runtime

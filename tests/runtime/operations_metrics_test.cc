@@ -44,7 +44,7 @@ std::map<std::string, std::string> NamesInSource() {
   const std::regex literal(
       "(Get(Counter|Gauge|Histogram|TimeHistogram)\\(\\s*)?"
       "\"((gossip|grapevine|deliver|ledger|rpc|worker|operations|endorser|chaincode|dockercontroller|fabric|grpc|"
-      "logging|process|go)_[a-"
+      "logging|process|promhttp|go)_[a-"
       "z_]+)\"");
   const std::map<std::string, std::string> types = {
       {"", ""}, {"Counter", "counter"}, {"Gauge", "gauge"}, {"Histogram", "histogram"}, {"TimeHistogram", "histogram"}};

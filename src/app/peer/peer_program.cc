@@ -13,19 +13,21 @@
 namespace grapevine::app {
 namespace {
 
-// Scripts compare the line "Version" with releases of Fabric, so it names the one whose command line this is.
+// Scripts and tools compare the version with releases of Fabric, so `peer` names the one that it follows.
+constexpr const char* kFabricRelease = "3.1.5";
+
 base::Result<void> RunPeerVersion(PeerSession& session) {
-  constexpr std::string_view kFabricRelease = "v3.1.5";
   if (!session.arguments().empty()) return base::Fail(base::ErrorCode::kInvalid, "trailing args detected");
   utsname system{};
   uname(&system);
   const std::string_view machine = system.machine;
   const ProgramInfo& program = session.program();
-  fmt::print(session.out(),
-             "peer:\n Version: {}\n Commit SHA: {}\n Go version: none (Grapevine {})\n OS/Arch: linux/{}\n Chaincode:\n"
-             "  Base Docker Label: org.hyperledger.fabric\n  Docker Namespace: hyperledger\n\n",
-             kFabricRelease, program.commit.empty() ? "development build" : program.commit, program.version,
-             machine == "x86_64" ? "amd64" : (machine == "aarch64" ? "arm64" : machine));
+  fmt::print(
+      session.out(),
+      "peer:\n Version: v{}\n Commit SHA: {}\n Go version: none (Grapevine {})\n OS/Arch: linux/{}\n Chaincode:\n"
+      "  Base Docker Label: org.hyperledger.fabric\n  Docker Namespace: hyperledger\n\n",
+      kFabricRelease, program.commit.empty() ? "development build" : program.commit, program.version,
+      machine == "x86_64" ? "amd64" : (machine == "aarch64" ? "arm64" : machine));
   return {};
 }
 
@@ -94,7 +96,8 @@ int RunPeerProgram(const ProgramInfo& program, std::vector<std::string> words, s
   if (parsed && parsed->command().name == "node") {
     std::vector<std::string> arguments = parsed->arguments();
     arguments.insert(arguments.begin(), "node");
-    return RunCommandLine(program, std::move(arguments), out, err);
+    return RunCommandLine({.version = program.version, .commit = program.commit, .fabric_release = kFabricRelease},
+                          std::move(arguments), out, err);
   }
   if (parsed && (parsed->command().run == nullptr || parsed->Bool("help"))) {
     return ShowPeerHelp(*parsed, &parsed->command() == &root, out, err);

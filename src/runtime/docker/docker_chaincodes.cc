@@ -45,8 +45,7 @@ struct DockerChaincodes::Attempt {
 
 DockerChaincodes::DockerChaincodes(const base::Environment& environment, base::IoLoop& loop, base::Workers& resolvers,
                                    config::Configuration configuration, OpenPort open_port)
-    : environment_{environment.executor, environment.workers, environment.random, environment.metrics,
-                   environment.log.Named("docker")},
+    : environment_(base::WithLogger(environment, "dockercontroller")),
       configuration_(std::move(configuration)),
       open_port_(std::move(open_port)),
       client_(loop, resolvers, configuration_.docker),
@@ -123,7 +122,7 @@ Result<void> DockerChaincodes::StartContainer(const std::shared_ptr<Attempt>& at
     plan.archive = base::Bytes(std::move(*files));
   }
   if (configuration_.docker.attach_stdout) {
-    plan.said = LogProgram(environment_.executor, environment_.log.Named(plan.name));
+    plan.said = LogProgram(environment_.executor, environment_.log.Renamed("peer.chaincode").Named(plan.name));
   }
   const std::weak_ptr weak(attempt);
   attempt->registration =

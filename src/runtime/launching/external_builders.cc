@@ -42,7 +42,7 @@ ExternalBuilders::ExternalBuilders(const base::Environment& environment, base::P
       processes_(processes),
       folder_(std::move(folder)),
       service_builder_(NameOfServiceBuilder(builders)) {
-  environment_.log = environment_.log.Named("externalbuilder");
+  environment_.log = environment_.log.Renamed("chaincode.externalbuilder");
   static_cast<void>(RemoveFolder(folder_ + kUnfinished));
   RemoveRunFolders(folder_);
   for (const config::ExternalBuilder& builder : builders) {

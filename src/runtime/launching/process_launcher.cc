@@ -94,7 +94,8 @@ void ProcessLauncher::Start(const std::shared_ptr<Attempt>& attempt, const std::
   const std::string label = package.id.substr(0, package.id.rfind(':'));
   attempt->process = processes_.Start(
       ProgramOf(package.builder, "run", {package.build.folder + "/bld", run_folder}),
-      LogProgram(environment_.executor, environment_.log.Named(package.builder.name).Named(label)),
+      LogProgram(environment_.executor,
+                 environment_.log.Renamed("chaincode.externalbuilder").Named(package.builder.name).Named(label)),
       [registered, weak = std::weak_ptr(attempt), builder = package.builder.name](const Result<void>& ended) {
         const std::string how = ended ? "exit status 0" : ended.error().message;
         if (*registered != nullptr) return (*registered)->ExplainEnd("its process has ended: " + how);

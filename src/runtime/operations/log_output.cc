@@ -4,12 +4,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
-#include <cerrno>
 #include <utility>
 
 #include "base/characters.h"
+#include "base/duration.h"
 #include "base/utc_time.h"
+#include "runtime/platform/log_writer.h"
 
 namespace grapevine::runtime {
 
@@ -17,15 +17,6 @@ using base::LogLevel;
 using base::WallTime;
 
 namespace {
-
-void WriteToStandardError(std::string_view line) {
-  while (!line.empty()) {
-    const auto written = write(STDERR_FILENO, line.data(), line.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return;
-    line.remove_prefix(static_cast<std::size_t>(written));
-  }
-}
 
 WallTime SystemNow() { return std::chrono::system_clock::now(); }
 
@@ -49,45 +40,52 @@ void AppendEscaped(std::string& output, std::string_view text, bool json) {
   }
 }
 
-std::string ConsoleLine(WallTime now, LogLevel level, std::string_view logger, std::string_view text) {
-  std::string name = LowerName(level);
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  std::string line = fmt::format("{} {:<5} [{}] ", base::FormatRfc3339Milliseconds(now), name, logger);
-  AppendEscaped(line, text, false);
-  return line + "\n";
+void AppendQuoted(std::string& output, std::string_view text) {
+  output += '"';
+  AppendEscaped(output, text, true);
+  output += '"';
 }
 
-std::string JsonLine(WallTime now, LogLevel level, std::string_view logger, std::string_view text) {
-  const auto milliseconds = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch()).count();
-  std::string line = fmt::format(R"({{"level":"{}","ts":{}.{:03},"name":")", LowerName(level), milliseconds / 1000,
-                                 milliseconds % 1000);
-  AppendEscaped(line, logger, true);
-  line += R"(","msg":")";
-  AppendEscaped(line, text, true);
-  return line + "\"}\n";
-}
-
-std::string LogfmtLine(WallTime now, LogLevel level, std::string_view logger, std::string_view text) {
-  const auto milliseconds = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch()).count();
-  std::string line = fmt::format("ts={}.{:03} level={} name={} msg=\"", milliseconds / 1000, milliseconds % 1000,
-                                 LowerName(level), logger);
-  AppendEscaped(line, text, true);
-  return line + "\"\n";
-}
-
-std::string FormatLine(LogFormat format, WallTime now, LogLevel level, std::string_view logger, std::string_view text) {
-  switch (format) {
-    case LogFormat::kJson:
-      return JsonLine(now, level, logger, text);
-    case LogFormat::kLogfmt:
-      return LogfmtLine(now, level, logger, text);
-    case LogFormat::kConsole:
-      break;
+// A duration is a number of seconds in the structured formats, as at Fabric.
+void AppendLogField(std::string& line, LogFormat format, const base::LogField& field) {
+  const bool is_json = format == LogFormat::kJson;
+  if (format == LogFormat::kConsole && (field.key == "channel" || field.key == "txID")) return;
+  line += is_json ? ",\"" + field.key + "\":" : " " + field.key + "=";
+  if (const auto* const duration = std::get_if<base::Duration>(&field.value)) {
+    line += format == LogFormat::kConsole ? base::FormatDuration(*duration)
+                                          : fmt::format("{:.9f}", std::chrono::duration<double>(*duration).count());
+    return;
   }
-  return ConsoleLine(now, level, logger, text);
+  const auto& text = std::get<std::string>(field.value);
+  const auto is_plain = [](char c) { return c > ' ' && c <= '~' && c != '"' && c != '=' && c != '\\'; };
+  if (is_json || !std::ranges::all_of(text, is_plain)) return AppendQuoted(line, text);
+  line += text;
 }
 
 }  // namespace
+
+std::string FormatLogEntry(LogFormat format, WallTime now, LogLevel level, std::string_view logger,
+                           std::string_view text, std::span<const base::LogField> fields) {
+  const auto milliseconds = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch()).count();
+  std::string line;
+  if (format == LogFormat::kJson) {
+    line = fmt::format(R"({{"level":"{}","ts":{}.{:03},"name":)", LowerName(level), milliseconds / 1000,
+                       milliseconds % 1000);
+    AppendQuoted(line, logger);
+    line += R"(,"msg":)";
+    AppendQuoted(line, text);
+  } else if (format == LogFormat::kLogfmt) {
+    line = fmt::format("ts={}.{:03} level={} name={} msg=", milliseconds / 1000, milliseconds % 1000, LowerName(level),
+                       logger);
+    AppendQuoted(line, text);
+  } else {
+    line = fmt::format("{} {:<5} [{}] ", base::FormatRfc3339Milliseconds(now),
+                       base::ToString(std::min(level, LogLevel::kError)), logger);
+    AppendEscaped(line, text, false);
+  }
+  for (const base::LogField& field : fields) AppendLogField(line, format, field);
+  return line + (format == LogFormat::kJson ? "}\n" : "\n");
+}
 
 base::Result<LogFormat> ParseLogFormat(std::string_view text) {
   if (text == "json") return LogFormat::kJson;
@@ -100,19 +98,31 @@ base::Result<LogFormat> ParseLogFormat(std::string_view text) {
 LogOutput::LogOutput(LogOptions options)
     : format_(options.format),
       limits_(options.limits),
-      write_(options.write ? std::move(options.write) : WriteToStandardError),
+      write_(std::move(options.write)),
+      standard_error_(write_ ? nullptr : std::make_unique<LogWriter>(STDERR_FILENO, limits_.max_waiting_bytes)),
       now_(options.now ? std::move(options.now) : SystemNow),
       lowest_(options.spec.lowest()),
+      logs_calls_(options.spec.LevelOf(kCallLogger) <= LogLevel::kInfo),
       spec_(std::move(options.spec)),
       period_start_(now_()) {}
 
 LogOutput::~LogOutput() {
   const std::lock_guard lock(mutex_);
+  if (standard_error_ == nullptr) {
+    EndPeriod(now_());
+    return;
+  }
+  // A full buffer would drop the last lines, so they wait for the earlier ones.
+  const auto end = std::chrono::steady_clock::now() + limits_.exit_wait;
+  standard_error_->Flush(end);
   EndPeriod(now_());
+  AnnounceDropped(now_());
+  standard_error_->Flush(end);
 }
 
 bool LogOutput::Enabled(LogLevel level, std::string_view logger) const {
   if (level < lowest_.load(std::memory_order_relaxed)) return false;
+  if (logger == kCallLogger && !logs_calls_.load(std::memory_order_relaxed)) return false;
   if (level < LogLevel::kOff) checked_[static_cast<std::size_t>(level)].fetch_add(1, std::memory_order_relaxed);
   const std::lock_guard lock(mutex_);
   return level >= spec_.LevelOf(logger);
@@ -139,9 +149,16 @@ void LogOutput::Write(LogLevel level, std::string_view logger, std::string_view 
   WriteAt(now_(), level, logger, line);
 }
 
+void LogOutput::WriteWithFields(LogLevel level, std::string_view logger, std::string_view line,
+                                std::span<const base::LogField> fields) {
+  const std::lock_guard lock(mutex_);
+  WriteAt(now_(), level, logger, line, fields);
+}
+
 void LogOutput::SetSpec(LogSpec spec) {
   const std::lock_guard lock(mutex_);
   lowest_.store(spec.lowest(), std::memory_order_relaxed);
+  logs_calls_.store(spec.LevelOf(kCallLogger) <= LogLevel::kInfo, std::memory_order_relaxed);
   spec_ = std::move(spec);
 }
 
@@ -165,6 +182,7 @@ void LogOutput::ShowIn(base::Metrics& metrics) const {
         checked_[i].load(std::memory_order_relaxed));
     set(metrics.GetCounter("logging_entries_written", "Log lines written.", labels), written_[i]);
   }
+  set(metrics.GetCounter("logging_entries_dropped", "Log lines that standard error did not take."), dropped_);
 }
 
 LogSpec LogOutput::spec() const {
@@ -174,6 +192,7 @@ LogSpec LogOutput::spec() const {
 
 void LogOutput::WriteSummaries() {
   const std::lock_guard lock(mutex_);
+  AnnounceDropped(now_());
   EndPeriodIfOver(now_());
 }
 
@@ -194,13 +213,29 @@ void LogOutput::EndPeriod(WallTime now) {
   period_start_ = now;
 }
 
-void LogOutput::WriteAt(WallTime now, LogLevel level, std::string_view logger, std::string_view line) {
+void LogOutput::WriteAt(WallTime now, LogLevel level, std::string_view logger, std::string_view line,
+                        std::span<const base::LogField> fields) {
   if (level >= LogLevel::kWarn) {
     serious_.push_back({.number = ++last_serious_, .level = level, .text = std::string(line)});
     if (serious_.size() > limits_.serious_lines) serious_.pop_front();
   }
+  const std::string entry = FormatLogEntry(format_, now, level, logger, line, fields);
+  AnnounceDropped(now);
+  if (standard_error_ == nullptr) {
+    write_(entry);
+  } else if (announced_ < dropped_ || !standard_error_->Write(entry)) {  // No line overtakes the announcement.
+    ++dropped_;
+    return;
+  }
   if (level < LogLevel::kOff) ++written_[static_cast<std::size_t>(level)];
-  write_(FormatLine(format_, now, level, logger, line));
+}
+
+// The line is written whatever the levels are: it stands where the others are missing.
+void LogOutput::AnnounceDropped(WallTime now) {
+  if (announced_ == dropped_) return;
+  const std::string text =
+      fmt::format("{} lines were dropped, because standard error did not take them", dropped_ - announced_);
+  if (standard_error_->Write(FormatLogEntry(format_, now, LogLevel::kWarn, "log", text))) announced_ = dropped_;
 }
 
 }  // namespace grapevine::runtime

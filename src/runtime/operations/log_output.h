@@ -11,7 +11,9 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,10 +29,16 @@ namespace grapevine::runtime {
 
 using namespace std::chrono_literals;  // NOLINT
 
+class LogWriter;
+
 enum class LogFormat { kConsole, kJson, kLogfmt };
 // FABRIC_LOGGING_FORMAT: "json", "logfmt"; empty or one of Fabric's patterns ("%{...}"), whose content is not looked
 // at, is kConsole. Error kInvalid.
 base::Result<LogFormat> ParseLogFormat(std::string_view text);
+
+// Formats one line, with its line feed. The console leaves out the fields `channel` and `txID`, which the texts name.
+std::string FormatLogEntry(LogFormat format, base::WallTime now, base::LogLevel level, std::string_view logger,
+                           std::string_view text, std::span<const base::LogField> fields = {});
 
 // An attack must not fill the disk: of one cause (logger and format string) only so many lines in a period are written;
 // the others are counted, and the count is written when the period is over.
@@ -38,8 +46,10 @@ struct LogLimits {
   std::uint32_t lines_per_cause = 100;
   std::uint32_t debug_lines_per_cause = 10000;  // an operator who debugs wants to see much
   base::Duration period = 10s;
-  std::size_t max_causes = 4096;    // remembered in a period; further ones share one bound
-  std::size_t serious_lines = 100;  // kept for SeriousAfter
+  std::size_t max_causes = 4096;              // remembered in a period; further ones share one bound
+  std::size_t serious_lines = 100;            // kept for SeriousAfter
+  std::size_t max_waiting_bytes = 4UL << 20;  // Lines wait while standard error is blocked; further ones are dropped.
+  base::Duration exit_wait = 3s;              // The destructor waits so long for those lines.
 };
 
 struct LogOptions {
@@ -58,8 +68,9 @@ struct SeriousLine {
   std::string text;
 };
 
-// Shared by all loggers, executors and threads of the process; must outlive them. Never throws; a line that cannot be
-// written is lost. Control characters of texts, which may come from remote peers, are escaped: one event, one line.
+// Shared by all loggers, executors and threads of the process; must outlive them. Never throws, and never waits for a
+// reader of standard error; a line that cannot be written or kept is dropped, counted and announced. Control characters
+// of texts, which may come from remote peers, are escaped: one event, one line.
 class LogOutput final : public base::LogSink {
  public:
   explicit LogOutput(LogOptions options = {});
@@ -68,6 +79,8 @@ class LogOutput final : public base::LogSink {
   bool Enabled(base::LogLevel level, std::string_view logger) const override;
   bool Admit(base::LogLevel level, std::string_view logger, std::string_view format) override;
   void Write(base::LogLevel level, std::string_view logger, std::string_view line) override;
+  void WriteWithFields(base::LogLevel level, std::string_view logger, std::string_view line,
+                       std::span<const base::LogField> fields) override;
 
   // Sets the specification for all threads.
   void SetSpec(LogSpec spec);
@@ -94,13 +107,17 @@ class LogOutput final : public base::LogSink {
 
   void EndPeriodIfOver(base::WallTime now);
   void EndPeriod(base::WallTime now);
-  void WriteAt(base::WallTime now, base::LogLevel level, std::string_view logger, std::string_view line);
+  void WriteAt(base::WallTime now, base::LogLevel level, std::string_view logger, std::string_view line,
+               std::span<const base::LogField> fields = {});
+  void AnnounceDropped(base::WallTime now);
 
   const LogFormat format_;
   const LogLimits limits_;
   const std::function<void(std::string_view)> write_;
+  const std::unique_ptr<LogWriter> standard_error_;  // null if there is `write_`
   const std::function<base::WallTime()> now_;
   std::atomic<base::LogLevel> lowest_;  // below it nothing is enabled, without a lock
+  std::atomic<bool> logs_calls_;        // Every call asks whether kCallLogger is enabled.
   mutable std::array<std::atomic<std::uint64_t>, kLevels> checked_{};
 
   mutable std::mutex mutex_;  // guards what follows
@@ -110,6 +127,8 @@ class LogOutput final : public base::LogSink {
   std::deque<SeriousLine> serious_;
   std::uint64_t last_serious_ = 0;
   std::array<std::uint64_t, kLevels> written_{};
+  std::uint64_t dropped_ = 0;
+  std::uint64_t announced_ = 0;  // of the dropped lines
 };
 
 }  // namespace grapevine::runtime

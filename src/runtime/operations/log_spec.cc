@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 #include "base/ascii.h"
@@ -35,6 +36,33 @@ bool IsLoggerName(std::string_view name) {
   return std::ranges::all_of(Split(name, '.'), [](std::string_view part) {
     return !part.empty() && std::ranges::all_of(part, IsNameCharacter);
   });
+}
+
+// Returns the present names of the loggers that earlier releases had under `name`.
+std::vector<std::string> PresentLoggerNames(std::string_view name) {
+  static constexpr std::pair<std::string_view, std::string_view> kRenamed[] = {
+      {"gossip.blocksprovider", "peer.blocksprovider"},
+      {"gossip.deliver", "common.deliver"},
+      {"gossip.docker", "dockercontroller"},
+      {"gossip.docker", "peer.chaincode"},
+      {"gossip.endorser", "endorser"},
+      {"gossip.externalbuilder", "chaincode.externalbuilder"},
+      {"gossip.gateway", "gateway"},
+      {"gossip.kvledger", "kvledger"},
+      {"node", "nodeCmd"},
+      {"orderer.deliver", "orderer.common.deliver"}};
+  std::vector<std::string> names;
+  for (const auto& [former, present] : kRenamed) {
+    if (name == former || name.starts_with(std::string(former) + ".")) {
+      names.push_back(std::string(present).append(name.substr(former.size())));
+    }
+  }
+  // A chaincode's output was logged under gossip.BUILDER.LABEL, and a builder can have any name.
+  constexpr std::string_view kGossip = "gossip.";
+  if (names.empty() && name.starts_with(kGossip) && name != kGossip) {
+    names.push_back(std::string("chaincode.externalbuilder.").append(name.substr(kGossip.size())));
+  }
+  return names;
 }
 
 }  // namespace
@@ -84,17 +112,22 @@ Result<LogSpec> ParseLogSpec(std::string_view text) {
       spec.loggers_[std::string(logger)] = *level;
     }
   }
+  for (const auto& [name, level] : spec.loggers_) {
+    spec.thresholds_[name] = level.threshold;
+    for (std::string& present : PresentLoggerNames(name)) spec.thresholds_.emplace(std::move(present), level.threshold);
+  }
   return spec;
 }
 
 LogLevel LogSpec::LevelOf(std::string_view logger) const {
-  if (loggers_.empty()) return default_level_.threshold;
-  if (const auto exact = loggers_.find(std::string(logger) + "."); exact != loggers_.end())
-    return exact->second.threshold;
+  LogLevel otherwise = default_level_.threshold;
+  if (otherwise == LogLevel::kInfo && logger == kCallLogger) otherwise = LogLevel::kWarn;
+  if (thresholds_.empty()) return otherwise;
+  if (const auto exact = thresholds_.find(std::string(logger) + "."); exact != thresholds_.end()) return exact->second;
   for (;;) {
-    if (const auto found = loggers_.find(logger); found != loggers_.end()) return found->second.threshold;
+    if (const auto found = thresholds_.find(logger); found != thresholds_.end()) return found->second;
     const auto period = logger.rfind('.');
-    if (period == std::string_view::npos) return default_level_.threshold;
+    if (period == std::string_view::npos) return otherwise;
     logger = logger.substr(0, period);
   }
 }

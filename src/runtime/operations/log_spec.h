@@ -6,6 +6,7 @@
 //
 // Levels, in any case: DEBUG or PAYLOAD, INFO or NOTICE, WARN or WARNING, ERROR or CRITICAL, DPANIC, PANIC, FATAL.
 // Nothing here is logged above ERROR, so that the last three silence a logger. Nothing between two colons is INFO.
+// The names that loggers had in earlier releases, such as gossip.kvledger, select them too.
 #pragma once
 
 #include <functional>
@@ -17,6 +18,9 @@
 #include "base/result.h"
 
 namespace grapevine::runtime {
+
+// This logger has a line for each call, at INFO. The default level INFO does not select it.
+inline constexpr std::string_view kCallLogger = "comm.grpc.server";
 
 // Returns the name that specifications and log lines have for the level.
 const char* NameOf(base::LogLevel level);
@@ -46,7 +50,8 @@ class LogSpec {
   static base::Result<Level> ParseLevel(std::string_view name);
 
   Level default_level_;
-  std::map<std::string, Level, std::less<>> loggers_;
+  std::map<std::string, Level, std::less<>> loggers_;              // as they were written
+  std::map<std::string, base::LogLevel, std::less<>> thresholds_;  // also by the present names of renamed loggers
 };
 
 // An empty text is "info". Error kInvalid: names the part that cannot be read, and what would be right.

@@ -54,7 +54,7 @@ bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD
 
 OperationsHandler::OperationsHandler(const base::Executor& executor, OperationsSources sources)
     : executor_(executor), sources_(std::move(sources)), process_(executor.WallNow()) {
-  ShowVersion(sources_.version, sources_.metrics);
+  ShowVersion(sources_.version, sources_.metrics, sources_.fabric_release);
 }
 
 void OperationsHandler::CountRefused(const std::string& reason) {
@@ -108,8 +108,12 @@ OperationsResponse OperationsHandler::Metrics() {
   if (sources_.update_metrics) sources_.update_metrics();
   const base::Metrics& metrics = sources_.metrics;
   sources_.log.ShowIn(sources_.metrics);
-  return {
-      .content_type = kPrometheusContentType, .body = PrometheusText(metrics) + process_.ToText(metrics), .allow = {}};
+  sources_.metrics.GetGauge("promhttp_metric_handler_requests_in_flight", "Scrapes that are being served.").Set(1);
+  base::Counter& scrapes =
+      sources_.metrics.GetCounter("promhttp_metric_handler_requests_total", "Scrapes served.", {{"code", "200"}});
+  std::string body = PrometheusText(metrics) + process_.ToText(metrics);
+  scrapes.Add();
+  return {.content_type = kPrometheusContentType, .body = std::move(body), .allow = {}};
 }
 
 OperationsResponse OperationsHandler::Health(const std::function<std::vector<FailedCheck>()>& check,
@@ -124,7 +128,11 @@ OperationsResponse OperationsHandler::Health(const std::function<std::vector<Fai
 }
 
 OperationsResponse OperationsHandler::Version() const {
-  return AsJson(200, {{"CommitSHA", sources_.commit}, {"Version", sources_.version}});
+  if (sources_.fabric_release.empty())
+    return AsJson(200, {{"CommitSHA", sources_.commit}, {"Version", sources_.version}});
+  return AsJson(
+      200,
+      {{"CommitSHA", sources_.commit}, {"Version", sources_.fabric_release}, {"GrapevineVersion", sources_.version}});
 }
 
 OperationsResponse OperationsHandler::Network(const OperationsRequest& request) const {

@@ -49,6 +49,8 @@ struct OperationsSources {
   // These answer GET and HEAD of their paths in the handler's place, for the clients that may see the page. Only
   // development networks have them.
   std::map<std::string, Route> routes = {};
+  // If set, /version and fabric_version give this release of Fabric, and /version has `version` beside it.
+  std::string fabric_release = {};
 };
 
 struct OperationsRequest {

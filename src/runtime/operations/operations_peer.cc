@@ -93,7 +93,8 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .commit = std::move(program.commit),
           .network = [network](std::string_view since) { return network->Answer(since); },
           .find_troubles = [&peer] { return CheckHealth(peer); },
-          .update_metrics = [&peer] { ShowTroubles(peer); }};
+          .update_metrics = [&peer] { ShowTroubles(peer); },
+          .fabric_release = std::move(program.fabric_release)};
 }
 
 OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {

@@ -25,6 +25,7 @@ void ShowTroubles(Peer& peer);
 struct ProgramVersion {
   std::string version;
   std::string commit;
+  std::string fabric_release = {};  // as in OperationsSources
 };
 
 // What the endpoint shows of a peer. Loop, peer and log must outlive it.

@@ -123,8 +123,12 @@ std::string ProcessMetrics::ToText(const base::Metrics& metrics) const {
   return text;
 }
 
-void ShowVersion(const std::string& version, base::Metrics& metrics) {
-  metrics.GetGauge("fabric_version", "The version of this program.", {{"version", version}}).Set(1);
+void ShowVersion(const std::string& version, base::Metrics& metrics, const std::string& fabric_release) {
+  metrics.GetGauge("grapevine_version", "The version of this program.", {{"version", version}}).Set(1);
+  metrics
+      .GetGauge("fabric_version", "The version that /version gives.",
+                {{"version", fabric_release.empty() ? version : fabric_release}})
+      .Set(1);
 }
 
 }  // namespace grapevine::runtime

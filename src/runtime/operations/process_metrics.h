@@ -30,7 +30,7 @@ class ProcessMetrics {
   double start_seconds_ = 0;  // since 1970; 0: unknown
 };
 
-// fabric_version.
-void ShowVersion(const std::string& version, base::Metrics& metrics);
+// Sets grapevine_version, and fabric_version, which gives `fabric_release` unless that is empty.
+void ShowVersion(const std::string& version, base::Metrics& metrics, const std::string& fabric_release = {});
 
 }  // namespace grapevine::runtime

@@ -20,7 +20,8 @@ base::Result<std::unique_ptr<StartupEndpoint>> StartupEndpoint::Listen(const con
                                           .check_health = [] { return std::vector<FailedCheck>(); },
                                           .version = std::move(program.version),
                                           .commit = std::move(program.commit),
-                                          .find_troubles = find_troubles});
+                                          .find_troubles = find_troubles,
+                                          .fabric_release = std::move(program.fabric_release)});
   if (!server) return std::unexpected(server.error());
   endpoint->server_ = std::move(*server);
   endpoint->thread_ = std::jthread([&loop = endpoint->loop_] { loop.Run(); });

@@ -129,7 +129,7 @@ refused() { # refused NAME PATTERN: its installation fails so, and leaves nothin
 is_building() { [ -n "$(podman ps "${1:---all}" --quiet --filter "name=build-$PREFIX-")" ]; }
 hanging_build() {
   become node CORE_CHAINCODE_JAVA_RUNTIME=lab-javaenv CORE_CHAINCODE_INSTALLTIMEOUT=15s CORE_VM_DOCKER_ATTACHSTDOUT=true &&
-    refused java 'longer than chaincode.installTimeout.*resolving dependencies' && gives_its_name js1 && logged $SUBJECT "docker.$(container_of js1).*main.js"
+    refused java 'longer than chaincode.installTimeout.*resolving dependencies' && gives_its_name js1 && logged $SUBJECT "peer.chaincode.$(container_of js1).*main.js"
 }
 missing_image() { # The orderer's operations port stands for a registry that lacks the image.
   become node "CORE_CHAINCODE_JAVA_RUNTIME=$ORDERER_OPS/javaenv:1" && refused java 'lacks the image .* that chaincode.java.runtime names'
