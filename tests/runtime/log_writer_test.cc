@@ -120,7 +120,7 @@ TEST_F(StalledLogTest, AnAbortWaitsForTheLinesAndThenHasItsEarlierEffect) {
     static auto* const writer = new LogWriter(STDERR_FILENO, kWaitingLogBytes);
     std::signal(SIGABRT, [](int) { _exit(writer->Flush({}) ? 0 : 1); });
     writer->Write("last words\n");
-    const auto reading = ReadLogToItsEnd(reader);
+    [[maybe_unused]] const auto reading = ReadLogToItsEnd(reader);
     std::abort();
   };
   EXPECT_EXIT(run(), ::testing::ExitedWithCode(0), "");
