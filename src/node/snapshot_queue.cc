@@ -154,8 +154,7 @@ void SnapshotQueue::MakeNext(const std::string& name) {
     SnapshotLogger(environment_, name)
         .Warn(
             "channel {}: the snapshot of block {} was not complete when the peer stopped: cancel its request, and ask "
-            "for "
-            "another",
+            "for another",
             name, block);
   }
   Hold(channel);

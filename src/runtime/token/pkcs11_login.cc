@@ -18,8 +18,8 @@ using base::Result;
 
 namespace {
 
-constexpr std::size_t kMaxFoundKeys =
-    256;  // All keys of an organisation may have the same AltID, and a YubiHSM holds so many.
+// All keys of an organisation may have the same AltID, and a YubiHSM holds so many.
+constexpr std::size_t kMaxFoundKeys = 256;
 constexpr std::size_t kMaxAttributeBytes = 1024;
 constexpr std::size_t kMaxTokenSignatureBytes = 132;  // P-521
 
