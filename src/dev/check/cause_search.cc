@@ -87,7 +87,8 @@ std::variant<std::string, Trial> SearchCause(const std::vector<TrialResult>& res
     std::size_t shown = 0;
     for (; shown < effort.confirmations; ++shown) {
       if (results.size() == next) return trial;
-      if (is_usual(next++) || (cause == kMemoryCause && !is_changed(results[next - 1].replays.front()))) break;
+      const std::size_t tried = next++;
+      if (is_usual(tried) || (cause == kMemoryCause && !is_changed(results[tried].replays.front()))) break;
     }
     if (shown == 0) continue;
     if (shown < effort.confirmations) break;

@@ -166,7 +166,8 @@ class LeakSearch {
 
   // Looks for `"price": 7`, `price=7` and the like, in any case.
   bool HasAmount(ByteView text, const std::string& name, double amount) {
-    if ((searched_ += 1 + text.size()) > kMaxLeakSearchBytes) return false;
+    searched_ += 1 + text.size();
+    if (searched_ > kMaxLeakSearchBytes) return false;
     const std::string lower = base::ToLower(text);
     for (std::size_t at = lower.find(name); at != std::string::npos; at = lower.find(name, at + 1)) {
       const std::size_t number = text.find_first_not_of(R"("'\:= )", at + name.size());
