@@ -19,7 +19,8 @@ namespace grapevine::runtime {
 namespace {
 
 constexpr std::size_t kWaitingLogBytes = 20'000;
-constexpr auto kNoEndOfFlush = std::chrono::steady_clock::time_point::max();
+// The clock counts from the start of the machine. With conda-forge's library, a wait until its maximum spins.
+constexpr std::chrono::steady_clock::time_point kNoEndOfFlush{std::chrono::years(20)};
 
 // The line is longer than what a pipe takes in one piece.
 std::string NumberedLogLine(std::size_t number) { return std::to_string(number) + std::string(5'000, '.') + "\n"; }
