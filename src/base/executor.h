@@ -9,7 +9,7 @@
 namespace grapevine::base {
 
 using Duration = std::chrono::nanoseconds;
-using namespace std::chrono_literals;  // NOLINT: 10ms, 3s in every room
+using namespace std::chrono_literals;  // NOLINT: 10ms, 3s in every library
 
 // Steady time since an arbitrary start. The clock type exists only to make the type distinct: nobody can call now().
 struct SteadyClock {

@@ -1,4 +1,4 @@
-// Files and the ordered index: the only way to the disk for rooms that must not reach it by themselves.
+// Files and the ordered index: the only way to the disk for libraries that must not reach it by themselves.
 //
 // Real: runtime::PosixFileSystem and runtime::LevelDbIndex. Simulated: simulation::SimulatedDisk (crashes, torn writes,
 // full disks). All calls are synchronous and may take long: call them from a worker job (base::Workers), or at start

@@ -1,4 +1,4 @@
-// File descriptors on the executor: what the rpc room needs of the event loop.
+// File descriptors on the executor: what the rpc library needs of the event loop.
 #pragma once
 
 #include <functional>

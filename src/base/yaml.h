@@ -1,4 +1,4 @@
-// YAML as people write it. Rooms that include this link yaml-cpp.
+// YAML as people write it. Libraries that include this link yaml-cpp.
 #pragma once
 
 #include <yaml-cpp/yaml.h>

@@ -1,4 +1,4 @@
-// Fabric's metrics of running chaincodes. Internal to the room.
+// Fabric's metrics of running chaincodes. Internal to the library.
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// Members of the JSON files in packages, found as Go's library finds them. Internal to the room.
+// Members of the JSON files in packages, found as Go's library finds them. Internal to the library.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// How an installed package becomes a running chaincode: the outside of this room.
+// How an installed package becomes a running chaincode: the outside of this library.
 #pragma once
 
 #include <functional>

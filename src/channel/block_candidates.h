@@ -1,4 +1,4 @@
-// Blocks that have come and are being verified. Internal to the room.
+// Blocks that have come and are being verified. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-// Asks other peers for blocks that push has missed, without waiting for the next round of pull. Internal to the room.
+// Asks other peers for blocks that push has missed, without waiting for the next round of pull. Internal to the
+// library.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// The newest verified blocks of a channel. Internal to the room.
+// The newest verified blocks of a channel. Internal to the library.
 #pragma once
 
 #include <cstdint>

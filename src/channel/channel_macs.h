@@ -1,4 +1,4 @@
-// Finds the joined channel that a MAC stands for. Internal to the room.
+// Finds the joined channel that a MAC stands for. Internal to the library.
 #pragma once
 
 #include <cstddef>

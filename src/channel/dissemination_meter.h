@@ -1,4 +1,4 @@
-// How long blocks take to reach this node by gossip. Internal to the room.
+// How long blocks take to reach this node by gossip. Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Registers Fabric's private data metrics before `privatedata` and `follower` first measure them. Internal to the room.
+// Registers Fabric's private data metrics before `privatedata` and `follower` first measure them. Internal to the
+// library.
 #pragma once
 
 #include <string>

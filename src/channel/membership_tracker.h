@@ -1,4 +1,4 @@
-// Tells operators who is in a channel. Internal to the room.
+// Tells operators who is in a channel. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,5 @@
-// What this node says of itself in a channel, signed (docs/protocol/dissemination.md#state-info). Internal to the room.
+// What this node says of itself in a channel, signed (docs/protocol/dissemination.md#state-info). Internal to the
+// library.
 #pragma once
 
 #include <cstdint>

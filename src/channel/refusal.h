@@ -1,4 +1,4 @@
-// Remote input that a channel ignores, counted by reason. Internal to the room.
+// Remote input that a channel ignores, counted by reason. Internal to the library.
 #pragma once
 
 #include "base/metrics.h"

@@ -1,4 +1,4 @@
-// The newest state info of each peer of a channel. Internal to the room.
+// The newest state info of each peer of a channel. Internal to the library.
 #pragma once
 
 #include <cstddef>

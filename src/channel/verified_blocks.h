@@ -1,4 +1,4 @@
-// The block sink for programs that keep the chain themselves. Internal to the room.
+// The block sink for programs that keep the chain themselves. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Incoming streams until they have authenticated. Internal to the room.
+// Incoming streams until they have authenticated. Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Acknowledged sends: which peers must acknowledge which message, and which have. Internal to the room.
+// Acknowledged sends: which peers must acknowledge which message, and which have. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What every part of the communication layer works with. Internal to the room.
+// What every part of the communication layer works with. Internal to the library.
 #pragma once
 
 #include <array>

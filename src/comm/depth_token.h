@@ -1,4 +1,4 @@
-// A queued message's part of a queue depth gauge. Internal to the room.
+// A queued message's part of a queue depth gauge. Internal to the library.
 #pragma once
 
 #include <utility>

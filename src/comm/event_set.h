@@ -1,5 +1,5 @@
 // Events about peers that are told once per PKI-ID, however often they happen before anybody listens. Internal to the
-// room.
+// library.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Mutual authentication on a fresh stream, in both roles (docs/protocol/connections.md#handshake; R1 to R3: #r1).
-// Internal to the room.
+// Internal to the library.
 #pragma once
 
 #include <cstdint>

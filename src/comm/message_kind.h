@@ -1,4 +1,4 @@
-// The type of a message, before decoding and after, for lanes and metrics. Internal to the room.
+// The type of a message, before decoding and after, for lanes and metrics. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // A transport stream together with what it depends on, served by one listener after the other: the handshake first, the
-// peer's record afterwards. Internal to the room.
+// peer's record afterwards. Internal to the library.
 #pragma once
 
 #include <memory>

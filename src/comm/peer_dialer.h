@@ -1,5 +1,5 @@
 // Outgoing attempts: dial, Ping, stream, handshake, a bounded number at a time. An attempt does not count while its
-// name is looked up or its address does not answer. Internal to the room.
+// name is looked up or its address does not answer. Internal to the library.
 #pragma once
 
 #include <cstdint>

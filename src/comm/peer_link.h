@@ -1,5 +1,5 @@
 // The connection record of one PKI-ID: its streams, its send queue, its dial. R1 to R7:
-// docs/protocol/connections.md#crossing-dials. Internal to the room.
+// docs/protocol/connections.md#crossing-dials. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// One authenticated stream of a peer. Internal to the room.
+// One authenticated stream of a peer. Internal to the library.
 #pragma once
 
 #include <array>

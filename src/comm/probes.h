@@ -1,5 +1,5 @@
 // Short contacts that leave no stream: Comm::Probe and Comm::Handshake.
-// Internal to the room.
+// Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -60,7 +60,7 @@ class ReceivedMessage {
   // Answers on the stream that the message came on; if that has ended, on any stream of the peer. Waits for room in the
   // peer's queue up to connTimeout, then drops and counts. Never dials. `on_its_way` travels with the answer and is
   // destroyed when that has left for the operating system or is dropped, maybe within this call; it must not call back
-  // into this room.
+  // into this library.
   void Respond(const wire::Envelope& answer, base::Handle on_its_way = {}) const {
     (*responder_)(answer, std::move(on_its_way));
   }

@@ -1,4 +1,4 @@
-// The one bounded send queue of a peer. Internal to the room.
+// The one bounded send queue of a peer. Internal to the library.
 #pragma once
 
 #include <array>

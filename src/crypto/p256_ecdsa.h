@@ -1,4 +1,4 @@
-// ECDSA verification on P-256 (FIPS 186-5, section 6.4.2) in the lanes of p256_lanes.h. Internal to the room.
+// ECDSA verification on P-256 (FIPS 186-5, section 6.4.2) in the lanes of p256_lanes.h. Internal to the library.
 //
 // The functions are pure; any thread may call them.
 #pragma once

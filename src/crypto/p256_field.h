@@ -1,4 +1,4 @@
-// Arithmetic modulo the prime p of P-256 on eight numbers at once, with AVX-512 IFMA. Internal to the room; only
+// Arithmetic modulo the prime p of P-256 on eight numbers at once, with AVX-512 IFMA. Internal to the library; only
 // p256_lanes.cc includes it.
 //
 // A number has five limbs of 52 bits, and each limb is one lane of a 512-bit register. Numbers are in Montgomery form:

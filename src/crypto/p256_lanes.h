@@ -1,4 +1,4 @@
-// Computes u G + v Q on P-256 for eight triples (u, v, Q) at once, with AVX-512 IFMA. Internal to the room.
+// Computes u G + v Q on P-256 for eight triples (u, v, Q) at once, with AVX-512 IFMA. Internal to the library.
 //
 // Any thread may call the functions. All but HasLanes require that HasLanes is true. Their time depends on their input,
 // so they must never see a secret.

@@ -1,4 +1,4 @@
-// Numbers of 256 bits and the constants of the curve P-256 (NIST SP 800-186, section 3.2.1.3). Internal to the room.
+// Numbers of 256 bits and the constants of the curve P-256 (NIST SP 800-186, section 3.2.1.3). Internal to the library.
 //
 // The functions are pure. Their time depends on their input, so they must never see a secret.
 #pragma once

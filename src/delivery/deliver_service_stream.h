@@ -1,4 +1,4 @@
-// One client's stream to a Deliver method. Internal to the room.
+// One client's stream to a Deliver method. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The memory of responses that wait for their readers. Internal to the room.
+// The memory of responses that wait for their readers. Internal to the library.
 #pragma once
 
 #include <cstddef>

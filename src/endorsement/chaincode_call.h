@@ -1,4 +1,4 @@
-// A chaincode calls another one, in its own channel or in a different one. Internal to the room.
+// A chaincode calls another one, in its own channel or in a different one. Internal to the library.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// A judged channel, under the name that this room uses.
+// A judged channel, under the name that this library uses.
 #pragma once
 
 #include "endorsement/state_snapshot.h"

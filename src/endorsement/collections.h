@@ -1,5 +1,5 @@
 // Private data collections as a running chaincode meets them: whether they exist, and who may read and write them.
-// Internal to the room.
+// Internal to the library.
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// What a proposed chaincode definition must be, before organisations approve and commit it. Internal to the room.
+// What a proposed chaincode definition must be, before organisations approve and commit it. Internal to the library.
 //
 // Pure functions; errors are those of Fabric's peers.
 #pragma once

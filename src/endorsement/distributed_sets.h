@@ -1,4 +1,4 @@
-// Private sets with what says who may have them. Internal to the room.
+// Private sets with what says who may have them. Internal to the library.
 #pragma once
 
 #include <string>

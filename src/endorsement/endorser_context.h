@@ -1,4 +1,4 @@
-// What the endorsements of a peer share. Internal to the room.
+// What the endorsements of a peer share. Internal to the library.
 #pragma once
 
 #include <map>

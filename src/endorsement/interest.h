@@ -1,5 +1,5 @@
 // Describes which endorsements a transaction needs, so that a gateway can find the other endorsers. Internal to the
-// room.
+// library.
 #pragma once
 
 #include <map>

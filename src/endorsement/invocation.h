@@ -1,4 +1,4 @@
-// One chaincode at work in a transaction, and through it those that it calls. Internal to the room.
+// One chaincode at work in a transaction, and through it those that it calls. Internal to the library.
 #pragma once
 
 #include <memory>

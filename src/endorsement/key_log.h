@@ -1,4 +1,4 @@
-// Collects a transaction's reads or writes cheaply, and sorts them once at its end. Internal to the room.
+// Collects a transaction's reads or writes cheaply, and sorts them once at its end. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Metadata of keys: names with values, of which one is the key's own endorsement policy. Internal to the room.
+// Metadata of keys: names with values, of which one is the key's own endorsement policy. Internal to the library.
 //
 // Pure functions, any thread.
 #pragma once

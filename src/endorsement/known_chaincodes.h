@@ -1,4 +1,4 @@
-// What the newest state says of chaincodes, looked up once for each block. Internal to the room.
+// What the newest state says of chaincodes, looked up once for each block. Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Clients whose requests were in order, so that the certificate of each is read and verified once. Internal to the
-// room and to services.
+// library and to services.
 #pragma once
 
 #include <cstddef>

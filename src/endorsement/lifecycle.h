@@ -1,5 +1,5 @@
 // The system chaincode `_lifecycle`: how organisations approve and commit the definitions of their chaincodes. Internal
-// to the room.
+// to the library.
 #pragma once
 
 #include <span>

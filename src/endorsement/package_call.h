@@ -1,4 +1,4 @@
-// What administrators ask `_lifecycle` about the chaincode packages of the peer. Internal to the room.
+// What administrators ask `_lifecycle` about the chaincode packages of the peer. Internal to the library.
 #pragma once
 
 #include <functional>

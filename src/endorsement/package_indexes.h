@@ -1,5 +1,5 @@
 // The indexes of the packages that run here: they decide in which order the rows of rich queries come. Internal to the
-// room.
+// library.
 #pragma once
 
 #include <map>

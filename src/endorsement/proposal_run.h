@@ -1,4 +1,4 @@
-// One proposal on its way to an endorsement. Internal to the room.
+// One proposal on its way to an endorsement. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Queries by what values say, as Fabric's peers answer them with CouchDB (docs/chaincode.md#rich-queries). Internal to
-// the room.
+// the library.
 #pragma once
 
 #include <cstddef>

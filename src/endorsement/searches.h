@@ -1,5 +1,5 @@
 // Lets the rich queries of all transactions take turns, so that they leave room in the lane of queries for
-// other proposals however many there are. Internal to the room.
+// other proposals however many there are. Internal to the library.
 #pragma once
 
 #include <cstddef>

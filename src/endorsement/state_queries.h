@@ -1,4 +1,4 @@
-// Queries of one chaincode whose rows it fetches in several answers. Internal to the room.
+// Queries of one chaincode whose rows it fetches in several answers. Internal to the library.
 //
 // How far a range is read is part of what all endorsers sign: rows are taken one ahead, a hundred to an answer, and up
 // to a limit without any sign that some are missing (docs/protocol/endorsement.md#range-queries).

@@ -1,4 +1,4 @@
-// What a running chaincode asks about the state, answered within a simulation. Internal to the room.
+// What a running chaincode asks about the state, answered within a simulation. Internal to the library.
 #pragma once
 
 #include <memory>

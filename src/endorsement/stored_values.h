@@ -1,4 +1,4 @@
-// Values without the version in which they stand. Internal to the room.
+// Values without the version in which they stand. Internal to the library.
 #pragma once
 
 #include <optional>

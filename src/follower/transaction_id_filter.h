@@ -1,5 +1,5 @@
 // A Bloom filter of a chain's transaction ids, which spares new transactions the search in the ledger's index.
-// Internal to the room.
+// Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Reading and writing the varints and tagged fields of protobuf without copying what they carry.
 //
-// Blocks are large and their bytes are signed: this room looks into them in place instead of decoding them into
+// Blocks are large and their bytes are signed: this library looks into them in place instead of decoding them into
 // objects.
 #pragma once
 

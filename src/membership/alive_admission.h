@@ -1,5 +1,5 @@
 // The way of an alive message from its bytes into the roster (docs/protocol/membership.md#acceptance). Internal to the
-// room.
+// library.
 #pragma once
 
 #include <cstdint>

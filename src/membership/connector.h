@@ -1,4 +1,4 @@
-// Contact with bootstrap and anchor peers (docs/protocol/membership.md#first-contact). Internal to the room.
+// Contact with bootstrap and anchor peers (docs/protocol/membership.md#first-contact). Internal to the library.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// One record per PKI-ID. Internal to the room.
+// One record per PKI-ID. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // The node's own alive messages: built, signed and, while young, used again
-// (docs/protocol/membership.md#alive-messages). Internal to the room.
+// (docs/protocol/membership.md#alive-messages). Internal to the library.
 #pragma once
 
 #include <cstdint>

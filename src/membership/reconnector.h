@@ -1,4 +1,4 @@
-// Contact with the dead (docs/protocol/membership.md#dead-members). Internal to the room.
+// Contact with the dead (docs/protocol/membership.md#dead-members). Internal to the library.
 #pragma once
 
 #include <deque>

@@ -1,4 +1,4 @@
-// Counters of what was received and not taken, by kind and reason. Internal to the room.
+// Counters of what was received and not taken, by kind and reason. Internal to the library.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// Membership requests of this node (docs/protocol/membership.md#requests). Internal to the room.
+// Membership requests of this node (docs/protocol/membership.md#requests). Internal to the library.
 #pragma once
 
 #include <cstdint>

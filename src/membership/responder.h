@@ -1,5 +1,5 @@
 // Answers to membership requests, and what other peers answer (docs/protocol/membership.md#responses). Internal to the
-// room.
+// library.
 #pragma once
 
 #include <cstddef>

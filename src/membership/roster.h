@@ -1,5 +1,5 @@
 // Keeps track of which members are alive, dead or forgotten, and tells observers (docs/protocol/membership.md#expiry).
-// Internal to the room.
+// Internal to the library.
 #pragma once
 
 #include <cstdint>

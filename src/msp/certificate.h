@@ -66,7 +66,7 @@ class Certificate {
   // Signature by the key of `issuer`, with an algorithm other than MD5 and SHA-1.
   base::Result<void> CheckSignatureFrom(const Certificate& issuer) const;
 
-  // OpenSSL's form, for the other files of this room; they only read it.
+  // OpenSSL's form, for the other files of this library; they only read it.
   X509* x509() const { return x509_.get(); }
 
  private:

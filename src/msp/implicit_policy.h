@@ -1,4 +1,4 @@
-// Implicit policies that say in their errors which policies they ask. Internal to the room.
+// Implicit policies that say in their errors which policies they ask. Internal to the library.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// An MSP described by a folder of files, as peers have one for their own organisation. This room reads no files: the
+// An MSP described by a folder of files, as peers have one for their own organisation. This library reads no files: the
 // runtime hands their content over.
 #pragma once
 

@@ -23,7 +23,7 @@ struct SignatureRules {
   std::vector<std::string> principals{};  // serialised common.MSPPrincipal
 };
 
-// A policy that can say what it asks for: all that this room makes can, but for those that deny everything.
+// A policy that can say what it asks for: all that this library makes can, but for those that deny everything.
 class RuledPolicy : public Policy {
  public:
   virtual SignatureRules rules() const = 0;

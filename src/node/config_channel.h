@@ -8,8 +8,8 @@ namespace grapevine::node {
 struct ChannelPeerConfig;
 struct ChaincodeSupportConfig;
 
-// Bounds that have no key keep the defaults of their rooms; the overrides of orderer addresses need files and are left
-// to the runtime. `configuration` has passed Check.
+// Bounds that have no key keep the defaults of their libraries; the overrides of orderer addresses need files and are
+// left to the runtime. `configuration` has passed Check.
 ChannelPeerConfig ToChannelPeerConfig(const Configuration& configuration);
 ChaincodeSupportConfig ToChaincodeSupportConfig(const Configuration& configuration);
 

@@ -9,7 +9,7 @@ struct GossipConfig;
 
 namespace grapevine::node {
 
-// Bounds and delays that have no key keep the defaults of their rooms. `configuration` has passed Check.
+// Bounds and delays that have no key keep the defaults of their libraries. `configuration` has passed Check.
 channel::GossipConfig ToGossipConfig(const Configuration& configuration);
 
 }  // namespace grapevine::node

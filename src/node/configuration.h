@@ -1,4 +1,4 @@
-// The room `config` under the names that programs which embed a peer know it by: node::Configuration and all others.
+// The library `config` under the names that programs which embed a peer know it by: node::Configuration and all others.
 #pragma once
 
 #include "config/configuration.h"

@@ -1,4 +1,4 @@
-// Reads groups and values of a configuration. Internal to the room.
+// Reads groups and values of a configuration. Internal to the library.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Decodes protocol buffers from borrowed bytes. Internal to the room.
+// Decodes protocol buffers from borrowed bytes. Internal to the library.
 #pragma once
 
 #include <limits>

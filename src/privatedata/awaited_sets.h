@@ -1,4 +1,4 @@
-// Keeps track of the private data that new blocks lack, for as long as clients wait for it. Internal to the room.
+// Keeps track of the private data that new blocks lack, for as long as clients wait for it. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What becomes of the private data that new blocks lack, in the metrics and the log. Internal to the room.
+// What becomes of the private data that new blocks lack, in the metrics and the log. Internal to the library.
 #pragma once
 
 #include <cstddef>

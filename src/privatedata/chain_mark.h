@@ -1,4 +1,4 @@
-// The mark by which a channel's private data store recognises its chain. Internal to the room.
+// The mark by which a channel's private data store recognises its chain. Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a push must be made of, and whom a collection admits. Internal to the room. Pure functions, any thread.
+// What a push must be made of, and whom a collection admits. Internal to the library. Pure functions, any thread.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Determines which peers may have a collection's data at what time. Internal to the room.
+// Determines which peers may have a collection's data at what time. Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The judged state of a channel, under the names that this room uses.
+// The judged state of a channel, under the names that this library uses.
 #pragma once
 
 #include "follower/judged_state.h"

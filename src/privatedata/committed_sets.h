@@ -1,4 +1,4 @@
-// What a committed transaction says of its private data. Internal to the room. Pure functions, any thread.
+// What a committed transaction says of its private data. Internal to the library. Pure functions, any thread.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// What is known of a channel's members as givers of private data, and whom to ask next. Internal to the room.
+// What is known of a channel's members as givers of private data, and whom to ask next. Internal to the library.
 #pragma once
 
 #include <cstddef>

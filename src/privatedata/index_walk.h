@@ -1,4 +1,4 @@
-// Goes through the keys of an index that changes meanwhile. Internal to the room.
+// Goes through the keys of an index that changes meanwhile. Internal to the library.
 #pragma once
 
 #include <functional>

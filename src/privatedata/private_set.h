@@ -1,4 +1,4 @@
-// Private read-write sets with regard to their keys. Internal to the room. Pure functions, any thread.
+// Private read-write sets with regard to their keys. Internal to the library. Pure functions, any thread.
 #pragma once
 
 #include <functional>

@@ -23,7 +23,7 @@ using FindUndefinedCollection = std::function<std::optional<base::Handle>(
     std::move_only_function<void(bool undefined)> done)>;
 
 // Answers every push to one channel: with success once it is durable, else with the reason why it is not kept. Any
-// reader of the channel may push. Internal to the room. One executor; everything borrowed must outlive it.
+// reader of the channel may push. Internal to the library. One executor; everything borrowed must outlive it.
 class PushReceiver {
  public:
   PushReceiver(base::Environment environment, channel::GossipService& gossip, msp::MessageCrypto& crypto,

@@ -1,5 +1,5 @@
 // Tracks the heights at which private data is being read, so that its indexes keep what these readers need. Internal to
-// the room.
+// the library.
 #pragma once
 
 #include <algorithm>

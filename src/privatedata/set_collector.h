@@ -1,4 +1,4 @@
-// Sees to it that missing private data is asked for until it is here. Internal to the room.
+// Sees to it that missing private data is asked for until it is here. Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Keys of what is kept of committed private data, in one index with other things of the same channel.
 //
-// A key begins with the channel's name, a zero byte and a letter that tells its kind. Internal to the room. Pure
+// A key begins with the channel's name, a zero byte and a letter that tells its kind. Internal to the library. Pure
 // functions, any thread.
 #pragma once
 

@@ -29,7 +29,7 @@ struct SetResponderParts {
 // have content whose sets are here and whose collection admits the requester, now or when they were committed; a
 // requester that is not admitted learns nothing, also not whether they are here. A set is named by its transaction, or,
 // once that is committed, by its place in the chain: then its content is the one that the block has the hash of. Peers
-// take turns; requests beyond the bounds are dropped and counted. Internal to the room. One executor; destroying it
+// take turns; requests beyond the bounds are dropped and counted. Internal to the library. One executor; destroying it
 // stops it.
 class SetResponder {
  public:

@@ -1,5 +1,5 @@
 // Hands what changes private data on the disk to one job after the other: pushes, sets that others gave, new blocks.
-// Internal to the room.
+// Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Private data from before the first block of a ledger that begins with a snapshot: the world state names the keys that
-// are left of it. Internal to the room.
+// are left of it. Internal to the library.
 #pragma once
 
 #include <cstddef>

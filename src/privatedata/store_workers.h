@@ -11,7 +11,7 @@
 
 namespace grapevine::privatedata {
 
-// Internal to the room. One executor; everything borrowed must outlive it. Destroying it drops the jobs that wait.
+// Internal to the library. One executor; everything borrowed must outlive it. Destroying it drops the jobs that wait.
 class StoreWorkers final : public base::Workers {
  public:
   StoreWorkers(const base::Environment& environment, const base::KeyValueIndex& index)

@@ -1,4 +1,4 @@
-// Numbers as CouchDB has them: whole numbers are exact at any size, all others are doubles. Internal to the room.
+// Numbers as CouchDB has them: whole numbers are exact at any size, all others are doubles. Internal to the library.
 //
 // Pure functions, any thread.
 #pragma once

@@ -1,4 +1,4 @@
-// Reads and checks the members of requests to CouchDB, with its names for the errors. Internal to the room.
+// Reads and checks the members of requests to CouchDB, with its names for the errors. Internal to the library.
 //
 // Pure functions, any thread.
 #pragma once

@@ -1,5 +1,5 @@
 // Says in what CouchDB's regular expressions differ from PCRE2's own: Erlang has tables for Latin-1, and up to its
-// release 27 an older PCRE. Internal to the room.
+// release 27 an older PCRE. Internal to the library.
 //
 // Pure functions, any thread.
 #pragma once

@@ -1,4 +1,4 @@
-// How a chaincode is told that CouchDB does not take its query. Internal to the room.
+// How a chaincode is told that CouchDB does not take its query. Internal to the library.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // Writes terms in Erlang's external format, from which CouchDB makes bookmarks and the names of indexes. Internal to
-// the room.
+// the library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// UTF-8 and what JSON's escapes mean in it, in the eyes of Go. Internal to the room.
+// UTF-8 and what JSON's escapes mean in it, in the eyes of Go. Internal to the library.
 #pragma once
 
 #include <cstddef>

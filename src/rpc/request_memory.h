@@ -1,4 +1,4 @@
-// The memory that requests take in one server, and each host's share of it. Internal to the room.
+// The memory that requests take in one server, and each host's share of it. Internal to the library.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Stream sockets, as far as this room needs them: non-blocking, closed by ownership.
+// Stream sockets, as far as this library needs them: non-blocking, closed by ownership.
 #pragma once
 
 #include <sys/socket.h>

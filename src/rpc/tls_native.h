@@ -1,4 +1,4 @@
-// OpenSSL's side of tls.h; for the files of this room that talk to OpenSSL.
+// OpenSSL's side of tls.h; for the files of this library that talk to OpenSSL.
 #pragma once
 
 #include <openssl/err.h>

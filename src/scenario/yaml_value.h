@@ -1,5 +1,5 @@
-// Values of a scenario file with their places, for the readers of this room: each says what is wrong, where, and what
-// would be right.
+// Values of a scenario file with their places, for the readers of this library: each says what is wrong, where, and
+// what would be right.
 #pragma once
 
 #include <cstdint>

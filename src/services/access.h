@@ -1,4 +1,4 @@
-// The checks of access to a channel, under the names that this room uses.
+// The checks of access to a channel, under the names that this library uses.
 #pragma once
 
 #include "endorsement/access.h"

@@ -1,4 +1,4 @@
-// The blocks of a channel, under the names that this room uses.
+// The blocks of a channel, under the names that this library uses.
 #pragma once
 
 #include "follower/channel_blocks.h"

@@ -1,4 +1,4 @@
-// A judged channel, under the names that this room uses.
+// A judged channel, under the names that this library uses.
 #pragma once
 
 #include "follower/judged_channel.h"

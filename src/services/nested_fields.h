@@ -1,4 +1,4 @@
-// What stands deep inside serialised messages. Internal to the room.
+// What stands deep inside serialised messages. Internal to the library.
 #pragma once
 
 #include <cstdint>

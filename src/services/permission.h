@@ -1,4 +1,4 @@
-// What a client may do for as long as it may. Internal to the room.
+// What a client may do for as long as it may. Internal to the library.
 #pragma once
 
 #include <cstdint>

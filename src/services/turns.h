@@ -1,4 +1,4 @@
-// Work that is done for a few at a time, in the order in which they came. Internal to the room and to runtime.
+// Work that is done for a few at a time, in the order in which they came. Internal to the library and to runtime.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-// The namespaces in which a key has ever had metadata, such as an endorsement policy of its own. Internal to the room.
+// The namespaces in which a key has ever had metadata, such as an endorsement policy of its own. Internal to the
+// library.
 //
 // A write to any other namespace needs no look at the key that it replaces. Such looks cost more than their own time:
 // LevelDB rewrites the tables that they pass through in vain.

@@ -1,4 +1,4 @@
-// The blocks of a transfer that have not been asked for yet, or must be asked for again. Internal to the room.
+// The blocks of a transfer that have not been asked for yet, or must be asked for again. Internal to the library.
 #pragma once
 
 #include <cstdint>

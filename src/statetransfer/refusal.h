@@ -1,4 +1,4 @@
-// Remote input that state transfer ignores, counted by reason. Internal to the room.
+// Remote input that state transfer ignores, counted by reason. Internal to the library.
 #pragma once
 
 #include "base/metrics.h"

@@ -1,4 +1,4 @@
-// What is known of the members of a channel as givers of blocks, and whom to ask next. Internal to the room.
+// What is known of the members of a channel as givers of blocks, and whom to ask next. Internal to the library.
 #pragma once
 
 #include <cstddef>

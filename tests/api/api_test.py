@@ -9,7 +9,7 @@ from api import check, record
 RELEASE = {
     "cmake/installed_headers.txt": "a/api.h\na/base.h\na/inner.h\na/sub/deep.h a/deep.h\n",
     "src/a/base.h": "#pragma once\nnamespace grapevine::a { struct Base {}; }\n",
-    "src/a/inner.h": "// Internal to\n// the room.\nnamespace grapevine::a { void Hidden(); }\n",
+    "src/a/inner.h": "// Internal to\n// the library.\nnamespace grapevine::a { void Hidden(); }\n",
     "src/a/sub/deep.h": "#pragma once\nnamespace grapevine::a { void Deep(); }\n",
     "src/a/api.h": """#pragma once
 #include "a/base.h"

@@ -12,7 +12,7 @@ COMPILER = "clang++-19"
 HEADER_LIST = "cmake/installed_headers.txt"
 # cmake/GrapevineInstall.cmake looks for a listed header in the same folders.
 HEADER_ROOTS = ("src", "src/compat", "testing")
-INTERNAL = re.compile(r"Internal(\s|//)+to(\s|//)+the(\s|//)+(room|model)|\. Internal\.")
+INTERNAL = re.compile(r"Internal(\s|//)+to(\s|//)+the(\s|//)+(library|room|model)|\. Internal\.")
 
 
 def run(*command: str | Path) -> str:

@@ -1,4 +1,4 @@
-// The small building blocks of every room: bytes, randomness, handles, queues, metrics.
+// The small building blocks of every library: bytes, randomness, handles, queues, metrics.
 #include <gtest/gtest.h>
 
 #include <functional>

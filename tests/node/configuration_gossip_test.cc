@@ -1,4 +1,4 @@
-// Each key of gossip reaches the room that it configures; what has no key keeps the room's default.
+// Each key of gossip reaches the library that it configures; what has no key keeps the library's default.
 #include <gtest/gtest.h>
 
 #include <vector>
@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(ConfigGossipTest, EveryKeyReachesItsRoom) {
+TEST(ConfigGossipTest, EveryKeyReachesItsLibrary) {
   Configuration configuration;
   configuration.gossip = {.bootstrap = {"b:1", "c:1"},
                           .endpoint = "d:1",
@@ -79,40 +79,40 @@ TEST(ConfigGossipTest, EveryKeyReachesItsRoom) {
   EXPECT_EQ(config.channel.leader_alive_threshold, 23s);
 }
 
-// The rooms' own defaults are Fabric's too, but for the send buffer, where they have the sample file's 200.
-TEST(ConfigGossipTest, DefaultsOfTheRoomsAreThoseOfTheKeys) {
+// The libraries' own defaults are Fabric's too, but for the send buffer, where they have the sample file's 200.
+TEST(ConfigGossipTest, DefaultsOfTheLibrariesAreThoseOfTheKeys) {
   const channel::GossipConfig config = ToGossipConfig(Configuration{});
-  const channel::GossipConfig rooms;
-  EXPECT_EQ(config.comm.dial_timeout, rooms.comm.dial_timeout);
-  EXPECT_EQ(config.comm.conn_timeout, rooms.comm.conn_timeout);
-  EXPECT_EQ(config.comm.receive_buffer, rooms.comm.receive_buffer);
+  const channel::GossipConfig defaults;
+  EXPECT_EQ(config.comm.dial_timeout, defaults.comm.dial_timeout);
+  EXPECT_EQ(config.comm.conn_timeout, defaults.comm.conn_timeout);
+  EXPECT_EQ(config.comm.receive_buffer, defaults.comm.receive_buffer);
   EXPECT_EQ(config.comm.send_buffer, 20u);
-  EXPECT_EQ(rooms.comm.send_buffer, 200u);
-  EXPECT_EQ(config.comm.alive_expiration_timeout, rooms.comm.alive_expiration_timeout);
-  EXPECT_EQ(config.comm.max_peers, rooms.comm.max_peers);
-  EXPECT_EQ(config.membership.publish_cert_period, rooms.membership.publish_cert_period);
-  EXPECT_EQ(config.membership.sync_interval, rooms.membership.sync_interval);
-  EXPECT_EQ(config.membership.sync_peers, rooms.membership.sync_peers);
-  EXPECT_EQ(config.membership.alive_interval, rooms.membership.alive_interval);
-  EXPECT_EQ(config.membership.alive_expiration, rooms.membership.alive_expiration);
-  EXPECT_EQ(config.membership.reconnect_interval, rooms.membership.reconnect_interval);
-  EXPECT_EQ(config.membership.expiration_factor, rooms.membership.expiration_factor);
-  EXPECT_EQ(config.emitter.propagate_iterations, rooms.emitter.propagate_iterations);
-  EXPECT_EQ(config.emitter.max_burst_size, rooms.emitter.max_burst_size);
-  EXPECT_EQ(config.emitter.max_burst_latency, rooms.emitter.max_burst_latency);
-  EXPECT_EQ(config.router.fan_out, rooms.router.fan_out);
-  EXPECT_EQ(config.router.push, rooms.router.push);
-  EXPECT_EQ(config.channel.pull.pull_interval, rooms.channel.pull.pull_interval);
-  EXPECT_EQ(config.channel.pull.peers, rooms.channel.pull.peers);
-  EXPECT_EQ(config.channel.pull.digest_wait, rooms.channel.pull.digest_wait);
-  EXPECT_EQ(config.channel.pull.request_wait, rooms.channel.pull.request_wait);
-  EXPECT_EQ(config.channel.pull.response_wait, rooms.channel.pull.response_wait);
-  EXPECT_EQ(config.channel.block_window, rooms.channel.block_window);
-  EXPECT_EQ(config.channel.state_info_peers, rooms.channel.state_info_peers);
-  EXPECT_EQ(config.channel.publish_state_info_interval, rooms.channel.publish_state_info_interval);
-  EXPECT_EQ(config.channel.request_state_info_interval, rooms.channel.request_state_info_interval);
-  EXPECT_EQ(config.channel.tracker_interval, rooms.channel.tracker_interval);
-  EXPECT_EQ(config.channel.leader_alive_threshold, rooms.channel.leader_alive_threshold);
+  EXPECT_EQ(defaults.comm.send_buffer, 200u);
+  EXPECT_EQ(config.comm.alive_expiration_timeout, defaults.comm.alive_expiration_timeout);
+  EXPECT_EQ(config.comm.max_peers, defaults.comm.max_peers);
+  EXPECT_EQ(config.membership.publish_cert_period, defaults.membership.publish_cert_period);
+  EXPECT_EQ(config.membership.sync_interval, defaults.membership.sync_interval);
+  EXPECT_EQ(config.membership.sync_peers, defaults.membership.sync_peers);
+  EXPECT_EQ(config.membership.alive_interval, defaults.membership.alive_interval);
+  EXPECT_EQ(config.membership.alive_expiration, defaults.membership.alive_expiration);
+  EXPECT_EQ(config.membership.reconnect_interval, defaults.membership.reconnect_interval);
+  EXPECT_EQ(config.membership.expiration_factor, defaults.membership.expiration_factor);
+  EXPECT_EQ(config.emitter.propagate_iterations, defaults.emitter.propagate_iterations);
+  EXPECT_EQ(config.emitter.max_burst_size, defaults.emitter.max_burst_size);
+  EXPECT_EQ(config.emitter.max_burst_latency, defaults.emitter.max_burst_latency);
+  EXPECT_EQ(config.router.fan_out, defaults.router.fan_out);
+  EXPECT_EQ(config.router.push, defaults.router.push);
+  EXPECT_EQ(config.channel.pull.pull_interval, defaults.channel.pull.pull_interval);
+  EXPECT_EQ(config.channel.pull.peers, defaults.channel.pull.peers);
+  EXPECT_EQ(config.channel.pull.digest_wait, defaults.channel.pull.digest_wait);
+  EXPECT_EQ(config.channel.pull.request_wait, defaults.channel.pull.request_wait);
+  EXPECT_EQ(config.channel.pull.response_wait, defaults.channel.pull.response_wait);
+  EXPECT_EQ(config.channel.block_window, defaults.channel.block_window);
+  EXPECT_EQ(config.channel.state_info_peers, defaults.channel.state_info_peers);
+  EXPECT_EQ(config.channel.publish_state_info_interval, defaults.channel.publish_state_info_interval);
+  EXPECT_EQ(config.channel.request_state_info_interval, defaults.channel.request_state_info_interval);
+  EXPECT_EQ(config.channel.tracker_interval, defaults.channel.tracker_interval);
+  EXPECT_EQ(config.channel.leader_alive_threshold, defaults.channel.leader_alive_threshold);
 }
 
 // What a file cannot say, code can: a node without push.

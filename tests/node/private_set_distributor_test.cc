@@ -103,7 +103,7 @@ TEST_F(PrivateSetDistributorTest, WhoeverGivesUpHearsNothingMore) {
   network_.RunFor(10s);
 }
 
-TEST(ConfigEndorserTest, EveryKeyReachesItsRoom) {
+TEST(ConfigEndorserTest, EveryKeyReachesItsLibrary) {
   Configuration configuration;
   configuration.authentication_time_window = 1min;
   configuration.private_data.implicit_required_peers = 2;

@@ -131,9 +131,9 @@ class Site {
 
   // gossip_membership_refused{reason="unsigned",type="alive"} -> membership: alive unsigned
   static std::string Short(const std::string& name) {
-    std::string room = name.substr(0, name.find('{'));
+    std::string library = name.substr(0, name.find('{'));
     for (const std::string cut : {"gossip_", "_refused", "_dropped_messages"}) {
-      if (const auto at = room.find(cut); at != std::string::npos) room.erase(at, cut.size());
+      if (const auto at = library.find(cut); at != std::string::npos) library.erase(at, cut.size());
     }
     std::map<std::string, std::string> labels;
     for (std::size_t at = name.find('{'); at != std::string::npos && at + 1 < name.size();) {
@@ -143,7 +143,7 @@ class Site {
       labels[name.substr(at + 1, equals - at - 1)] = name.substr(equals + 2, end - equals - 2);
       at = end + 1;
     }
-    std::string text = room;
+    std::string text = library;
     if (labels.contains("type")) text += " " + labels["type"];
     if (labels.contains("reason")) text += ": " + labels["reason"];
     return text;

@@ -92,7 +92,7 @@ Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, cons
     for (Matches match(line.begin(), line.end(), kPath); match != Matches(); ++match) {
       const std::string quoted = (*match)[1];
       const std::string top = (*match)[2];
-      // Rooms share their names with folders of Fabric's, as msp/signcerts does: only their sources count.
+      // Libraries share their names with folders of Fabric's, as msp/signcerts does: only their sources count.
       const bool is_ours = (top != "build" && pages.contains(top)) || std::regex_match(quoted, kSource);
       const auto exists_in = [&](const std::string& folder) {
         return pages.contains(folder + quoted) || pages.contains(folder + quoted + ".h");

@@ -106,13 +106,13 @@ const Outside kChance = {"randomness or the environment",
                          {},
                          {}};
 
-std::vector<const Outside*> ForbiddenIn(std::string_view room) {
+std::vector<const Outside*> ForbiddenIn(std::string_view library) {
   static const Words kPure = {"wire",       "msp",           "comm",     "gossip",   "membership",
                               "channel",    "statetransfer", "election", "delivery", "privatedata",
                               "chaincode",  "endorsement",   "query",    "config",   "node",
                               "simulation", "scenario",      "testnet",  "ca"};
-  if (kPure.contains(room)) return {&kThreads, &kClocks, &kSockets, &kFiles, &kChance};
-  if (room == "crypto" || room == "ledger") return {&kThreads, &kFiles};
+  if (kPure.contains(library)) return {&kThreads, &kClocks, &kSockets, &kFiles, &kChance};
+  if (library == "crypto" || library == "ledger") return {&kThreads, &kFiles};
   return {};
 }
 
@@ -168,7 +168,7 @@ Findings CheckSleeping(std::string_view path, std::string_view source) {
 }
 
 Findings CheckOutside(std::string_view path, std::string_view source) {
-  const std::vector<const Outside*> forbidden = ForbiddenIn(RoomOf(path));
+  const std::vector<const Outside*> forbidden = ForbiddenIn(LibraryOf(path));
   if (forbidden.empty() || !IsCpp(path)) return {};
   Findings findings;
   const std::vector<Token> tokens = Lex(source);
@@ -176,13 +176,13 @@ Findings CheckOutside(std::string_view path, std::string_view source) {
     for (const Outside* outside : forbidden) {
       if (!Touches(*outside, tokens, i)) continue;
       findings.push_back(fmt::format("{}:{}: '{}' is {}, which '{}' reaches through base only", path, tokens[i].line,
-                                     tokens[i].text, outside->what, RoomOf(path)));
+                                     tokens[i].text, outside->what, LibraryOf(path)));
     }
   }
   return findings;
 }
 
-std::string_view RoomOf(std::string_view path) {
+std::string_view LibraryOf(std::string_view path) {
   if (!path.starts_with("src/")) return {};
   path.remove_prefix(path.starts_with(kAdapters) ? kAdapters.size() : 4);
   const std::size_t slash = path.find('/');

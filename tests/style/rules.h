@@ -12,7 +12,7 @@ using Findings = std::vector<std::string>;
 
 inline constexpr int kMaxFunctionLines = 70;
 inline constexpr int kMaxFileLines = 800;
-// This folder holds the adapters for programs that were written against a release, in one subfolder per room.
+// This folder holds the adapters for programs that were written against a release, in one subfolder per library.
 inline constexpr std::string_view kAdapters = "src/compat/";
 
 // `path` is relative to the source folder, as "src/comm/handshake.cc"; `source` is the file's text.
@@ -24,14 +24,15 @@ Findings CheckSleeping(std::string_view path, std::string_view source);
 Findings CheckTiming(std::string_view path, std::string_view source);
 // Finds checks that cannot fail, and scripts that pass when they have not run.
 Findings CheckIneffectiveChecks(std::string_view path, std::string_view source);
-// Rooms that reach the outside through base's interfaces only: no threads, locks, clocks, sockets, files, randomness.
+// Libraries that reach the outside through base's interfaces only: no threads, locks, clocks, sockets, files,
+// randomness.
 Findings CheckOutside(std::string_view path, std::string_view source);
 // Functions and files that fit into a head.
 Findings CheckLengths(std::string_view path, std::string_view source);
 // A block of comment lines does not begin in the middle of a sentence.
 Findings CheckComments(std::string_view path, std::string_view source);
 
-// The room of a path ("comm" of src/comm/handshake.cc and of src/compat/comm/old.h), empty outside of src.
-std::string_view RoomOf(std::string_view path);
+// The library of a path ("comm" of src/comm/handshake.cc and of src/compat/comm/old.h), empty outside of src.
+std::string_view LibraryOf(std::string_view path);
 
 }  // namespace grapevine::style

@@ -73,7 +73,7 @@ std::string Report(Findings (*check)(std::string_view, std::string_view), std::s
 
 TEST(SourceTree, IsFound) { EXPECT_GT(AllSources().size(), 20U) << "no sources below " << testing::SourceFolder(); }
 TEST(SourceTree, NothingSleeps) { EXPECT_EQ(Report(CheckSleeping, ""), ""); }
-TEST(SourceTree, PureRoomsReachTheOutsideThroughBase) { EXPECT_EQ(Report(CheckOutside, "src/"), ""); }
+TEST(SourceTree, PureLibrariesReachTheOutsideThroughBase) { EXPECT_EQ(Report(CheckOutside, "src/"), ""); }
 TEST(SourceTree, FunctionsAndFilesAreShort) { EXPECT_EQ(Report(CheckLengths, "src/"), ""); }
 TEST(SourceTree, CommentsCanBeReadAlone) { EXPECT_EQ(Report(CheckComments, "src/"), ""); }
 
@@ -293,7 +293,7 @@ TEST(IneffectiveChecks, AreFound) {
   EXPECT_THAT(CheckIneffectiveChecks("tests/x.cc", "EXPECT_TRUE(a || true);\nEXPECT_TRUE(Put(a, true));"), SizeIs(1));
 }
 
-TEST(Outside, IsFoundInPureRooms) {
+TEST(Outside, IsFoundInPureLibraries) {
   for (const char* bad : {"std::thread t;",
                           "std::mutex m;",
                           "std::condition_variable c;",
@@ -367,7 +367,7 @@ TEST(Adapters, AreIncludedByNothingElseInSrc) {
   EXPECT_THAT(CheckAdapterIncludes("src/node/x.cc", "#include \"node/node.h\"  // node/old.h", pages), IsEmpty());
 }
 
-TEST(Adapters, BelongToTheirRoom) {
+TEST(Adapters, BelongToTheirLibrary) {
   EXPECT_THAT(CheckOutside("src/compat/node/x.cc", "std::mutex m;"), SizeIs(1));
   EXPECT_THAT(CheckOutside("src/compat/runtime/x.cc", "std::mutex m;"), IsEmpty());
   EXPECT_THAT(CheckQuotedPaths("docs/a.md", "`node/old.h`", {{"src/compat/node/old.h", {}}}), IsEmpty());

@@ -44,7 +44,7 @@ TEST(EcKey, FollowsFromSeedAndLabel) {
   EXPECT_NE(EcKey::Derive(1, "a").point(), EcKey::Derive(1, "b").point());
 }
 
-TEST(EcKey, IsReadByTheCryptoRoom) {
+TEST(EcKey, IsReadByTheCryptoLibrary) {
   const EcKey key = EcKey::Derive(1, "a");
   const auto public_key = crypto::PublicKey::FromSpkiDer(key.SpkiDer());
   const auto private_key = crypto::PrivateKey::FromPem(key.PrivatePem());

@@ -1,4 +1,4 @@
-// A follower::JudgedState made from the parts that a released program provides. Internal to the room.
+// A follower::JudgedState made from the parts that a released program provides. Internal to the library.
 #pragma once
 
 #include <cstdint>

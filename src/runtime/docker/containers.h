@@ -1,4 +1,4 @@
-// The containers of a peer, from their creation to their removal. Internal to the room.
+// The containers of a peer, from their creation to their removal. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Builds and runs chaincodes through Docker's API, as a Fabric peer with vm.endpoint does (docs/docker.md). Internal to
-// the room.
+// the library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Calls of Docker's API at vm.endpoint. Internal to the room.
+// Calls of Docker's API at vm.endpoint. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// What Docker streams: the output of containers, and the progress of pulls and builds. Internal to the room.
+// What Docker streams: the output of containers, and the progress of pulls and builds. Internal to the library.
 #pragma once
 
 #include <cstddef>

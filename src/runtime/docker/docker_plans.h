@@ -1,7 +1,7 @@
 // The names, images, commands and variables with which Fabric's peers build and start chaincodes in Docker. A node must
 // use the same ones, so that either kind of peer can go on with what the other has left.
 //
-// Pure functions, any thread. Internal to the room.
+// Pure functions, any thread. Internal to the library.
 #pragma once
 
 #include <string>

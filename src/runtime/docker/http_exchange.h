@@ -1,4 +1,4 @@
-// One request of HTTP/1.1 and its response, on a connection of their own. Internal to the room.
+// One request of HTTP/1.1 and its response, on a connection of their own. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// One attempt to give a package its image. Internal to the room.
+// One attempt to give a package its image. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// One attempt to build a package with the programs of an administrator. Internal to the room.
+// One attempt to build a package with the programs of an administrator. Internal to the library.
 #pragma once
 
 #include <cstddef>

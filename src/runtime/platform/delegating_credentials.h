@@ -1,4 +1,4 @@
-// GnuTLS credentials of a server whose key is outside of this process. Internal to the room.
+// GnuTLS credentials of a server whose key is outside of this process. Internal to the library.
 #pragma once
 
 #include <memory>

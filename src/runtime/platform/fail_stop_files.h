@@ -1,4 +1,4 @@
-// The file system that RocksDB writes to. Internal to the room.
+// The file system that RocksDB writes to. Internal to the library.
 #pragma once
 
 #include <rocksdb/file_system.h>

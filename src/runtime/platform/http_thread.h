@@ -1,5 +1,5 @@
 // A thread for an HTTP server whose TLS key is in a token. GnuTLS cannot put a handshake aside while its signature is
-// made, so such a server must not run on the node's event loop. Internal to the room.
+// made, so such a server must not run on the node's event loop. Internal to the library.
 #pragma once
 
 #include <cstdint>

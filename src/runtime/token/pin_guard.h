@@ -1,5 +1,5 @@
 // Remembers the PIN that a token has refused, so that it is not tried again: tokens lock after a few wrong PINs, and
-// service managers restart a node that fails. Internal to the room.
+// service managers restart a node that fails. Internal to the library.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// One login to a PKCS #11 token, with its library and sessions. Internal to the room.
+// One login to a PKCS #11 token, with its library and sessions. Internal to the library.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,5 @@
 // What a running peer needs if its keys are in a token: workers that may wait for the token, and a watch on its health.
-// Internal to the room.
+// Internal to the library.
 #pragma once
 
 #include <functional>

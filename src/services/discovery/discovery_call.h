@@ -1,4 +1,4 @@
-// One request for discovery on its way to an answer: its queries one after the other. Internal to the room.
+// One request for discovery on its way to an answer: its queries one after the other. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// Caches the identities of a channel's members under its configuration. Internal to the room.
+// Caches the identities of a channel's members under its configuration. Internal to the library.
 #pragma once
 
 #include <map>

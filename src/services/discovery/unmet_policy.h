@@ -1,4 +1,4 @@
-// Why the peers of a channel cannot satisfy endorsement policies. Internal to the room.
+// Why the peers of a channel cannot satisfy endorsement policies. Internal to the library.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// Responses of DeliverWithPrivateData: a block, and what the reader may see of its private data. Internal to the room.
+// Responses of DeliverWithPrivateData: a block, and what the reader may see of its private data. Internal to the
+// library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// /gateway.Gateway/ChaincodeEvents: the events of a chaincode, block after block. Internal to the room.
+// /gateway.Gateway/ChaincodeEvents: the events of a chaincode, block after block. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The members of a channel, listed once for all calls that begin together. Internal to the room.
+// The members of a channel, listed once for all calls that begin together. Internal to the library.
 #pragma once
 
 #include <memory>

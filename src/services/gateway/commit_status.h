@@ -1,4 +1,4 @@
-// /gateway.Gateway/CommitStatus: what became of a transaction, as soon as that is known. Internal to the room.
+// /gateway.Gateway/CommitStatus: what became of a transaction, as soon as that is known. Internal to the library.
 #pragma once
 
 #include <optional>

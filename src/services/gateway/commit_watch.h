@@ -1,4 +1,4 @@
-// Keeps track of the clients that wait for transactions of a channel. Internal to the room.
+// Keeps track of the clients that wait for transactions of a channel. Internal to the library.
 #pragma once
 
 #include <cstdint>

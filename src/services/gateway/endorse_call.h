@@ -1,4 +1,4 @@
-// /gateway.Gateway/Endorse where this peer runs the chaincode. Internal to the room.
+// /gateway.Gateway/Endorse where this peer runs the chaincode. Internal to the library.
 #pragma once
 
 #include <cstddef>

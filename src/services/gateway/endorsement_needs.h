@@ -1,4 +1,4 @@
-// Determines which further endorsements a transaction needs after the first one. Internal to the room.
+// Determines which further endorsements a transaction needs after the first one. Internal to the library.
 #pragma once
 
 #include <string>

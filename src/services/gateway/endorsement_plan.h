@@ -1,4 +1,4 @@
-// Chooses the peers whose endorsements are collected for a transaction. Internal to the room.
+// Chooses the peers whose endorsements are collected for a transaction. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What endorsers answer to proposals, as a gateway understands it. Internal to the room.
+// What endorsers answer to proposals, as a gateway understands it. Internal to the library.
 #pragma once
 
 #include "base/result.h"

@@ -1,4 +1,4 @@
-// One endorser and its answer to a proposal. Internal to the room.
+// One endorser and its answer to a proposal. Internal to the library.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a gateway's status tells of the peers that failed. Internal to the room.
+// What a gateway's status tells of the peers that failed. Internal to the library.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// One client's call of the gateway: from its only request to its status. Internal to the room.
+// One client's call of the gateway: from its only request to its status. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What the calls of a gateway share. Internal to the room.
+// What the calls of a gateway share. Internal to the library.
 #pragma once
 
 #include <functional>

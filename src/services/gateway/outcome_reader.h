@@ -1,4 +1,4 @@
-// Outcomes of a channel's blocks, each read and parsed once for all who want it. Internal to the room.
+// Outcomes of a channel's blocks, each read and parsed once for all who want it. Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What differs between two endorsements of one proposal. Internal to the room. Pure functions.
+// What differs between two endorsements of one proposal. Internal to the library. Pure functions.
 #pragma once
 
 #include <fmt/format.h>

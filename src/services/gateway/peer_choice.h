@@ -1,4 +1,4 @@
-// Lists the peers that a gateway can ask. Internal to the room.
+// Lists the peers that a gateway can ask. Internal to the library.
 #pragma once
 
 #include <memory>

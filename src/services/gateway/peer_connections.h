@@ -1,4 +1,4 @@
-// Connections to other peers, made when there is something to ask and shared by all who ask. Internal to the room.
+// Connections to other peers, made when there is something to ask and shared by all who ask. Internal to the library.
 #pragma once
 
 #include <functional>

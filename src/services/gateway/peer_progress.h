@@ -1,4 +1,4 @@
-// What clients have been told of a channel, and which other peers know as much. Internal to the room.
+// What clients have been told of a channel, and which other peers know as much. Internal to the library.
 #pragma once
 
 #include <algorithm>

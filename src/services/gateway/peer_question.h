@@ -1,4 +1,4 @@
-// A call of another peer about what the state says. Internal to the room.
+// A call of another peer about what the state says. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// Whether a peer that calls are passed on to is one of an organisation. Internal to the room.
+// Whether a peer that calls are passed on to is one of an organisation. Internal to the library.
 #pragma once
 
 #include <string>

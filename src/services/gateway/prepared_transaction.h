@@ -1,4 +1,4 @@
-// The transaction that comes of a proposal and its endorsements. Internal to the room.
+// The transaction that comes of a proposal and its endorsements. Internal to the library.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The requests of /gateway.Gateway/Evaluate, Endorse and Submit. Internal to the room.
+// The requests of /gateway.Gateway/Evaluate, Endorse and Submit. Internal to the library.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // /gateway.Gateway/Evaluate, Endorse and Submit: answered here, or by the first other peer that can. Internal to the
-// room.
+// library.
 #pragma once
 
 #include <memory>

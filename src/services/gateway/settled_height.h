@@ -1,4 +1,4 @@
-// How far a channel was a while ago. Internal to the room.
+// How far a channel was a while ago. Internal to the library.
 #pragma once
 
 #include <cstdint>

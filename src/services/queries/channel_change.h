@@ -1,4 +1,4 @@
-// Functions of the system chaincode cscc that are about the channels of the peer itself. Internal to the room.
+// Functions of the system chaincode cscc that are about the channels of the peer itself. Internal to the library.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// What the system chaincodes qscc and cscc tell of a channel. Internal to the room.
+// What the system chaincodes qscc and cscc tell of a channel. Internal to the library.
 #pragma once
 
 #include <cstdint>

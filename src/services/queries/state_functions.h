@@ -1,4 +1,4 @@
-// The functions that the world state answers: those of `_state`, and the one of `lscc`. Internal to the room.
+// The functions that the world state answers: those of `_state`, and the one of `lscc`. Internal to the library.
 #pragma once
 
 #include <cstddef>

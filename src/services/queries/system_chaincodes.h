@@ -1,4 +1,4 @@
-// The system chaincodes that need no simulation: qscc, cscc, lscc and _state. Internal to the room.
+// The system chaincodes that need no simulation: qscc, cscc, lscc and _state. Internal to the library.
 #pragma once
 
 #include <functional>
