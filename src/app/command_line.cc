@@ -41,7 +41,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddChaincodeCommand(app, context);
   AddNodeCommand(app, context);
   AddChannelCommand(app, context);
-  // Its words follow Fabric's syntax, so that it is here for the help only.
+  // `peer` has Fabric's syntax and is parsed separately below. It is registered here only so that the help lists it.
   app.add_subcommand("peer", "Run a command of Fabric's `peer` CLI; a link named peer to this program does the same")
       ->footer("Examples:\n  grapevine peer --help\n  grapevine peer lifecycle chaincode queryinstalled");
   AddPeersCommand(app, context);
@@ -58,7 +58,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddSimulateCommand(app, context);
   AddVersionCommand(app, context);
   AddManualCommands(app, context);
-  // Commands would inherit a footer that is set before them.
+  // The footer is set last, because subcommands that are added afterwards would inherit it.
   app.footer("The manual (docs/...) is in /usr/share/doc/grapevine, and in the sources.");
   if (!arguments.empty() && arguments.front() == "help") {
     arguments.erase(arguments.begin());
@@ -72,7 +72,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
     return context.status;
   }
   try {
-    // It takes them from the end.
+    // CLI11 expects the arguments in reverse order.
     std::ranges::reverse(arguments);
     app.parse(std::move(arguments));
   } catch (const CLI::ParseError& error) {
