@@ -12,13 +12,15 @@
 
 namespace grapevine::base {
 
+// One connection, shared by the calls that use it. `end` is set once it has closed.
 struct ClientChannel::Link {
   std::unique_ptr<Connection> connection;
   bool is_used = false;
   std::optional<Status> end{};
 };
 
-// The part of a call that outlasts its attempts. A stream may outlive its channel, and is silent then.
+// Holds the state of a call that lasts across its attempts. If a stream outlives its channel, it gets no more
+// callbacks.
 class ClientChannel::Call {
  public:
   Call(ClientChannel& channel, std::string_view method, CallOptions options)
@@ -38,7 +40,7 @@ class ClientChannel::Call {
   std::uint64_t id() const { return id_; }
   bool needs_connection() const { return !is_over_ && link_ == nullptr; }
 
-  // Makes an attempt, or waits for a connection.
+  // Starts an attempt on the current connection, or waits for a dial if there is none.
   void Start() {
     const Duration left = deadline_ ? std::max(*deadline_ - channel_->executor_.Now(), Duration(1)) : Duration::zero();
     timer_.Reset();
@@ -56,7 +58,7 @@ class ClientChannel::Call {
     channel_->StartDial();
   }
 
-  // The user hears of it in a later event.
+  // Fails the call. Its callback runs in a later event.
   void Abort(const Error& reason) {
     if (is_over_) return;
     Stop();
@@ -65,6 +67,7 @@ class ClientChannel::Call {
         {}, [this] { Report({.code = StatusCode::kUnavailable, .message = failure_->message, .details = {}}); });
   }
 
+  // Detaches the call from a channel that is being destroyed.
   void Orphan() {
     Stop();
     channel_ = nullptr;
@@ -73,17 +76,18 @@ class ClientChannel::Call {
  protected:
   virtual void Begin(Connection& connection, std::string_view method, CallOptions options) = 0;
   virtual void CancelAttempt() = 0;
-  // Tells the user that the call is over, which may destroy it.
+  // Tells the caller that the call has ended. The callback may destroy this object.
   virtual void Report(const Status& status) = 0;
 
-  // Follows an attempt that the server has not seen. `status` may be destroyed with that attempt.
+  // Retries after an attempt that the server has not processed. `status` may be destroyed together with that attempt.
   void Repeat(const Status& status) {
     const ClientChannelOptions& options = channel_->options_;
     if (IsUnseen(status, Unseen::kRefused)) {
       ++refusals_;
     } else {
       if (channel_->current_ == link_) channel_->current_.reset();
-      // The oldest calls go first on a new connection, so all of them advance unless it has taken none.
+      // The oldest calls go first on a new connection, so every call gets closer to its turn unless the connection
+      // accepted none. Only that case counts as a refusal.
       if (is_first_) {
         for (const auto& [id, call] : channel_->calls_) ++call->refusals_;
       }
@@ -114,12 +118,13 @@ class ClientChannel::Call {
   std::string method_;
   Metadata metadata_;
   std::optional<SteadyTime> deadline_;
-  bool is_first_ = false;  // on its connection
+  bool is_first_ = false;  // This attempt is the first call on its connection.
   std::uint32_t attempts_ = 0;
   std::uint32_t refusals_ = 0;
 };
 
-// Remembers what its user has done until the server's first message, and does it again in each attempt.
+// Records what the caller does with the stream until the server's first message arrives, and replays it in each
+// attempt.
 class ClientChannel::StreamingCall final : public ChannelStream, public Call, private StreamHandler {
  public:
   using Call::Call;
@@ -168,6 +173,7 @@ class ClientChannel::StreamingCall final : public ChannelStream, public Call, pr
     if (stream_ != nullptr && !kept_.empty() && kept_bytes_ > channel_->options_.max_kept_bytes) return Commit();
     kept_.push_back(message);
   }
+  // Binds the call to the current attempt: it will not be repeated, so the recorded messages are freed.
   void Commit() {
     can_repeat_ = false;
     std::vector<Bytes>().swap(kept_);
@@ -240,7 +246,8 @@ class ClientChannel::SingleCall final : public Call {
     Complete(UnaryResult{.status = status, .response = {}});
   }
 
-  // A connection that breaks ends its calls with its own status, and is known to be broken when this event is over.
+  // A connection that breaks ends its calls with its own status, and reports its end later in the same event. Waiting
+  // for the next event therefore tells a broken connection from a server that answered UNAVAILABLE.
   void Answered(UnaryResult result) {
     if (IsUnseen(result.status)) return Repeat(result.status);
     is_over_ = true;
@@ -316,7 +323,8 @@ void ClientChannel::Close(const Error& reason) {
   for (const auto& [id, call] : calls_) call->Abort(reason);
 }
 
-// The dial goes on when its calls give up: connecting to a far server may take longer than any client waits.
+// The dial continues even if all its calls time out, because connecting to a distant server may take longer than any
+// client waits.
 void ClientChannel::StartDial() {
   if (dialling_) return;
   dialling_ = dial_(options_.dial_timeout, [this](Result<std::unique_ptr<Connection>> connection) {
@@ -341,7 +349,7 @@ void ClientChannel::Use(std::unique_ptr<Connection> connection) {
   const auto ended = std::pair(std::exchange(dialling_, std::nullopt), std::exchange(long_dial_, std::nullopt));
   peer_ = connection->peer();
   current_ = std::make_shared<Link>(Link{.connection = std::move(connection)});
-  // The calls hear of the end first, and their users may destroy the link or the channel before this runs.
+  // The calls learn of the end first, and their callbacks may destroy the link or the channel before this one runs.
   current_->connection->OnClosed([this, weak = std::weak_ptr(current_)](const Status& status) {
     const auto link = weak.lock();
     if (link == nullptr) return;
@@ -360,7 +368,7 @@ void ClientChannel::CloseWhenIdle() {
   if (!calls_.empty() || options_.idle_timeout <= Duration::zero()) return;
   idle_ = executor_.After(options_.idle_timeout, [this] {
     current_.reset();
-    const auto on_idle = options_.on_idle;  // It may destroy the original.
+    const auto on_idle = options_.on_idle;  // The callback may destroy the channel, so call a copy.
     if (on_idle) on_idle();
   });
 }

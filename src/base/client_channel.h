@@ -1,5 +1,5 @@
-// Calls to one server over as many connections as that takes, like a channel of gRPC's libraries
-// (docs/protocol/connections.md#retired-connections).
+// A client's calls to one server, over as many successive connections as they need. This is a channel in gRPC's sense;
+// it has nothing to do with a Fabric channel (docs/protocol/connections.md#retired-connections).
 #pragma once
 
 #include <cstddef>
@@ -19,40 +19,49 @@ namespace grapevine::base {
 
 struct ClientChannelOptions {
   Duration dial_timeout{};
-  // A server whose dial has timed out gets so long to connect, for later calls. No call waits for that.
+  // If this is longer than `dial_timeout`, a dial that timed out is followed by one with this timeout, so that later
+  // calls find a connection to a distant server. No call waits for that dial.
   Duration long_dial_timeout{};
-  Duration idle_timeout{};  // The connection is closed after so long without calls; zero: never.
-  // A call fails when the server has refused it so often, or has retired so many connections without taking any call.
+  Duration idle_timeout{};  // The connection is closed after this long without calls. Zero means never.
+  // A call fails after this many refusals. A connection that the server retires without accepting any call counts as a
+  // refusal of every call.
   std::uint32_t max_refusals = 10;
-  // A call also fails when so many connections have been used up by the calls before it.
+  // A call also fails after this many attempts, which happens if older calls use up each new connection.
   std::uint32_t max_attempts = 1000;
-  // A stream is repeated only while the messages that it has sent are one, or not larger than this together.
+  // A stream can be repeated only while it has sent a single message, or messages of at most this size in total.
   std::size_t max_kept_bytes = 256UL << 10;
-  // Optional. A dial has failed, the connection for new calls has ended, or Close was called. It runs before calls
-  // hear of that, and must neither use nor destroy the channel.
+  // This optional callback runs when a dial has failed, the connection for new calls has ended, or Close was called. It
+  // must neither use nor destroy the channel. After a failed dial or Close, it runs before the calls' own callbacks.
   std::function<void()> on_unreachable{};
-  // Optional. The idle timeout has expired. It may destroy the channel.
+  // This optional callback runs when the idle timeout has expired. It may destroy the channel.
   std::function<void()> on_idle{};
 };
 
+// A stream that was opened on a ClientChannel. The caller owns it. It may outlive the channel, but gets no more
+// callbacks then.
 class ChannelStream : public Stream {
  public:
-  // Whether the stream waits for a dial.
+  // Returns whether the stream is waiting for a connection.
   virtual bool is_waiting() const = 0;
   // Returns the reason if the channel has ended the stream: a failed dial, too many refusals, or Close.
   virtual const std::optional<Error>& failure() const = 0;
 };
 
-// Dials when a call finds no connection. When the server retires a connection, its open calls finish there, and the
-// others move to a new one. Only calls that the transport reports as unseen (base/unseen_call.h) are repeated. One
-// executor; no callback of a call runs inside a call of the user, and each may destroy the channel.
+// Construct the channel, then make calls with Ask or OpenStream. The channel dials when a call finds no connection.
+//
+// A server retires a connection by announcing that it accepts no more calls on it. Calls that it has accepted finish
+// there, and the others move to a new connection. A call is repeated only if the transport reports that the server has
+// not processed it (base/unseen_call.h).
+//
+// Use the channel on one executor. The callback of a call never runs inside a method that the caller invoked, and it
+// may destroy the channel.
 class ClientChannel final : public Connection {
  public:
   using Dialled = std::move_only_function<void(Result<std::unique_ptr<Connection>>)>;
-  // Dials like Transport::Dial.
+  // Opens one connection, with the same contract as Transport::Dial.
   using Dial = std::function<Handle(Duration timeout, Dialled done)>;
 
-  // `executor`, and what `dial` borrows, must outlive it.
+  // `executor`, and everything that `dial` borrows, must outlive the channel.
   ClientChannel(Executor& executor, Dial dial, ClientChannelOptions options);
   ~ClientChannel() override;
   ClientChannel(const ClientChannel&) = delete;
@@ -61,11 +70,13 @@ class ClientChannel final : public Connection {
   // Dials at once, like Transport::Dial, and gives `done` a channel that has its first connection.
   static Handle Connect(Executor& executor, Dial dial, Duration timeout, Dialled done);
 
+  // Starts a streaming call. Set the stream's handler before returning to the executor.
   std::unique_ptr<ChannelStream> OpenStream(std::string_view method, CallOptions options);
-  // Makes a unary call. `done` gets the server's answer, or an error if it could not be reached or went away.
+  // Makes a unary call. `done` gets the server's answer, or an error if the server could not be reached or the
+  // connection broke. Destroying the handle cancels the call.
   Handle Ask(std::string_view method, Bytes request, CallOptions options,
              std::move_only_function<void(Result<UnaryResult>)> done);
-  // Closes all connections. Their calls, and those that wait, fail with `reason`; later ones dial again.
+  // Closes all connections. Open and waiting calls fail with `reason`. A later call dials again.
   void Close(const Error& reason);
   bool is_connected() const { return current_ != nullptr; }
 
@@ -74,7 +85,7 @@ class ClientChannel final : public Connection {
   std::unique_ptr<Stream> Open(std::string_view method, CallOptions options) override;
   Handle Unary(std::string_view method, Bytes request, CallOptions options,
                std::move_only_function<void(UnaryResult)> done) override;
-  // A channel never ends by itself.
+  // The callback never runs, because a channel outlives its connections and never ends by itself.
   void OnClosed(std::move_only_function<void(const Status&)> /*closed*/) override {}
 
  private:
@@ -92,7 +103,8 @@ class ClientChannel final : public Connection {
   Dial dial_;
   ClientChannelOptions options_;
   PeerInfo peer_;
-  std::shared_ptr<Link> current_;  // takes new calls; a retired connection is owned by its calls alone
+  // This connection takes new calls. A retired connection is owned only by the calls that still use it.
+  std::shared_ptr<Link> current_;
   std::optional<Handle> dialling_;
   std::optional<Handle> long_dial_;
   Handle idle_;

@@ -1,4 +1,6 @@
-// The executor: where a node's events happen, one at a time, and the only source of time.
+// The executor runs all protocol code of one peer, one task at a time, and is that code's only source of time.
+// Components therefore need no locks, and a test can replace the clock. A task that the executor runs is also called an
+// event.
 #pragma once
 
 #include <chrono>
@@ -11,7 +13,8 @@ namespace grapevine::base {
 using Duration = std::chrono::nanoseconds;
 using namespace std::chrono_literals;  // NOLINT: 10ms, 3s in every library
 
-// Steady time since an arbitrary start. The clock type exists only to make the type distinct: nobody can call now().
+// Steady time counts from an arbitrary start. This clock only makes SteadyTime a distinct type. It has no now(), so
+// that the time can only be read from an executor.
 struct SteadyClock {
   using duration = Duration;
   using rep = duration::rep;
@@ -20,11 +23,14 @@ struct SteadyClock {
   static constexpr bool is_steady = true;
 };
 using SteadyTime = SteadyClock::time_point;
-// Nanoseconds since 1970-01-01 UTC; may jump. Certificates, incarnation numbers and logs use it, timers never.
+// Wall time is nanoseconds since 1970-01-01 UTC, and may jump. Certificate checks, logs and the start time in gossip
+// messages use it. Timers never do.
 using WallTime = std::chrono::sys_time<Duration>;
 
-// A single-threaded sequence of events. All methods except Post are called on the executor only.
-// Real: runtime::EventLoop. Simulated: simulation::Scheduler (one executor per node).
+// A single-threaded queue of tasks and timers. Post may be called from any thread; all other methods may only be called
+// from a task of this executor. No method returns an error. Components borrow the executor, so it must outlive them.
+//
+// A real peer uses runtime::EventLoop. In a simulation, simulation::Scheduler provides one executor for each peer.
 class Executor {
  public:
   virtual ~Executor() = default;
@@ -35,7 +41,7 @@ class Executor {
   // Timers of equal deadline run in the order in which they were set. Destroying the handle cancels the timer.
   virtual Handle After(Duration delay, Task task) = 0;
 
-  // Time of the current event; does not advance while an event runs.
+  // Returns the time of the current event. It does not advance while the event runs.
   virtual SteadyTime Now() const = 0;
   virtual WallTime WallNow() const = 0;
 };
