@@ -1,7 +1,8 @@
-// A certificate authority for development networks, which answers as Fabric's does (docs/certificate-authority.md).
+// A certificate authority for development networks, with the REST API of Fabric CA (docs/certificate-authority.md).
 //
-// It is a state machine: a request and the time go in, a response comes out. Randomness and the disk are given to it.
-// Its methods are called by one thread at a time, and block until their changes are durable.
+// Call Authority::Open, then pass each HTTP request with the current time to Handle. It has no sockets or clock of its
+// own, and gets its randomness and file system from the caller, who owns it. One thread at a time may call it. Methods
+// block until their changes are durable.
 #pragma once
 
 #include <cstddef>
@@ -23,13 +24,13 @@ struct Settings {
   std::string key;          // PEM
   Records configured = {};  // identities and affiliations that it has from the start
   std::int64_t max_enrollments = kUnlimited;
-  bool allows_removal = false;      // of identities and affiliations
-  bool accepts_old_tokens = false;  // those of clients before Fabric 1.4
-  // A certificate of the root that the registry lacks is entered when a registered identity shows it. Fabric refuses
-  // it.
+  bool allows_removal = false;      // allows removing identities and affiliations
+  bool accepts_old_tokens = false;  // accepts the tokens of clients before Fabric 1.4
+  // If this is set, a certificate that the root has issued but the registry lacks is added when a registered identity
+  // presents it. Fabric CA refuses such a certificate.
   bool adopts_certificates = false;
   bool warns_of_roles = true;          // whether its channels use NodeOUs, which need one role in each certificate
-  std::string other_root_remedy = {};  // ends the notice about a caller whose certificate is of another root
+  std::string other_root_remedy = {};  // is appended to the notice about a certificate from another root
   std::function<std::string(std::size_t count)> random_bytes = {};
 };
 
@@ -42,8 +43,9 @@ struct Request {
 
 struct Answer {
   base::HttpResponse response;
-  std::string notice = {};  // tells the developer why a request was refused, or warns; it has the client's raw texts
-  // These two have the name that the client has asked for, if the request was refused because it does not exist.
+  // This tells the developer why a request was refused, or warns. It contains unescaped text from the client.
+  std::string notice = {};
+  // These hold the name that the client asked for, if the request was refused because that name does not exist.
   std::string unknown_ca = {};
   std::string unknown_affiliation = {};
 };
@@ -54,23 +56,25 @@ struct NewUser {
   std::optional<std::string> type = {};
   std::optional<std::string> affiliation = {};
   std::map<std::string, std::string> attributes = {};  // an empty value removes one
-  std::string secret = {};                             // counts only for an identity that is not registered yet
+  std::string secret = {};                             // is used only if the identity is not registered yet
   std::string public_key = {};                         // DER of the SubjectPublicKeyInfo
 };
 
 class Authority {
  public:
-  // Opens the registry in `folder`. `files` must outlive the authority. Errors: kInvalid (root or key), kCorrupt, kIo.
+  // Opens the registry in `folder`. `files` must outlive the authority. It fails with kInvalid for a bad root
+  // certificate or key, and with kCorrupt or kIo for the registry.
   static base::Result<Authority> Open(Settings settings, base::FileSystem& files, std::string folder);
 
+  // Answers one request. A refusal is an HTTP response with Fabric CA's error code, and has a notice.
   Answer Handle(const Request& request, base::WallTime now);
 
-  // Registers the user, or changes what is given of a registered one, and returns a certificate in PEM. It does not
-  // count as an enrolment. Errors: kInvalid, kDenied (revoked), kIo.
+  // Registers the user, or updates the given fields of a registered one, and returns a certificate in PEM. This does
+  // not count as an enrolment. It fails with kInvalid, with kDenied for a revoked user, or with kIo.
   base::Result<std::string> AddUser(const NewUser& user, base::WallTime now);
 
-  // Revokes an identity with all its certificates, and returns the PEM of a revocation list that has them.
-  // `certificate` is empty, or the PEM of a further one that the registry may lack. Errors: kNotFound, kInvalid, kIo.
+  // Revokes an identity with all its certificates, and returns a revocation list of them in PEM. `certificate` is
+  // empty, or the PEM of a further one that the registry may lack. It fails with kNotFound, kInvalid or kIo.
   base::Result<std::string> RevokeUser(const std::string& id, const std::string& certificate, base::WallTime now);
 
   const Registry& registry() const { return registry_; }
