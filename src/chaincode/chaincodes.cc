@@ -95,15 +95,16 @@ void Chaincodes::EndIfUnused(const std::string& id) {
   packages_.erase(id);
 }
 
-// Defers the check to an event of its own: a caller that gives up an invocation expects nothing else to end during that
-// call.
+// Defers the check to a later event, because a caller that abandons an invocation does not expect anything else to end
+// during that call.
 void Chaincodes::EndIfUnusedSoon(const std::string& id) {
   environment_.executor.Post(lifetime_.Guard([this, id] { EndIfUnused(id); }));
 }
 
 // ---- Launching
 
-// A launch that an invocation waits for has the machine to itself, too.
+// Launches the next queued package, unless another launch began recently. Launches for invocations count too, so that
+// they do not have to share the machine.
 void Chaincodes::LaunchNext() {
   turn_.Reset();
   if (queued_.empty()) return;
@@ -173,7 +174,7 @@ void Chaincodes::Ready(const std::string& id) {
   EndIfUnused(id);
 }
 
-// The next invocation tries it again.
+// Fails the waiting invocations. The next invocation launches the package again.
 void Chaincodes::Failed(const std::string& id, const std::string& reason) {
   const auto package = packages_.extract(id);
   if (!package.mapped().is_redial) metrics_.Launched(id, environment_.executor.Now() - package.mapped().since, false);
@@ -193,13 +194,14 @@ void Chaincodes::Over(const std::string& id, const std::string& reason) {
   if (!packages_[id].was_ready) return Failed(id, "chaincode registration failed: " + reason);
   environment_.log.Warn("chaincode {} has gone: {}", id, reason);
   failures_[id] = reason;
-  // The pauses go on growing for a service that fails again and again.
+  // The pauses keep growing for a service that fails soon after each connection.
   if (environment_.executor.Now() - packages_[id].since > config_.longest_redial) redials_.erase(id);
   RedialLater(id);
   packages_.erase(id);
 }
 
-// The process of a service is not the peer's to replace.
+// Replaces a stuck process if the monitor asks for that. A service is never replaced, because the peer does not control
+// its process.
 void Chaincodes::Stuck(const std::string& id, const std::string& transaction_id) {
   if (launcher_.IsService(id) || !config_.stream.monitor->ShouldReplace(id, transaction_id)) return;
   const auto running = packages_[id].stream->TakeRunning();

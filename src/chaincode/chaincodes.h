@@ -1,4 +1,5 @@
-// The chaincodes of a peer: one stream for each package that runs, launched when it is needed.
+// Runs a peer's chaincodes. It keeps one stream to each running chaincode package, and launches a package when it is
+// needed. A service, here, is a chaincode that runs by itself and that the peer dials (chaincode as a service).
 #pragma once
 
 #include <deque>
@@ -19,15 +20,17 @@ struct ChaincodeConfig {
   StreamConfig stream;
   base::Duration execute_timeout = std::chrono::seconds(30);   // per invocation, without the launch
   base::Duration startup_timeout = std::chrono::seconds(300);  // until a launched chaincode has registered
-  // Chaincodes that no invocation waits for are launched one after another. A slow launch delays the next one this
-  // long.
+  // Chaincodes that no invocation waits for are launched one after another. A slow launch delays the next one by at
+  // most this long.
   base::Duration launch_turn = std::chrono::seconds(5);
-  // A service that is away is dialled again after pauses that double from the first to the longest.
+  // An unreachable service is dialled again after pauses that double from the first value to the second.
   base::Duration first_redial = std::chrono::seconds(1);
   base::Duration longest_redial = std::chrono::seconds(30);
 };
 
-// One executor.
+// The owner calls Keep with the packages that the channels' chaincode definitions use, and again when these change. The
+// endorser calls Execute. After a failed launch, the next invocation tries again, and FailureOf has the reason. Use it
+// on one executor. Destroying it closes all streams.
 class Chaincodes {
  public:
   // `launcher` must outlive it.
@@ -36,30 +39,31 @@ class Chaincodes {
   Chaincodes(const Chaincodes&) = delete;
   Chaincodes& operator=(const Chaincodes&) = delete;
 
-  // Invokes an installed package, and launches it before if it does not run. `ended` runs once, as an event of its own;
-  // an error names the package, or says what became of its stream. kCancelled: the monitor has had the process
-  // replaced, because it was stuck in another transaction. Destroying the handle forgets the invocation.
+  // Invokes an installed package, launching it first if it is not running. `answer` serves the chaincode's requests,
+  // such as GetState. `ended` runs once, in a later event. An error names the package, or says what happened to its
+  // stream. kCancelled means that the process was replaced at the monitor's request, because it was stuck in another
+  // transaction. Destroying the handle abandons the invocation.
   base::Handle Execute(const std::string& package_id, Invocation invocation, ServeRequest answer, Ended ended);
-  // Does the same, and decodes each request.
+  // Works like Execute, but decodes each request before passing it to `answer`.
   base::Handle Invoke(const std::string& package_id, Invocation invocation, AnswerRequest answer, Ended ended);
 
-  // Only these packages are invoked from now on. The ones that do not run are launched one after another, and at once
-  // if they are invoked. The streams of other packages end once nobody uses them.
+  // Sets the packages that will be invoked from now on. Those that were not in the previous set and are not running are
+  // launched one after another, or at once if they are invoked. The streams of other packages are closed when idle.
   void Keep(std::set<std::string> package_ids);
-  // No stream is ended for being unused while the handle lives: the caller is about to name the packages anew.
+  // Keeps unused streams open while the handle exists, for a caller that is about to call Keep again.
   base::Handle Retain();
-  // Ends the package's stream, and its process if it has one, and launches it again at once. Invocations that wait for
-  // a launch go on waiting. Precondition: it is not busy.
+  // Closes the package's stream, ends its process if it has one, and launches it again at once. Invocations that wait
+  // for a launch keep waiting. Precondition: IsBusy is false.
   void Relaunch(const std::string& package_id);
-  // Returns whether the package executes an invocation.
+  // Returns whether the package is executing an invocation.
   bool IsBusy(const std::string& package_id) const;
   bool IsRunning(const std::string& package_id) const;
-  // Returns why the last launch failed, or what became of the stream since; empty if the chaincode runs or was never
-  // launched.
+  // Returns why the last launch failed, or why the stream has ended since. It is empty if the chaincode is running or
+  // was never launched.
   std::string FailureOf(const std::string& package_id) const;
 
  private:
-  // Waits for its chaincode, then runs.
+  // One invocation, which first waits for its chaincode to be ready and then runs.
   struct Call {
     Invocation invocation;
     ServeRequest answer;
@@ -67,12 +71,12 @@ class Chaincodes {
     base::Handle running;
   };
   struct Package {
-    std::unique_ptr<ChaincodeStream> stream;  // null: it is being launched
+    std::unique_ptr<ChaincodeStream> stream;  // null until the launcher has provided it
     base::Handle launch;
-    base::Handle timer;  // until it is ready
+    base::Handle timer;  // the startup timeout
     base::SteadyTime since;
     bool was_ready = false;
-    bool is_redial = false;  // no invocation has asked for this launch, and an earlier one has failed or ended
+    bool is_redial = false;  // No invocation asked for this launch; it retries a service that failed or ended.
     std::deque<std::weak_ptr<Call>> waiting;
   };
 
@@ -100,9 +104,9 @@ class Chaincodes {
   ChaincodeMetrics metrics_;
   std::map<std::string, Package> packages_;      // by id
   std::map<std::string, std::string> failures_;  // by id
-  std::optional<std::set<std::string>> kept_;    // nothing: all
+  std::optional<std::set<std::string>> kept_;    // empty until Keep is called: all are kept
   std::set<std::string> queued_;                 // kept packages that wait for their launch
-  base::Handle turn_;                            // until the next of them is launched
+  base::Handle turn_;                            // fires when the next of them may be launched
   std::map<std::string, Redial> redials_;        // by id
   std::size_t retainers_ = 0;
   base::Lifetime lifetime_;
