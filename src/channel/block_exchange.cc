@@ -55,7 +55,7 @@ void BlockExchange::Leave() {
   left_ = true;
   pull_.Stop();
   candidates_.Clear();
-  beyond_.clear();
+  beyond_sink_limit_.clear();
   offered_again_.clear();
   repair_.End();
   relay_.reset();
@@ -70,8 +70,8 @@ void BlockExchange::Discard(std::uint64_t number) {
 
 void BlockExchange::Publish(std::uint64_t number, const msp::Block& block) {
   if (left_ || !window_.Fits(number)) return;
-  // A node that catches up with the others has old blocks for nobody: it keeps them as they are, for peers that ask.
-  const HeldBlock held = DoesSomebodyLack(number) ? Pack(number, block) : HeldBlock{{}, {}, false, block};
+  // While this peer catches up, no other peer needs its blocks. They are then encoded as messages only on request.
+  const HeldBlock held = DoesAnyPeerLack(number) ? Pack(number, block) : HeldBlock{{}, {}, false, block};
   Hold(number, held);
   if (held.passed_on && !relay_->Push(number, held)) Emit(number, held, std::nullopt);
   repair_.Changed();
@@ -90,8 +90,8 @@ HeldBlock BlockExchange::Pack(std::uint64_t number, const msp::Block& block) con
   return {wire::UnsignedEnvelope(wire::NewMessage(data, channel_)), base::Bytes(block.hash()), true};
 }
 
-// Whether a peer that blocks are pushed to lacks this block, as far as the state infos tell.
-bool BlockExchange::DoesSomebodyLack(std::uint64_t number) const {
+// Returns whether, according to the state infos, an alive peer of this organisation lacks the block.
+bool BlockExchange::DoesAnyPeerLack(std::uint64_t number) const {
   const std::string& organization = parts_.peers.Self().organization;
   return std::ranges::any_of(parts_.peers.Alive(), [&](const gossip::Peer& peer) {
     if (peer.organization != organization) return false;
@@ -121,8 +121,8 @@ void BlockExchange::HandleBlock(const comm::ReceivedMessagePtr& message, const g
                 .ticket = ticket});
 }
 
-// The block came by pull before, or nobody seemed to lack it. Push goes on from here all the same, or peers that depend
-// on this node would miss it.
+// Pushes a block from the window that has not been pushed yet, because it came by pull or no peer seemed to lack it.
+// Otherwise the peers that expect the push from this one would miss the block.
 void BlockExchange::PassOn(std::uint64_t number, const wire::PkiId& sender) {
   if (const HeldBlock* held = window_.PassOn(number)) {
     Emit(number, held->block.empty() ? *held : Pack(number, held->block), sender);
@@ -160,8 +160,10 @@ void BlockExchange::HandlePull(const comm::ReceivedMessagePtr& message, const go
 void BlockExchange::SetLedgerHeight(std::uint64_t height) {
   if (height > window_.height()) transfers_->Advanced();
   window_.SetHeight(height);
-  beyond_.erase(beyond_.begin(), beyond_.lower_bound(std::max(height, window_.begin())));
-  while (!beyond_.empty() && *beyond_.begin() < sink_->limit()) OfferAgain(beyond_.extract(beyond_.begin()).value());
+  beyond_sink_limit_.erase(beyond_sink_limit_.begin(),
+                           beyond_sink_limit_.lower_bound(std::max(height, window_.begin())));
+  while (!beyond_sink_limit_.empty() && *beyond_sink_limit_.begin() < sink_->limit())
+    OfferAgain(beyond_sink_limit_.extract(beyond_sink_limit_.begin()).value());
   repair_.Changed();
 }
 
@@ -179,19 +181,19 @@ void BlockExchange::Add(const char* type, BlockCandidate candidate) {
   if (const char* reason = candidates_.Add(std::move(candidate))) return Refuse(type, reason);
   candidates_.Get(number, block).verification = sink_->Offer(
       number, block, ledger::BlockOrigin::kGossip,
-      [this, number, block](const base::Result<void>& verdict) { Finish(candidates_.Take(number, block), verdict); });
+      [this, number, block](const base::Result<void>& result) { Finish(candidates_.Take(number, block), result); });
 }
 
-void BlockExchange::Finish(const BlockCandidate& candidate, const base::Result<void>& verdict) {
+void BlockExchange::Finish(const BlockCandidate& candidate, const base::Result<void>& result) {
   const char* type = candidate.pushed ? kPushed : kPulled;
   bool is_new = false;
-  if (!verdict) {
+  if (!result) {
     Refuse(type, "invalid");
     if (log_limit_.Allow()) {
       environment_.log.Warn("block {} of channel {} from {} ignored: {}", candidate.number, channel_,
-                            candidate.sender.Short(), verdict.error().message);
+                            candidate.sender.Short(), result.error().message);
     }
-  } else if (!window_.WouldAccept(candidate.number)) {  // it has moved, or the block came another way meanwhile
+  } else if (!window_.WouldAccept(candidate.number)) {  // The window has moved, or another copy was accepted.
     Refuse(type, "out_of_window");
   } else {
     Accept(candidate);
@@ -206,11 +208,11 @@ void BlockExchange::Accept(const BlockCandidate& candidate) {
   Hold(candidate.number, held);
   environment_.log.Debug("block {} accepted, {} {}", candidate.number, candidate.pushed ? "pushed by" : "pulled from",
                          candidate.sender.Short());
-  // What came by pull is not pushed on, as in Fabric: a peer that lacks it is pulling or repairing as well, and would
-  // get it twice.
+  // A pulled block is not pushed on, as in Fabric. A peer that lacks it is pulling or repairing too, and would get it
+  // twice.
   if (candidate.pushed) Emit(candidate.number, held, candidate.received->connection().pki_id);
   if (announcer_->TakeHeard(candidate.number)) PassOn(candidate.number, candidate.sender);
-  if (candidate.number >= sink_->limit()) beyond_.insert(candidate.number);
+  if (candidate.number >= sink_->limit()) beyond_sink_limit_.insert(candidate.number);
   repair_.SourceHint(candidate.sender, candidate.number + 1);
 }
 
@@ -218,12 +220,11 @@ void BlockExchange::OfferAgain(std::uint64_t number) {
   const HeldBlock* held = window_.Find(number);
   if (held == nullptr) return;
   const auto message = wire::DecodeMessage(held->envelope.payload());
-  offered_again_[number] =
-      sink_->Offer(number, message->As<wire::DataMessage>()->payload.block, ledger::BlockOrigin::kGossip,
-                   [this, number](const base::Result<void>& verdict) {
-                     offered_again_.erase(number);
-                     if (!verdict) Discard(number);
-                   });
+  offered_again_[number] = sink_->Offer(number, message->As<wire::DataMessage>()->payload.block,
+                                        ledger::BlockOrigin::kGossip, [this, number](const base::Result<void>& result) {
+                                          offered_again_.erase(number);
+                                          if (!result) Discard(number);
+                                        });
 }
 
 void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
@@ -231,11 +232,11 @@ void BlockExchange::Hold(std::uint64_t number, const HeldBlock& block) {
   if (number < window_.next()) transfers_->Advanced();
   if (announcer_) announcer_->WindowChanged();
   if (relay_) relay_->Held(number);
-  news_ = true;
+  has_new_blocks_ = true;
   ArmExpiry();
 }
 
-// Whether the message may bring the first block that is missing, or is ahead of it in a peer's queue.
+// Returns whether an arriving message may contain the first missing block, or is ahead of it in the sender's queue.
 bool BlockExchange::IsAwaited(const comm::Arrival& arrival) const {
   if (arrival.channel != channel_ || !state_infos_.IsEligible(arrival.peer)) return false;
   if (arrival.cargo == comm::Cargo::kStateResponse) return true;
@@ -267,7 +268,7 @@ void BlockExchange::Emit(std::uint64_t number, const HeldBlock& block, std::opti
                       .replace_push = std::move(replace_push)});
 }
 
-// One timer for all, and none while nothing is held.
+// Sets a single timer for the next block to expire. No timer runs while the window is empty.
 void BlockExchange::ArmExpiry() {
   const auto next = window_.NextExpiry();
   if (!next || std::exchange(expiry_armed_, true)) return;
@@ -293,12 +294,14 @@ bool BlockExchange::Wants(const base::Bytes& id) const {
   const auto number = ParseBlockId(id);
   if (!number || !window_.WouldAccept(*number) || candidates_.Contains(*number) || repair_.IsFetching(*number))
     return false;
-  return !transfers_->ShouldWait() && !transfers_->WantsChallenger();  // a round would ask several peers
+  // Request nothing while blocks are arriving, or while a single peer is to be tried as a faster source: a pull round
+  // would ask several.
+  return !transfers_->ShouldWait() && !transfers_->WantsChallenger();
 }
 
 void BlockExchange::Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
                             const gossip::Ticket& ticket) {
-  // One element that is not what was asked for, and the whole update is dropped.
+  // The whole update is dropped if any element is not a plain block of this channel.
   std::vector<std::uint64_t> numbers;
   for (const wire::Envelope& item : items) {
     const auto message = wire::DecodeMessage(item.payload());

@@ -1,5 +1,8 @@
-// Blocks of one channel between peers of one organisation: window, push, pull, repair
-// (docs/protocol/dissemination.md#blocks).
+// Spreads the blocks of one channel among the peers of one organisation (docs/protocol/dissemination.md#blocks).
+//
+// The newest verified blocks are kept in memory, in a window, for peers that ask for them. A block travels in three
+// ways. Push forwards each new block once. Pull asks a few peers periodically for blocks that push has missed. Repair
+// asks for such a block as soon as it is known to be missing, without waiting for the next pull round.
 #pragma once
 
 #include <cstdint>
@@ -28,63 +31,67 @@ namespace grapevine::channel {
 class BlockAnnouncer;
 class SiteRelay;
 
-// Keeps the newest blocks that were verified, passes each on once, and makes up for what push missed. One executor.
+// Channel owns it, calls Start, and passes it the received messages through HandleBlock and HandlePull. Blocks from the
+// ordering service enter through Publish. Call SetLedgerHeight after each commit, and Leave at the end. Invalid blocks
+// and messages are dropped and counted in gossip_channel_refused. Use it on one executor.
 class BlockExchange final : public gossip::PullItems {
  public:
-  // Gives a program that keeps the chain itself each verified block at most ChannelConfig::max_uncommitted_blocks above
-  // the ledger's height, once per number while it is in the window; before it is durable. In order of acceptance, which
-  // need not be the order of numbers. `epoch`: the configuration epoch under which it was verified.
+  // Passes verified blocks to a program that stores the chain itself. It gets each block that is at most
+  // ChannelConfig::max_uncommitted_blocks above the ledger's height, once while the block is in the window. Blocks come
+  // in the order in which they were accepted, which need not be the order of their numbers. `epoch` is the sequence
+  // number of the channel configuration under which the block was verified.
   using OnBlock = std::function<void(std::uint64_t number, const base::Bytes& block, std::uint64_t epoch)>;
 
-  // `sink` verifies the blocks and keeps the chain; it is borrowed until Leave. Without one `on_block` hears of them.
+  // `sink` verifies and stores the blocks, and is borrowed until Leave. If it is null, this class verifies them and
+  // passes them to `on_block`. `state_infos` and everything in `parts` must outlive this object.
   BlockExchange(base::Environment environment, ChannelParts parts, const StateInfoExchange& state_infos,
                 const std::string& channel, ChannelConfig config, OnBlock on_block, ledger::BlockSink* sink = nullptr);
   BlockExchange(const BlockExchange&) = delete;
   BlockExchange& operator=(const BlockExchange&) = delete;
 
-  // A data message, pushed or pulled, whose block is valid and new here: for local subscribers.
+  // Sets the callback for each pushed or pulled data message whose block is valid and new to this peer.
   void SetOnAccepted(std::function<void(const comm::ReceivedMessagePtr&)> on_accepted) {
     on_accepted_ = std::move(on_accepted);
   }
 
   void Start();
-  // Block pull ends in both directions; push goes on being accepted by nobody here.
+  // Stops pulling blocks and answering pulls. Pushed blocks are refused from now on.
   void Leave();
 
-  // A block that this node has verified and gives to gossip: stored, pushed unless everybody in the
-  // organisation has it, not delivered locally.
+  // Adds a block that this peer has already verified to the window, and pushes it unless all peers of the organisation
+  // have it. The block is not passed to the sink or the callbacks.
   void Publish(std::uint64_t number, const msp::Block& block);
   // Like Publish, but the block is pushed only when another peer's copy or announcement of it arrives.
   void Keep(std::uint64_t number, const msp::Block& block);
 
-  // A block that was delivered is not valid under the configuration in force when its turn came: another one of its
-  // number is accepted again.
+  // Forgets an accepted block that turned out to be invalid under the configuration that applies to it, so that another
+  // block with this number can be accepted.
   void Discard(std::uint64_t number);
 
-  // A pushed data message whose common checks passed.
+  // Handles a pushed data message that has passed the channel's checks.
   void HandleBlock(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
-  // A pull message of type block from an eligible peer of the own organisation.
+  // Handles a pull message for blocks. The caller has checked that the sender is a channel member of this organisation.
   void HandlePull(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
 
-  // Blocks in the ledger: smaller numbers are neither wanted nor accepted.
+  // Sets the ledger's height. Blocks below it are no longer requested or accepted.
   void SetLedgerHeight(std::uint64_t height);
-  // Sets the epoch of the configuration in force, which OnBlock reports.
+  // Sets the sequence number of the current channel configuration, which OnBlock reports.
   void SetEpoch(std::uint64_t epoch) { verified_.SetEpoch(epoch); }
-  // A peer advertises `height` blocks: if this node lacks one of them, repair starts after a jitter. Blocks that
-  // the peer has are removed from its send queue.
+  // Notes the ledger height that a peer has announced. If this peer lacks one of those blocks, repair starts after a
+  // random delay. Blocks that the other peer has are removed from the send queue to it.
   void PeerHeight(const wire::PkiId& peer, std::uint64_t height);
 
   std::size_t stored() const { return window_.size(); }
-  // Returns the lowest number above `number` that gossip has brought; UINT64_MAX if there is none.
+  // Returns the lowest block number above `number` in the window, or UINT64_MAX if there is none.
   std::uint64_t NextHeld(std::uint64_t number) const { return window_.NextHeld(number); }
-  // Returns the watch over the channel's arriving blocks, which all that request blocks share. It may outlive this
-  // object, but not the communication layer.
+  // Returns the monitor of this channel's incoming block transfers. All components that request blocks share it, so
+  // that they do not ask for a block that is already arriving. It may outlive this object, but not comm::Comm.
   const std::shared_ptr<gossip::TransferWatch>& transfers() const { return transfers_; }
 
-  // gossip::PullItems.
+  // These implement gossip::PullItems.
   std::vector<const gossip::Peer*> Partners(base::Random& random, std::size_t count) const override;
   bool Wants(const base::Bytes& id) const override;
-  bool MayLack() override { return std::exchange(news_, false) || repair_.IsBehind(); }
+  bool MayLack() override { return std::exchange(has_new_blocks_, false) || repair_.IsBehind(); }
   void Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
                const gossip::Ticket& ticket) override;
   std::vector<base::Bytes> Digest(const comm::ConnectionInfo& requester) const override;
@@ -93,20 +100,20 @@ class BlockExchange final : public gossip::PullItems {
   void Requested(const wire::PkiId& peer) override { transfers_->Requested(peer, comm::Cargo::kPullUpdate); }
 
  private:
-  // What refusals are counted under: as the message types are named.
+  // Refusals are counted under these labels, which are the names of the message types.
   static constexpr const char* kPushed = "data_msg";
   static constexpr const char* kPulled = "data_update";
 
   void Refuse(const char* type, const char* reason);
   void Add(const char* type, BlockCandidate candidate);
-  void Finish(const BlockCandidate& candidate, const base::Result<void>& verdict);
+  void Finish(const BlockCandidate& candidate, const base::Result<void>& result);
   void Accept(const BlockCandidate& candidate);
   void PassOn(std::uint64_t number, const wire::PkiId& sender);
   void HandleAnnouncement(const wire::PullDigest& digest, const wire::PkiId& sender);
   void OfferAgain(std::uint64_t number);
   void Hold(std::uint64_t number, const HeldBlock& block);
   HeldBlock Pack(std::uint64_t number, const msp::Block& block) const;
-  bool DoesSomebodyLack(std::uint64_t number) const;
+  bool DoesAnyPeerLack(std::uint64_t number) const;
   bool IsAwaited(const comm::Arrival& arrival) const;
   void Emit(std::uint64_t number, const HeldBlock& block, std::optional<wire::PkiId> received_from);
   void ArmExpiry();
@@ -121,18 +128,19 @@ class BlockExchange final : public gossip::PullItems {
   base::LogLimit log_limit_;
   bool left_ = false;
   BlockWindow window_;
-  bool news_ = false;        // since the last round
-  VerifiedBlocks verified_;  // used where nobody else takes blocks
-  ledger::BlockSink* sink_;  // null once the channel is left
+  bool has_new_blocks_ = false;  // A block was added since the last pull round.
+  VerifiedBlocks verified_;      // serves as the sink if the constructor got none
+  ledger::BlockSink* sink_;      // null once the channel is left
   BlockCandidates candidates_;
-  base::Lifetime watched_;  // ends the filter of transfers_
+  base::Lifetime watched_;  // disables the filter of transfers_, which may outlive this object
   std::shared_ptr<gossip::TransferWatch> transfers_;
   gossip::PullEngine pull_;
   BlockRepair repair_;
   std::shared_ptr<BlockAnnouncer> announcer_;  // null once the channel is left
-  std::shared_ptr<SiteRelay> relay_;           // likewise
-  // Held, but further above the ledger than the sink takes: offered again when its height comes near.
-  std::set<std::uint64_t> beyond_;
+  std::shared_ptr<SiteRelay> relay_;           // null once the channel is left
+  // These blocks are in the window, but too far above the ledger's height for the sink. They are offered again when the
+  // height has come close enough.
+  std::set<std::uint64_t> beyond_sink_limit_;
   std::map<std::uint64_t, base::Handle> offered_again_;
   base::Handle expiry_;
   bool expiry_armed_ = false;

@@ -92,7 +92,7 @@ void Channel::Refuse(const comm::ReceivedMessage& received, const char* reason) 
 bool Channel::IsAboutThisChannel(const comm::ReceivedMessage& received) const {
   const wire::Message& message = received.message();
   if (const auto* info = message.As<wire::StateInfo>()) {
-    // What is cached had the right MAC.
+    // A cached state info has already passed the MAC check.
     return state_infos_.Holds(received.envelope()) ||
            info->channel_mac.view() == msp::ChannelMac(info->pki_id, name_).view();
   }
@@ -121,17 +121,18 @@ void Channel::Handle(const ReceivedMessagePtr& received, const Ticket& ticket) {
   if (message.As<wire::DataMessage>() != nullptr) return blocks_.HandleBlock(received, ticket);
   if (message.As<wire::LeadershipMessage>() != nullptr) return HandleLeadership(received, ticket);
   if (wire::PullTypeOf(message) != wire::PullType::kBlock) return Refuse(*received, "unexpected");
-  if (const char* reason = PullObjection(*received)) return Refuse(*received, reason);
+  if (const char* reason = CheckPull(*received)) return Refuse(*received, reason);
   blocks_.HandlePull(received, ticket);
 }
 
-// Blocks are pulled within an organisation only: one of another could be the configuration that evicts the puller.
-const char* Channel::PullObjection(const comm::ReceivedMessage& received) const {
+// Blocks are pulled only within an organisation. Across organisations, one of the blocks could be the configuration
+// that removes the requester from the channel.
+const char* Channel::CheckPull(const comm::ReceivedMessage& received) const {
   if (received.connection().organization != own_organization()) return "foreign_organization";
   return state_infos_.IsEligible(received.connection().pki_id) ? nullptr : "not_eligible";
 }
 
-const char* Channel::LeadershipObjection(const comm::ReceivedMessage& received) const {
+const char* Channel::CheckLeadership(const comm::ReceivedMessage& received) const {
   const auto& leadership = *received.message().As<wire::LeadershipMessage>();
   if (!organizations_.contains(own_organization())) return "sender_organization";
   if (received.connection().organization != own_organization()) return "foreign_organization";
@@ -143,21 +144,21 @@ const char* Channel::LeadershipObjection(const comm::ReceivedMessage& received) 
 }
 
 void Channel::HandleLeadership(const ReceivedMessagePtr& message, const Ticket& ticket) {
-  if (const char* reason = LeadershipObjection(*message)) return Refuse(*message, reason);
+  if (const char* reason = CheckLeadership(*message)) return Refuse(*message, reason);
   const auto& leadership = *message->message().As<wire::LeadershipMessage>();
   leadership_.Expire(environment_.executor.Now());
   if (!leadership_.WouldAccept(leadership.pki_id, leadership.timestamp)) return duplicates_.Add();
-  auto verified = [this, message, ticket](const base::Result<void>& verdict) {
-    if (!verdict) return Refuse(*message, "signature");
+  auto verified = [this, message, ticket](const base::Result<void>& result) {
+    if (!result) return Refuse(*message, "signature");
     AcceptLeadership(message);
   };
   parts_.verifier.Verify(leadership.pki_id, message->envelope(), lifetime_.Guard(std::move(verified)));
 }
 
-// The world may have changed while the signature was being checked.
+// Repeats the checks, because the configuration or the membership may have changed during the signature check.
 void Channel::AcceptLeadership(const ReceivedMessagePtr& message) {
   if (left_) return Refuse(*message, "channel_left");
-  if (const char* reason = LeadershipObjection(*message)) return Refuse(*message, reason);
+  if (const char* reason = CheckLeadership(*message)) return Refuse(*message, reason);
   const auto& leadership = *message->message().As<wire::LeadershipMessage>();
   if (!leadership_.Add(leadership.pki_id, leadership.timestamp, {}, environment_.executor.Now())) {
     return duplicates_.Add();

@@ -15,28 +15,29 @@ using gossip::Ticket;
 
 namespace {
 
-// What has no room waits in its stream.
+// The subscriptions need no queue to speak of, because a message that cannot be handled yet waits in its stream.
 constexpr std::size_t kIntakeCapacity = 1;
 
-// What discovery takes. With an illegal tag it is refused among the others.
+// Returns whether the message is for Discovery. One with an illegal tag is not; GossipService::Handle refuses it.
 bool IsLiveness(const ReceivedMessage& received) {
   return wire::IsDiscoveryMessage(received.message()) && wire::HasLegalTag(received.message());
 }
 
-// What goes from comm to its handlers at once.
+// Returns whether the message belongs to state transfer or private data. These go straight to the dispatcher.
 bool IsTransfer(const ReceivedMessage& received) {
   return wire::IsPrivateDataMessage(received.message()) || wire::IsRemoteStateMessage(received.message());
 }
 
-// What the node's receive path handles.
+// Returns whether the message is for GossipService::Handle.
 bool IsOtherGossip(const ReceivedMessage& received) {
   const wire::Message& message = received.message();
   return !IsLiveness(received) && !IsTransfer(received) && message.As<wire::Empty>() == nullptr &&
          message.As<wire::ConnEstablish>() == nullptr && message.As<wire::Acknowledgement>() == nullptr;
 }
 
-// Alive messages may share one tree only if the sync completes it well before anybody would be presumed dead, and leave
-// in bursts that a peer's send queue can hold. State infos take one only if what is missed is soon asked for.
+// Turns off the optimisations that the other settings make unsafe. Alive messages share one push tree only if the
+// periodic membership exchange makes up for a broken branch well before any peer would be presumed dead. They are sent
+// in bursts that fit a peer's send queue. State infos use a tree only if missed ones are pulled soon.
 GossipConfig Consistent(GossipConfig config) {
   constexpr std::size_t kPeersAskedPerExpiration = 12;
   constexpr base::Duration kSoon = std::chrono::seconds(10);
@@ -46,7 +47,8 @@ GossipConfig Consistent(GossipConfig config) {
     config.membership.is_scheduled = config.channel.is_scheduled = false;
   }
   if (membership.is_scheduled) config.router.heartbeat_turns = membership::HeartbeatTurns(membership);
-  // All sync_peers are asked while a member is overdue. Compared with zero first: the products are unsigned.
+  // All sync_peers are asked while a member is overdue. `time` is compared with zero first, because the products are
+  // unsigned.
   const base::Duration time = membership.alive_expiration - membership::OverdueAfter(membership);
   const bool sync_completes = time > base::Duration::zero() &&
                               membership.sync_peers * time >= kPeersAskedPerExpiration * membership.sync_interval;
@@ -136,11 +138,12 @@ void GossipService::Handle(const ReceivedMessagePtr& received, const Ticket& tic
 void GossipService::HandleChannelMessage(const ReceivedMessagePtr& received, const Ticket& ticket) {
   const wire::Message& message = received->message();
   const auto* state_info = message.As<wire::StateInfo>();
-  // Copies of what was passed on are the most frequent.
+  // Most messages are copies of state infos that were already forwarded, so check for those first.
   if (state_info != nullptr && relay_.Knows(*state_info)) return relay_.CountDuplicate();
   if (Channel* channel = ChannelOf(*received); channel != nullptr) return channel->Handle(received, ticket);
   if (state_info == nullptr) return Refuse(message, "channel_not_joined");
-  // A member of the organisation passes on what it cannot name.
+  // The state info is for a channel that this peer has not joined. It is forwarded only if it came from a peer of this
+  // organisation.
   if (received->connection().organization != organization()) return Refuse(message, "relayed_by_foreign_organization");
   relay_.Handle(received, ticket);
 }
@@ -161,7 +164,7 @@ Channel* GossipService::FindByMac(const wire::PkiId& subject, const base::Bytes&
   return name == nullptr ? nullptr : Find(*name);
 }
 
-// A local subscriber that is behind loses the message; nobody waits for it.
+// Passes a validated message to the local subscribers. One whose queue is full misses it, so that gossip never waits.
 void GossipService::Deliver(const ReceivedMessagePtr& message) {
   if (message->message().As<wire::LeadershipMessage>() != nullptr) {
     environment_.executor.Post(lifetime_.Guard([this, message] { dispatcher_.Dispatch(message); }));
@@ -182,7 +185,8 @@ bool GossipService::Join(const std::string& name, const JoinMessage& join, Block
                          ledger::BlockSink* blocks) {
   auto found = channels_.find(name);
   if (found != channels_.end() && found->second.channel->left()) {
-    channels_.erase(found);  // joined anew: a new incarnation, which outranks what was published on leaving
+    // Joining again starts a new incarnation, whose state infos supersede the one that announced the leave.
+    channels_.erase(found);
     macs_.Remove(name);
     found = channels_.end();
   }
@@ -209,7 +213,7 @@ bool GossipService::Join(const std::string& name, const JoinMessage& join, Block
     discovery_.SetAnchorPeers(name, join.anchor_peers);
     identity_exchange_.Reconsider();  // peers that could not be identified may be known now
   } else if (!found->second.channel->IsOrgInChannel(organization())) {
-    discovery_.SetAnchorPeers(name, {});  // not in the channel: its peers are nobody's business here
+    discovery_.SetAnchorPeers(name, {});  // This organisation is not in the channel, so do not contact its peers.
   }
   return accepted;
 }
@@ -219,13 +223,14 @@ void GossipService::LeaveChannel(const std::string& name) {
   if (found == channels_.end() || found->second.channel->left()) return;
   found->second.channel->Leave();
   discovery_.SetAnchorPeers(name, {});
-  // Long enough for everybody in the channel to hear of it, then it is gone from memory.
+  // Keep the channel until all its peers have had time to learn that this one has left.
   found->second.removal = environment_.executor.After(config_.channel.publish_state_info_interval * 10, [this, name] {
-    // The timer that runs belongs to what is erased: first out, then away.
+    // The entry owns the timer that is running, so it is taken out of the map first and destroyed at the end.
     const auto removed = channels_.extract(name);
     macs_.Remove(name);
     relay_.Clear();
-    mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, [] {});  // some were trusted only for it
+    // Some identities may have been trusted only through this channel's MSPs.
+    mapper_.Suspect([](const msp::IdentityMapper::Entry&) { return true; }, [] {});
   });
 }
 
@@ -312,7 +317,7 @@ base::Handle GossipService::SendByCriteria(
   return comm_.SendWithAck(message, criteria.timeout, criteria.min_ack, peers, std::move(answered));
 }
 
-// --- what is known ---------------------------------------------------------------------------------------------------
+// --- queries and updates ---------------------------------------------------------------------------------------------
 
 Channel* GossipService::Find(const std::string& name) const {
   const auto found = channels_.find(name);

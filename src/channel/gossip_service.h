@@ -1,4 +1,7 @@
-// The gossip of one node: the public API over membership, identity exchange and channels.
+// The entry point to a peer's gossip, like Fabric's gossip.Node. It ties together the connections, the membership, the
+// exchange of identities, and the gossip of each joined channel.
+//
+// A state info is the message in which a peer announces its ledger height and chaincodes in a channel.
 #pragma once
 
 #include <cstddef>
@@ -36,15 +39,17 @@ struct GossipConfig {
   membership::MembershipConfig membership;
   membership::IdentityExchangeConfig identity_exchange;
   ChannelConfig channel;
-  gossip::IntakeConfig intake;               // messages other than liveness
-  std::size_t max_relayed = 20000;           // state infos of channels that the node is not in
-  std::size_t max_relayed_of_subject = 200;  // per peer, each in a channel of its own
-  // Makes the node choose its partners for members and state infos as Fabric's peer does: three at random for every
-  // push and in every round, and nothing else. It is meant for comparisons in simulated networks.
+  gossip::IntakeConfig intake;  // limits all messages except those of membership, state transfer and private data
+  // State infos of channels that this peer has not joined are forwarded too. At most this many are remembered.
+  std::size_t max_relayed = 20000;
+  // This limits how many of those may be about one peer, which has one for each of its channels.
+  std::size_t max_relayed_of_subject = 200;
+  // Makes this peer choose its partners for membership and state infos as Fabric's peer does: three at random for every
+  // push and in every round, and no others. It is meant for comparisons in simulated networks.
   bool models_fabric = false;
 };
 
-// Borrowed; must outlive the service.
+// The components that the service uses. They are borrowed and must outlive it.
 struct GossipParts {
   base::Transport& transport;
   base::Server& server;
@@ -56,16 +61,21 @@ struct SendCriteria {
   base::Duration timeout{};
   std::size_t min_ack = 0;
   std::size_t max_peers = 0;
-  std::function<bool(const gossip::Peer&)> is_eligible;  // empty: everybody
-  std::string channel;                                   // empty: all members
+  std::function<bool(const gossip::Peer&)> is_eligible;  // If this is empty, every peer is eligible.
+  std::string channel;                                   // If this is empty, peers are chosen from all alive members.
 };
 
 using AcceptedMessages = comm::AcceptedMessages;
 
-// One executor; destroying it stops it. No method blocks; every callback is an event of its own.
+// node::Node owns the service. Call Start, then JoinChannel for each channel, and again after each configuration
+// update. Call UpdateLedgerHeight after each commit. Send with Gossip, GossipBlock or SendByCriteria, and receive with
+// Accept or dispatcher(). Invalid messages from other peers are dropped and counted.
+//
+// Use it on one executor. No method blocks, and no callback runs inside the call that registered it. Destroying the
+// service stops it.
 class GossipService final : private gossip::ChannelDirectory {
  public:
-  // `identity`: own serialised identity, whose MSP id is the own organisation.
+  // `identity` is this peer's serialised identity. Its MSP id is this peer's organisation.
   GossipService(base::Environment environment, GossipParts parts, base::Bytes identity, GossipConfig config);
   ~GossipService() override;
   GossipService(const GossipService&) = delete;
@@ -73,28 +83,33 @@ class GossipService final : private gossip::ChannelDirectory {
 
   void Start();
 
-  // Creates the channel on first use, then configures it. False if the configuration is not accepted.
-  // `on_block`: verified blocks, see BlockExchange; taken at creation.
+  // Creates the channel on first use, and applies the configuration in `join`. Returns false if the configuration is
+  // rejected (see Channel::Configure). `on_block` gets the verified blocks (see BlockExchange::OnBlock); only the call
+  // that creates the channel uses it.
   bool JoinChannel(const std::string& channel, const JoinMessage& join, BlockExchange::OnBlock on_block = {}) {
     return Join(channel, join, std::move(on_block), nullptr);
   }
-  // Joins a channel for a node that keeps the chain: `blocks` takes what gossip brings, and is borrowed until
-  // LeaveChannel.
+  // Works like the above, for a peer that has a ledger. `blocks` verifies and stores the blocks that gossip receives,
+  // and is borrowed until LeaveChannel.
   bool JoinChannel(const std::string& channel, const JoinMessage& join, ledger::BlockSink& blocks) {
     return Join(channel, join, {}, &blocks);
   }
+  // Tells the other peers that this one has left. FindChannel and Channels still show the channel for a while.
   void LeaveChannel(const std::string& channel);
   Channel* FindChannel(const std::string& channel) { return Find(channel); }
   std::vector<std::string> Channels() const;
 
-  // Signs what is to be signed and pushes it; kInvalid if the tag is illegal for the content, kNotFound if the
-  // channel is not joined.
+  // Pushes a block, or signs and pushes a leadership message. Returns kInvalid for other content or an illegal tag, and
+  // kNotFound if the channel is not joined.
   base::Result<void> Gossip(const wire::Message& message);
-  // A verified block: stored, and pushed unless everybody in the organisation has it.
+  // Keeps a verified block for peers that pull it, and pushes it unless all peers of the organisation have it. Returns
+  // kNotFound if the channel is not joined.
   base::Result<void> GossipBlock(const std::string& channel, std::uint64_t number, const msp::Block& block);
+  // Sends the message, unsigned, to exactly these peers.
   void Send(const wire::Message& message, const std::vector<comm::RemotePeer>& peers);
-  // `done` gets the acknowledgements, or kInvalid (no timeout), kNotFound (channel not joined), kUnavailable (fewer
-  // than min_ack candidates, or fewer acknowledged; the message names each peer's outcome).
+  // Sends the message to randomly chosen peers that meet the criteria, and passes their acknowledgements to `done`. The
+  // errors are kInvalid if the timeout is not positive, kNotFound if the channel is not joined, and kUnavailable if
+  // fewer than `min_ack` peers are eligible or have acknowledged. In the last case the error names each peer's result.
   base::Handle SendByCriteria(const wire::Message& message, SendCriteria criteria,
                               std::move_only_function<void(base::Result<std::vector<comm::AckResult>>)> done);
 
@@ -105,21 +120,24 @@ class GossipService final : private gossip::ChannelDirectory {
   std::optional<wire::Envelope> SelfChannelInfo(const std::string& channel) const;
   bool IsInMyOrg(const gossip::Peer& peer) const { return peer.organization == organization(); }
 
-  // Messages after validation by their channel: data messages, state infos, leadership messages.
+  // Subscribes to the data messages, state infos and leadership messages that their channel has validated. A subscriber
+  // whose queue is full misses messages.
   AcceptedMessages Accept(std::string name, std::function<bool(const comm::ReceivedMessage&)> predicate,
                           std::size_t capacity = 100);
-  // Every message from comm that matches, decoded and no more (state transfer, private data).
+  // Subscribes to all received messages that match, such as those of state transfer and private data. They are decoded
+  // but not validated.
   AcceptedMessages AcceptUnvalidated(std::string name, std::function<bool(const comm::ReceivedMessage&)> predicate,
                                      std::size_t capacity = 100);
 
   void UpdateMetadata(base::Bytes metadata) { discovery_.UpdateMetadata(std::move(metadata)); }
-  // `advertised` is what others hear of it; a node may know less of its newest blocks than it has.
+  // Sets the ledger's height. Other peers are told `advertised`, which may be lower, because the newest stored blocks
+  // may not be validated yet.
   void UpdateLedgerHeight(const std::string& channel, std::uint64_t height, std::uint64_t advertised);
   void UpdateLedgerHeight(const std::string& channel, std::uint64_t height) {
     UpdateLedgerHeight(channel, height, height);
   }
   void UpdateChaincodes(const std::string& channel, std::vector<wire::Chaincode> chaincodes);
-  // Everything known of identities is validated anew: after each configuration update.
+  // Validates all known identities again, and purges those that fail. Call it after each configuration update.
   void SuspectPeers(std::move_only_function<void()> done);
 
   // Components register here to handle one type of message in a channel. Leadership messages arrive validated; state
@@ -138,7 +156,7 @@ class GossipService final : private gossip::ChannelDirectory {
     base::Handle removal;  // set once the channel was left
   };
 
-  // The router asks these.
+  // These implement gossip::ChannelDirectory, for the router.
   bool IsJoined(const std::string& name) const override { return Find(name) != nullptr; }
   bool IsOrgInChannel(const std::string& name, const std::string& organization) const override;
   bool IsEligible(const std::string& name, const wire::PkiId& pki_id) const override;
