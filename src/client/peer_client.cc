@@ -41,8 +41,8 @@ std::string WithPeersFailures(const base::Status& status) {
 }
 
 base::Error ErrorOfStatus(const base::Status& status) {
-  const bool is_passing = status.code == base::StatusCode::kUnavailable;
-  return {is_passing ? ErrorCode::kUnavailable : ErrorCode::kInvalid, WithPeersFailures(status)};
+  const bool is_transient = status.code == base::StatusCode::kUnavailable;
+  return {is_transient ? ErrorCode::kUnavailable : ErrorCode::kInvalid, WithPeersFailures(status)};
 }
 
 // Tells whether a gateway's answer to Submit proves that no orderer has accepted the transaction. Any other failure may
@@ -69,7 +69,8 @@ config::Configuration TokenSettingsOf(const ClientProfile& profile) {
   return settings;
 }
 
-// A key in a file goes first, because the token may be that of a node whose core.yaml was only named for its address.
+// A key in a file takes precedence, because the token may belong to a peer whose core.yaml was given only for its
+// address.
 Result<ClientUser> LoadUserOf(const ClientProfile& profile, base::WallTime now) {
   const auto folder = runtime::ReadMspFolder(profile.msp_folder);
   if (!folder) return base::Wrap(folder.error(), "the user's MSP folder");
@@ -168,7 +169,7 @@ Result<std::optional<int>> PeerClient::FindOutcome(const std::string& channel, c
   constexpr std::uint32_t kValidationCode = 2;  // of protos.ProcessedTransaction
   const auto found =
       Propose({.channel = channel, .chaincode = "qscc", .arguments = {"GetTransactionByID", channel, id}});
-  // Peers have no status of its own for a transaction that is not there.
+  // Peers have no distinct status for an unknown transaction, so the message is matched.
   if (!found && found.error().message.contains("no such transaction ID")) return std::nullopt;
   if (!found) return std::unexpected(found.error());
   int code = 0;

@@ -1,4 +1,5 @@
-// A user's connection to a peer, a node or Fabric's: signs proposals, and submits transactions through its gateway.
+// A user's connection to a Grapevine or Fabric peer. It signs proposals, and submits transactions through the peer's
+// gateway.
 #pragma once
 
 #include <chrono>
@@ -23,7 +24,7 @@ struct ClientProfile {
   std::string tls_certificate_file{};  // CORE_PEER_TLS_CLIENTCERT_FILE; empty: the client shows none
   std::string tls_key_file{};          // CORE_PEER_TLS_CLIENTKEY_FILE
   std::string server_name{};           // CORE_PEER_TLS_SERVERHOSTOVERRIDE
-  // The token of CORE_PEER_BCCSP_PKCS11_... has those of the user's keys that are not in files.
+  // The token of CORE_PEER_BCCSP_PKCS11_... holds those of the user's keys that are not in files.
   std::optional<config::Pkcs11Keys> token{};
 };
 
@@ -35,33 +36,36 @@ struct SubmittedTransaction {
 struct CommittedTransaction {
   std::string id;
   std::uint64_t block = 0;
-  int code = 0;        // validation code; 0: valid
+  int code = 0;        // the validation code; 0 means valid
   std::string result;  // what the chaincode has returned
 };
 
-// All calls block while they run the waiter's loop. Errors have the words of the peer, and of each endorser that
-// failed.
+// Call Connect, then any of the other methods. The caller owns the client and uses it on the thread of the Waiter.
+// Every call blocks, and runs the waiter's event loop meanwhile. An error quotes the peer's message, and that of each
+// endorser that failed.
 class PeerClient {
  public:
-  // A call may take this long: installing builds, and a developer may hold a chaincode in a debugger.
+  // A call may take this long, because installing a chaincode builds it, and a developer may pause one in a debugger.
   static constexpr base::Duration kCallTimeout = std::chrono::minutes(10);
 
   // Reads the user's files and connects. `waiter` and `workers` must outlive the client.
   static base::Result<std::unique_ptr<PeerClient>> Connect(Waiter& waiter, base::Workers& workers,
                                                            const ClientProfile& profile);
 
-  // Asks this very peer, and returns the payload of the chaincode's answer. kNotFound: its status was 404.
+  // Sends the proposal directly to this peer, and returns the payload of the chaincode's response. An error status
+  // gives kNotFound if it is 404, and kInvalid otherwise.
   base::Result<std::string> Propose(const ChaincodeRequest& request);
-  // Lets the gateway choose the peer that answers.
+  // Evaluates the request through the gateway, which chooses the peer that answers.
   base::Result<std::string> Evaluate(const ChaincodeRequest& request);
-  // Has the request endorsed and ordered, and waits until the peer has validated it. An invalid transaction is no
-  // error. An error says so if the transaction may still be committed. `before_sending` gets the transaction's id.
+  // Has the request endorsed and ordered, and waits until the peer has validated it. An invalid transaction is not an
+  // error; check its code. If the transaction may still be committed after an error, the error says so.
+  // `before_sending` gets the transaction's id before it is sent for ordering.
   base::Result<CommittedTransaction> Submit(const ChaincodeRequest& request,
                                             const std::function<void(const std::string& id)>& before_sending = {});
-  // Does as Submit does, but returns when the ordering service has accepted the transaction.
+  // Works like Submit, but returns as soon as the ordering service has accepted the transaction.
   base::Result<SubmittedTransaction> SubmitWithoutWaiting(
       const ChaincodeRequest& request, const std::function<void(const std::string& id)>& before_sending = {});
-  // Returns the validation code of a transaction in this peer's ledger, or nothing if it is not there.
+  // Returns the validation code of a transaction in this peer's ledger, or nullopt if it is not there.
   base::Result<std::optional<int>> FindOutcome(const std::string& channel, const std::string& id);
 
   const ClientProfile& profile() const { return profile_; }
