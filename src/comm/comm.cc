@@ -6,7 +6,8 @@
 namespace grapevine::comm {
 namespace {
 
-// Streams that have ended and whose subscribers are behind; the oldest make room.
+// A stream that has ended is kept until slow subscribers have taken its messages. Beyond this many such streams, the
+// oldest is dropped.
 constexpr std::size_t kMaxDraining = 256;
 // A cancellation that waits for acknowledgements is tried again after this time.
 constexpr base::Duration kPostponedCancelInterval = 100ms;
@@ -50,7 +51,7 @@ Comm::Comm(base::Environment environment, base::Transport& transport, base::Serv
 
 Comm::~Comm() { Stop(); }
 
-// One flag, one order: nothing new, then the streams, then the subscribers.
+// The order matters: first refuse new streams, then close the open ones, then end the subscriptions.
 void Comm::Stop() {
   if (std::exchange(stopped_, true)) return;
   const base::Error stopping{base::ErrorCode::kCancelled, "the communication layer has stopped"};
@@ -141,18 +142,18 @@ void Comm::Send(const wire::Envelope& message, const wire::PkiId& pki_id, const 
   if (!stopped_) SendToPeer(pki_id, endpoint, MakeOutgoing(message, KindOf(message)));
 }
 
-// The copies of one acknowledged message.
+// Tracks the copies of one SendWithAck message, to measure whether they are making progress.
 struct Comm::Upload {
   struct Copy {
     wire::PkiId peer;
-    std::weak_ptr<bool> unsent;      // expires when the copy has left
+    std::weak_ptr<bool> unsent;      // expires when the copy has been sent or dropped
     std::uint64_t stream_bytes = 0;  // sent to the peer at the last measurement
   };
   std::vector<Copy> copies;
   std::uint64_t bytes = 0;
 };
 
-// Returns the bytes that have gone to peers while their copies were queued or leaving.
+// Returns the total bytes that were sent to the recipients while their copies were queued or being sent.
 std::uint64_t Comm::Measure(Upload& upload) const {
   for (Upload::Copy& copy : upload.copies) {
     if (copy.unsent.expired()) continue;
@@ -196,18 +197,18 @@ base::Handle Comm::SendWithAck(const wire::Message& message, base::Duration time
     acked_sends_.FailAll({base::ErrorCode::kCancelled, "the communication layer has stopped"});
     return handle;
   }
-  const bool in_turns = min_ack > 0 && envelope.encoded().size() >= kLargeMessageBytes;
-  // Peers of one PKI-ID get one message. A peer that must be dialled counts as the farthest.
+  const bool nearest_first = min_ack > 0 && envelope.encoded().size() >= kLargeMessageBytes;
+  // Peers with the same PKI-ID get one copy. A peer that must be dialled first counts as the most distant.
   std::map<std::pair<base::Duration, wire::PkiId>, RemotePeer> targets;
   for (const RemotePeer& peer : peers) {
     if (!peer.pki_id.has_value()) continue;
-    const base::Duration round_trip = in_turns ? RoundTrip(*peer.pki_id) : base::Duration::zero();
+    const base::Duration round_trip = nearest_first ? RoundTrip(*peer.pki_id) : base::Duration::zero();
     targets.emplace(std::pair(round_trip > base::Duration::zero() ? round_trip : base::Duration::max(), *peer.pki_id),
                     peer);
   }
   std::vector<RemotePeer> others;
   for (const auto& [order, peer] : targets) {
-    if (in_turns && upload->copies.size() >= min_ack) {
+    if (nearest_first && upload->copies.size() >= min_ack) {
       others.push_back(peer);
     } else {
       SendAcked(envelope, nonce, timeout, peer, *upload);
@@ -242,8 +243,8 @@ base::Handle Comm::DialFor(const wire::PkiId& pki_id, const base::Endpoint& endp
                          });
 }
 
-// A peer that answers under another PKI-ID must belong to the expected peer's organisation: then its certificate was
-// renewed.
+// A peer that answers with an unexpected PKI-ID is accepted only if it belongs to the expected peer's organisation. It
+// is then assumed to have renewed its certificate.
 base::Result<void> Comm::CheckExpected(const wire::PkiId& expected, const wire::PkiId& found) {
   const std::string organization = context_.mapper.OrganizationOf(expected);
   if (!organization.empty() && organization == context_.mapper.OrganizationOf(found)) return {};
@@ -257,7 +258,7 @@ std::vector<OutgoingMessage> Comm::TakeHeld(const std::optional<wire::PkiId>& ex
   if (!expected.has_value()) return endpoints_.extract(endpoint).mapped().queue.TakeAll();
   std::vector<OutgoingMessage> held;
   for (auto& message : links_.at(*expected)->Abandon()) {
-    // The answer would come under the other PKI-ID, where nobody waits for it.
+    // The acknowledgement would come from the new PKI-ID, but is awaited from the old one.
     if (message.options != nullptr && message.options->dropped != nullptr) {
       DropUnsent(std::move(message), "identity_switch", {base::ErrorCode::kUnavailable, "the peer's PKI-ID changed"});
     } else {
@@ -281,8 +282,8 @@ void Comm::Dialled(const std::optional<wire::PkiId>& expected, const base::Endpo
   const wire::PkiId found = (*handshake)->remote()->pki_id;
   const bool switched = expected.has_value() && *expected != found;
   if (switched) {
-    const auto verdict = CheckExpected(*expected, found);
-    if (!verdict.has_value()) return DialEnded(expected, endpoint, verdict.error());
+    const auto checked = CheckExpected(*expected, found);
+    if (!checked.has_value()) return DialEnded(expected, endpoint, checked.error());
     IdentitySwitched(*expected);
   }
   // The identity may have been purged since it was checked.

@@ -1,5 +1,6 @@
-// The communication layer: authenticated, acknowledged and bounded exchange of gossip messages between peers
-// (docs/protocol/connections.md).
+// The communication layer of gossip. It keeps authenticated gRPC streams to other peers, and sends and receives
+// messages on them through bounded queues (docs/protocol/connections.md). Peers are identified by their PKI-ID, which
+// is a hash of their identity.
 #pragma once
 
 #include <cstddef>
@@ -33,10 +34,11 @@
 
 namespace grapevine::comm {
 
-// State of one peer's connection record, for tables and invariants.
+// Describes the connection to one peer, for status reports and tests.
 struct PeerState {
   wire::PkiId pki_id;
-  base::Endpoint endpoint;  // last one asked for; empty if it was only ever met on incoming streams
+  // This is the endpoint that was last given for the peer. It is empty if the peer has only connected to this one.
+  base::Endpoint endpoint;
   bool dialling = false;
   bool outgoing = false;
   std::size_t incoming = 0;
@@ -47,84 +49,90 @@ struct PeerState {
 
 using AcceptedMessages = Subscription<ReceivedMessagePtr>;
 
-// One per node; one executor, that of `environment`. No method blocks; every callback is an event of its own.
-// References are borrowed and must outlive it. Destroying it stops it: streams are closed, dials and verifications are
-// cancelled, subscriptions reach their end, no callback runs afterwards.
+// Each peer has one Comm, which its GossipService owns. Subscribe to incoming messages with Accept, and send with Send
+// or SendWithAck; connections are opened on demand. Send reports no error: a peer that cannot be reached is reported
+// through OnPresumedDead.
+//
+// Use it only on the executor of `environment`. No method blocks, and no callback runs inside the call that registered
+// it. The constructor's references are borrowed and must outlive it. Destroying it closes the streams, cancels dials
+// and verifications, and ends the subscriptions; none of its callbacks runs afterwards.
 class Comm : private PeerLinkHost {
  public:
-  // Serves GossipStream and Ping on `server` from now on.
+  // Starts serving Fabric's GossipStream and Ping methods on `server`.
   Comm(base::Environment environment, base::Transport& transport, base::Server& server, msp::IdentityMapper& mapper,
        msp::MessageCrypto& crypto, CommConfig config = {});
   ~Comm() override;
   Comm(const Comm&) = delete;
   Comm& operator=(const Comm&) = delete;
 
-  // Queues the message for each peer; dials where no stream is open. A full queue drops it
-  // (gossip_comm_overflow_count); a peer that cannot be reached is presumed dead.
+  // Queues the message for each peer, and dials those to which no stream is open. If a peer's queue is full, a message
+  // is dropped and counted in gossip_comm_overflow_count. A peer that cannot be reached is presumed dead.
   void Send(const wire::Envelope& message, const std::vector<RemotePeer>& peers);
-  void Send(const wire::Envelope& message, const wire::PkiId& pki_id, const base::Endpoint& endpoint);  // to one
+  void Send(const wire::Envelope& message, const wire::PkiId& pki_id, const base::Endpoint& endpoint);
 
-  // Sends an unsigned copy of `message` with a random nonce of its own and reports what the peers answered. `done` runs
-  // once, when `min_ack` peers have acknowledged or when all have an outcome, or after `timeout`; peers that
-  // have none by then are not in the list. `min_ack` 0 waits for all. Peers need a PKI-ID. Destroying the handle
-  // forgets the answers; what was queued is sent nevertheless.
+  // Sends an unsigned copy of `message` with a new random nonce, and collects the peers' acknowledgements. Each peer
+  // must have a PKI-ID. `done` runs once: when `min_ack` peers have acknowledged, when every peer has a result, or
+  // after `timeout`. Peers without a result by then are not in its list. If `min_ack` is 0, it waits for all peers.
+  // Destroying the handle discards the results, but queued copies are still sent.
   //
-  // The timeout is extended while a large message is leaving. Such a message goes to the `min_ack` nearest peers first,
-  // so that the other copies do not share a slow line with theirs.
+  // The timeout is extended while a large message is being sent. Such a message goes to the `min_ack` nearest peers
+  // first, so that the other copies do not compete with theirs on a slow link.
   base::Handle SendWithAck(const wire::Message& message, base::Duration timeout, std::size_t min_ack,
                            const std::vector<RemotePeer>& peers,
                            std::move_only_function<void(std::vector<AckResult>)> done);
 
-  // Dial and Ping; no identity is exchanged.
+  // Checks that an endpoint is reachable, by dialling it and calling Ping. No identities are exchanged.
   base::Handle Probe(const base::Endpoint& endpoint, std::move_only_function<void(base::Result<void>)> done);
 
-  // Authenticates and closes again, leaving each side with the other's identity; `done` gets the remote's. If a PKI-ID
-  // is expected any other is an error.
+  // Authenticates with the peer and closes the stream again, so that each side learns the other's identity. `done` gets
+  // the remote identity. If `peer` has a PKI-ID, finding a different one is an error.
   base::Handle Handshake(const RemotePeer& peer, std::move_only_function<void(base::Result<ConnectionInfo>)> done);
 
-  // Received messages that match, from now on. Acknowledgements are not among them. `name` is for logs. After Stop: at
-  // its end.
+  // Subscribes to the messages that arrive from now on and match `predicate`, except acknowledgements. `name`
+  // identifies the subscriber in logs. After Stop, the returned subscription has already ended.
   AcceptedMessages Accept(std::string name, std::function<bool(const ReceivedMessage&)> predicate,
                           std::size_t capacity = 20);
 
-  // Called once per PKI-ID and event, however often it happened meanwhile; any number of observers. Presumed dead: no
-  // connection could be had.
+  // Calls `observer` when a peer is presumed dead, which means that no connection to it could be made. Several reports
+  // about one peer that occur before the observer runs are merged into one. There may be any number of observers.
   base::Handle OnPresumedDead(std::function<void(const wire::PkiId&)> observer) {
     return presumed_dead_.Observe(std::move(observer));
   }
-  // The peer goes by another PKI-ID now, or its identity was purged.
+  // Calls `observer` with a PKI-ID that is no longer in use: the peer now has another one, or its identity was purged.
   base::Handle OnIdentitySwitch(std::function<void(const wire::PkiId&)> observer) {
     return identity_switch_.Observe(std::move(observer));
   }
 
-  // Closes every stream of the peer and gives up the dial in progress; what is queued is dropped.
+  // Closes all streams of the peer, cancels a dial in progress, and drops the peer's queued messages.
   void CloseConn(const wire::PkiId& pki_id);
-  // Cancels the message that is arriving from the peer by CloseConn, but not while an acknowledgement of the peer is
-  // awaited. If that times out behind the message, the streams are replaced, and it is asked for once more.
+  // Aborts the message that is arriving from the peer, by calling CloseConn. This is postponed while an acknowledgement
+  // from the peer is awaited. If that acknowledgement times out behind the message, the streams are replaced and the
+  // unacknowledged message is sent once more.
   void CancelArrival(const wire::PkiId& pki_id);
   // Removes the channel's pushed blocks below `height` from the peer's send queue. Returns how many there were.
   std::size_t DropQueuedBlocks(const wire::PkiId& pki_id, const std::string& channel, std::uint64_t height);
 
-  // Refuses new streams and sends, closes the streams, closes subscriptions; idempotent and allowed in every callback.
-  // What is left to do is to destroy it.
+  // Refuses new streams and sends, and closes all streams and subscriptions. It may be called repeatedly, and from any
+  // callback. A stopped Comm cannot be restarted.
   void Stop();
 
-  // Whether a large message of the peer is arriving at base::kLowestRate or faster, or has only just arrived. Its other
-  // messages wait behind that one, so their absence says nothing. Ask when a timeout expires, and again every second.
+  // Returns whether a large message from the peer is arriving at base::kLowestRate or faster, or has only just arrived.
+  // The peer's other messages wait behind that one, so their absence does not mean that the peer is silent. Call this
+  // when a timeout expires, and then once a second.
   bool IsArriving(const wire::PkiId& pki_id) const;
   // Returns the messages of all peers that are arriving at base::kLowestRate or faster.
   std::vector<Arrival> Arrivals() const;
-  // Returns the round trip that the handshake with the peer measured; zero if no stream is open.
+  // Returns the round-trip time that was measured in the handshake with the peer, or zero if no stream is open.
   base::Duration RoundTrip(const wire::PkiId& pki_id) const;
 
   // Returns the state of all peers in order of PKI-ID.
   std::vector<PeerState> Peers() const;
-  // Returns the state of one peer; nothing if it has no connection record.
+  // Returns the state of one peer, or nullopt if no connection state is kept for it.
   std::optional<PeerState> Peer(const wire::PkiId& pki_id) const;
 
  private:
   struct Upload;
-  // Messages for an endpoint whose peer is not known yet.
+  // Holds messages for an endpoint until the handshake reveals which peer is there.
   struct PendingEndpoint {
     SendQueue queue;
     base::Handle dial;
@@ -138,7 +146,7 @@ class Comm : private PeerLinkHost {
   void Retire(const wire::PkiId& pki_id) override;
   std::uint64_t NextStreamId() override { return next_id_++; }
 
-  PeerLink* LinkFor(const wire::PkiId& pki_id);  // null: the bound is reached
+  PeerLink* LinkFor(const wire::PkiId& pki_id);  // Finds or creates the link; returns null at CommConfig::max_peers.
   PeerLink* FindLink(const wire::PkiId& pki_id);
   template <typename Visit>
   void ForEachStreamOf(const wire::PkiId& pki_id, Visit visit) const;

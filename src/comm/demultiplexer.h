@@ -1,4 +1,5 @@
-// One source of messages, many subscribers, none hurts the others (docs/protocol/connections.md#slow-subscribers).
+// Distributes messages from one source to many subscribers. Each subscriber has a bounded queue of its own, so a full
+// one does not keep a published message from the others (docs/protocol/connections.md#slow-subscribers).
 #pragma once
 
 #include <array>
@@ -18,30 +19,34 @@
 
 namespace grapevine::comm {
 
-// Liveness messages (alive, membership request and response) never wait behind others: each subscription keeps
-// the two apart, each with the full capacity.
+// A lane is a priority class. Liveness messages (alive messages, membership requests and responses) never wait behind
+// other messages, because each subscription has one queue per lane, each with the full capacity.
 enum class Lane : std::uint8_t { kLiveness, kBulk };
 
-// Takes messages within the event in which they are published.
+// A subscriber that can take a message immediately, inside the call of Publish. See Subscription::DeliverTo.
 template <typename T>
 class Recipient {
  public:
   virtual bool HasRoom() const = 0;
-  // Takes a message; called only while there is room. May destroy the subscription and the demultiplexer.
+  // Takes a message. It is called only while HasRoom is true, and may destroy the subscription and the demultiplexer.
   virtual void Take(const T& message) = 0;
 
  protected:
   ~Recipient() = default;
 };
 
-// What stands behind the two classes below; see demultiplexer_impl.h.
+// These hold the state of the two classes below, and are defined in demultiplexer_impl.h.
 template <typename T>
 struct SubscriberQueue;
 template <typename T>
 struct DemultiplexerState;
 
-// A subscriber's queue. Move-only; destroying or cancelling it unsubscribes, and publishers that wait for it go on.
-// One executor, the demultiplexer's; may outlive the demultiplexer. Default-constructed: at its end.
+// A subscriber's queue, which Demultiplexer::Subscribe returns and the subscriber owns. Read it with Receive,
+// ReceiveAll, TryReceive or DeliverTo. Destroying or cancelling it unsubscribes, and releases publishers that wait for
+// it.
+//
+// Use it on the demultiplexer's executor. It may outlive the demultiplexer. A default-constructed one has already
+// ended.
 template <typename T>
 class Subscription {
  public:
@@ -50,22 +55,22 @@ class Subscription {
   Subscription& operator=(Subscription&& other) noexcept;
   ~Subscription();
 
-  // Calls `done` once, never within this call, with the next message, or with nothing at the end: after close, when
-  // everything queued has been delivered, and after Cancel. Liveness messages come first. At most one Receive may be
-  // pending: a second one replaces it. Not called any more once the subscription is destroyed.
+  // Calls `done` once, in a later event, with the next message; liveness messages come first. `done` gets nullopt if
+  // the subscription has ended: it was cancelled, or the demultiplexer was closed and the queue is empty. A second
+  // Receive replaces a pending one. `done` does not run after the subscription is destroyed.
   void Receive(std::move_only_function<void(std::optional<T>)> done);
-  // Receive for ever: `handler` gets one message after the other until the end, a few in one event.
+  // Calls `handler` with each message until the subscription ends. One event handles only a few messages.
   void ReceiveAll(std::function<void(T)> handler);
-  // Instead of Receive: each message is given to `recipient` at once while it has room. Others are queued until Resume,
-  // which says that there is room again. Borrowed until the subscription ends.
+  // Passes each message to `recipient` immediately while it has room, as an alternative to Receive. Further messages
+  // are queued; call Resume when the recipient has room again. `recipient` is borrowed until the subscription ends.
   void DeliverTo(Recipient<T>& recipient);
   void Resume();
-  // The next message now, if one is queued.
+  // Removes and returns the next message, or returns nullopt if none is queued.
   std::optional<T> TryReceive();
-  // Drops what is queued; idempotent.
+  // Unsubscribes and drops the queued messages. It may be called repeatedly.
   void Cancel();
 
-  // Closed or cancelled, and nothing is queued.
+  // Returns whether the subscription was closed or cancelled and has no messages left.
   bool at_end() const;
   std::size_t queued() const;
 
@@ -77,13 +82,13 @@ class Subscription {
 };
 
 enum class Published : std::uint8_t {
-  kDone,     // every matching subscriber has it
-  kPending,  // a matching subscriber is full; `resumed` will run
-  kClosed,   // nobody will get it
+  kDone,     // Every matching subscriber has the message.
+  kPending,  // A matching subscriber is full, and `resumed` will run later.
+  kClosed,   // The demultiplexer is closed.
 };
 
-// All calls are allowed at any time, repeatedly, from inside predicates and consumers. One executor. Destroying it
-// closes it.
+// Subscribers call Subscribe, and the source calls Publish. Use it on one executor. Every method may be called at any
+// time, also from predicates and from subscribers' callbacks. Destroying it closes it.
 template <typename T>
 class Demultiplexer {
  public:
@@ -94,20 +99,23 @@ class Demultiplexer {
   Demultiplexer(const Demultiplexer&) = delete;
   Demultiplexer& operator=(const Demultiplexer&) = delete;
 
-  // `name` is for logs. A predicate that throws counts as "no match" and is logged. After Close: a subscription at its
-  // end.
+  // Subscribes to the messages that match `predicate`. `name` identifies the subscriber in logs. An exception from the
+  // predicate is logged and counts as no match. After Close, the returned subscription has already ended.
   Subscription<T> Subscribe(std::string name, Predicate predicate, std::size_t capacity = 10);
 
-  // Gives `message` to every subscriber that matches now. When kPending is returned, `resumed` runs later as an event
-  // with true when every subscriber has taken it or has gone, with false when the demultiplexer closed meanwhile.
-  // Destroying `*withdraw`, which is set when kPending is returned, takes the message back from the subscribers that
-  // still have no room, and `resumed` does not run. A publisher that waits for `resumed` before it publishes again is
-  // received in order. A wait of more than a second is logged with the subscriber's name.
-  // It has its own `message`: a predicate may destroy the caller's.
+  // Passes `message` to every current subscriber that it matches.
+  //
+  // If one of them is full, it returns kPending and sets `*withdraw`. `resumed` then runs in a later event: with true
+  // once every such subscriber has taken the message or unsubscribed, or with false if the demultiplexer was closed
+  // first. Destroying `*withdraw` takes the message back from the subscribers that are still full, and `resumed` does
+  // not run. Messages keep their order if the publisher waits for `resumed` before it publishes the next one. A wait of
+  // more than a second is logged with the subscriber's name.
+  //
+  // `message` is taken by value, because a predicate may destroy the caller's copy.
   // NOLINTNEXTLINE(performance-unnecessary-value-param)
   Published Publish(T message, Lane lane, std::move_only_function<void(bool open)> resumed, base::Handle* withdraw);
 
-  // Idempotent. Nothing is enqueued afterwards; queued messages stay readable.
+  // Accepts no more messages; those already queued can still be read. It may be called repeatedly.
   void Close();
   bool closed() const;
 

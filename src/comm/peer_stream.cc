@@ -126,7 +126,7 @@ void PeerStream::OnMessage(base::Bytes encoded) {
     context_.metrics.DroppedReceive("ignored");
     return GrantOne();
   }
-  Publish(std::move(message), LaneOf(kind));  // the receiver may destroy everything
+  Publish(std::move(message), LaneOf(kind));  // A subscriber may destroy this stream.
 }
 
 void PeerStream::Refuse(wire::DecodeError error) {
@@ -137,10 +137,10 @@ void PeerStream::Refuse(wire::DecodeError error) {
 
 void PeerStream::Publish(ReceivedMessagePtr message, Lane lane) {
   auto& messages = StateOf(lane).messages;
-  if (messages.empty()) {  // nearly always, and the subscribers have room
+  if (messages.empty()) {  // This is the usual case: no earlier message is waiting.
     publishing_ = true;
     const Offered offered = Offer(message, lane);
-    if (offered == Offered::kOver) return;
+    if (offered == Offered::kDestroyed) return;
     publishing_ = false;
     if (offered == Offered::kConsumed) return Consumed();
   }
@@ -152,13 +152,13 @@ PeerStream::Offered PeerStream::Offer(const ReceivedMessagePtr& message, Lane la
   const auto alive = lifetime_.Watch();
   const Published published =
       subscribers_->Publish(message, lane, [this, lane](bool) { Next(lane); }, &state.publication);
-  if (alive.expired()) return Offered::kOver;
-  if (published == Published::kPending && !state.impatient) {
+  if (alive.expired()) return Offered::kDestroyed;
+  if (published == Published::kPending && !state.is_dropping) {
     state.waiting = true;
     if (context_.config.publish_patience > base::Duration::zero()) {
-      state.patience = context_.executor().After(context_.config.publish_patience, [this, lane] {
+      state.timeout = context_.executor().After(context_.config.publish_patience, [this, lane] {
         context_.metrics.DroppedReceive("subscriber_full");
-        StateOf(lane).impatient = true;
+        StateOf(lane).is_dropping = true;
         Next(lane);
       });
     }
@@ -168,7 +168,7 @@ PeerStream::Offered PeerStream::Offer(const ReceivedMessagePtr& message, Lane la
     context_.metrics.DroppedReceive("subscriber_full");
     state.publication.Reset();
   } else {
-    state.impatient = false;
+    state.is_dropping = false;
   }
   if (published == Published::kClosed) context_.metrics.DroppedReceive("closed");
   return Offered::kConsumed;
@@ -184,18 +184,18 @@ void PeerStream::PublishWaiting(Lane lane) {
   }
 }
 
-// The first one has been taken, or has waited for too long.
+// Moves on after the lane's first message was accepted by the subscribers or has timed out.
 void PeerStream::Next(Lane lane) {
   LaneState& state = StateOf(lane);
   state.waiting = false;
   state.publication.Reset();
-  state.patience.Reset();
+  state.timeout.Reset();
   state.messages.pop_front();
   Consumed();
   PublishWaiting(lane);
 }
 
-// There is room for another message.
+// Lets the transport deliver one more message. After End, it runs End's callback once no message is left.
 void PeerStream::Consumed() {
   if (stream_ != nullptr) return GrantOne();
   const bool is_waiting = std::ranges::any_of(lanes_, [](const LaneState& lane) { return !lane.messages.empty(); });

@@ -1,4 +1,4 @@
-// One authenticated stream of a peer. Internal to the library.
+// One authenticated gossip stream to or from another peer. Internal to the library.
 #pragma once
 
 #include <array>
@@ -24,27 +24,33 @@ namespace grapevine::comm {
 
 class PeerStream;
 
-// The record that the stream belongs to. All but the first two may destroy the stream.
+// Receives the events of a PeerStream. PeerLink, which owns all streams of one peer, implements it. Every method except
+// the first two may destroy the stream.
 class PeerStreamOwner {
  public:
   virtual ~PeerStreamOwner() = default;
-  // A message has come, whatever it is.
+  // Reports that a message of any kind has arrived.
   virtual void OnStreamHeard(PeerStream& stream) = 0;
   virtual void OnStreamAcknowledgement(const wire::Message& message) = 0;
-  // The remote has sent what nobody can read.
+  // Reports that the remote peer has sent a message that cannot be decoded.
   virtual void OnStreamBroken(PeerStream& stream, const std::string& text) = 0;
-  // Messages have left: there may be room for others.
+  // Reports that messages were sent, so that HasRoom may be true again.
   virtual void OnStreamRoom() = 0;
   virtual void OnStreamHalfClose(PeerStream& stream) = 0;
   virtual void OnStreamEnd(PeerStream& stream, const base::Status& status) = 0;
 };
 
-// Receiving: decodes what comes and publishes it, in order per lane, one message at a time. While a subscriber is full
-// the lane waits and so does the stream's credit, which bounds what waits. When a message has waited for
-// `publish_patience`, it and those behind it are dropped for the subscribers that have no room, until one finds room:
-// the liveness messages behind them must come through before anybody takes the peer for dead.
-// Sending: keeps the messages that were handed to the transport until they have left, so that they can be put back when
-// the stream breaks; keeps the transport's queue short, so that liveness messages overtake bulk.
+// The owner constructs it after the handshake, calls Start, calls Write while HasRoom is true, and finally calls End.
+// Use it on one executor. `context` and `owner` must outlive it. Failures are reported to the owner.
+//
+// Received messages are decoded and published to the subscribers one at a time. Liveness messages and all others form
+// two lanes, each of which keeps its order. While a subscriber is full, the lane waits and the stream gets no new
+// credit (permission to deliver one more message), which limits how many messages wait. After a message has waited for
+// CommConfig::publish_patience, it and the following ones are dropped for the full subscribers, until one of them is
+// accepted again. Otherwise the liveness messages behind them would not arrive before the sender is presumed dead.
+//
+// Written messages are kept until the transport has sent them, so that they can be queued again if the stream breaks.
+// The transport's queue is kept short, so that liveness messages can overtake bulk data.
 class PeerStream final : public base::StreamHandler {
  public:
   PeerStream(const Context& context, PeerStreamOwner& owner, std::uint64_t id, std::unique_ptr<OwnedStream> stream,
@@ -53,37 +59,42 @@ class PeerStream final : public base::StreamHandler {
   PeerStream(const PeerStream&) = delete;
   PeerStream& operator=(const PeerStream&) = delete;
 
-  // Ends the limits of the handshake and grants the first credit. What comes goes to `subscribers`, which are borrowed,
-  // and is answered by `responder`. Events that came during the handshake are not repeated: ask half_closed().
+  // Lifts the size limit of the handshake and starts reading. Messages are published to `subscribers`, which is
+  // borrowed, and replies to them go through `responder`. Events that occurred during the handshake are not replayed,
+  // so check half_closed().
   void Start(Demultiplexer<ReceivedMessagePtr>& subscribers,
              std::shared_ptr<const ReceivedMessage::Responder> responder);
-  // The transport's stream is given back, and the owner hears no more. What has come is still published; `done` runs
-  // when nothing is left, maybe within this call.
+  // Releases the transport's stream; the owner gets no more events. Messages that have already arrived are still
+  // published. `done` runs when none is left, possibly inside this call.
   void End(base::Task done);
 
   bool HasRoom() const;
   void Write(OutgoingMessage&& message);
-  // What has not left yet, oldest first.
+  // Removes and returns the messages that have not been sent yet, oldest first.
   std::vector<OutgoingMessage> TakeUnsent();
   // Discards all messages that are received from now on.
   void Mute() { muted_ = true; }
-  // Outgoing: half-close. Incoming: final status.
+  // Half-closes an outgoing stream, or finishes an incoming one with `status`.
   void EndSending(base::Status status);
 
   std::uint64_t id() const { return id_; }
   bool outgoing() const { return stream_->outgoing(); }
   bool half_closed() const { return stream_->half_closed(); }
-  base::SteadyTime last_heard() const { return last_heard_; }  // established, or the last message
-  bool has_delivered() const { return has_delivered_; }        // a message after the handshake
+  // Returns when the last message arrived, or when the stream was established if none has.
+  base::SteadyTime last_heard() const { return last_heard_; }
+  // Returns whether a message has arrived since the handshake.
+  bool has_delivered() const { return has_delivered_; }
   base::Duration age() const { return context_.executor().Now() - established_; }
   base::Duration round_trip() const { return info_->round_trip; }
+  // Returns the message that is currently arriving, if it arrives fast enough to be worth waiting for.
   std::optional<Arrival> arrival() const;
-  // Whether a message is arriving, or a large one has only just arrived.
+  // Returns whether a message is arriving, or a large one has only just arrived.
   bool IsArriving() const;
   std::uint64_t sent_bytes() const { return (*stream_)->progress().sent; }
-  // Returns until when the message that is leaving counts as advancing; a time in the past if there is none.
+  // Returns the time until which the message being sent counts as making progress, or a past time if there is none.
   base::SteadyTime SendingUntil() const;
-  // Fit to be sent on.
+  // Returns whether the stream has proved usable for sending: it has delivered a message, or has stayed open long
+  // enough.
   bool settled() const { return has_delivered_ || age() >= context_.config.settle_after; }
   std::uint64_t received_bytes() const { return (*stream_)->progress().received; }
 
@@ -98,16 +109,16 @@ class PeerStream final : public base::StreamHandler {
     DepthToken depth;
   };
   struct LaneState {
-    base::RingQueue<Waiting, 0> messages;  // the first one is being published while `waiting`
+    base::RingQueue<Waiting, 0> messages;  // While `waiting` is set, the first one is being published.
     bool waiting = false;
-    bool impatient = false;  // the last message waited in vain
+    bool is_dropping = false;  // The last message timed out waiting for a subscriber.
     base::Handle publication;
-    base::Handle patience;
+    base::Handle timeout;
   };
   enum class Offered : std::uint8_t {
     kConsumed,
-    kWaiting,  // a subscriber is full
-    kOver,     // a predicate destroyed the stream
+    kWaiting,    // a subscriber is full
+    kDestroyed,  // a predicate destroyed the stream
   };
 
   void BeginSending();
@@ -123,22 +134,24 @@ class PeerStream final : public base::StreamHandler {
   const Context& context_;
   PeerStreamOwner& owner_;
   const std::uint64_t id_;
-  std::unique_ptr<OwnedStream> stream_;  // null: over
+  std::unique_ptr<OwnedStream> stream_;  // null after End
   std::shared_ptr<const ConnectionInfo> info_;
   const base::SteadyTime established_;
   base::SteadyTime last_heard_;
-  base::SteadyTime arriving_until_{};  // what waited behind the last large message comes by then
+  // Messages that were queued behind the last large message should have arrived by this time.
+  base::SteadyTime arriving_until_{};
   bool has_delivered_ = false;
   bool muted_ = false;
   Demultiplexer<ReceivedMessagePtr>* subscribers_ = nullptr;
   std::shared_ptr<const ReceivedMessage::Responder> responder_;
-  bool publishing_ = false;  // a message that is not in `lanes_`
+  bool publishing_ = false;  // A message that is not in `lanes_` is being published.
   std::array<LaneState, 2> lanes_;
-  base::Task done_;               // the callback of End
-  std::size_t handshake_unsent_;  // the own handshake message, until the transport reports it
+  base::Task done_;  // the callback of End
+  // This counts this peer's handshake message until the transport reports it as sent.
+  std::size_t handshake_unsent_;
   base::RingQueue<OutgoingMessage, 0> unsent_;
   std::size_t unsent_bytes_ = 0;
-  base::SteadyTime sending_since_{};  // when the first of unsent_ became the first
+  base::SteadyTime sending_since_{};  // when the oldest message of unsent_ reached the front
   std::uint64_t sent_before_ = 0;     // sent_bytes() at that time
   base::Lifetime lifetime_;
 };
