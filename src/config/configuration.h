@@ -1,8 +1,8 @@
-// The configuration of a peer: one typed value per key of Fabric's core.yaml that it uses.
+// The configuration of a peer: one typed value for each key of Fabric's core.yaml that Grapevine uses.
 //
-// Values come from ReadConfiguration (reader.h) or are set in code; Check (check.h) says what is wrong with them.
-// Defaults are those that Fabric takes when a key is absent; the sample core.yaml has others in places.
-// docs/configuration.md lists the keys with their meaning.
+// Get it from ReadConfiguration (reader.h) or fill it in code, then call Check (check.h) to find invalid values. It is
+// a plain value that may be copied to any thread. The defaults are those that Fabric uses when a key is absent, which
+// in places differ from those in the sample core.yaml. docs/configuration.md explains each key.
 #pragma once
 
 #include <cstdint>
@@ -16,18 +16,18 @@
 
 namespace grapevine::config {
 
-// peer.gossip.*, without the groups below it. Counts are in what the name says.
+// The keys peer.gossip.*, without their subgroups. The name of each count ends in its unit.
 struct GossipKeys {
   std::vector<base::Endpoint> bootstrap;
-  base::Endpoint endpoint;           // internal; peer.address if the key is absent
-  base::Endpoint external_endpoint;  // empty: hidden from other organisations
+  base::Endpoint endpoint;           // for this peer's organisation; peer.address if the key is absent
+  base::Endpoint external_endpoint;  // If this is empty, the peer is hidden from other organisations.
   base::Duration dial_timeout = 3s;
   base::Duration conn_timeout = 2s;
   std::uint64_t receive_buffer_messages = 20;
   std::uint64_t send_buffer_messages = 20;
   base::Duration publish_cert_period = 10s;
 
-  std::uint64_t propagate_iterations = 1;  // 0: push is off, which no file can say
+  std::uint64_t propagate_iterations = 1;  // 0 turns push off, and can only be set in code.
   std::uint64_t propagate_peers = 3;
   std::uint64_t max_burst_messages = 10;
   base::Duration max_burst_latency = 10ms;
@@ -51,7 +51,8 @@ struct GossipKeys {
   friend bool operator==(const GossipKeys&, const GossipKeys&) = default;
 };
 
-// peer.discovery.*: what applications may ask the peer about others. The default is that of Fabric's sample file.
+// The keys peer.discovery.*, which say what applications may ask about other peers. The defaults are those of Fabric's
+// sample file.
 struct DiscoveryKeys {
   bool enabled = true;
   bool org_members_allowed = false;
@@ -59,7 +60,7 @@ struct DiscoveryKeys {
   friend bool operator==(const DiscoveryKeys&, const DiscoveryKeys&) = default;
 };
 
-// The variables HTTPS_PROXY and NO_PROXY (docs/configuration.md#proxies). Empty: connections go straight.
+// The variables HTTPS_PROXY and NO_PROXY (docs/configuration.md#proxies). If they are empty, no proxy is used.
 struct ProxyVariables {
   std::string https_proxy;
   std::string no_proxy;
@@ -67,7 +68,7 @@ struct ProxyVariables {
   friend bool operator==(const ProxyVariables&, const ProxyVariables&) = default;
 };
 
-// peer.BCCSP.PKCS11.*: the token that holds the private keys (docs/hsm.md).
+// The keys peer.BCCSP.PKCS11.*, which name the token (HSM) that holds the private keys (docs/hsm.md).
 struct Pkcs11Keys {
   std::string library;
   std::string label;
@@ -80,7 +81,7 @@ struct Pkcs11Keys {
   friend bool operator==(const Pkcs11Keys&, const Pkcs11Keys&) = default;
 };
 
-// The system chaincodes that answer: chaincode.system.*, and grapevine.stateQueries.enabled for `_state`.
+// Says which system chaincodes are enabled: chaincode.system.*, and grapevine.stateQueries.enabled for `_state`.
 struct SystemChaincodeKeys {
   bool lifecycle = true;
   bool cscc = true;
@@ -98,9 +99,9 @@ struct Configuration {
   bool address_auto_detect = false;
   std::string msp_folder;        // peer.mspConfigPath
   std::string organization;      // peer.localMspId
-  std::string key_store_folder;  // empty: keystore below msp_folder
-  std::string data_folder;       // peer.fileSystemPath: ledgers and what else must survive a restart
-  std::string snapshots_folder;  // ledger.snapshots.rootDir; empty: SnapshotsFolder tells
+  std::string key_store_folder;  // If this is empty, it is `keystore` below msp_folder.
+  std::string data_folder;       // peer.fileSystemPath: the ledgers and all other persistent data
+  std::string snapshots_folder;  // ledger.snapshots.rootDir; SnapshotsFolder has the default
   base::Duration authentication_time_window = 15min;
   bool has_time_window_check = true;             // checks proposals, unless peer.handlers.authFilters omits it
   base::Duration connection_timeout = 5s;        // bounds the handshake with a client
@@ -141,25 +142,26 @@ struct Configuration {
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
-// Whether private keys are in a PKCS #11 token.
+// Returns whether private keys are in a PKCS #11 token.
 inline bool UsesToken(const Configuration& configuration) { return configuration.key_provider == "PKCS11"; }
 
-// Whether discovery may ever list the peer: a peer that only relays blocks never knows which transactions are valid.
+// Returns whether discovery may ever list the peer. Unless it is forced to, it does not list a peer without validation,
+// which never knows which transactions are valid.
 inline bool MayBeListed(const Configuration& configuration) {
   return configuration.always_listed || configuration.validation.enabled;
 }
 
-// Whether the peer serves the gateway. As in Fabric, it does not without discovery.
+// Returns whether the peer serves the gateway. As in Fabric, the gateway requires discovery.
 inline bool ServesGateway(const Configuration& configuration) {
   return configuration.gateway_enabled && configuration.discovery.enabled;
 }
 
-// How far the timestamps of proposals may be from this peer's clock; zero: as far as they like.
+// Returns how far a proposal's timestamp may be from this peer's clock. Zero means that there is no limit.
 inline base::Duration ProposalTimeWindow(const Configuration& configuration) {
   return configuration.has_time_window_check ? configuration.authentication_time_window : base::Duration::zero();
 }
 
-// Where snapshots of channels go.
+// Returns the folder into which channel snapshots are written.
 inline std::string SnapshotsFolder(const Configuration& configuration) {
   const std::string& folder = configuration.snapshots_folder;
   return folder.empty() ? configuration.data_folder + "/snapshots" : folder;
