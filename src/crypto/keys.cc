@@ -63,7 +63,8 @@ std::string ToSpkiDer(const X509_PUBKEY* key) {
   return bytes;
 }
 
-// A key of another algorithm is never used, so OpenSSL need not be able to decode it.
+// Returns whether the key claims to be an EC or Ed25519 key. Other keys are never used, so OpenSSL need not be able to
+// decode them.
 bool NamesSigningAlgorithm(const X509_PUBKEY* key) {
   ASN1_OBJECT* algorithm = nullptr;
   X509_PUBKEY_get0_param(&algorithm, nullptr, nullptr, nullptr, key);
@@ -103,7 +104,7 @@ struct PublicKey::Data {
   std::string spki_der;
   Digest spki_digest;
   Digest ski;
-  EvpContext verifying;  // what a verification begins with; ECDSA only
+  EvpContext verifying;  // Each ECDSA verification starts from a copy of this context.
   std::optional<p256::Point> p256_point;
 
   bool Verify(const EcdsaSignature& signature, const Digest& digest) const {
@@ -116,8 +117,8 @@ struct PublicKey::Data {
 
 struct PrivateKey::Data {
   EvpKey key;
-  EvpContext signing;                           // what a signature begins with; ECDSA only
-  std::shared_ptr<const ExternalKey> external;  // takes the place of the other two
+  EvpContext signing;                           // Each ECDSA signature starts from a copy of this context.
+  std::shared_ptr<const ExternalKey> external;  // If this is set, the other two are null.
 };
 
 base::Result<PublicKey> PublicKey::FromParsed(X509_PUBKEY* parsed) {
@@ -203,7 +204,7 @@ base::Result<void> PublicKey::VerifyDigest(base::ByteView signature, const Diges
 
 base::Result<PrivateKey> PrivateKey::FromPem(base::ByteView pem) {
   const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  // A password callback that has none: an encrypted key must not make OpenSSL ask on the terminal.
+  // This callback supplies no password, so that an encrypted key does not make OpenSSL prompt on the terminal.
   const auto no_password = [](char*, int, int, void*) { return -1; };
   auto data = std::make_shared<Data>();
   data->key.reset(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_password, nullptr));
@@ -212,7 +213,7 @@ base::Result<PrivateKey> PrivateKey::FromPem(base::ByteView pem) {
   X509_PUBKEY_set(&encoded, data->key.get());
   const X509Pubkey owner(encoded);
   if (owner == nullptr) return Fail(ErrorCode::kInvalid, "private key has no public part: {}", TakeOpenSslError());
-  // The public half is decoded anew, so that a verifier does not hold the secret.
+  // The public half is decoded again, so that a verifier does not hold the secret.
   auto public_key = PublicKey::FromSpkiDer(ToSpkiDer(owner.get()));
   if (!public_key) return std::unexpected(public_key.error());
   if (IsEcdsa(public_key->algorithm())) {

@@ -1,6 +1,8 @@
-// Public and private keys, parsed once and shared.
+// Public and private keys for ECDSA and Ed25519 signatures, under Fabric's rules. Parse a key once with one of the From
+// functions, then call Verify or Sign.
 //
-// Keys are immutable values: copying one shares the parsed key; any thread may use it, several at once.
+// Keys are immutable values, and copies share the parsed key. Any number of threads may use a key at once. Malformed
+// input and wrong signatures give kInvalid with the reason.
 #pragma once
 
 #include <memory>
@@ -11,7 +13,7 @@
 #include "base/result.h"
 #include "crypto/hash.h"
 
-// OpenSSL's types, so that X.509 code can hand its parsed certificate over.
+// OpenSSL's types are declared so that X.509 code can pass a certificate that it has already parsed.
 typedef struct x509_st X509;
 typedef struct X509_pubkey_st X509_PUBKEY;
 
@@ -22,36 +24,38 @@ namespace p256 {
 struct Point;
 }
 
-// kOther parses (an RSA certificate is a certificate) but neither signs nor verifies.
+// A key of the kind kOther, such as RSA, can be parsed, so that its certificate can be read. It neither signs nor
+// verifies.
 enum class KeyAlgorithm { kEcdsaP224, kEcdsaP256, kEcdsaP384, kEcdsaP521, kEd25519, kOther };
 
 const char* ToString(KeyAlgorithm algorithm);
 inline bool IsEcdsa(KeyAlgorithm algorithm) { return algorithm <= KeyAlgorithm::kEcdsaP521; }
 
-// Bytes behind the two integers of an ECDSA signature. Fabric ignores them, so a peer that refuses them disagrees with
-// Fabric about a message and, worse, about a block.
+// Says whether bytes may follow the two integers of an ECDSA signature. Fabric ignores such bytes, so a peer that
+// refused them would disagree with Fabric about a message and, worse, about a block.
 enum class TrailingBytes { kTolerated, kRefused };
 
 class PublicKey {
  public:
-  // DER of a SubjectPublicKeyInfo, nothing behind it.
+  // Parses a SubjectPublicKeyInfo in DER. No bytes may follow it.
   static base::Result<PublicKey> FromSpkiDer(base::ByteView der);
   static base::Result<PublicKey> FromX509(const X509* certificate);
 
   KeyAlgorithm algorithm() const;
-  // DER of the SubjectPublicKeyInfo; equal keys have equal DER.
+  // Returns the SubjectPublicKeyInfo in DER. Equal keys have equal DER.
   const std::string& spki_der() const;
-  const Digest& spki_digest() const;  // SHA-256 of it
-  // SHA-256 of the uncompressed EC point or of the 32 bytes of an Ed25519 key: the name of the key in Fabric's key
-  // stores. All zero for kOther.
+  const Digest& spki_digest() const;  // Returns the SHA-256 of spki_der().
+  // Returns the subject key identifier, which names the key in Fabric's key stores. It is the SHA-256 of the
+  // uncompressed EC point or of the 32 bytes of an Ed25519 key, and all zero for kOther.
   const Digest& ski() const;
 
-  // Whether `signature` is this key's over `message`: ECDSA over the digest of the message by `hash` (never chosen by
-  // curve size) with low S; Ed25519 over the message itself. kInvalid with the reason if it is not.
+  // Verifies that this key made `signature` over `message`, and returns kInvalid with the reason if not. An ECDSA
+  // signature covers the message's digest under `hash`, whatever the size of the curve, and must have a low S (at most
+  // half the order of the curve). An Ed25519 signature covers the message itself.
   base::Result<void> Verify(base::ByteView signature, base::ByteView message,
                             HashAlgorithm hash = HashAlgorithm::kSha256,
                             TrailingBytes trailing = TrailingBytes::kTolerated) const;
-  // Verifies an ECDSA signature over a message whose digest the caller has. kInvalid for other algorithms.
+  // Verifies an ECDSA signature over a message whose digest the caller has. Other algorithms give kInvalid.
   base::Result<void> VerifyDigest(base::ByteView signature, const Digest& digest,
                                   TrailingBytes trailing = TrailingBytes::kTolerated) const;
 
@@ -80,7 +84,7 @@ class PublicKey {
 class ExternalKey {
  public:
   virtual ~ExternalKey() = default;
-  // Returns r and s side by side, big-endian and of equal length; s may be high. The call blocks, but not for ever.
+  // Returns r followed by s, both big-endian and of equal length; s may be high. The call blocks for a limited time.
   virtual base::Result<std::string> SignDigest(base::ByteView digest) const = 0;
   // Says why the key cannot sign at present; the text is empty if it can. The call does not block.
   virtual std::string trouble() const = 0;
@@ -88,8 +92,8 @@ class ExternalKey {
 
 class PrivateKey {
  public:
-  // PEM block PRIVATE KEY (PKCS#8), EC PRIVATE KEY (SEC1) or RSA PRIVATE KEY (PKCS#1), unencrypted. Text around the
-  // block is ignored.
+  // Parses an unencrypted PEM block of the type PRIVATE KEY (PKCS#8), EC PRIVATE KEY (SEC1) or RSA PRIVATE KEY
+  // (PKCS#1). Text around the block is ignored.
   static base::Result<PrivateKey> FromPem(base::ByteView pem);
   // Precondition: `public_key` is an ECDSA key, and `key` is its private half.
   static PrivateKey FromExternal(PublicKey public_key, std::shared_ptr<const ExternalKey> key);
@@ -98,9 +102,10 @@ class PrivateKey {
   // Returns null if the secret is in this process.
   const ExternalKey* external() const;
 
-  // ECDSA: canonical DER with low S over the digest of `message`; Ed25519: 64 bytes over the message itself.
+  // Signs `message`. An ECDSA signature is canonical DER with a low S, over the message's digest. An Ed25519 signature
+  // is 64 bytes, over the message itself. The call blocks if the key is external.
   base::Result<std::string> Sign(base::ByteView message, HashAlgorithm hash = HashAlgorithm::kSha256) const;
-  // Makes an ECDSA signature, as Sign does, over a digest that the caller has. kInvalid for other algorithms.
+  // Makes an ECDSA signature, as Sign does, over a digest that the caller has. Other algorithms give kInvalid.
   base::Result<std::string> SignDigest(base::ByteView digest) const;
 
  private:
