@@ -17,15 +17,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// What Fabric's Byzantine deliverer takes for durations that are not positive.
+// Fabric's BFT deliverer uses these values in place of configured durations that are not positive.
 constexpr base::Duration kFallbackFirstPause = 50ms;
 constexpr base::Duration kFallbackLongestPause = 10s;
 constexpr base::Duration kFallbackCensorshipTimeout = 20s;
 
-// An orderer that has more blocks sends them sooner.
+// A source that is silent for this long is assumed to have no more blocks.
 constexpr base::Duration kSilenceAtTheEnd = 1s;
 
-// A connection that has lasted so long was none of a row of failures, with or without a block: a channel may be quiet.
+// A connection that lasts this long resets the count of failures even without a block, since a channel may be idle.
 constexpr base::Duration kLastingConnection = 1min;
 
 // The longest pause while other peers get blocks, which shows that the ordering service works.
@@ -42,7 +42,7 @@ base::Environment Named(base::Environment environment) {
 
 }  // namespace
 
-// Decides which orderer is asked when. The attempt itself is a BlockReceiver.
+// Decides which orderer to connect to, and when. Each connection attempt is a BlockReceiver.
 class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUser {
  public:
   Impl(base::Environment environment, DeliverParts parts, DeliverOptions options, OrdererSources sources,
@@ -96,7 +96,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   struct Pause {
     base::SteadyTime since;
     base::Duration length;
-    std::uint64_t next_block;  // what the sink wanted when it began
+    std::uint64_t next_block;  // the block that the sink needed when the pause began
   };
 
   base::Executor& executor() const { return context_.environment.executor; }
@@ -119,7 +119,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
                             .headers_from = watch_->WitnessesOf(held->number)};
   }
 
-  // Takes the sources as they are now.
+  // Starts afresh with the current list of orderers.
   void Begin() {
     next_step_.Reset();
     refresh_.Reset();
@@ -159,7 +159,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     receiver_ = std::make_unique<BlockReceiver>(context_, blocks_, addresses_[current_], options_.limits, *this);
   }
 
-  // Any but the one that has just failed, if there is another.
+  // Picks a random orderer, avoiding the one that has just failed if there is another.
   std::size_t ChooseAddress() {
     if (!failed_ || addresses_.size() == 1) return context_.environment.random.Below(addresses_.size());
     const std::size_t chosen = context_.environment.random.Below(addresses_.size() - 1);
@@ -188,7 +188,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     ConnectTo(rival);
   }
 
-  // BlockReceiverUser.
+  // These implement BlockReceiverUser.
   void OnConnected() override {
     heard_ = executor().Now();
     WatchSource();
@@ -236,14 +236,15 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     }
   }
 
-  // TLS 1.3 has an alert of its own for that; with 1.2 servers send one of the other two.
+  // Returns whether the error suggests that the orderer requires a client certificate. TLS 1.3 has an alert for that;
+  // with TLS 1.2, servers send one of the other two.
   bool LacksCertificate(const std::string& message) const {
     return context_.dialer.client_certificate().empty() &&
            (message.contains("alert certificate required") || message.contains("alert bad certificate") ||
             message.contains("alert handshake failure"));
   }
 
-  // Moves on to the next orderer as well.
+  // Returns the pause before the next attempt, and makes that attempt use another orderer.
   base::Duration NextPause() {
     if (!byzantine()) {
       failed_ = current_;
@@ -254,7 +255,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     return DoublingPause((failures_ - early_attempts_) / sources, pauses_.first, pauses_.longest);
   }
 
-  // The Byzantine deliverer never does.
+  // Adds the pause to the total, and returns whether the client should give up. With BFT it never does.
   bool GivesUp(base::Duration pause) {
     const base::Duration threshold = options_.config.reconnect_total_time_threshold;
     const bool before = paused_ > threshold;
@@ -269,7 +270,7 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
     return options_.gives_up;
   }
 
-  // HeaderWatchUser.
+  // These implement HeaderWatchUser.
   std::optional<std::uint64_t> ExpectedFromSource() const override {
     if (receiver_ == nullptr || !receiver_->reading()) return std::nullopt;
     return receiver_->received_up_to();
@@ -306,21 +307,21 @@ class DeliverClient::Impl final : public BlockReceiverUser, public HeaderWatchUs
   std::vector<OrdererAddress> addresses_;
   std::size_t current_ = 0;            // the source's index in the addresses
   std::optional<std::size_t> failed_;  // the index of the last source, if it failed
-  std::uint64_t failures_ = 0;         // in a row
-  base::Duration paused_{};            // in all, after these
-  base::SteadyTime heard_;             // when the connection was made, or has last brought a block
+  std::uint64_t failures_ = 0;         // consecutive failures
+  base::Duration paused_{};            // the sum of the pauses after these failures
+  base::SteadyTime heard_;             // when the connection was made, or last delivered a block
   std::string last_failure_;
   std::optional<Pause> pause_;
-  std::uint64_t early_attempts_ = 0;  // their failures do not make pauses longer
+  std::uint64_t early_attempts_ = 0;  // Attempts that cut a pause short do not lengthen later pauses.
   std::uint64_t peers_height_ = 0;
   TrialSchedule trials_;
 
-  std::unique_ptr<HeaderWatch> watch_;  // Byzantine services only
+  std::unique_ptr<HeaderWatch> watch_;  // null unless the service is BFT
   std::unique_ptr<BlockReceiver> receiver_;
   std::optional<SourceWatch> source_;  // while the receiver is connected
   base::Handle next_step_;
   base::Handle refresh_;
-  base::Handle lasting_;  // until the connection has lasted
+  base::Handle lasting_;  // fires after kLastingConnection
 };
 
 DeliverClient::DeliverClient(base::Environment environment, DeliverParts parts, DeliverOptions options,
