@@ -51,7 +51,8 @@ Result<void> DevNetwork::Launch() {
   return done ? StartChaincodes() : done;
 }
 
-// An earlier chain is removed only when the project's files have turned out to be right.
+// Writes keys, profiles and the nodes' files. An earlier chain is removed only after the project's files have proved
+// valid.
 Result<void> DevNetwork::WriteFiles() {
   const DevLayout& layout = setup_.layout;
   const DevPlan& plan = setup_.plan;
@@ -78,7 +79,7 @@ Result<void> DevNetwork::WriteFiles() {
   return cleared ? WriteNodeFiles(layout, plan) : cleared;
 }
 
-// Keys, saved states and what was built stay.
+// Deletes the nodes' data. Keys, saved states and build results are kept.
 Result<void> DevNetwork::RemoveChain() const {
   const DevLayout& layout = setup_.layout;
   std::error_code error;
@@ -103,11 +104,11 @@ void DevNetwork::BeginBuilds() {
 }
 
 Result<void> DevNetwork::StartNodes() {
-  // Peers that have a chain launch its chaincodes at once, and must not get what an earlier start has built.
+  // Peers with an existing chain launch its chaincodes at once, and must not get the build of an earlier start.
   for (DevChaincode& chaincode : chaincodes_) {
-    if (setup_.is_continued) static_cast<void>(chaincode.AwaitBuild());  // StartChaincodes tells the outcome.
+    if (setup_.is_continued) static_cast<void>(chaincode.AwaitBuild());  // StartChaincodes reports the result.
   }
-  // A chain that is lost before it has a transaction is no loss, so joining does not wait for the disk.
+  // Losing a chain that has no transaction yet does no harm, so joining does not wait for the disk to sync.
   if (!setup_.is_kept || !setup_.is_continued) throwaway_.emplace();
   const auto may_halt = [](const DevChaincode& chaincode) {
     return chaincode.is_debugged() || !chaincode.is_managed();
@@ -175,14 +176,14 @@ void DevNetwork::CheckPackage(const DevChaincode& chaincode) {
   if (chaincode.is_running()) reporter_->CheckPackage(chaincode.name(), chaincode.Built());
 }
 
-// A chaincode may have loaded more code since it started.
+// Packages are checked again, because a chaincode may have loaded more code since it started.
 int DevNetwork::FinishChecks() {
   if (checker_) checker_->AwaitChecks();
   for (const DevChaincode& chaincode : chaincodes_) CheckPackage(chaincode);
   return checker_ ? checker_->Summarize(options_.is_strict) : 0;
 }
 
-// Ends when the network is ready for applications.
+// Defines the chaincodes on their channels, and returns when the network is ready for applications.
 Result<void> DevNetwork::DefineChaincodes() {
   if (chaincodes_.empty()) return {};
   const DevPlan& plan = setup_.plan;
@@ -271,11 +272,12 @@ Result<void> DevNetwork::Restore(const std::string& name) {
   });
 }
 
-// A restored state may be older than the definitions of the chaincodes, and than their first calls.
+// Runs `change` while the nodes' data is closed. Afterwards the chaincodes are defined and their first calls are made
+// again, because a restored state may be older than those.
 Result<void> DevNetwork::ChangeData(bool replaces_chains, const std::function<Result<void>()>& change) {
   if (auto held = nodes_->HoldClients(); !held) return held;
-  const auto are_told = [this] { return std::ranges::all_of(tickers_, &TransactionTicker::is_idle); };
-  static_cast<void>(world_.waiter.Until(are_told, kFirstWaitingNote, "the last transactions"));
+  const auto are_reported = [this] { return std::ranges::all_of(tickers_, &TransactionTicker::is_idle); };
+  static_cast<void>(world_.waiter.Until(are_reported, kFirstWaitingNote, "the last transactions"));
   tickers_.clear();
   const auto close_and_change = [&] {
     authorities_.CloseRegistries();

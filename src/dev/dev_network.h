@@ -1,5 +1,6 @@
-// A whole development network as an object: one call starts it, and destroying it leaves no process and no open port.
-// `grapevine dev` adds signals, a greeting and a socket for commands; tests use it as it is.
+// A whole development network in one object: peers, an orderer, certificate authorities and chaincodes. One call starts
+// it, and destroying it leaves no process and no open port. `grapevine dev` adds signal handling, a greeting and a
+// socket for commands; tests use it directly.
 #pragma once
 
 #include <algorithm>
@@ -27,25 +28,26 @@ namespace grapevine::app {
 
 struct DevNetworkOptions {
   DevWishes wishes{};
-  std::optional<base::Duration> block_time{};  // nothing: a transaction is in a block at once
+  std::optional<base::Duration> block_time{};  // If this is empty, each transaction is put into a block at once.
   std::uint16_t debug_port = 9229;
   TransactionTicker::Shown shown = TransactionTicker::Shown::kAll;
   runtime::ProgramVersion program{};
-  bool needs_all_chaincodes = true;  // if not, the network starts although a chaincode is not built or does not run
+  bool needs_all_chaincodes = true;  // If this is false, the network starts even if a chaincode fails to build or run.
   bool is_checked = false;           // --check
   bool is_strict = false;            // --strict
 };
 
-// The network serves while the waiter's loop runs, and its methods block while they run that loop. Errors name the
-// remedy; kCancelled means that the waiter was interrupted.
+// Call Start, then use Connect to get clients. The caller owns the network and uses it on one thread, that of the
+// Waiter, which runs the event loop until a condition holds. The network serves requests only while that loop runs, and
+// its own methods block by running it. Errors name the remedy; kCancelled means that the waiter was interrupted.
 class DevNetwork {
  public:
-  // Returns when the first transaction will succeed. `terminal` gets warnings, the output of chaincodes, and a line for
-  // each transaction. It and `waiter` must outlive the network.
+  // Starts the network, and returns when it is ready for the first transaction. `terminal` gets warnings, the output of
+  // chaincodes, and a line for each transaction. It and `waiter` must outlive the network.
   static base::Result<std::unique_ptr<DevNetwork>> Start(Waiter& waiter, DevNetworkOptions options,
                                                          std::ostream& terminal);
-  // These are the two halves of Start. Between them the network has its setup and its world, but no nodes. After an
-  // error of Launch it can only be destroyed.
+  // These are the two halves of Start. Between them, setup() and world() are available, but nodes() is not. After an
+  // error of Launch, the network can only be destroyed.
   static base::Result<std::unique_ptr<DevNetwork>> Prepare(Waiter& waiter, DevNetworkOptions options,
                                                            std::ostream& terminal);
   base::Result<void> Launch();
@@ -55,11 +57,11 @@ class DevNetwork {
   const DevNodes& nodes() const { return *nodes_; }
   const std::list<DevChaincode>& chaincodes() const { return chaincodes_; }
 
-  // Connects a user to its organisation's peer. The organisation is named as for FindDevOrganization; an empty user is
-  // its default one. The client must not outlive the network.
+  // Connects a user to its organisation's peer. The organisation is named as for FindDevOrganization, and an empty
+  // `user` means its default user. The client must not outlive the network.
   base::Result<std::unique_ptr<PeerClient>> Connect(const std::string& organization, const std::string& user);
 
-  // Returns lines for the developer.
+  // These return a report for the developer.
   base::Result<std::string> AddUser(const DevUserRequest& request) { return AddDevUser(world_, authorities_, request); }
   base::Result<std::string> RevokeUser(const DevUserRequest& request) {
     return RevokeDevUser(world_, authorities_, *nodes_, request);
@@ -69,16 +71,19 @@ class DevNetwork {
   // Builds and starts the chaincodes whose source has changed. A failure goes to the terminal.
   void RebuildChanged();
 
-  // Waits for the checks of --check, writes their summary, and returns their exit status; 0 without that option.
+  // Waits for the checks of --check, writes their summary, and returns their exit status. Without that option it
+  // returns 0.
   int FinishChecks();
 
-  // While blocks are held, transactions wait for CutBlocks.
+  // Sets whether the orderer holds transactions back instead of cutting blocks by itself.
   void HoldBlocks(bool holds) { nodes_->HoldBlocks(holds); }
 
-  // Both commit the transactions that wait for a block, and return when the network is ready again.
+  // These save the network's data under a name, and restore it. Both first commit the transactions that wait for a
+  // block, and return when the network is ready again.
   base::Result<void> Save(const std::string& name);
   base::Result<void> Restore(const std::string& name);
-  // One of these two has failed halfway: the loop must not turn any more. The next start finishes a restore.
+  // Returns whether Save or Restore has failed halfway. The loop must then not run any more. The next start completes
+  // an interrupted restore.
   bool is_broken() const { return nodes_->is_broken() || is_half_restored_; }
 
  private:
@@ -97,7 +102,7 @@ class DevNetwork {
   base::Result<void> ChangeData(bool replaces_chains, const std::function<base::Result<void>()>& change);
   SavedStates states() const { return {setup_.layout, setup_.plan}; }
 
-  // The members are in the order in which they are made, and end in the opposite one.
+  // The order of the members matters: they are created in this order and destroyed in the reverse one.
   const DevNetworkOptions options_;
   runtime::PosixFileSystem files_;
   DevSetup setup_;

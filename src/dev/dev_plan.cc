@@ -12,7 +12,8 @@ namespace grapevine::app {
 
 namespace {
 
-// The test network spreads the ports of its first organisations widely. Further ones follow the third.
+// Returns the port for the organisation with this index. The first ones get the test network's ports, and each further
+// one adds 10 to the last of those.
 std::uint16_t TestNetworkPort(std::initializer_list<std::size_t> first_ones, std::size_t index) {
   const std::size_t wide = std::min(index, first_ones.size() - 1);
   return static_cast<std::uint16_t>(first_ones.begin()[wide] + 10 * (index - wide));

@@ -1,5 +1,6 @@
-// What a development network consists of: organisations, nodes, channels and chaincodes. It is a plain value, which
-// comes from the command line or from grapevine-dev.yaml. Pure functions.
+// The plan of a development network: its organisations, nodes, channels and chaincodes. It is a plain value that comes
+// from the command line or from grapevine-dev.yaml, and DevNetwork starts what it describes. The functions here have no
+// side effects and may be called on any thread.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +15,11 @@
 namespace grapevine::app {
 
 inline constexpr std::size_t kMaxDevOrganizations = 100;
-inline constexpr std::size_t kMaxDevNodes = 200;  // peers, and likewise orderers
+inline constexpr std::size_t kMaxDevNodes = 200;  // applies to peers and to orderers separately
 inline constexpr std::size_t kMaxDevChannels = 100;
 inline constexpr char kDevAdmin[] = "Admin";
 
-// A port 0 in these types means any free one, and a folder is relative to that of the network.
+// Port 0 in these types means any free port. Folders are relative to the network's folder.
 
 // The certificate authority of an organisation.
 struct DevAuthority {
@@ -27,13 +28,14 @@ struct DevAuthority {
   std::uint16_t port = 0;
   bool has_tls = true;
   std::string admin = "admin:adminpw";  // id and secret of its first identity
-  std::string home{};                   // gets ca-cert.pem and tls-cert.pem; empty: there is none
-  // Full paths, each behind its parent.
+  std::string home{};                   // the folder for ca-cert.pem and tls-cert.pem, or empty for none
+  // These are full paths, and each comes after its parent.
   std::vector<std::string> affiliations = {"org1", "org1.department1", "org1.department2", "org2", "org2.department1"};
   bool allows_removal = false;
   std::int64_t max_enrollments = -1;
-  project::SubjectParts subject{};  // of the organisation's root; empty: cryptogen's
-  // These two are "FILE:LINE" of the key, or of the entry that lacks it. They are empty without a file.
+  project::SubjectParts subject{};  // the subject of the organisation's root; if empty, as cryptogen's
+  // These give the "FILE:LINE" of the key, or of the entry that lacks it, for messages. They are empty if the plan is
+  // not from a file.
   std::string name_place{};
   std::string affiliations_place{};
 };
@@ -41,16 +43,19 @@ struct DevAuthority {
 struct DevOrganization {
   std::string msp_id{};
   std::string name{};    // in connection profiles
-  std::string folder{};  // has its keys; the last part is its domain
+  std::string folder{};  // holds its keys; the last part of the path is its domain
   bool has_node_ous = true;
   std::string key_file = "priv_sk";
   std::vector<std::string> users = {kDevAdmin};  // the administrator first
-  std::string connection_profile{};              // a further profile, of the whole network; without .json and .yaml
+  // This is the path, without .json or .yaml, of an additional connection profile for the whole network.
+  std::string connection_profile{};
   std::optional<DevAuthority> ca{};
-  std::vector<project::Enrollment> identities{};  // users with a certificate like Fabric CA's, and further ids
+  // These are users that get a certificate like one from Fabric CA, and further registered ids.
+  std::vector<project::Enrollment> identities{};
   std::string root_name{};
   std::vector<std::string> tls_names{};
-  // A hash of the settings that change certificates in a channel's configuration; empty if all have their defaults.
+  // This is a hash of the settings that affect the certificates in a channel's configuration. It is empty if all have
+  // their defaults.
   std::string certificates_hash{};
 
   std::string domain() const { return folder.substr(folder.rfind('/') + 1); }
@@ -71,7 +76,7 @@ struct DevNode {
 
 struct DevChannel {
   std::string name{};
-  std::string profile{};               // in the plan's configtx.yaml; empty: the default policies
+  std::string profile{};               // a profile in the plan's configtx.yaml; if empty, default policies apply
   std::vector<std::string> members{};  // MSP ids
   std::vector<std::string> peers{};    // names
   std::string place{};                 // "FILE:LINE", for messages
@@ -80,16 +85,16 @@ struct DevChannel {
 // A transaction that is submitted once on a new chain.
 struct DevCall {
   std::vector<std::string> arguments{};  // the function first
-  std::string msp_id{};                  // empty: the organisation of the channel's first peer
-  std::string user{};                    // empty: its default user
+  std::string msp_id{};                  // if empty, the organisation of the channel's first peer
+  std::string user{};                    // if empty, the organisation's default user
 };
 
 // A chaincode on one channel. Definitions with the same name have the same source.
 struct DevDefinition {
   std::string name{};
   std::string channel{};
-  std::string source{};                 // a folder or program; empty: the developer starts the chaincode
-  std::string version{};                // empty: as the channel has it
+  std::string source{};                 // a folder or program; if empty, the developer starts the chaincode
+  std::string version{};                // if empty, the version that the channel has
   std::optional<std::string> policy{};  // a serialised common.ApplicationPolicy
   std::string collections_file{};
   std::optional<std::string> collections{};  // instead of a file: a serialised protos.CollectionConfigPackage
@@ -99,7 +104,7 @@ struct DevDefinition {
   std::string place{};  // "FILE:LINE" or the option, for messages
 
   bool is_service = false;              // It is deployed as a service, so Fabric does not build it.
-  std::vector<std::string> accepted{};  // findings, as KIND or KIND:FUNCTION
+  std::vector<std::string> accepted{};  // findings of --check to accept, as KIND or KIND:FUNCTION
 };
 
 struct DevCopy {
@@ -108,7 +113,8 @@ struct DevCopy {
   std::string place{};
 };
 
-// A complete plan has a peer, an orderer and a channel, each channel has a peer, and all names refer to something.
+// A complete plan has at least one peer, orderer and channel. Each channel has a peer, and every name that it uses
+// refers to something in the plan.
 struct DevPlan {
   std::vector<DevOrganization> organizations{};
   std::vector<DevNode> peers{};
@@ -117,16 +123,16 @@ struct DevPlan {
   std::vector<DevChannel> channels{};
   std::vector<DevDefinition> chaincodes{};
   std::vector<DevCopy> copies{};
-  std::vector<DevCopy> profiles{};  // Each `to` is a connection profile of the project, which is renewed.
+  std::vector<DevCopy> profiles{};  // Each `to` is a connection profile of the project that is kept up to date.
   std::string chaincodes_place{};   // "FILE:LINE" of that key, or "FILE"; empty if the plan is not from a file
   bool has_tls = true;
   bool has_couchdb_rules = false;
-  std::string configtx{};       // the path of the project's configtx.yaml; empty: there is none
-  std::string configtx_hash{};  // of that file when the chain began
-  std::string snapshot_hash{};  // of the snapshot with which the chain begins; empty: it has genesis blocks
+  std::string configtx{};       // the path of the project's configtx.yaml, or empty
+  std::string configtx_hash{};  // the hash of that file when the chain was created
+  std::string snapshot_hash{};  // the hash of the snapshot that the chain starts from, or empty
 
   const DevNode& orderer() const { return orderers.front(); }
-  // The precondition of these three is that the plan has what is named.
+  // These three require that the plan contains the given name.
   const DevOrganization& organization(const std::string& msp_id) const;
   const DevChannel& channel(const std::string& name) const;
   std::size_t PeerIndex(const std::string& name) const;
@@ -143,11 +149,12 @@ DevPlan TestNetworkPlan(const std::vector<std::string>& msp_ids, const std::vect
 // Adds the test network's ordering organisation, with its node and its certificate authority.
 void AddTestNetworkOrderer(DevPlan& plan);
 
-// Finds an organisation, in any case: by its MSP id, by its name, or as "Org2" for the second one with peers. An empty
-// name finds that of the first channel's first peer. kNotFound lists the MSP ids.
+// Finds an organisation by its MSP id, by its name, or as "Org2" for the second one that has peers, ignoring case. An
+// empty name finds the organisation of the first channel's first peer. The error is kNotFound, and lists the MSP ids.
 base::Result<const DevOrganization*> FindDevOrganization(const DevPlan& plan, const std::string& name);
 
-// Says whether a text can be an MSP id, a host name or the name of a user: it becomes part of paths and certificates.
+// Returns whether a text can be an MSP id, a host name or a user name. Such names become part of paths and
+// certificates.
 bool IsDevName(const std::string& text);
 inline constexpr char kDevNameRule[] = "up to 100 letters, digits, . - and _, with a letter or digit in front";
 inline constexpr char kChannelNameRule[] =
