@@ -23,8 +23,8 @@ LeaderElection::LeaderElection(base::Environment environment, channel::GossipSer
     if (config.org_leader) Gained();
     return;
   }
-  // Greater than those of earlier processes, whatever the wall clock does, and than those of an earlier election of
-  // this one. Nobody would listen otherwise.
+  // Other peers ignore a message that is not newer than this peer's last one. The incarnation exceeds those of earlier
+  // processes, whatever the wall clock does, and the sequence exceeds those of an earlier election in this process.
   timestamp_ = {.incarnation = gossip_.membership().incarnation(),
                 .sequence = static_cast<std::uint64_t>(environment_.executor.Now().time_since_epoch().count())};
   elector_.emplace(environment_, static_cast<ElectorHost&>(*this), gossip_.Self().pki_id, config);
@@ -78,7 +78,7 @@ bool LeaderElection::OrganizationIsAlive() const {
 
 base::Handle LeaderElection::Reach(const wire::PkiId& peer, std::move_only_function<void(bool)> done) {
   const gossip::Peer* found = gossip_.membership().Find(peer);
-  if (found == nullptr || found->endpoint.empty()) return {};  // nothing to be learnt
+  if (found == nullptr || found->endpoint.empty()) return {};  // There is no endpoint to probe.
   return gossip_.comm().Probe(found->endpoint, [done = std::move(done)](const base::Result<void>& answer) mutable {
     done(answer.has_value());
   });

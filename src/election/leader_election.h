@@ -1,4 +1,5 @@
-// Decides which peer of an organisation pulls a channel's blocks from the ordering service (docs/protocol/election.md).
+// Leader election: decides which peer of an organisation pulls a channel's blocks from the ordering service
+// (docs/protocol/election.md).
 #pragma once
 
 #include <cstdint>
@@ -14,54 +15,59 @@
 
 namespace grapevine::election {
 
-// A leadership of this node: counts from 1, each gain is a new one. What belongs to an earlier term is ignored.
+// Numbers the periods in which this peer is the leader, starting at 1. The number is local to this peer, and lets calls
+// that belong to an earlier period be ignored.
 using Term = std::uint64_t;
 
-// The leader election of one channel. One executor; destroying it stops it without a word, as Fabric's peers do: its
-// owner ends the delivery first. Dynamic and static leaders and peers that never lead are all modes of this one class,
-// so that the gauge leader_election_leader{channel} is right in each.
+// Takes part in the election of one channel from construction until destruction. The owner starts block delivery in
+// Observers::gained, stops it in Observers::lost, and calls Yield if delivery fails. Elected leaders, static leaders
+// and peers that never lead are all modes of this class, so that gossip_leader_election_leader is right for each.
+//
+// Use it on one executor. No method returns an error. As in Fabric, destroying it does not notify other peers. It does
+// not call `lost` either, so the owner must stop delivery first.
 class LeaderElection final : private ElectorHost {
  public:
   struct Observers {
-    // This node leads from now on: start to deliver. As an event of its own; each is followed by `lost` with the same
-    // term, or by destruction.
+    // `gained` reports that this peer has become the leader. Each call is followed by `lost` with the same term, unless
+    // the election is destroyed first. Both run in events of their own.
     std::function<void(Term term)> gained;
     std::function<void(Term term)> lost;
   };
 
-  // `gossip` is borrowed and must outlive it; the channel is joined. `own_height`: blocks in the own ledger, asked when
-  // this node considers to stand: one that is far behind the members of its organisation does not.
+  // `gossip` must have joined the channel, and must outlive the election. `own_height` returns this peer's ledger
+  // height: a peer that is far behind the others of its organisation does not propose itself as leader.
   LeaderElection(base::Environment environment, channel::GossipService& gossip, std::string channel,
                  ElectionConfig config, std::function<std::uint64_t()> own_height, Observers observers);
   ~LeaderElection() override { gauge_.Set(0); }
   LeaderElection(const LeaderElection&) = delete;
   LeaderElection& operator=(const LeaderElection&) = delete;
 
-  // The delivery of this term could not start or gave up: another peer should lead. Ignored for terms that are over,
-  // and for static leaders, which never give up.
+  // Gives up the leadership, because delivery could not start or has given up in this term. It is ignored for a past
+  // term, and for a static leader.
   void Yield(Term term);
-  // Lets another peer take over, and leads until one has. Returns false unless this node is an elected leader with
-  // followers.
+  // Invites another peer to take over, and keeps leading until one has. Returns false unless this peer is an elected
+  // leader and other peers follow it.
   bool OfferLeadership() { return elector_ && elector_->OfferLeadership(); }
   // Like OfferLeadership, but the offer stands until a peer has taken over.
   bool Resign() { return elector_ && elector_->Resign(); }
-  // The reason for the last offer has gone.
+  // Withdraws the last offer, because its reason no longer holds.
   void WithdrawOffer() {
     if (elector_) elector_->WithdrawOffer();
   }
 
-  // While a peer is ignored, this node neither follows it nor waits for it. If this node then leads, that
-  // peer's PKI-ID does not win the leadership back.
+  // Sets whether a peer is ignored. This peer neither follows an ignored peer nor waits for it. If this peer becomes
+  // the leader meanwhile, the other one does not win the leadership back merely by having the lower PKI-ID.
   void SetIgnored(const wire::PkiId& peer, bool is_ignored);
-  // Returns when another peer's declaration was last heard.
+  // Returns when another peer last declared itself the leader.
   base::SteadyTime last_declaration() const { return last_declaration_; }
 
   bool is_leader() const { return leads_; }
-  // PKI-ID of the leader whose declaration was heard last, or the own one; empty: unknown.
+  // Returns the PKI-ID of this peer if it leads, or else of the leader whose declaration arrived last. It is empty if
+  // no leader is known.
   wire::PkiId leader() const;
 
  private:
-  // This class has the modes, messages and terms; the elector has the algorithm, and calls these.
+  // These implement ElectorHost. The Elector contains the algorithm; this class adds the modes, messages and terms.
   std::vector<Candidate> View() const override;
   bool IsInView(const wire::PkiId& peer) const override;
   bool OrganizationIsAlive() const override;
@@ -84,12 +90,12 @@ class LeaderElection final : private ElectorHost {
   std::function<std::uint64_t()> own_height_;
   Observers observers_;
   base::Gauge& gauge_;
-  wire::PeerTime timestamp_;  // the last own message's timestamp
+  wire::PeerTime timestamp_;  // the timestamp of the last message that this peer sent
   bool leads_ = false;
   Term term_ = 0;
   std::set<wire::PkiId> ignored_;
   base::SteadyTime last_declaration_{};
-  std::optional<Elector> elector_;  // dynamic mode only
+  std::optional<Elector> elector_;  // empty unless leaders are elected
   base::Handle messages_;
   base::Lifetime lifetime_;
 };
