@@ -1,5 +1,5 @@
-// Endorses transactions: checks proposals, runs chaincodes on the state, and signs what came of it
-// (docs/protocol/endorsement.md).
+// The endorser: it checks a proposal, simulates the transaction by running the chaincode against the world state, and
+// signs the result (docs/protocol/endorsement.md).
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,7 @@ struct EndorserContext;
 class ExecutionObserver;
 class ProposalRun;
 
-// The system chaincodes that answer. A call of one that is disabled fails like that of a chaincode that cannot start.
+// Says which system chaincodes are enabled. Calling a disabled one fails as if it could not be started.
 struct EnabledSystemChaincodes {
   bool lifecycle = true;
   bool cscc = true;
@@ -39,47 +39,55 @@ struct EnabledSystemChaincodes {
 };
 
 struct EndorserConfig {
-  base::Duration time_window = std::chrono::minutes(15);  // around now, for the timestamps of proposals; zero: any
-  // Rows of a query. It changes what is signed: all endorsers of a channel should have the same.
+  // A proposal's timestamp may differ from this peer's clock by at most this much. Zero disables the check.
+  base::Duration time_window = std::chrono::minutes(15);
+  // This limits the rows of a query. It affects the signed result, so all endorsers of a channel should use the same
+  // value.
   std::size_t total_query_limit = 10'000;
-  // What the peers of the channels have: it decides which queries there are.
+  // This is the kind of state database that the channel's peers use. It decides which queries are supported.
   state::StateDatabase database = state::StateDatabase::kLevelDb;
   ImplicitCollections implicit_collections;
   bool refuses_expired = true;  // whether proposals of clients with expired certificates are refused
-  // The settings of Fabric's peers with CouchDB that change what they answer: the rows that they fetch at a time, and
-  // the size of their cache (docs/chaincode.md#rich-queries).
+  // These two settings of a Fabric peer with CouchDB affect its answers: the number of rows that it fetches at a time,
+  // and the size of its cache (docs/chaincode.md#rich-queries).
   std::size_t internal_query_limit = 1000;
   std::size_t cache_bytes = std::size_t{64} << 20;
-  std::size_t max_answer_bytes = std::size_t{100} << 20;  // an answer to a chaincode; the stream takes no larger one
-  ExecutionObserver* observer = nullptr;                  // borrowed; only a development network has one
+  // This limits an answer to a chaincode, because its stream accepts no larger message.
+  std::size_t max_answer_bytes = std::size_t{100} << 20;
+  ExecutionObserver* observer = nullptr;  // borrowed; only a development network has one
   EnabledSystemChaincodes system_chaincodes{};
   bool answers_history = true;  // whether chaincodes and `_state` may read the history of a key
 };
 
-// Borrowed; must outlive the endorser.
+// The components that the endorser uses. The references are borrowed and must outlive it.
 struct EndorserParts {
-  msp::MspPtr msp;       // the peer's own organisation
+  msp::MspPtr msp;       // the peer's local MSP
   base::Bytes identity;  // the peer's serialised identity
   msp::Signer sign;      // signs with that identity
   chaincode::Chaincodes& chaincodes;
   chaincode::InstalledPackages& packages;
   PrivateSetSink& private_sets;
-  // Signatures that take long, as a token's do, are made by these workers; null: by the job that ends the simulation.
+  // These workers make signatures that take long, such as those of an HSM. If it is null, the job that finishes the
+  // simulation also signs.
   base::Workers* signing_workers = nullptr;
 };
 
-// What an endorser needs that runs no chaincodes of applications.
+// The components of an endorser that runs only system chaincodes.
 struct QueryParts {
-  msp::MspPtr msp;             // the peer's own organisation
+  msp::MspPtr msp;             // the peer's local MSP
   base::Bytes identity;        // the peer's serialised identity
   msp::MessageCrypto& crypto;  // signs; borrowed
 };
 
-// Every proposal comes here. One executor.
+// Handles all proposals of a peer. Its owner registers channels with AddChannel and system chaincodes with
+// AddSystemChaincode, and passes each proposal to Process or Evaluate. Errors are part of the answer, as a gRPC status
+// or as the response's status.
+//
+// Use it on one executor. Destroying it abandons the proposals in progress without calling their callbacks.
 class Endorser {
  public:
   Endorser(const base::Environment& environment, EndorserParts parts, EndorserConfig config = {});
-  // Makes an endorser that answers queries of system chaincodes only, and all else with UNIMPLEMENTED.
+  // Makes an endorser that answers only queries of system chaincodes, and everything else with UNIMPLEMENTED.
   Endorser(const base::Environment& environment, const EndorserConfig& config, QueryParts parts);
   ~Endorser();
   Endorser(const Endorser&) = delete;
@@ -87,20 +95,21 @@ class Endorser {
 
   // Starts endorsing on a channel, which is borrowed until RemoveChannel or destruction.
   void AddChannel(const std::string& name, Channel& channel);
-  // Proposals for it are answered with UNAVAILABLE, also those under way.
+  // Stops endorsing on a channel. Its proposals are answered with UNAVAILABLE, including those in progress.
   void RemoveChannel(const std::string& name);
   // Lets `chaincode` answer under a system chaincode's name. It is borrowed until RemoveSystemChaincode.
   void AddSystemChaincode(const std::string& name, SystemChaincode& chaincode);
   void RemoveSystemChaincode(const std::string& name);
-  // Lets proposals to these chaincodes name a channel, whether or not transactions are endorsed in it. `channel` is
-  // borrowed until the next call for its name; null ends the proposals that are under way there with UNAVAILABLE.
+  // Lets proposals to system chaincodes name this channel, whether or not transactions are endorsed in it. `channel` is
+  // borrowed until the next call with this name. Passing null ends the channel's proposals in progress with
+  // UNAVAILABLE.
   void SetQueriedChannel(const std::string& name, Channel* channel);
 
-  // `signed_proposal` is a serialised protos.SignedProposal. `done` gets what /protos.Endorser/ProcessProposal answers,
-  // once and as an event of its own. Destroying the handle gives the proposal up.
+  // Endorses a serialised protos.SignedProposal. `done` runs once, in a later event, with the answer of
+  // /protos.Endorser/ProcessProposal. Destroying the handle cancels the proposal.
   base::Handle Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
-  // Like Process, for a caller that needs only the chaincode's response. The answer may lack the endorsement, and its
-  // payload is of no use.
+  // Works like Process, for a caller that needs only the chaincode's response. The answer may lack the endorsement, and
+  // its payload must not be used.
   base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
   // The result expires when the endorser is destroyed.
