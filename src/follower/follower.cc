@@ -89,8 +89,8 @@ void Follower::JudgeNext() {
   job_ = environment_.workers.Run(
       is_near() ? base::WorkKind::kJudge : base::WorkKind::kCatchUp,
       [builder = builder_, blocks = std::move(blocks), &executor = environment_.executor,
-       judged = base::Task(lifetime_.Guard([this] { writes_since_ = environment_.executor.Now(); }))]() mutable {
-        return builder->Judge(blocks, [&] { executor.Post(std::move(judged)); });
+       validated = base::Task(lifetime_.Guard([this] { writes_since_ = environment_.executor.Now(); }))]() mutable {
+        return builder->Judge(blocks, [&] { executor.Post(std::move(validated)); });
       },
       [this, since = environment_.executor.Now()](StateBuilder::Outcome outcome) {
         Judged(std::move(outcome), since);
@@ -99,13 +99,14 @@ void Follower::JudgeNext() {
 
 void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
   judging_ = false;
-  const std::uint64_t judged = outcome.chain.height - chain_.height;
-  if (judged > 0) {
+  const std::uint64_t validated = outcome.chain.height - chain_.height;
+  if (validated > 0) {
     failures_ = 0;
     chain_ = outcome.chain;
     metrics_.SetHeight(chain_.height);
     const base::SteadyTime now = environment_.executor.Now();
-    metrics_.Judged(judged, {.judging_and_writing = now - since, .writing = now - writes_since_}, outcome.transactions);
+    metrics_.Judged(validated, {.judging_and_writing = now - since, .writing = now - writes_since_},
+                    outcome.transactions);
     LogCommitted(outcome.blocks, writes_since_ - since, now - writes_since_);
     for (const auto& [kind, count] : outcome.transactions) codes_.transactions[kind.code] += count;
   }
@@ -118,7 +119,7 @@ void Follower::Judged(StateBuilder::Outcome outcome, base::SteadyTime since) {
     IndexNext();
     JudgeNext();
   }
-  if (judged > 0) observers_.Tell();
+  if (validated > 0) observers_.Tell();
 }
 
 void Follower::KeepIndexes(std::vector<IndexedFields> indexes) {
@@ -131,7 +132,7 @@ void Follower::IndexNext() {
   if (!has_index_work_ || judging_ || read_ahead_ == nullptr) return;
   has_index_work_ = false;
   judging_ = true;
-  // The threads of kJudge give way to others, and so they would to the queries that scan until the index is complete.
+  // kJudge has a low priority, so the indexing would yield to the very queries that must scan until it is complete.
   job_ = environment_.workers.Run(
       base::WorkKind::kCatchUp,
       [state = state_, wanted = wanted_indexes_] {
@@ -143,7 +144,7 @@ void Follower::IndexNext() {
       [this](const Result<IndexProgress>& progress) { Indexed(progress); });
 }
 
-// If the disk refuses a part of an index, the state stays open for as long as it can still be read.
+// If writing a part of an index fails, the state stays open for as long as it can still be read.
 void Follower::Indexed(const Result<IndexProgress>& progress) {
   judging_ = false;
   if (progress) {
@@ -164,9 +165,9 @@ void Follower::Indexed(const Result<IndexProgress>& progress) {
   IndexNext();
 }
 
-// Scripts and dashboards look for these words of Fabric's peers. Each block gets its share of the group's time, in
-// which nothing is spent on storing it: the ledger has done that before.
-void Follower::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration judging,
+// Logs the line that Fabric's peers log for each block, because scripts and dashboards look for it. Each block gets an
+// equal share of its group's time. The time for storing it is 0, because the ledger did that earlier.
+void Follower::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blocks, base::Duration validation,
                             base::Duration writing) const {
   static constexpr const char* kLine =
       "[{}] Committed block [{}] with {} transaction(s) in {}ms (state_validation={}ms "
@@ -178,9 +179,11 @@ void Follower::LogCommitted(const std::vector<StateBuilder::CommittedBlock>& blo
   for (const auto& [number, transactions, commit_hash] : blocks) {
     const std::string hash = base::ToHex(commit_hash);
     if (ledger_.height() - number <= config_.near_blocks) {
-      log.Audit(kLine, channel_, number, transactions, share(judging + writing), share(judging), share(writing), hash);
-    } else {  // A state that is built anew must not flood the log.
-      log.Info(kLine, channel_, number, transactions, share(judging + writing), share(judging), share(writing), hash);
+      log.Audit(kLine, channel_, number, transactions, share(validation + writing), share(validation), share(writing),
+                hash);
+    } else {  // A rebuild must not flood the log.
+      log.Info(kLine, channel_, number, transactions, share(validation + writing), share(validation), share(writing),
+               hash);
     }
   }
 }
@@ -201,7 +204,7 @@ void Follower::Stop(const base::Error& error) {
   environment_.log.Error("channel {}: {}", channel_, reason_);
 }
 
-// The first failure may be an earlier follower that has not closed its state yet.
+// The first failure is not reported, because a previous Follower may simply not have closed the state yet.
 void Follower::Retry(const base::Error& error) {
   Close();
   if (++failures_ == 2)
@@ -236,7 +239,7 @@ void Follower::BuildAnew(const std::string& reason) {
       });
 }
 
-// Closing a database may take long, too.
+// Stops all work. The database is released on a worker, because closing it may take long.
 void Follower::Close() {
   reach_ = 0;
   read_ahead_.reset();
@@ -256,6 +259,7 @@ void Follower::Close() {
 
 bool Follower::is_near() const { return ledger_.height() - chain_.height <= config_.near_blocks; }
 
+// Switches between kCurrent and kBuilding according to the distance from the ledger's height.
 void Follower::Measure() {
   if (state_of_work_ == FollowerState::kCurrent && !is_near()) {
     state_of_work_ = FollowerState::kBuilding;

@@ -1,5 +1,6 @@
-// Knows what the blocks of one channel mean: follows the ledger, judges the transactions of block after block and keeps
-// the world state that comes of them.
+// Follower is the committer of one channel in Fabric's sense: it validates the transactions of each block and applies
+// the valid ones to the world state. It has nothing to do with Raft's or gossip's followers; it is so named because it
+// follows behind the ledger, which stores blocks before they are validated. In names, "judge" means validate.
 #pragma once
 
 #include <algorithm>
@@ -30,14 +31,14 @@ namespace grapevine::follower {
 struct IndexProgress;
 
 enum class FollowerState : std::uint8_t {
-  kBuilding,   // far behind the ledger, and catching up
-  kCurrent,    // up to date
-  kFailing,    // the disk refuses; it is tried again
-  kStopped,    // nobody can tell what becomes of the next block
-  kNotJudged,  // the ledger begins with another block than the genesis block, and there is no snapshot before it
+  kBuilding,   // Validation is far behind the ledger, and is catching up.
+  kCurrent,    // Validation is up to date.
+  kFailing,    // The disk has failed, and the operation is being retried.
+  kStopped,    // The next block cannot be validated, so validation has stopped.
+  kNotJudged,  // Nothing is validated: the ledger starts neither with the genesis block nor from a snapshot.
 };
 
-// What became of the transactions in the blocks from `first_block` on, by Fabric's names of the codes.
+// The number of transactions in the blocks from `first_block` on, by Fabric's name of their validation code.
 struct CodeCounts {
   std::uint64_t first_block = 0;
   std::map<std::string, std::uint64_t> transactions;
@@ -45,68 +46,77 @@ struct CodeCounts {
 
 struct FollowerStatus {
   FollowerState state = FollowerState::kBuilding;
-  std::uint64_t height = 0;                 // blocks below it are judged
-  std::optional<base::Duration> time_left;  // kBuilding: at the speed so far
-  // What an operator should know: why it fails, is stopped or does not judge, or why the state is built anew.
+  std::uint64_t height = 0;                 // Blocks below it are validated.
+  std::optional<base::Duration> time_left;  // in kBuilding, an estimate from the speed so far
+  // Tells the operator why validation is failing, stopped or impossible, why the state is being rebuilt, or what is in
+  // dispute.
   std::string reason;
-  // Others have come to another state, as SetDispute was told; then there is a reason.
+  // Other peers have computed a different state (see Follower::SetDispute). `reason` is then set.
   bool disputed = false;
-  CodeCounts codes;  // since it began to follow, or to build the state anew
+  CodeCounts codes;  // since validation started, or since the last rebuild began
 
-  // Blocks are not judged that should be, or nobody can rely on the outcome.
+  // Returns whether validation has failed or its results are in dispute.
   bool is_trouble() const { return state == FollowerState::kFailing || state == FollowerState::kStopped || disputed; }
 };
 
-// The ledger neither waits for it nor depends on it. It begins behind the last block whose outcome is durable, wherever
-// that is, so that starting, catching up and replacing a damaged state are the same. One executor; everything else
-// happens on the workers. Ledger and folder must outlive it and its jobs.
+// It starts when it is constructed, and continues after the last block whose results are durable. Starting up, catching
+// up and rebuilding a damaged state are therefore the same procedure. The ledger never waits for it. The owner calls
+// HeightChanged after each stored block. Readers subscribe with OnGrowth, and use Read or blocks().
+//
+// Errors appear in status(). Disk errors are retried, a corrupt state is rebuilt from the blocks, and a block whose
+// result cannot be determined stops validation.
+//
+// Use it on one executor; validation and disk access run on workers. The ledger and the folder must outlive it and its
+// jobs.
 class Follower {
  public:
-  // `relative`: a configuration that may have the same MSPs as the last judged one (msp::ChannelConfig).
+  // `relative` is an optional configuration whose parsed MSPs are reused where the last validated configuration has the
+  // same ones (see msp::ChannelConfig::Relatives).
   Follower(base::Environment environment, const ledger::Ledger& ledger, StateFolder& folder, std::string channel,
            FollowerConfig config, msp::ChannelConfigPtr relative = nullptr);
   ~Follower();
   Follower(const Follower&) = delete;
   Follower& operator=(const Follower&) = delete;
 
-  // The ledger has grown.
+  // Reports that the ledger has grown.
   void HeightChanged();
 
-  // Blocks below it are judged, durably. 0 until the state is open; falls only when a state has to be built anew.
+  // Returns the number of blocks that are validated, with durable results. It is 0 until the state is open, and
+  // decreases only when the state is rebuilt.
   std::uint64_t height() const { return chain_.height; }
-  // The number of the ledger's first block.
+  // Returns the number of the ledger's first block.
   std::uint64_t first_block() const { return ledger_.first_block(); }
-  // Whether a judged block can be read. None can at the beginning of a ledger that begins with a snapshot.
+  // Returns whether there is a validated block to read. Right after joining from a snapshot there is none.
   bool has_block() const { return chain_.height > ledger_.first_block(); }
-  // The configuration in force after the last judged block, and the number of the block that brought it. Null before
-  // the first.
+  // These return the configuration that applies after the last validated block, and the number of the block that
+  // contains it. The configuration is null until there is such a block.
   const msp::ChannelConfigPtr& config() const { return chain_.config; }
   std::uint64_t config_number() const { return chain_.config_number; }
-  // The configuration of the ledger's newest configuration block, which need not be validated yet. Clients are checked
-  // against it. The owner sets it before it reports that block with HeightChanged; it is null until then.
+  // Returns the ledger's newest configuration, whose block may not be validated yet. Clients are checked against it.
+  // The owner sets it before it reports that block with HeightChanged, and it is null until first set.
   const msp::ChannelConfigPtr& stored_config() const { return stored_config_; }
   void SetStoredConfig(msp::ChannelConfigPtr config) { stored_config_ = std::move(config); }
-  // Runs after each growth, which may be of several blocks or of all at the start, as an event of its own. May destroy
-  // the follower.
+  // Calls `grown` in a later event whenever height() has increased: by one or several blocks, or by all of them when
+  // the state is opened. The callback may destroy the follower.
   base::Handle OnGrowth(std::function<void()> grown) { return observers_.Add(std::move(grown)); }
   FollowerStatus status() const;
-  // Returns whether it is still validating blocks that the ledger had when the state was opened or removed, as after a
-  // take-over.
+  // Returns whether it is still validating blocks that the ledger already had when the state was opened or removed, as
+  // after taking over a Fabric peer's data.
   bool is_rebuilding() const { return chain_.height < first_height_ && state_of_work_ != FollowerState::kStopped; }
 
-  // JudgedBlocks says what comes. `done` runs as an event of its own; destroying the handle suppresses it. Callers
-  // bound the number of reads that they have going.
+  // These read a validated block with this peer's validation codes and commit hash; JudgedState lists the errors.
+  // `done` runs in a later event, unless the handle is destroyed. Callers must limit their concurrent reads.
   base::Handle ReadBlock(std::uint64_t number, ledger::Done<base::Bytes> done) const;
   base::Handle ReadBlockByHash(std::string header_hash, ledger::Done<base::Bytes> done) const;
   base::Handle ReadBlockByTransactionId(std::string id, ledger::Done<base::Bytes> done) const;
-  // `read` runs as a job on what is judged now; `done` gets what it returns.
+  // Runs `read` on a worker with the blocks that are validated now, and passes its result to `done`.
   template <typename Reader, typename Done>
   base::Handle Read(Reader read, Done done) const {
     return environment_.workers.Run(
         base::WorkKind::kDisk, [blocks = blocks(), read = std::move(read)]() mutable { return read(blocks); },
         std::move(done));
   }
-  // Returns the blocks that are judged now, for jobs that read on their own.
+  // Returns a view of the blocks that are validated now, for use in worker jobs.
   JudgedBlocks blocks() const { return {ledger_.reader(), state_, chain_.height, ledger_.first_block()}; }
   // Returns the height of the ledger, or that of the ordering service if it is known and greater.
   std::uint64_t known_height() const {
@@ -115,27 +125,27 @@ class Follower {
   const ledger::Ledger& ledger() const { return ledger_; }
   const base::Environment& environment() const { return environment_; }
 
-  // Holds the state at `height` when it gets there, for a caller that needs the state of that moment, until this is
-  // called with another height. Meaningful from reach() on.
+  // Pauses validation when it reaches `height`, so that the caller can read the state at exactly that height. It
+  // continues when this is called with another height. `height` must be at least reach().
   void HoldAt(std::uint64_t height);
-  // Blocks below it are judged, or are being judged.
+  // Returns the height up to which blocks are validated or being validated.
   std::uint64_t reach() const { return std::max(reach_, chain_.height); }
 
-  // Reports that other peers have come to another state, with an explanation for the operator. The channel is in
-  // trouble until the text is empty again. Applications then get nothing that depends on the blocks from
+  // Reports that other peers have computed a different state, with an explanation for the operator. Until this is
+  // called with an empty text, status() shows the dispute, and applications get nothing that depends on the blocks from
   // `first_differing` on.
   void SetDispute(std::string dispute, std::uint64_t first_differing = std::numeric_limits<std::uint64_t>::max()) {
     dispute_ = std::move(dispute);
     first_disputed_ = dispute_.empty() ? std::numeric_limits<std::uint64_t>::max() : first_differing;
   }
-  // Returns the first block whose outcome is in dispute; the greatest number if there is none.
+  // Returns the first block whose results are in dispute, or UINT64_MAX if there is none.
   std::uint64_t first_disputed() const { return first_disputed_; }
-  // Forgets the world state and judges all blocks again.
+  // Deletes the world state and validates all blocks again.
   void Rebuild(const std::string& reason);
 
   state::StateDatabase database() const { return config_.database; }
-  // Builds these indexes of rich queries and removes all others, in parts that take turns with the blocks. Until the
-  // first call, the state keeps those that it has. Precondition: database() is CouchDB.
+  // Builds these indexes for rich queries and removes all others, in small jobs that alternate with validation. Until
+  // the first call, the state keeps the indexes that it has. Precondition: database() is CouchDB.
   void KeepIndexes(std::vector<IndexedFields> indexes);
 
  private:
@@ -169,26 +179,26 @@ class Follower {
   CodeCounts codes_;
   JudgedChain chain_;
   std::shared_ptr<const OpenState> state_;  // null unless open
-  std::shared_ptr<StateBuilder> builder_;   // used by job_ only; null unless open
+  std::shared_ptr<StateBuilder> builder_;   // used only by job_; null unless open
   std::unique_ptr<ReadAhead> read_ahead_;
-  base::Handle job_;         // opening, judging, indexing or removing
+  base::Handle job_;         // opens, validates, indexes or removes
   std::stop_source stop_;    // cancels opening
-  bool judging_ = false;     // or indexing: job_ writes to the state
-  std::uint64_t reach_ = 0;  // where what is being judged ends
+  bool judging_ = false;     // job_ is writing to the state, for blocks or for indexes
+  std::uint64_t reach_ = 0;  // the height after the blocks that are being validated
   std::uint64_t hold_ = std::numeric_limits<std::uint64_t>::max();
-  base::SteadyTime writes_since_;  // the outcome of what was judged last
-  std::size_t failures_ = 0;       // in a row
+  base::SteadyTime writes_since_;  // when the last job finished validating and began to write
+  std::size_t failures_ = 0;       // consecutive failures
   base::Handle retry_;
 
-  // Where it began to catch up.
+  // These say when and at which height it began to catch up.
   base::SteadyTime behind_since_;
   std::uint64_t behind_from_ = 0;
 
   base::Observers<> observers_;
   const msp::ChannelConfigPtr relative_;
   msp::ChannelConfigPtr stored_config_;
-  std::uint64_t first_height_ = ledger_.height();  // the ledger's when the state was opened or removed
-  std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null: they are not known
+  std::uint64_t first_height_ = ledger_.height();  // the ledger's height when the state was opened or removed
+  std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null until KeepIndexes is called
   bool has_index_work_ = false;
   base::Handle index_retry_;
   base::Lifetime lifetime_;

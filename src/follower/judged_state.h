@@ -1,4 +1,5 @@
-// What the judged blocks of a channel have come to, as endorsements, queries and private data read it.
+// JudgedState is a read-only view of a channel's committed state: the validated blocks and the world state that results
+// from them. Endorsement, queries and private data read through it. In names, "judged" means validated.
 #pragma once
 
 #include <cstddef>
@@ -26,13 +27,13 @@ namespace grapevine::follower {
 class PrivateCursor;
 struct OpenState;
 
-// A value of a collection that this peer holds.
+// A private value that this peer holds.
 struct PrivateValue {
   std::string value;
-  state::Version version;  // equals that of the hashed key, unless the value is an older one
+  state::Version version;  // equals the version of the hashed key, unless the value is outdated
 };
 
-// A key of a collection as every peer knows it.
+// A private key-value pair as all peers of the channel know it: by its hashes.
 struct HashedKey {
   std::string key_hash;
   std::string value_hash;
@@ -44,9 +45,12 @@ struct HashedKey {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Woverloaded-virtual"
 
-// The blocks below a height, and the world state that comes of them, or of a few more unless it is frozen. One thread
-// at a time; all calls may block on the disk, and fail with kUnavailable while the state is not open. JudgedBlocks
-// implements it. A function that a derived class does not override answers as a state without blocks and keys does.
+// Shows the blocks below height(). Its world state may include a few later blocks, unless the view comes from Freeze.
+// Get one on the executor from a GetJudgedState, and pass it to the worker job that reads it. JudgedBlocks is the main
+// implementation.
+//
+// Use it on one thread at a time. All calls may block on the disk, and fail with kUnavailable while the state is not
+// open. A function that a derived class does not override answers as if there were no blocks and no keys.
 class JudgedState : public state::StateReader {
  public:
   base::Result<std::optional<state::StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
@@ -57,28 +61,29 @@ class JudgedState : public state::StateReader {
 
   virtual bool is_open() const { return true; }
   virtual std::uint64_t height() const = 0;
-  // Returns the number of the first block that can be read: a snapshot stands for the earlier ones.
+  // Returns the number of the first block that can be read. It is 0 unless the peer joined from a snapshot.
   virtual std::uint64_t first_block() const { return 0; }
-  // Returns that snapshot. Null if there is none, or while the state is not open.
+  // Returns the snapshot from which the peer joined. It is null if there is none, or while the state is not open.
   virtual const SnapshotInfo* beginning() const { return nullptr; }
-  // Returns the newest state, which no longer changes. Holding it does not delay the judging of blocks.
+  // Returns a view of the newest state that does not change any more. Holding it does not delay validation.
   virtual base::Result<std::shared_ptr<const JudgedState>> Freeze() const;
 
-  // These read a serialised common.Block with its true codes and commit hash. kNotFound if no judged block fits,
-  // kInvalid for a transaction that precedes the snapshot. Of several transactions with one id the first counts.
+  // These read a serialised common.Block with this peer's validation codes and commit hash. They fail with kNotFound if
+  // no validated block matches, and with kInvalid for a transaction from before the snapshot. If several transactions
+  // have the same id, the first one counts.
   virtual base::Result<base::Bytes> Read(std::uint64_t number) const;
   base::Result<base::Bytes> ReadBlock(std::uint64_t number) const { return Read(number); }
   virtual base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
   virtual base::Result<base::Bytes> ReadByTransactionId(base::ByteView id) const;
-  // Finds the first transaction with this id; kNotFound if no judged block has it.
+  // Finds the first transaction with this id, or fails with kNotFound if no validated block has it.
   virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id) const;
-  // Finds the same transaction with its true validation code. The errors are those of ReadByTransactionId, which is
-  // called unless a derived class can do without the block.
+  // Works like FindTransaction, but the result has this peer's validation code. The errors are those of
+  // ReadByTransactionId, which is called unless a derived class can do without the block.
   virtual base::Result<ledger::TransactionLocation> FindValidated(base::ByteView id) const;
-  // Returns whether a transaction has the id, valid or not, in a block or in the snapshot.
+  // Returns whether a valid or invalid transaction with this id exists, in a block or in the snapshot.
   virtual base::Result<bool> HasTransaction(base::ByteView id) const;
 
-  // Lists the valid transactions that wrote or deleted a public key, newest first, `max` at most.
+  // Lists up to `max` valid transactions that wrote or deleted a public key, newest first.
   virtual base::Result<std::vector<state::Version>> VersionsOf(base::ByteView chaincode, base::ByteView key,
                                                                std::size_t max) const;
   // Reads from their blocks what these transactions did to the key.
@@ -91,22 +96,22 @@ class JudgedState : public state::StateReader {
   // Returns what ReadKeyHistory returns with its default limits.
   virtual base::Result<validation::KeyHistory> ReadHistory(base::ByteView chaincode, base::ByteView key) const;
 
-  // Lists the chaincodes that either lifecycle has defined, ascending.
+  // Lists the chaincodes that `_lifecycle` or the legacy lifecycle has defined, in order of name.
   virtual base::Result<std::vector<std::string>> Chaincodes() const;
-  // Returns the serialised protos.CollectionConfigPackage of a chaincode that is in force for the transactions of
-  // `block`; the newest one if that is above the height. Empty if there is none.
+  // Returns the chaincode's serialised protos.CollectionConfigPackage that applies to the transactions of `block`, or
+  // the newest one if `block` is above the height. It is empty if there is none.
   virtual base::Result<std::string> CollectionsFor(base::ByteView chaincode, std::uint64_t block) const;
-  // Returns the key of a collection that has this hash; nothing if there is none.
+  // Returns the collection's key with this hash, or nullopt if there is none.
   base::Result<std::optional<HashedKey>> KeyOf(base::ByteView chaincode, base::ByteView collection,
                                                base::ByteView key_hash) const;
-  // Lists the keys that a collection has, ascending, behind the one with the hash `after`; `max` at most.
+  // Lists up to `max` keys of a collection in order of hash, starting after the hash `after`.
   base::Result<std::vector<HashedKey>> KeysOf(base::ByteView chaincode, base::ByteView collection,
                                               const std::string& after, std::size_t max) const;
-  // Returns true if the judged block is known to neither touch nor define a collection. False says nothing.
+  // Returns true if the validated block is known neither to touch nor to define a collection. False means that it may.
   virtual bool IsPublic(std::uint64_t /*number*/) const { return false; }
 
-  // Returns the newest value that this peer holds of a private key that exists; nothing if it holds none. Only
-  // privatedata::HeldState holds any.
+  // Returns the newest value that this peer holds for an existing private key, or nullopt if it holds none. Only
+  // privatedata::HeldState holds private values.
   virtual base::Result<std::optional<PrivateValue>> ReadPrivate(base::ByteView /*chaincode*/,
                                                                 base::ByteView /*collection*/,
                                                                 base::ByteView /*key*/) const {
@@ -120,8 +125,8 @@ class JudgedState : public state::StateReader {
     return {};
   }
 
-  // Private data calls these overloads, which released programs override as privatedata::CommittedChain. Each one calls
-  // the const function of the same name.
+  // The private data library calls these non-const overloads, because programs written for earlier releases override
+  // them (as privatedata::CommittedChain). By default each calls the const function of the same name.
   virtual base::Result<base::Bytes> ReadBlock(std::uint64_t number);
   virtual base::Result<ledger::TransactionLocation> FindTransaction(base::ByteView id);
   virtual base::Result<std::vector<std::string>> Chaincodes();
@@ -131,7 +136,7 @@ class JudgedState : public state::StateReader {
   virtual base::Result<std::vector<HashedKey>> KeysOf(base::ByteView chaincode, base::ByteView collection,
                                                       const std::string& after, std::size_t max);
 
-  // Returns the database of a state that Freeze has made, in which rich queries find their indexes; null if there is
+  // Returns the database of a view that Freeze has made, in which rich queries find their indexes, or null if there is
   // none. It lives as long as this object.
   virtual const OpenState* frozen_state() const { return nullptr; }
   // Opens a range of an index of a collection. A range without columns is a range of keys, as ScanPrivate takes it.
@@ -145,7 +150,7 @@ class JudgedState : public state::StateReader {
 
 #pragma GCC diagnostic pop
 
-// Returns what is judged now, for one job. It is called on the executor.
+// Returns a view of what is validated now, for one worker job. It is called on the executor.
 using GetJudgedState = std::function<std::unique_ptr<JudgedState>()>;
 
 }  // namespace grapevine::follower
