@@ -19,11 +19,11 @@ struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::
 
   void Take(const comm::ReceivedMessagePtr& message) override {
     const wire::PkiId& peer = message->connection().pki_id;
-    const auto of_peer = Find(peer);
-    if (of_peer == in_work_of.end()) {
-      in_work_of.push_back({.peer = peer, .count = 1});
-    } else if (of_peer->count < config.max_in_work_per_peer) {
-      ++of_peer->count;
+    const auto sender = Find(peer);
+    if (sender == senders.end()) {
+      senders.push_back({.peer = peer, .count = 1});
+    } else if (sender->count < config.max_in_work_per_peer) {
+      ++sender->count;
     } else {
       return Refuse(*message);
     }
@@ -36,10 +36,10 @@ struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::
   }
 
   void Done(const wire::PkiId& peer) {
-    const auto of_peer = Find(peer);
-    if (--of_peer->count == 0) {
-      *of_peer = in_work_of.back();
-      in_work_of.pop_back();
+    const auto sender = Find(peer);
+    if (--sender->count == 0) {
+      *sender = senders.back();
+      senders.pop_back();
     }
     --in_work;
     messages.Resume();
@@ -57,15 +57,16 @@ struct Intake::State final : std::enable_shared_from_this<Intake::State>, comm::
   IntakeConfig config;
   Handler handler;
   std::size_t in_work = 0;
-  // Peers with messages in work: at most one for each of these, and nearly always a few.
-  struct OfPeer {
+  // Counts one sender's messages in progress. A linear search suffices, because there is at most one entry for each
+  // such message, and nearly always only a few.
+  struct Sender {
     wire::PkiId peer;
     std::size_t count = 0;
   };
-  std::vector<OfPeer>::iterator Find(const wire::PkiId& peer) {
-    return std::ranges::find(in_work_of, peer, &OfPeer::peer);
+  std::vector<Sender>::iterator Find(const wire::PkiId& peer) {
+    return std::ranges::find(senders, peer, &Sender::peer);
   }
-  std::vector<OfPeer> in_work_of;
+  std::vector<Sender> senders;
 };
 
 Intake::Intake(base::Metrics& metrics, comm::AcceptedMessages messages, IntakeConfig config, Handler handler)

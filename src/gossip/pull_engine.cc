@@ -12,20 +12,20 @@
 namespace grapevine::gossip {
 namespace {
 
-// So many requests that have timed out still accept their update. Repair sends about one request a second.
+// This many timed-out requests still accept their update. Block repair sends about one request a second.
 constexpr std::size_t kMaxOverdueFetches = 64;
 
 enum class Role : std::uint8_t { kInitiator, kResponder };
 
 enum class Phase : std::uint8_t {
-  kDigest,     // initiator: hello sent, the digest is awaited
-  kCollected,  // initiator: the digest is here, the other partners' are awaited
-  kUpdate,     // initiator: request sent, the update is awaited
-  kRequest,    // responder: the nonce is good for one request
-  kServed,     // responder: the request has come; the session stays in the peer's budget until its deadline
+  kDigest,     // The initiator has sent a hello and awaits the digest.
+  kCollected,  // The initiator has this digest and awaits those of the other peers.
+  kUpdate,     // The initiator has sent a request and awaits the update.
+  kRequest,    // The responder accepts one request with this nonce.
+  kServed,     // The responder has answered. The session counts against the peer's limit until its deadline.
 };
 
-// A nonce means something only in one role and on the connections of one peer.
+// Identifies a session. A nonce is valid only in one role and on the connections of one peer.
 struct SessionKey {
   Role role = Role::kInitiator;
   wire::PkiId peer;
@@ -39,20 +39,20 @@ struct Session {
   base::SteadyTime deadline{};
   std::size_t partner = 0;  // kDigest, kCollected: index in the round
   std::size_t asked = 0;    // kUpdate: how many ids were asked for
-  std::uint64_t fetch = 0;  // kUpdate: the fetch that waits for it; 0: a round's
+  std::uint64_t fetch = 0;  // kUpdate: the id of the Fetch call, or 0 for a round
   bool with_hello = false;  // kUpdate: a hello went with the request, so a digest comes too
 };
 
 }  // namespace
 
-// Sessions of both roles with their deadlines.
+// Holds the sessions of both roles, indexed by key and by deadline.
 class PullEngine::SessionTable {
  public:
   Session* Find(const SessionKey& key) {
     const auto found = sessions_.find(key);
     return found == sessions_.end() ? nullptr : &found->second;
   }
-  // Adds or replaces.
+  // Adds the session, or replaces the one with this key.
   void Put(const SessionKey& key, const Session& session) {
     Erase(key);
     sessions_.emplace(key, session);
@@ -83,7 +83,7 @@ class PullEngine::SessionTable {
     overdue_.erase(found);
     return asked;
   }
-  // Counts up to `limit`.
+  // Counts the sessions in which this engine responds to the peer, but stops at `limit`.
   std::size_t CountResponding(const wire::PkiId& peer, std::size_t limit) const {
     std::size_t count = 0;
     for (auto at = sessions_.lower_bound({Role::kResponder, peer, 0});
@@ -110,7 +110,7 @@ class PullEngine::SessionTable {
   std::set<std::pair<base::SteadyTime, SessionKey>> deadlines_;
 };
 
-// A round in which digests are being collected.
+// The state of a round while its digests are being collected.
 struct PullEngine::Round {
   struct Partner {
     comm::RemotePeer remote;
@@ -166,7 +166,7 @@ void PullEngine::Handle(const comm::ReceivedMessagePtr& received, const Ticket& 
 // ---- Initiator
 
 void PullEngine::BeginRound(base::Random& random, bool quiet) {
-  if (round_ != nullptr) EndDigestWait();  // an interval shorter than the digest wait
+  if (round_ != nullptr) EndDigestWait();  // The pull interval is shorter than the digest wait.
   const bool may_lack = items_.MayLack();
   const std::size_t count = quiet && !may_lack ? std::min<std::size_t>(1, config_.peers) : config_.peers;
   Round round;
@@ -212,7 +212,7 @@ void PullEngine::EndDigestWait() {
   const Round round = std::move(*std::exchange(round_, nullptr));
   std::vector<std::vector<base::Bytes>> requests(round.partners.size());
   for (const auto& [id, owners] : round.owners) {
-    if (!items_.Wants(id)) continue;  // it has come in the meantime
+    if (!items_.Wants(id)) continue;  // The item has arrived in the meantime.
     requests[owners[environment_.random.Below(owners.size())]].push_back(id);
   }
   for (std::size_t i = 0; i < requests.size(); ++i) {
@@ -221,7 +221,7 @@ void PullEngine::EndDigestWait() {
       sessions_->Erase(partner.session);
       continue;
     }
-    // Far partners may have forgotten the nonce by now, so they get a new one.
+    // The round has waited longer than usual for distant peers. Its nonces may have expired, so start new sessions.
     SessionKey key = partner.session;
     const bool is_late = environment_.executor.Now() - round.begun > config_.digest_wait;
     if (is_late) {
@@ -327,7 +327,7 @@ void PullEngine::HandleRequest(const comm::ReceivedMessage& message, const wire:
 
 std::size_t PullEngine::Limit(const comm::ReceivedMessage& message, const std::vector<base::Bytes>& ids) {
   if (ids.size() <= config_.max_digest_items) return ids.size();
-  Refuse(message, "too_many_ids");  // the rest of them
+  Refuse(message, "too_many_ids");  // Only the excess ids are ignored.
   return config_.max_digest_items;
 }
 

@@ -1,4 +1,8 @@
-// Anti-entropy over items with ids: hello, digest, request, update (docs/protocol/dissemination.md#pull).
+// Fabric's pull protocol, by which a peer fetches the identities or blocks that push did not bring it
+// (docs/protocol/dissemination.md#pull).
+//
+// In each round the initiator sends a hello to a few peers. Each responder answers with a digest, which lists the ids
+// of its items. The initiator sends a request for the ids that it lacks, and gets the items in an update.
 #pragma once
 
 #include <cstddef>
@@ -22,75 +26,82 @@ namespace grapevine::gossip {
 
 struct PullConfig {
   base::Duration pull_interval = std::chrono::seconds(4);  // peer.gossip.pullInterval
-  // peer.gossip.pullPeerNum: asked in a round. One, if it is quiet (Rounds) and PullItems::MayLack says no.
+  // This is peer.gossip.pullPeerNum, the number of peers that a round asks. Only one is asked if the membership is
+  // stable (a quiet round, see Rounds) and PullItems::MayLack returns false.
   std::size_t peers = 3;
   base::Duration digest_wait = std::chrono::seconds(1);           // peer.gossip.digestWaitTime
   base::Duration request_wait = std::chrono::milliseconds(1500);  // peer.gossip.requestWaitTime
   base::Duration response_wait = std::chrono::seconds(2);         // peer.gossip.responseWaitTime
-  // Hellos of one peer that are remembered, each for request_wait, whether its request has come or not: a peer's budget
-  // of digests and updates. More are refused.
+  // A responder remembers each hello for `request_wait`, whether or not its request has arrived, and refuses a peer's
+  // hellos beyond this number. This limits the digests and updates that one peer can ask for.
   std::size_t max_sessions_per_peer = 8;
   std::size_t max_sessions = 4096;       // all peers together
-  std::size_t max_digest_items = 20000;  // ids looked at in one digest or request
+  std::size_t max_digest_items = 20000;  // Further ids in a digest or request are ignored.
 };
 
-// The items that an engine exchanges: identities, or a channel's blocks. Called on the executor, within events of the
-// engine; must not destroy the engine.
+// The collection that a PullEngine synchronises: identities, or a channel's blocks. The engine calls these methods on
+// its executor, and they must not destroy the engine.
 class PullItems {
  public:
   virtual ~PullItems() = default;
-  // Initiator: returns up to `count` randomly chosen peers that a round may ask (SelectPeers).
+  // Returns up to `count` randomly chosen peers for a round to ask (see SelectPeers).
   virtual std::vector<const Peer*> Partners(base::Random& random, std::size_t count) const = 0;
-  // Initiator: whether an id that was announced is to be asked for: not held, and past the ingress filter.
+  // Returns whether to request an id from a digest: the item is missing here and passes the ingress filter.
   virtual bool Wants(const base::Bytes& id) const = 0;
-  // Initiator: items that were asked for have come, not validated. The ticket is the update's.
+  // Takes the items of an update, which have not been validated. Keep a copy of `ticket` while they are being
+  // processed.
   virtual void Receive(const comm::ReceivedMessagePtr& update, const std::vector<wire::Envelope>& items,
                        const Ticket& ticket) = 0;
-  // Initiator, once a round: whether something says that items were missed; if one has come since the last round,
-  // others may have been.
+  // Returns whether there is a sign that items were missed, such as a new item since the last round. It is called once
+  // per round.
   virtual bool MayLack() = 0;
-  // Responder: the ids that `requester` may know of (egress filter).
+  // Returns the ids that `requester` is allowed to know of (the egress filter).
   virtual std::vector<base::Bytes> Digest(const comm::ConnectionInfo& requester) const = 0;
-  // Responder: what it may have of `ids`, as it came.
+  // Returns those of the requested items that `requester` is allowed to have, in the envelopes in which they arrived.
   virtual std::vector<wire::Envelope> Find(const comm::ConnectionInfo& requester,
                                            const std::vector<base::Bytes>& ids) const = 0;
-  // Initiator: a request of a round or of Fetch has gone to the peer.
+  // Reports that a request was sent to the peer, by a round or by Fetch.
   virtual void Requested(const wire::PkiId& /*peer*/) {}
 };
 
-// Sessions are bound to (peer, nonce, phase, deadline) on both sides: a nonce means nothing on another peer's
-// connection, and a digest or update that nobody waits for is counted and dropped, except a late update.
-// One executor; destroying it ends everything.
+// Plays both roles, initiator and responder, for one collection. The owner calls Start, and passes each received pull
+// message to Handle. Use it on one executor. Destroying it cancels everything that is pending.
+//
+// One exchange with one peer is a session, which has a nonce, a phase and a deadline. A nonce is valid only on that
+// peer's connections. Unexpected messages are dropped and counted in gossip_pull_refused, but an update that arrives
+// after its deadline is still accepted.
 class PullEngine {
  public:
-  // `type` and `channel` (empty for identities) go into the messages; `comm`, `rounds` and `items` are borrowed.
+  // `type` and `channel` are written into the messages; `channel` is empty for identities. `comm`, `rounds` and `items`
+  // must outlive the engine.
   PullEngine(base::Environment environment, comm::Comm& comm, Rounds& rounds, PullItems& items, wire::PullType type,
              std::string channel, PullConfig config);
   ~PullEngine();
   PullEngine(const PullEngine&) = delete;
   PullEngine& operator=(const PullEngine&) = delete;
 
-  // Takes part in the node's rounds from now on.
+  // Starts the periodic rounds.
   void Start();
-  // No more rounds and no answers.
+  // Stops the rounds and stops answering other peers.
   void Stop();
 
-  // A pull message of this engine's type and channel, whose sender may take part.
+  // Handles a pull message of this engine's type and channel. The caller has checked that the sender may take part.
   void Handle(const comm::ReceivedMessagePtr& message, const Ticket& ticket);
 
-  // Asks one peer for `ids` at once, without waiting for a digest: hello and request go together. `done` gets true when
-  // an update has come, false after twice `response_wait`. A later update still counts. The handle only cancels `done`.
+  // Requests `ids` from one peer immediately, by sending hello and request together without waiting for a digest.
+  // `done` gets true when an update arrives, or false after twice `response_wait`; a later update is still accepted.
+  // Destroying the handle only cancels `done`.
   base::Handle Fetch(const comm::RemotePeer& peer, std::vector<base::Bytes> ids,
                      std::move_only_function<void(bool)> done);
 
-  std::size_t sessions() const;  // counts both roles, for invariants
+  std::size_t sessions() const;  // Returns the number of sessions in both roles.
 
  private:
   class SessionTable;
   struct Round;
   using FetchDone = std::move_only_function<void(bool)>;
 
-  // Initiator.
+  // These implement the initiator.
   void BeginRound(base::Random& random, bool quiet);
   void EndDigestWait();
   void HandleDigest(const comm::ReceivedMessage& message, const wire::PullDigest& digest);
@@ -98,14 +109,14 @@ class PullEngine {
   void FinishFetch(std::uint64_t fetch, bool answered);
   void SendHello(const comm::RemotePeer& peer, std::uint64_t nonce);
   void SendRequest(const comm::RemotePeer& peer, std::uint64_t nonce, std::vector<base::Bytes> ids);
-  // Responder.
+  // These implement the responder.
   void HandleHello(const comm::ReceivedMessage& message, const wire::PullHello& hello);
   void HandleRequest(const comm::ReceivedMessage& message, const wire::PullRequest& request);
 
   wire::Envelope Encode(wire::Content content) const {
     return wire::UnsignedEnvelope(wire::NewMessage(std::move(content), channel_));
   }
-  // How many of `ids` are looked at.
+  // Returns how many of `ids` to process, and counts a refusal if that is not all of them.
   std::size_t Limit(const comm::ReceivedMessage& message, const std::vector<base::Bytes>& ids);
   void Refuse(const comm::ReceivedMessage& message, const char* reason);
   void ArmExpiry();
@@ -123,7 +134,7 @@ class PullEngine {
   std::unique_ptr<Round> round_;
   std::map<std::uint64_t, FetchDone> fetches_;
   std::uint64_t last_fetch_ = 0;
-  std::optional<base::Handle> joined_;  // the rounds
+  std::optional<base::Handle> joined_;  // set while the engine takes part in rounds_
   base::Handle expiry_timer_;
   std::optional<base::SteadyTime> expiry_at_;
   base::Lifetime lifetime_;
