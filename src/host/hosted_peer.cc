@@ -12,7 +12,7 @@ using base::Result;
 
 namespace {
 
-// Returns all that the operations endpoint uses, to see whether it was renewed.
+// Returns all certificates and keys that the operations endpoint uses, to detect whether any was renewed.
 std::vector<std::string> PemsOf(const runtime::TlsMaterial& tls) {
   std::vector<std::string> pems = tls.client_authorities;
   if (tls.server != nullptr) pems.insert(pems.end(), {tls.server->ChainPem(), tls.server->KeyPem()});

@@ -1,5 +1,5 @@
-// A peer as this program runs it, for `node start`, `dev` and `demo`: with the admin socket and the operations endpoint
-// that its configuration names.
+// A peer as the `grapevine` program runs it for `node start`, `dev` and `demo`: a runtime::Peer together with the admin
+// socket and the operations endpoint that its configuration names.
 #pragma once
 
 #include <functional>
@@ -11,13 +11,15 @@
 
 namespace grapevine::app {
 
-// One executor, the loop's. Destroying it closes its ports and stops the peer. Errors name the key, file or address.
+// Call Open, then Listen, then peer().Start(). It owns the peer and both services, so destroying it closes their ports
+// and stops the peer. Use it only on the executor of the host's loop. Errors name the key, file or address.
 class HostedPeer {
  public:
   struct Services {
-    runtime::LogOutput& log;  // the operations endpoint shows and changes its levels; it must outlive the peer
+    runtime::LogOutput& log;  // The operations endpoint shows and changes its levels. It must outlive the peer.
     runtime::ProgramVersion program{};
-    // Optional: adds to what the operations endpoint shows, each time that it begins to listen.
+    // This optional callback adds to what the operations endpoint serves. It runs each time the endpoint starts
+    // listening.
     std::function<void(runtime::OperationsSources&)> extend{};
     // The admin socket moves here if the file system refuses the configured one. If the path is empty, MoveAdminSocket
     // chooses one.
@@ -29,14 +31,15 @@ class HostedPeer {
                                                         Services services);
 
   runtime::Peer& peer() const { return *peer_; }
-  // Both are null while it does not listen, and if the configuration has no address for them.
+  // These return null while the service is not listening, or if the configuration has no address for it.
   AdminService* admin() const { return admin_.get(); }
   const runtime::OperationsServer* operations() const { return operations_.get(); }
 
+  // Opens the admin socket and the operations endpoint, as far as they are configured.
   base::Result<void> Listen();
-  // Both services read the ledgers, so they must not listen while those are closed.
+  // Closes both services. They read the ledgers, so call this before the ledgers are closed.
   void StopListening();
-  // Lets the operations endpoint listen again if these certificates are new, or if its last attempt has failed.
+  // Restarts the operations endpoint if these certificates are new, or if its last attempt to listen has failed.
   base::Result<void> RenewOperations(const runtime::TlsMaterial& tls);
 
  private:
