@@ -17,18 +17,18 @@ constexpr base::ByteView kUnvalidatedText =
     "transactions. Metadata slot 2 (the transactions filter) is not to be trusted, and a Fabric peer must not take "
     "these files over.\n";
 
-// Records are written when so many bytes have come together, and synced with their group.
+// Records are written whenever this many bytes have accumulated, but synced only once for their group.
 constexpr std::size_t kWriteBytes = 256UL << 10;
 
 }  // namespace
 
-// Blocks on their way into one file, with one sync.
+// Blocks that are being appended to one file, and share one sync.
 struct BlockStore::Group {
   std::string records;        // not written yet
-  std::uint64_t written = 0;  // bytes of those before
+  std::uint64_t written = 0;  // the bytes of the group's earlier records
   base::IndexBatch batch;
   std::uint64_t blocks = 0;
-  std::string current_hash;  // behind the group
+  std::string current_hash;  // the header hash of the group's last block
 };
 
 Result<std::unique_ptr<BlockStore>> BlockStore::Open(base::FileSystem& files, base::KeyValueIndex& index,
@@ -54,7 +54,7 @@ BlockStore::BlockStore(base::FileSystem& files, base::KeyValueIndex& index, Bloc
       block_index_(index, config_.channel),
       lock_(std::move(lock)) {}
 
-// The start and the mark must be there before the first block is.
+// Writes the chain's starting point and the kUnvalidatedMark file, which must exist before the first block does.
 Result<void> BlockStore::PrepareFolder() {
   const auto names = files_.List(config_.folder);
   if (!names) return std::unexpected(names.error());
@@ -87,7 +87,7 @@ Result<void> BlockStore::OpenCurrentFile() {
   return {};
 }
 
-// A new file is durable, and known to the index, before a record is written to it.
+// Starts the next block file. It is made durable and entered in the index before any record is written to it.
 Result<void> BlockStore::Roll() {
   BlockFilesInfo info = files_state_.info;
   ++info.latest_file;
@@ -112,7 +112,7 @@ AppendOutcome BlockStore::Append(std::span<const msp::Block> blocks) {
       outcome.error = recovered.error();
       return outcome;
     }
-    // What failed before may have reached the disk after all, and then counts as committed.
+    // A write that failed earlier may have reached the disk after all. Its blocks then count as appended.
     while (outcome.appended < blocks.size() && AlreadyStored(blocks[outcome.appended])) ++outcome.appended;
   }
   const std::uint64_t height_before = height();
@@ -133,13 +133,13 @@ Result<void> BlockStore::AppendAll(std::span<const msp::Block> blocks) {
   group.current_hash = current_hash();
   Result<void> added;
   for (std::size_t i = 0; i < blocks.size() && added; ++i) added = AddToGroup(group, blocks[i]);
-  // A block that is refused does not keep back those before it.
+  // The blocks before a rejected one are still written.
   if (auto written = WriteGroup(group); !written) return written;
   return added;
 }
 
 Result<void> BlockStore::AddToGroup(Group& group, const msp::Block& received) {
-  Result<BlockView> block = received.view();  // a copy, whose filter is filled
+  Result<BlockView> block = received.view();  // This is a copy, because its transactions filter is filled in.
   if (!block) return std::unexpected(block.error());
   auto linked = CheckLink(*block, height() + group.blocks, group.current_hash, received.DataHash());
   if (!linked) return linked;
@@ -165,7 +165,8 @@ Result<void> BlockStore::AddToGroup(Group& group, const msp::Block& received) {
   return group.records.size() < kWriteBytes ? Result<void>() : WriteRecords(group);
 }
 
-// Empties the group if it fails: the file ends with the last block that is stored.
+// Writes the accumulated records. If that fails, the group is emptied and the file is cut back to the last stored
+// block.
 Result<void> BlockStore::WriteRecords(Group& group) {
   if (group.records.empty()) return {};
   if (const auto written = file_->Append(group.records); !written) return Drop(group, written.error());
@@ -181,7 +182,7 @@ std::unexpected<base::Error> BlockStore::Drop(Group& group, const base::Error& e
   return Wrap(error, "block {} is not stored", height());
 }
 
-// Empties the group, whether it succeeds or not.
+// Writes, syncs and indexes the group, and empties it whether or not that succeeds.
 Result<void> BlockStore::WriteGroup(Group& group) {
   if (group.blocks == 0) return {};
   if (auto written = WriteRecords(group); !written) return written;
@@ -194,7 +195,7 @@ Result<void> BlockStore::WriteGroup(Group& group) {
   info.no_blocks = false;
   block_index_.SetInfo(written_group.batch, info);
   if (auto indexed = block_index_.Write(written_group.batch, true); !indexed) {
-    // Unknown whether the index took it: the records must stay, and recovery decides.
+    // The index may or may not have taken the batch, so the records must stay until recovery decides.
     needs_recovery_ = true;
     return Wrap(indexed.error(), "block {} is not indexed", height());
   }

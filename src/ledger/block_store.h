@@ -1,4 +1,5 @@
-// The durable chain of one channel: Fabric's block files with their index (docs/protocol/ledger.md).
+// The blocks of one channel on disk, in Fabric's block file format, with their index (docs/protocol/ledger.md). All
+// calls block on the disk; ledger.h has the asynchronous interface that protocol code uses.
 #pragma once
 
 #include <cstddef>
@@ -22,28 +23,28 @@
 namespace grapevine::ledger {
 
 struct BlockStoreConfig {
-  std::string folder;   // holds this channel's block files; made if missing
-  std::string channel;  // prefix of its keys in the index
+  std::string folder;   // holds this channel's block files, and is created if missing
+  std::string channel;  // the prefix of the channel's keys in the index
   BlockFilesLimits limits;
-  // The beginning of a new store that starts after a snapshot. An existing store keeps its own.
+  // Says where a new store begins if the peer joins from a snapshot. An existing store ignores it.
   ChainStart start;
 };
 
-// Reads blocks through the index. A value: copy it into jobs, any thread, also while the writer appends. The file
-// system and the index must outlive it.
+// Reads blocks through the index. It is a value that may be copied into worker jobs and used on any thread, also while
+// blocks are being appended. The file system and the index must outlive it.
 class BlockReader {
  public:
   BlockReader(base::FileSystem& files, base::KeyValueIndex& index, const BlockStoreConfig& config);
 
-  // A serialised common.Block. kNotFound if the store does not have it; kCorrupt if the files and the index contradict
-  // each other.
+  // Returns a serialised common.Block. It fails with kNotFound if the store does not have the block, and with kCorrupt
+  // if the files and the index contradict each other.
   base::Result<base::Bytes> Read(std::uint64_t number) const;
   base::Result<base::Bytes> ReadByHash(base::ByteView header_hash) const;
-  // The lowest block below `height` with a transaction of this id.
+  // Returns the lowest block below `height` that has a transaction with this id.
   base::Result<base::Bytes> ReadByTransactionId(base::ByteView id, std::uint64_t height) const;
   // Reads one serialised common.Envelope without the rest of its block. The errors are those of Read.
   base::Result<base::Bytes> ReadTransaction(std::uint64_t block, std::uint64_t index) const;
-  // kNotFound if no block below `height` has it.
+  // Returns where the transaction is, or kNotFound if no block below `height` has it.
   base::Result<TransactionLocation> FindTransaction(base::ByteView id, std::uint64_t height) const;
   // Calls BlockIndex::ScanTransactionIds.
   base::Result<void> ScanTransactionIds(std::uint64_t height,
@@ -55,10 +56,10 @@ class BlockReader {
     return index_.FindTransactionIds(height, beginning, visit);
   }
 
-  // A short text that others keep beside the blocks, in a file of this name: it is there as long as they are, whatever
-  // happens elsewhere on the disk. Empty if there is none.
+  // Reads a note: a short text that another component keeps in a file of this name in the block folder. It exists as
+  // long as the blocks do, whatever is deleted elsewhere. A missing note reads as empty.
   base::Result<std::string> ReadNote(const std::string& name) const;
-  // Durable. One thread at a time for each name.
+  // Writes a note durably. Only one thread at a time may write a given name.
   base::Result<void> WriteNote(const std::string& name, base::ByteView text) const;
 
  private:
@@ -71,28 +72,29 @@ class BlockReader {
 };
 
 struct AppendOutcome {
-  std::size_t appended = 0;          // so many of the blocks are durable
-  std::optional<base::Error> error;  // why the one after them is not
+  std::size_t appended = 0;          // This many of the blocks are durable.
+  std::optional<base::Error> error;  // says why the next block was not appended
 };
 
-// The writer, and the owner of the folder while it lives. All methods block on the disk: call them from one worker job
-// at a time, or at start.
+// Appends blocks, and holds the lock on the folder while it exists. Call Open, then Append; reader() gives access to
+// the stored blocks. Use it from one worker job at a time, or at startup. The file system and the index must outlive
+// it.
 //
-// What it stores of a block: slots of the metadata as received, except that slot 2 gets one code "not validated" (254)
-// per transaction unless it has one code per transaction already. What a node knows of them is kept elsewhere, so slot
-// 2 of any block here is another peer's claim at best: the file `grapevine_unvalidated` in the folder says so, to
-// people and to `ledger info`.
+// Block metadata is stored as received. The exception is the transactions filter (slot 2): unless it already has one
+// validation code per transaction, it is filled with NOT_VALIDATED (254). This peer keeps its own validation results
+// elsewhere, so the stored codes are at best another peer's claim. The file `grapevine_unvalidated` in the folder tells
+// operators and `ledger info` so.
 class BlockStore {
  public:
-  // Opens or creates the store and recovers it (block_recovery.h), for minutes if the index has lost many blocks.
-  // Errors: kUnavailable if another process has it, kCorrupt with file, offset and what to do; then nothing was
-  // changed.
+  // Opens or creates the store and recovers it (block_recovery.h), which takes minutes if the index has lost many
+  // blocks. It fails with kUnavailable if another process has the folder, and with kCorrupt, naming the file, offset
+  // and remedy, if the files are damaged. The blocks are unchanged in these cases.
   static base::Result<std::unique_ptr<BlockStore>> Open(base::FileSystem& files, base::KeyValueIndex& index,
                                                         BlockStoreConfig config, const StopAsked& stop_asked = {});
 
-  // Appends blocks in order, each checked first: number == height, previous_hash == current hash, data hash.
-  // They share one sync as far as they share a file. After an error the store is as it was behind the last appended
-  // block, and later calls may succeed (space was made, the disk is back).
+  // Appends the blocks in order, after checking the number, previous hash and data hash of each. Blocks that go into
+  // the same file share one sync. After an error the store ends with the last appended block, and a later call may
+  // succeed, for example once disk space has been freed.
   AppendOutcome Append(std::span<const msp::Block> blocks);
   AppendOutcome Append(std::span<const base::Bytes> serialized) {
     return Append(std::vector<msp::Block>(serialized.begin(), serialized.end()));
@@ -100,11 +102,12 @@ class BlockStore {
 
   const std::string& channel() const { return config_.channel; }
   std::uint64_t first_block() const { return config_.start.first_block; }
-  // Number of the next block; everything below is durable.
+  // Returns the number of the next block. All blocks below it are durable.
   std::uint64_t height() const { return files_state_.height; }
-  // Header hash of block height - 1; before the first block, what that must follow (empty for block 0).
+  // Returns the header hash of the last block. In an empty store it is the previous hash that the first block must
+  // have, which is empty for block 0.
   const std::string& current_hash() const { return files_state_.current_hash; }
-  // What happened at the last recovery.
+  // Returns what the last recovery did.
   const RecoveryReport& recovery() const { return files_state_.report; }
   BlockReader reader() const { return {files_, index_, config_}; }
 
@@ -129,12 +132,12 @@ class BlockStore {
   BlockStoreConfig config_;
   BlockIndex block_index_;
   std::unique_ptr<base::FolderLock> lock_;
-  std::unique_ptr<base::File> file_;  // the latest one, for appending
+  std::unique_ptr<base::File> file_;  // the newest block file, open for appending
   RecoveredFiles files_state_;
   bool needs_recovery_ = false;  // a failure left files or index in an unknown state
 };
 
-// Name of the file that marks a folder whose blocks nobody here has validated.
+// A file of this name marks a folder in which the blocks' validation codes were not written by this peer.
 inline constexpr const char* kUnvalidatedMark = "grapevine_unvalidated";
 
 }  // namespace grapevine::ledger

@@ -113,7 +113,7 @@ Handle Ledger::Store(msp::Block block, base::Task stored) {
   });
   waiting_.push_back({std::move(block), done, since});
   if (storing_++ == 0) {
-    is_paused_ = false;  // a new caller does not wait for the pause of an earlier one
+    is_paused_ = false;  // A new caller does not inherit the retry pause of an earlier one.
     Watch();
   }
   WriteNext();
@@ -125,7 +125,7 @@ Handle Ledger::Store(msp::Block block, base::Task stored) {
 }
 
 void Ledger::Stored(base::SteadyTime since) {
-  if (!is_paused_) {  // else a later block of the same group has failed
+  if (!is_paused_) {  // The ledger is paused here only if a later block of the same group has failed.
     if (!health_) environment_.log.Info("blocks of channel {} are stored again, the height is {}", channel_, height_);
     SetHealth({});
   }
@@ -147,7 +147,7 @@ void Ledger::Pause(const base::Error& error) {
       });
 }
 
-// Reports trouble if the next block of Store takes too long.
+// Sets a timer that reports an error through health() if the next block of Store takes too long.
 void Ledger::Watch() {
   watch_.Reset();
   if (storing_ == 0 || is_paused_) return;
@@ -159,7 +159,7 @@ void Ledger::Watch() {
   });
 }
 
-// Logs one line for each kind of trouble, however often it is tried.
+// Logs an error only when its code changes, so that retries do not repeat it.
 void Ledger::SetHealth(Result<void> health) {
   if (!health && (health_ || health_.error().code != health.error().code))
     environment_.log.Error("{}", health.error().message);
@@ -191,7 +191,7 @@ void Ledger::WriteNext() {
     writing_.push_back(std::move(waiting_.front()));
     waiting_.pop_front();
   }
-  // Goes on when the ledger is closed: the store is its own.
+  // The job shares ownership of the store, so it finishes even if the ledger is destroyed.
   environment_.workers
       .Run(
           base::WorkKind::kDisk, [store = store_, blocks = std::move(blocks)] { return Append(*store, blocks); },
@@ -219,8 +219,8 @@ void Ledger::Written(CommitResult result) {
   for (base::Gauge* gauge : height_gauges_) gauge->Set(static_cast<std::int64_t>(height_));
 
   std::vector<PendingCommit> finished = std::exchange(writing_, {});
-  // The blocks behind a refused one have not had their turn. A refused block of Store waits for the next attempt,
-  // unless it is there after all: the store finds that out when it recovers.
+  // The blocks after a failed one were not attempted, and go back into the queue. So does a failed block of Store,
+  // unless it turns out to be on the disk after all, which the store finds out when it recovers.
   std::size_t ended = result.outcome.appended;
   if (result.outcome.error) {
     const PendingCommit& refused = finished[ended];
@@ -271,7 +271,7 @@ Handle Ledger::ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t m
         std::size_t bytes = 0;
         for (std::uint64_t number = first; number <= last && number < height; ++number) {
           auto block = reader.Read(number);
-          if (!block && !blocks.empty()) break;  // the next request for it gets the error
+          if (!block && !blocks.empty()) break;  // A later read that starts at this block gets the error.
           if (!block) return std::unexpected(block.error());
           bytes += block->size();
           if (!blocks.empty() && bytes > max_bytes) break;

@@ -1,4 +1,5 @@
-// The chain of one channel as a node sees it on its executor: commit, read, height.
+// The blockchain of one channel, with an asynchronous interface for appending and reading blocks. Unlike Fabric's
+// ledger it holds only the blocks; follower::Follower validates them afterwards and keeps the world state.
 #pragma once
 
 #include <cstddef>
@@ -16,15 +17,16 @@
 namespace grapevine::ledger {
 
 struct LedgerConfig {
-  // Commits that wait or are being written; further ones are refused with kExhausted.
+  // Commit fails with kExhausted while this many blocks are waiting or being written.
   std::size_t max_pending_commits = 1000;
-  // Waiting commits that are written together, sharing the cost of making them durable.
+  // Waiting blocks are written in groups of at most this size, so that they share one sync.
   std::size_t max_group_blocks = 64;
   std::size_t max_group_bytes = 8 * 1024 * 1024;
   // The pause between two attempts of Store doubles from the first value to the last.
   base::Duration first_retry = std::chrono::seconds(1);
   base::Duration last_retry = std::chrono::seconds(30);
-  // A block of Store that takes longer to become durable is trouble too, though nothing has failed.
+  // health() reports an error if a block of Store takes longer than this to become durable, although nothing has
+  // failed.
   base::Duration slow_commit = std::chrono::seconds(5);
 };
 
@@ -36,27 +38,32 @@ struct ConfigBlock {
   friend bool operator==(const ConfigBlock&, const ConfigBlock&) = default;
 };
 
-// What is known of a ledger once it is open, on its way from a job to the executor.
+// The result of OpenLedger, from which a Ledger is constructed on the executor.
 struct OpenedLedger {
   std::unique_ptr<BlockStore> store;
   std::optional<ConfigBlock> config_block;
 };
 
-// Opens the channel's store and finds its configuration, on any thread. See BlockStore::Open for the errors.
+// Opens the channel's block store and finds its newest configuration block. It blocks on the disk, and may run on any
+// thread. The errors are those of BlockStore::Open, and kCorrupt if the configuration block cannot be found.
 base::Result<OpenedLedger> OpenLedger(base::FileSystem& files, base::KeyValueIndex& index, BlockStoreConfig store,
                                       const StopAsked& stop_asked = {});
 
 template <typename T>
 using Done = std::move_only_function<void(base::Result<T>)>;
 
-// One executor; the disk is touched on the workers only, by one writer and any number of readers. Every `done` runs as
-// an event of its own; destroying a handle, or the ledger, suppresses it (a commit goes on nevertheless). The file
-// system and the index must outlive the workers' jobs.
+// Create it with Open, or call OpenLedger on a worker and pass the result to the constructor. Append blocks with Store
+// or Commit. Call Close before destroying it if its folder is to be opened again.
+//
+// Use it on one executor. The disk is accessed only on worker threads, by one writer and any number of readers. Every
+// `done` runs in a later event. Destroying the handle or the ledger cancels the callback, but not a write that has
+// begun; a block whose handle is destroyed is still appended. The file system and the index must outlive the workers'
+// jobs.
 class Ledger {
  public:
-  // What recovery did is logged.
+  // Logs what recovery did when the store was opened.
   Ledger(base::Environment environment, OpenedLedger opened, LedgerConfig config = {});
-  // Opens the store and makes the ledger in one step. Blocks on the disk: call it at start.
+  // Opens the store and constructs the ledger in one step. It blocks on the disk, so call it only at startup.
   static base::Result<std::unique_ptr<Ledger>> Open(base::Environment environment, base::FileSystem& files,
                                                     base::KeyValueIndex& index, BlockStoreConfig store,
                                                     LedgerConfig config = {});
@@ -64,26 +71,28 @@ class Ledger {
   Ledger(const Ledger&) = delete;
   Ledger& operator=(const Ledger&) = delete;
 
-  // Number of the next block. Everything below is durable; never falls. May be advertised.
+  // Returns the number of the next block. All blocks below it are durable and it never decreases, so it may be
+  // advertised to other peers.
   std::uint64_t height() const { return height_; }
-  // Blocks below are not here: the chain began with a snapshot. 0 otherwise.
+  // Returns the lowest block number that is stored. It is 0 unless the peer joined from a snapshot.
   std::uint64_t first_block() const { return first_block_; }
-  // Header hash of block height - 1 (raw), what the next block must follow.
+  // Returns the header hash of the last block as raw bytes, which the next block must have as its previous_hash.
   const std::string& current_hash() const { return current_hash_; }
-  // The latest configuration block below height(). Nothing if the chain is empty, or began with a snapshot after it.
+  // Returns the newest configuration block. It is empty if the chain is empty, or starts from a snapshot after that
+  // block.
   const std::optional<ConfigBlock>& config_block() const { return config_block_; }
-  // A reader for jobs that read on their own. Only the blocks below height() are durable.
+  // Returns a reader for use in worker jobs. Only the blocks below height() are durable.
   const BlockReader& reader() const { return reader_; }
 
-  // Appends a verified block: its number must be the height when its turn comes, its previous_hash
-  // the current hash, its data hash right; else kInvalid. Commits happen one after the other in the order of the calls.
-  // `done` with success: the block is durable and the height includes it.
+  // Appends a verified block, in the order of the calls. It fails with kInvalid unless the block's number, previous
+  // hash and data hash are right when it is appended. When `done` reports success, the block is durable and height()
+  // includes it.
   base::Handle Commit(msp::Block block, Done<void> done);
-  // Appends like Commit, but tries again for as long as the handle lives. A full, read-only or slow disk stops the
-  // height and nothing else: what is stored is served, and storing goes on when the disk takes blocks again. The caller
-  // bounds the blocks that wait. Precondition: the block follows the one before.
+  // Appends like Commit, but retries after errors for as long as the handle exists. A full, read-only or slow disk only
+  // stops the height from growing: stored blocks are still served, and writing resumes when the disk recovers. The
+  // block must follow the previous one, and the caller must limit how many blocks wait.
   base::Handle Store(msp::Block block, base::Task stored);
-  // Holds an error while the blocks of Store cannot be stored.
+  // Returns an error while the blocks passed to Store cannot be written, or take too long.
   const base::Result<void>& health() const { return health_; }
   // Replaces these three values of the LedgerConfig.
   void SetPauses(base::Duration first_retry, base::Duration last_retry, base::Duration slow_commit) {
@@ -91,17 +100,16 @@ class Ledger {
     config_.last_retry = last_retry;
     config_.slow_commit = slow_commit;
   }
-  // Prepares the ledger for being opened again: commits that wait are dropped, and there must be no further ones.
-  // `closed` runs as an event of its own when none is being written any more; once the ledger is destroyed then, its
-  // folder is free.
+  // Drops the waiting blocks, so that the folder can be opened again; no more may be appended. `closed` runs in a later
+  // event, once no write is in progress. Destroying the ledger after that releases the folder.
   void Close(base::Task closed);
 
-  // A serialised common.Block as stored (BlockStore says what that means for slot 2); kNotFound at and above the
-  // height, and below the first block. Callers bound the number of reads that they have going.
+  // Reads a serialised common.Block as it is stored, so its validation codes cannot be trusted (see BlockStore). It
+  // fails with kNotFound at or above height(), and below first_block(). Callers must limit their concurrent reads.
   base::Handle ReadBlock(std::uint64_t number, Done<base::Bytes> done) const;
-  // Blocks first to last, both included, as far as they exist: stops before the block that would make them more than
-  // `max_bytes` and before one that cannot be read, but gives at least one or the error of the first. kNotFound if
-  // `first` is not there.
+  // Reads the blocks from `first` to `last`, both included, as far as they exist. It stops before a block that would
+  // exceed `max_bytes` or cannot be read, but always yields the first block or its error. That error is kNotFound if
+  // the block is not stored.
   base::Handle ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
                           Done<std::vector<base::Bytes>> done) const;
   base::Handle ReadBlockByHash(std::string header_hash, Done<base::Bytes> done) const;
@@ -110,16 +118,17 @@ class Ledger {
  private:
   struct PendingCommit {
     msp::Block block;
-    std::shared_ptr<Done<void>> done;         // null inside when suppressed
+    std::shared_ptr<Done<void>> done;         // holds an empty function once the handle is destroyed
     std::optional<base::SteadyTime> since{};  // set by Store
 
+    // Returns whether the block is retried after an error: it came from Store, and its handle still exists.
     bool is_kept() const { return since && *done; }
   };
   struct CommitResult {
     AppendOutcome outcome;
     std::uint64_t height = 0;
     std::string current_hash;
-    std::optional<ConfigBlock> config_block;  // the last one among the appended
+    std::optional<ConfigBlock> config_block;  // the last one among the appended blocks
   };
 
   static CommitResult Append(BlockStore& store, const std::vector<msp::Block>& blocks);
@@ -133,7 +142,7 @@ class Ledger {
 
   base::Environment environment_;
   LedgerConfig config_;
-  const std::shared_ptr<BlockStore> store_;  // used by the one write job only
+  const std::shared_ptr<BlockStore> store_;  // used only by the write job, of which one runs at a time
   const std::string channel_;
   const BlockReader reader_;
   const std::uint64_t first_block_;
@@ -147,7 +156,7 @@ class Ledger {
   std::deque<PendingCommit> waiting_;
   std::vector<PendingCommit> writing_;
   std::size_t storing_ = 0;     // the calls of Store that wait for their blocks
-  std::uint64_t failures_ = 0;  // in a row
+  std::uint64_t failures_ = 0;  // consecutive failed writes
   bool is_paused_ = false;      // nothing is written until retry_ fires
   base::Result<void> health_;
   base::Handle retry_;
@@ -156,8 +165,8 @@ class Ledger {
   base::Lifetime lifetime_;
 };
 
-// The configuration block that the newest block of `store` names. Nothing if there is no block, none is named, or it
-// lies before the first block.
+// Returns the configuration block that the newest block of `store` refers to. It is empty if the store has no block,
+// the newest refers to none, or the configuration block lies before the store's first block.
 base::Result<std::optional<ConfigBlock>> FindConfigBlock(const BlockStore& store);
 
 }  // namespace grapevine::ledger
