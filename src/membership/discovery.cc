@@ -17,8 +17,9 @@ constexpr char kBootstrap[] = "bootstrap";
 // A peer that was heard on its own connection within this many alive intervals still uses its PKI-ID.
 constexpr int kFreshIntervals = 2;
 
-// Alive messages of so many intervals, a minute by default, take the same tree (gossip/router.h): a node gets them from
-// one other and passes them on together. At the top they come one by one, each from its author, and wait for others.
+// Alive messages are pushed along a tree of peers (gossip/router.h), which stays the same for this many alive
+// intervals, a minute by default. A peer thus gets them from one other peer and forwards them together. At the root of
+// the tree they arrive one by one from their authors, and wait there to be batched.
 constexpr std::uint64_t kIntervalsPerTree = 12;
 
 base::Environment Named(base::Environment environment) {
@@ -37,7 +38,7 @@ HostPort Split(const base::Endpoint& endpoint) {
   return {endpoint.substr(0, colon), endpoint.substr(colon + 1)};
 }
 
-// Empty if it cannot be parsed; then no MSP accepts it.
+// Returns the identity's MSP id. It is empty if the identity cannot be parsed, and then no MSP accepts the identity.
 std::string OrganizationOf(const base::Bytes& identity) {
   const auto parsed = msp::ParseSerializedIdentity(identity);
   return parsed ? parsed->msp_id : std::string();
@@ -81,8 +82,8 @@ Discovery::Discovery(base::Environment environment, DiscoveryParts parts, Member
       requester_(environment_, parts_.comm, config_, self_, own_),
       responder_(
           environment_, parts_.comm, self_, roster_, admission_, own_, refusals_,
-          [this](const wire::PkiId& subject, Admission admission) { Learned(subject, admission); },
-          std::bind_front(&Discovery::HeardOfUnknown, this)),
+          [this](const wire::PkiId& subject, Admission admission) { OnListedAlive(subject, admission); },
+          std::bind_front(&Discovery::OnUnknownAuthor, this)),
       reconnector_(environment_, parts_.comm, config_, roster_, requester_) {
   changes_ = roster_.OnChange([this] { reconnector_.Update(); });
   presumed_dead_ = parts_.comm.OnPresumedDead([this](const wire::PkiId& pki_id) { roster_.PresumeDead(pki_id); });
@@ -122,9 +123,9 @@ void Discovery::Start() {
 }
 
 void Discovery::Begin() {
-  // The phase is drawn by lot: peers that start together must not all speak at the same moment for ever.
+  // The first delay is random, so that peers that start together do not keep sending at the same moments.
   const base::Duration first = environment_.random.Between(config_.alive_interval / 2, config_.alive_interval);
-  heartbeat_ = environment_.executor.After(first, [this] { Beat(); });
+  heartbeat_ = environment_.executor.After(first, [this] { SendHeartbeat(); });
   synchronization_ = parts_.rounds.Join(config_.sync_interval,
                                         [this](base::Random& random, bool quiet) { Synchronize(random, quiet); });
   connector_ = std::make_unique<Connector>(environment_, parts_.comm, config_, self_.organization,
@@ -139,9 +140,10 @@ void Discovery::Begin() {
   for (const auto& [channel, anchors] : anchors_) WantAnchors(channel);
 }
 
-// Nothing is signed while nobody is there to hear it. What fails is tried again at the next beat.
-void Discovery::Beat() {
-  heartbeat_ = environment_.executor.After(config_.alive_interval, [this] { Beat(); });
+// Signs and pushes this peer's alive message. Nothing is signed while no other peer is alive. After a failure, the next
+// interval tries again.
+void Discovery::SendHeartbeat() {
+  heartbeat_ = environment_.executor.After(config_.alive_interval, [this] { SendHeartbeat(); });
   if (hints_ != nullptr) hints_->Look(*connector_);
   if (roster_.table().alive() == 0) return;
   own_.Sign(lifetime_.Guard([this](const base::Result<wire::Envelope>& envelope) {
@@ -186,7 +188,7 @@ void Discovery::HandleAlive(const comm::ReceivedMessagePtr& message, const gossi
   const auto& alive = *message->message().As<wire::AliveMessage>();
   const bool direct = alive.membership.pki_id == message->connection().pki_id;
   if (const auto admission = admission_.Screen(Source::kGossip, message->envelope(), alive, direct)) {
-    if (*admission == Admission::kRefused) HeardOfUnknown(message->connection().pki_id, message->envelope(), alive);
+    if (*admission == Admission::kRefused) OnUnknownAuthor(message->connection().pki_id, message->envelope(), alive);
     return;
   }
   admission_.Check({.source = Source::kGossip,
@@ -195,58 +197,64 @@ void Discovery::HandleAlive(const comm::ReceivedMessagePtr& message, const gossi
                     .ticket = ticket,
                     .envelope = &message->envelope(),
                     .alive = std::shared_ptr<const wire::AliveMessage>(message, &alive)},
-                   [this](const AliveOffer& offer, Admission admission) { Pushed(offer, admission); });
+                   [this](const AliveOffer& offer, Admission admission) { OnPushedAlive(offer, admission); });
 }
 
-void Discovery::Pushed(const AliveOffer& offer, Admission admission) {
+void Discovery::OnPushedAlive(const AliveOffer& offer, Admission admission) {
   const wire::PkiId& pki_id = offer.alive->membership.pki_id;
-  if (admission == Admission::kDoubted) return reconnector_.Contact(pki_id);  // a replay is not spread
+  // It may be a replay, so do not forward it.
+  if (admission == Admission::kDoubted) return reconnector_.Contact(pki_id);
   if (admission != Admission::kNews && admission != Admission::kRefreshed) return;
   const wire::PkiId& sender = offer.message->connection().pki_id;
   std::optional<base::Duration> patience;
   if (admission == Admission::kRefreshed) {
-    const bool is_from_abroad = offer.direct && offer.message->connection().organization != self_.organization;
-    if (is_from_abroad && watch_ != nullptr && watch_->is_consortium() &&
+    const bool is_from_other_org = offer.direct && offer.message->connection().organization != self_.organization;
+    if (is_from_other_org && watch_ != nullptr && watch_->is_consortium() &&
         watch_->NoteHeartbeat(pki_id, environment_.executor.Now())) {
-      return;  // The other local peers get it from its author, too.
+      return;  // The author sends it to the other peers of this organisation itself.
     }
     const bool settled = gossip::HasSettled(roster_.unchanged_since(), environment_.executor.Now());
     patience =
         sender == pki_id && settled ? std::min(config_.gathering, config_.alive_interval / 5) : base::Duration::zero();
   }
-  PassOn(*offer.envelope, offer.alive->timestamp, pki_id, sender, patience);
+  Forward(*offer.envelope, offer.alive->timestamp, pki_id, sender, patience);
 }
 
-// A handshake with the author gives each side the other's identity. Within one organisation, pull does that soon
-// enough.
-void Discovery::HeardOfUnknown(const wire::PkiId& sender, const wire::Envelope& envelope,
-                               const wire::AliveMessage& alive) {
+// Handles an alive message whose author's identity is unknown, by noting the endpoint for a handshake, which gives each
+// side the other's identity. This is done only in a consortium (see MemberWatch); within one organisation, pull brings
+// the identity soon enough.
+void Discovery::OnUnknownAuthor(const wire::PkiId& sender, const wire::Envelope& envelope,
+                                const wire::AliveMessage& alive) {
   const wire::Member& author = alive.membership;
   if (hints_ == nullptr || !watch_->is_consortium() || !parts_.mapper.OrganizationOf(author.pki_id).empty()) return;
   const bool is_own = envelope.has_secret() && parts_.mapper.OrganizationOf(sender) == self_.organization;
   hints_->Add(sender, author.pki_id, is_own ? envelope.internal_endpoint() : author.endpoint, is_own);
 }
 
-// Handles an alive message that came in a request or response. The push that it has overtaken will be a duplicate, so
-// it is forwarded now; otherwise the peers that expect it from here would wait for their sync. Members that were not
-// alive here before are not forwarded: at the start that is everybody. The exception is a foreign peer that has
-// introduced itself in a consortium, of which the other local peers would hear only by chance.
-void Discovery::Learned(const wire::PkiId& subject, Admission admission) {
+// Handles an alive message that arrived in a membership request or response. Its pushed copy will be dropped as a
+// duplicate, so it is forwarded now; otherwise the peers that expect it from this one would have to wait for their next
+// membership exchange.
+//
+// Messages of members that were not alive here before are not forwarded, because at startup that is every member. The
+// exception is a peer of another organisation that has introduced itself in a consortium, since the other peers of this
+// organisation would learn of it only by chance.
+void Discovery::OnListedAlive(const wire::PkiId& subject, Admission admission) {
   if (admission == Admission::kDoubted) return reconnector_.Contact(subject);
   if (admission == Admission::kNews && watch_ != nullptr && watch_->is_consortium()) {
     const MemberRecord& member = *roster_.table().Find(subject);
     if (member.is_own || member.last_direct != environment_.executor.Now()) return;
-    return PassOn(member.envelope, member.timestamp, subject, subject, std::nullopt);
+    return Forward(member.envelope, member.timestamp, subject, subject, std::nullopt);
   }
   if (admission != Admission::kRefreshed || config_.gathering == base::Duration::zero()) return;
   const MemberRecord& record = *roster_.table().Find(subject);
-  // Foreign peers have it without the secret part: it would keep the whole one from the own organisation.
+  // A copy from another organisation lacks the secret part with the internal endpoint. Forwarding it would make this
+  // organisation's peers drop the complete copy as a duplicate.
   if (!record.internal_endpoint.empty() && !record.envelope.has_secret()) return;
-  PassOn(record.envelope, record.timestamp, subject, self_.pki_id, base::Duration::zero());
+  Forward(record.envelope, record.timestamp, subject, self_.pki_id, base::Duration::zero());
 }
 
-void Discovery::PassOn(const wire::Envelope& envelope, const wire::PeerTime& timestamp, const wire::PkiId& originator,
-                       const wire::PkiId& sender, std::optional<base::Duration> patience) {
+void Discovery::Forward(const wire::Envelope& envelope, const wire::PeerTime& timestamp, const wire::PkiId& originator,
+                        const wire::PkiId& sender, std::optional<base::Duration> patience) {
   parts_.emitter.Add({.kind = gossip::EmissionKind::kAlive,
                       .envelope = envelope,
                       .channel = {},
@@ -256,8 +264,8 @@ void Discovery::PassOn(const wire::Envelope& envelope, const wire::PeerTime& tim
                       .patience = patience});
 }
 
-// Derives the key from the message's own timestamp, so that all peers with the same alive interval get the same key,
-// whatever their clocks say.
+// Returns the key that selects the push tree for an alive message. It is derived from the message's timestamp, so that
+// all peers with the same alive interval get the same key, whatever their clocks say.
 const base::Bytes& Discovery::TreeKey(const wire::PeerTime& timestamp) {
   const auto interval = static_cast<std::uint64_t>(config_.alive_interval.count());
   const std::uint64_t period = (timestamp.incarnation / interval + timestamp.sequence) / kIntervalsPerTree;
@@ -290,7 +298,7 @@ void Discovery::SetAnchorPeers(const std::string& channel, std::vector<AnchorPee
   if (anchors_[channel].empty()) anchors_.erase(channel);
 }
 
-// docs/protocol/membership.md#anchor-peers
+// Tells the connector which of the channel's anchor peers to contact (docs/protocol/membership.md#anchor-peers).
 void Discovery::WantAnchors(const std::string& channel) {
   if (connector_ == nullptr) return;
   std::vector<Contact> contacts;
@@ -316,7 +324,8 @@ base::Handle Discovery::Introduce(const comm::ConnectionInfo& remote, const base
   return environment_.executor.After(base::Duration::zero(), [done = std::move(done)]() mutable { done(true); });
 }
 
-// A peer that is there under its old PKI-ID has not switched: another peer answered at its endpoint.
+// Purges a member at whose endpoint another PKI-ID has answered. A member that is still connected, or was recently
+// heard, under its old PKI-ID is kept: it has not changed its identity, and the answer came from a different peer.
 void Discovery::IdentitySwitched(const wire::PkiId& pki_id) {
   const MemberRecord* record = roster_.table().Find(pki_id);
   if (record == nullptr) return;
@@ -359,7 +368,7 @@ void Discovery::UpdateExternalEndpoint(std::string endpoint) {
   for (const auto& [channel, anchors] : anchors_) WantAnchors(channel);
 }
 
-// gossip::PeerView.
+// These implement gossip::PeerView.
 const std::vector<gossip::Peer>& Discovery::Alive() const { return roster_.table().Alive(); }
 std::uint64_t Discovery::Version() const { return roster_.table().version(); }
 base::SteadyTime Discovery::UnchangedSince() const { return roster_.unchanged_since(); }

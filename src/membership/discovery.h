@@ -1,5 +1,5 @@
-// The members of the network: which peers exist, where they are, and whether they are alive
-// (docs/protocol/membership.md).
+// Gossip membership: which peers exist, at which endpoints, and whether they are alive (docs/protocol/membership.md).
+// This is what Fabric's gossip calls discovery; it is not the discovery service that applications query.
 #pragma once
 
 #include <cstddef>
@@ -41,24 +41,24 @@ struct AnchorPeer {
   std::string organization;  // MSP id of the organisation that declares it
 };
 
-// A member as the local API shows it.
+// What is known about one peer of the network.
 struct Member {
   gossip::Peer peer;
   std::string internal_endpoint;  // empty if unknown
   base::Bytes metadata;
   bool alive = false;
   wire::PeerTime timestamp;
-  wire::Envelope envelope;  // newest alive message as it came
+  wire::Envelope envelope;  // the peer's newest alive message, as it was received
 };
 
-// Counts for invariants and tables.
+// The sizes of the membership table, for status reports and tests.
 struct DiscoverySizes {
   std::size_t alive = 0;
   std::size_t dead = 0;
   std::size_t tombstones = 0;
 };
 
-// What discovery uses; borrowed, and must outlive it.
+// The components that Discovery uses. They are borrowed and must outlive it.
 struct DiscoveryParts {
   comm::Comm& comm;
   gossip::Rounds& rounds;
@@ -68,8 +68,12 @@ struct DiscoveryParts {
   gossip::EnvelopeVerifier& verifier;
 };
 
-// One network-wide view per node: one record per PKI-ID, which is alive, dead, or only a tombstone that keeps replays
-// out. One executor. Destroying it stops it; nothing is sent then.
+// Keeps one peer's view of the whole network, across all channels. Each known PKI-ID is alive, dead, or forgotten. Of a
+// forgotten peer only the last timestamp is kept (a tombstone), so that a replayed alive message cannot revive it.
+//
+// GossipService owns it. Call Start, pass received membership messages to Handle, and call SetAnchorPeers with each
+// channel configuration. Invalid messages are dropped and counted, and no method returns an error. Use it on one
+// executor. Destroying it stops it without notifying other peers.
 class Discovery final : public gossip::PeerView {
  public:
   Discovery(base::Environment environment, DiscoveryParts parts, MembershipConfig config);
@@ -77,18 +81,20 @@ class Discovery final : public gossip::PeerView {
   Discovery(const Discovery&) = delete;
   Discovery& operator=(const Discovery&) = delete;
 
-  // Starts heartbeat, expiry, synchronisation and reconnection, and contacts the bootstrap peers.
+  // Contacts the bootstrap peers, and starts the periodic work: sending alive messages, expiring silent peers,
+  // exchanging membership lists, and reconnecting. All of this waits until the local MSP has accepted this peer's
+  // identity.
   void Start();
 
-  // Alive message, membership request or membership response, with a legal tag. The ticket is kept while
-  // signatures are being checked.
+  // Handles an alive message, membership request or membership response whose tag the caller has checked. A copy of the
+  // ticket is kept while signatures are being verified.
   void Handle(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
 
-  // Anchor peers of a channel's configuration in force; replaces those of its earlier one, whose connection attempts
-  // end. Empty: the channel was left.
+  // Sets the anchor peers of a channel's current configuration, and stops trying to reach the previous ones. Pass an
+  // empty list when the peer leaves the channel.
   void SetAnchorPeers(const std::string& channel, std::vector<AnchorPeer> anchors);
 
-  // gossip::PeerView.
+  // These implement gossip::PeerView.
   const std::vector<gossip::Peer>& Alive() const override;
   std::uint64_t Version() const override;
   base::SteadyTime UnchangedSince() const override;
@@ -96,21 +102,21 @@ class Discovery final : public gossip::PeerView {
   const gossip::Peer& Self() const override { return self_; }
 
   // These return members in order of PKI-ID.
-  std::vector<Member> Members() const { return List(/*alive=*/true); }  // GetMembership
+  std::vector<Member> Members() const { return List(/*alive=*/true); }  // Fabric's GetMembership
   std::vector<Member> DeadMembers() const { return List(/*alive=*/false); }
-  std::optional<Member> Lookup(const wire::PkiId& pki_id) const;  // alive, dead or self
+  std::optional<Member> Lookup(const wire::PkiId& pki_id) const;  // Finds alive and dead members, and this peer itself.
 
-  // Visible with the next alive message.
+  // Other peers see the new metadata with the next alive message.
   void UpdateMetadata(base::Bytes metadata) { own_.SetMetadata(std::move(metadata)); }
   void UpdateExternalEndpoint(std::string endpoint);
 
-  // The incarnation of this start, which is greater than every earlier one. May grow when an own message of a later
-  // incarnation turns up.
+  // Returns the incarnation: the number that orders this run's messages after those of every earlier run. It grows if
+  // one of this peer's own messages with a later incarnation is received.
   std::uint64_t incarnation() const { return own_.incarnation(); }
   DiscoverySizes sizes() const;
 
-  // Called as an event of its own when a member became alive, dead or forgotten, or changed its endpoint; once per
-  // event however much changed.
+  // Calls `observer` in a later event after a member became alive, dead or forgotten, or changed its endpoint. Changes
+  // that happen together cause one call.
   base::Handle OnChange(std::function<void()> observer) { return roster_.OnChange(std::move(observer)); }
 
  private:
@@ -118,13 +124,13 @@ class Discovery final : public gossip::PeerView {
   void InsertOwnIdentity();
   void Begin();
   void HandleAlive(const comm::ReceivedMessagePtr& message, const gossip::Ticket& ticket);
-  void Pushed(const AliveOffer& offer, Admission admission);
-  void HeardOfUnknown(const wire::PkiId& sender, const wire::Envelope& envelope, const wire::AliveMessage& alive);
-  void Learned(const wire::PkiId& subject, Admission admission);
-  void PassOn(const wire::Envelope& envelope, const wire::PeerTime& timestamp, const wire::PkiId& originator,
-              const wire::PkiId& sender, std::optional<base::Duration> patience);
+  void OnPushedAlive(const AliveOffer& offer, Admission admission);
+  void OnUnknownAuthor(const wire::PkiId& sender, const wire::Envelope& envelope, const wire::AliveMessage& alive);
+  void OnListedAlive(const wire::PkiId& subject, Admission admission);
+  void Forward(const wire::Envelope& envelope, const wire::PeerTime& timestamp, const wire::PkiId& originator,
+               const wire::PkiId& sender, std::optional<base::Duration> patience);
   const base::Bytes& TreeKey(const wire::PeerTime& timestamp);
-  void Beat();
+  void SendHeartbeat();
   void Synchronize(base::Random& random, bool quiet);
   void WantAnchors(const std::string& channel);
   bool IsOwnEndpoint(const base::Endpoint& endpoint) const;
@@ -138,7 +144,7 @@ class Discovery final : public gossip::PeerView {
   const MembershipConfig config_;
   gossip::Peer self_;
   bool started_ = false;
-  bool accepted_ = false;  // the own identity, by the own MSP
+  bool accepted_ = false;  // The local MSP has accepted this peer's identity.
   base::Counter& switches_ignored_;
   base::Counter& heartbeats_;
   base::Counter& heartbeats_failed_;
@@ -151,11 +157,11 @@ class Discovery final : public gossip::PeerView {
   Requester requester_;
   Responder responder_;
   Reconnector reconnector_;
-  std::unique_ptr<Connector> connector_;  // once the own identity is accepted
-  std::unique_ptr<MemberWatch> watch_;    // null unless is_scheduled
-  std::unique_ptr<Hints> hints_;          // null unless is_scheduled
+  std::unique_ptr<Connector> connector_;  // null until this peer's identity is accepted
+  std::unique_ptr<MemberWatch> watch_;    // null unless MembershipConfig::is_scheduled is set
+  std::unique_ptr<Hints> hints_;          // null unless MembershipConfig::is_scheduled is set
   std::uint64_t tree_period_ = 0;
-  base::Bytes tree_key_;  // that period's key; nearly always the one that is needed
+  base::Bytes tree_key_;  // caches the key of tree_period_, which nearly all messages need
   base::Handle own_identity_;
   base::Handle heartbeat_;
   base::Handle synchronization_;
