@@ -28,7 +28,7 @@ const std::vector<CertificatePtr>& Msp::tls_intermediates() const { return state
 Result<IdentityPtr> Msp::Deserialize(base::ByteView id_bytes) const {
   auto certificate = Certificate::FromPem(id_bytes);
   if (!certificate) return base::Wrap(certificate.error(), "identity of MSP {}", state_->id);
-  // Fabric accepts the configuration, and then no signature that needs a hash.
+  // Fabric accepts a configuration with an unknown hash family, but then rejects every signature that needs a hash.
   if (!state_->unknown_hash_family.empty() &&
       (*certificate)->public_key().algorithm() != crypto::KeyAlgorithm::kEd25519) {
     return Fail(ErrorCode::kInvalid,
@@ -37,8 +37,8 @@ Result<IdentityPtr> Msp::Deserialize(base::ByteView id_bytes) const {
   }
   auto identity = state_->MakeIdentity(*certificate);
   if (!identity) return base::Wrap(identity.error(), "identity of MSP {}", state_->id);
-  // Fabric 2.5 knows no Ed25519 identity. Fabric 3 takes it for invalid before V3_0, unless it is listed as an
-  // administrator, which 2.5 does not allow.
+  // Fabric 2.5 does not support Ed25519 identities. Fabric 3 treats one as invalid before capability V3_0, unless it is
+  // listed as an administrator, which 2.5 does not allow.
   const Certificate& sanitised = *(*identity)->certificate();
   if (sanitised.public_key().algorithm() == crypto::KeyAlgorithm::kEd25519 && !state_->IsAdministrator(sanitised)) {
     if (auto good = state_->CheckKey(sanitised); !good)
@@ -113,7 +113,7 @@ Result<void> Msp::State::CheckIssuance(const Certificate& leaf, const Result<Cer
   return {};
 }
 
-// Older versions let RSA keys in here and refuse their signatures.
+// Versions before V3_0 accept an RSA key here, and reject its signatures later.
 Result<void> Msp::State::CheckKey(const Certificate& leaf) const {
   if (version < MspVersion::kV3_0 && leaf.public_key().algorithm() == crypto::KeyAlgorithm::kEd25519) {
     return Fail(ErrorCode::kInvalid, "'{}' has an Ed25519 key; the channel needs capability V3_0 for it",
@@ -160,8 +160,8 @@ Result<void> Msp::State::CheckNodeOus(const std::vector<OrganizationalUnit>& uni
     const NodeOu* node_ou = nullptr;
     // If several roles have the same name, the last one counts; in older MSP versions the first one does.
     for (const auto* candidate : {&client_ou, &peer_ou, &admin_ou, &orderer_ou}) {
-      const bool is_open = node_ou == nullptr || version >= MspVersion::kV1_4_3;
-      if (is_open && *candidate && (*candidate)->name == unit.name) node_ou = &**candidate;
+      const bool may_replace = node_ou == nullptr || version >= MspVersion::kV1_4_3;
+      if (may_replace && *candidate && (*candidate)->name == unit.name) node_ou = &**candidate;
     }
     if (node_ou == nullptr) continue;
     if (node_ou->certifiers_identifier && *node_ou->certifiers_identifier != unit.certifiers_identifier) {

@@ -1,5 +1,5 @@
-// One membership service provider: the organisation's certificate authorities and the rules that say who is a member
-// and in which role (docs/protocol/identities.md#msp-rules).
+// A membership service provider (MSP): an organisation's certificate authorities, and the rules that say which
+// identities are its members and in which role (docs/protocol/identities.md#msp-rules).
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ class FabricMSPConfig;
 
 namespace grapevine::msp {
 
-// What an MSP may use, in ascending order.
+// Selects the MSP features that a channel's capabilities enable. Each version adds to the previous one.
 enum class MspVersion {
   kV1_0,    // roles member and admin, OUs
   kV1_1,    // NodeOUs client and peer
@@ -28,25 +28,30 @@ enum class MspVersion {
   kV3_0,    // Ed25519 keys; RSA keys are no longer valid
 };
 
-// Immutable: any thread may use it. A new configuration makes a new Msp.
+// Call Create with the MSP's configuration, Deserialize to turn a certificate into an identity, and CheckPrincipal to
+// test that identity against a principal of a policy.
+//
+// An Msp is immutable and held by shared pointers, so any thread may use it. A configuration update creates a new one.
 class Msp {
  public:
-  struct State;  // msp_state.h, for the files of this class
+  struct State;  // It is defined in msp_state.h, for the files that implement this class.
 
-  // Sets an MSP up and checks its configuration. Errors name the field of FabricMSPConfig.
+  // Checks the configuration and creates the MSP. An error names the offending field of FabricMSPConfig.
   static base::Result<std::shared_ptr<const Msp>> Create(const ::msp::FabricMSPConfig& config, MspVersion version);
   ~Msp();
 
   const std::string& id() const;
   MspVersion version() const;
 
-  // Parses the PEM certificate of an identity, requires its unique chain and computes its validation, which the caller
-  // finds in Identity::validation().
+  // Parses the PEM certificate of an identity and validates it. It fails if the certificate is malformed, cannot be
+  // used with this MSP, or is signed with ECDSA and has no unique chain to a root. Success does not mean that the
+  // identity is valid: it may be revoked, for example. Identity::validation() has that result.
   base::Result<IdentityPtr> Deserialize(base::ByteView id_bytes) const;
-  // kDenied with the reason if `identity` does not satisfy `principal`; a principal of another MSP denies.
+  // Returns kDenied with the reason if `identity` does not satisfy `principal`. A principal of another MSP is never
+  // satisfied.
   base::Result<void> CheckPrincipal(const Identity& identity, const ::common::MSPPrincipal& principal) const;
 
-  // The TLS certificate authorities.
+  // These return the organisation's TLS certificate authorities.
   const std::vector<CertificatePtr>& tls_roots() const;
   const std::vector<CertificatePtr>& tls_intermediates() const;
 
