@@ -16,11 +16,13 @@ namespace grapevine::node {
 
 namespace {
 
-// A round is followed by so many times its transfer time, so that comparisons take a twentieth of a slow line at most.
+// The pause after a round is this many times its transfer time, so that comparisons use at most a twentieth of a slow
+// link.
 constexpr int kComparisonPauses = 19;
 // A peer that answers slowly on purpose delays the next round by no more than this.
 constexpr base::Duration kMaxComparisonPause = std::chrono::minutes(10);
 
+// Recognises a Fabric peer by the absence of the mark that Grapevine puts on the chaincodes that it advertises.
 bool IsFabricPeer(const channel::ChannelMember& member) {
   return std::ranges::none_of(member.properties.chaincodes, [](const wire::Chaincode& chaincode) {
     return chaincode.metadata.view() == services::kPassesCallsOn;
@@ -76,15 +78,15 @@ class AgreementCheck::Rounds {
   bool is_rebuilding_ = false;  // The state has not reached the disputed block again.
   bool has_told_of_hashes_ = false;
 
-  // The present or last round.
+  // The following describe the current round, or the last one.
   std::uint64_t round_ = 0;
   std::uint64_t block_ = 0;
   std::uint64_t first_new_ = 0;
-  std::set<wire::PkiId> asked_;  // about block_, in this round or an earlier one
+  std::set<wire::PkiId> asked_;  // the peers that were asked about block_, in any round
   std::size_t asked_in_round_ = 0;
-  bool is_confirmed_ = false;  // by any peer
+  bool is_confirmed_ = false;  // Some peer has confirmed block_.
   bool is_confirmed_by_fabric_ = false;
-  bool has_news_ = false;  // A difference has shown in this round, so it asks further peers.
+  bool has_news_ = false;  // A difference is known, so this round asks further peers.
   base::Duration transfer_time_{};
   base::SteadyTime not_before_{};
   std::optional<base::SteadyTime> due_;  // when the next round begins
@@ -137,14 +139,15 @@ std::uint64_t AgreementCheck::Rounds::NewestBlock() const {
 
 void AgreementCheck::Rounds::Grown() {
   if (is_rebuilding_) return CheckRebuiltState();
-  // The blocks of an earlier run are compared at once, since a dispute does not outlive the process.
+  // Blocks from before a restart are compared at once, because a dispute is not stored and must be found again.
   if (NewestBlock() != block_) Schedule(round_ == 0 ? base::Duration::zero() : config_.delay);
 }
 
-// The peers that had the block at first may have been unable to tell, or may all have been Grapevine's.
+// Asks a peer that has just reached the block. Those that had it earlier may have been unable to tell, or may all have
+// been Grapevine peers.
 void AgreementCheck::Rounds::PeerHasGrown(const wire::PkiId& peer, std::uint64_t height) {
   const bool is_wanted = !is_confirmed_by_fabric_ && (asked_.size() < config_.max_asked || dispute_);
-  // A round that is due already compares a newer block.
+  // A round that is already scheduled will compare a newer block.
   if (NewestBlock() != block_ && due_) return;
   if (block_ != 0 && is_wanted && height > block_ && !asked_.contains(peer)) Schedule(base::Duration::zero());
 }
@@ -181,7 +184,8 @@ void AgreementCheck::Rounds::BeginRound(std::uint64_t block) {
   AskNext();
 }
 
-// Fabric's peers come first. Among equals, those come first that were asked longest ago, so that all are asked in turn.
+// Returns the next peer to ask, if any. Fabric peers come first, and among equals the one that was asked longest ago,
+// so that all are asked in rotation.
 std::optional<channel::ChannelMember> AgreementCheck::Rounds::ChoosePeer() {
   if (block_ == 0 || asked_in_round_ >= config_.max_asked) return std::nullopt;
   const auto last_round = [&](const channel::ChannelMember& member) {
@@ -301,14 +305,15 @@ void AgreementCheck::Rounds::BeginDispute(const AgreementVote& vote) {
   follower_.SetDispute(text + "; this peer refuses applications: see docs/operations.md", difference.block);
   environment_.log.Error("channel {}: {}; this peer refuses applications from that block on", channel_, text);
   if (std::exchange(has_rebuilt_, true)) return;
-  // The cause may be a damaged state, whose commit hashes then change.
+  // The cause may be a damaged local state. Rebuilding it would then change its commit hashes.
   is_rebuilding_ = true;
   peers_.clear();
   asked_.clear();
   follower_.Rebuild(text);
 }
 
-// The peers that differed may be out of reach, since a peer in dispute hides from other organisations.
+// Compares the rebuilt state with the hash that was remembered from the dispute. The peers that differed may be
+// unreachable now, because a peer in dispute hides from other organisations.
 void AgreementCheck::Rounds::CheckRebuiltState() {
   if (!dispute_ || follower_.height() <= dispute_->difference.block) return;
   is_rebuilding_ = false;

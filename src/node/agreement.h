@@ -1,7 +1,8 @@
-// Checks whether the other peers of a channel have come to the same world state.
+// Checks whether this peer has computed the same world state as the other peers of a channel.
 //
-// Peers chain a commit hash over the outcome of their blocks, so one equal hash proves that all blocks up to there had
-// the same one. Blocks that orderers deliver have none; those that peers give to others do.
+// A block's commit hash covers its validation codes, its writes and the previous commit hash, so one equal hash proves
+// that two peers got the same results for all blocks up to there. Blocks from orderers have no commit hash, but those
+// that peers serve do, so this peer requests a block from another peer and compares the hashes.
 #pragma once
 
 #include <cstddef>
@@ -18,40 +19,45 @@
 namespace grapevine::node {
 
 struct AgreementConfig {
-  std::uint64_t interval_blocks = 1;  // Only blocks whose numbers are multiples of it begin a comparison.
-  base::Duration answer_timeout = std::chrono::seconds(10);        // besides the time for the block's bytes
-  std::size_t max_asked = 5;                                       // peers in one round
-  state::StateDatabase database = state::StateDatabase::kLevelDb;  // whose rules the peers of the channel follow
-  // A block is compared so long after its commit, when other peers have advertised it. Rounds are at least so far
-  // apart.
+  std::uint64_t interval_blocks = 1;  // Only blocks whose numbers are multiples of this are compared.
+  base::Duration answer_timeout = std::chrono::seconds(10);  // in addition to the time for transferring the block
+  std::size_t max_asked = 5;                                 // the most peers that one round asks
+  // This says whether the channel's peers follow the rules of LevelDB or CouchDB.
+  state::StateDatabase database = state::StateDatabase::kLevelDb;
+  // A block is compared this long after its commit, by when other peers have advertised it. This is also the shortest
+  // time between rounds.
   base::Duration delay = std::chrono::seconds(10);
-  // The time between rounds while a peer differs, also on a quiet channel.
+  // This is the time between rounds while a peer differs, even if no new blocks arrive.
   base::Duration recheck_interval = std::chrono::minutes(1);
 };
 
-// A comparison that was equal.
+// A comparison in which the commit hashes were equal.
 struct Agreement {
   std::uint64_t block = 0;
-  std::string peer;  // where it is, and its organisation
+  std::string peer;  // the other peer's endpoint and organisation
 };
 
-// Asks one peer for the newest block after a commit, a Fabric peer if there is one, and asks further peers if that one
-// differs or cannot tell. If their votes go against this peer, the channel is in dispute (Follower::SetDispute) and the
-// world state is rebuilt, once. docs/operations.md#agreement-with-other-peers has the rules.
+// Runs from construction until destruction, on one executor; ChannelPeer owns it. After a commit, it starts a round: it
+// asks one peer for the newest block, preferring a Fabric peer, and asks further peers if that one differs or cannot
+// tell.
 //
-// One executor; destroying it stops it.
+// If the answers outvote this peer, the channel is in dispute: the peer refuses applications from that block on
+// (Follower::SetDispute), and rebuilds its world state, but only the first time.
+// docs/operations.md#agreement-with-other-peers has the rules.
 class AgreementCheck {
  public:
-  // The channel is joined. `gossip` and `follower` must outlive it.
+  // `gossip` must have joined the channel. It and `follower`, which validates the channel's blocks, must outlive the
+  // check.
   AgreementCheck(base::Environment environment, channel::GossipService& gossip, follower::Follower& follower,
                  std::string channel, AgreementConfig config);
   ~AgreementCheck();
   AgreementCheck(const AgreementCheck&) = delete;
   AgreementCheck& operator=(const AgreementCheck&) = delete;
 
-  // Returns the newest comparison with equal commit hashes; nothing if there was none since the start.
+  // Returns the newest comparison with equal commit hashes, or nullopt if there has been none since construction.
   const std::optional<Agreement>& last() const;
-  // Describes a difference that no peer refutes, and that is not enough for a dispute; empty if there is none.
+  // Describes a difference that no other peer refutes, but that is not enough for a dispute. It is empty if there is
+  // none.
   const std::string& trouble() const;
 
  private:

@@ -29,10 +29,10 @@ base::Handle BlockCommitter::Offer(std::uint64_t number, msp::Block block, ledge
   if (origin == BlockOrigin::kGossip) return VerifyAtOnce(number, std::move(block), std::move(done));
   auto offer = std::make_shared<Verdict>(std::move(done));
   base::Handle handle([offer] { *offer = nullptr; });
-  const auto answer = [&](base::Result<void> verdict) {
-    Candidate nobody;
-    nobody.offers.push_back(offer);
-    Resolve(nobody, verdict);
+  const auto answer = [&](base::Result<void> result) {
+    Candidate unbuffered;
+    unbuffered.offers.push_back(offer);
+    Resolve(unbuffered, result);
   };
   if (number < next_) {
     duplicates_.Add();
@@ -55,15 +55,15 @@ base::Handle BlockCommitter::VerifyAtOnce(std::uint64_t number, msp::Block block
   auto offer = std::make_shared<Verdict>(std::move(done));
   const std::uint64_t id = ++last_gossip_verification_;
   const msp::Block held = std::move(block);
-  gossip_verifications_[id] =
-      crypto_.VerifyBlock(config_.channel, number, held,
-                          [this, id, number, held, offer, epoch = epoch_](const base::Result<void>& verdict) {
-                            const base::Handle over = std::move(gossip_verifications_.extract(id).mapped());
-                            const auto alive = lifetime_.Watch();
-                            if (auto tell = std::exchange(*offer, nullptr))
-                              tell(verdict);  // gossip must have it before it can be refused
-                            if (verdict && !alive.expired()) KeepVerified(number, held, epoch);
-                          });
+  gossip_verifications_[id] = crypto_.VerifyBlock(
+      config_.channel, number, held, [this, id, number, held, offer, epoch = epoch_](const base::Result<void>& result) {
+        const base::Handle finished = std::move(gossip_verifications_.extract(id).mapped());
+        const auto alive = lifetime_.Watch();
+        if (auto callback = std::exchange(*offer, nullptr))
+          // Gossip must have the block before Observers::refused can report it.
+          callback(result);
+        if (result && !alive.expired()) KeepVerified(number, held, epoch);
+      });
   return base::Handle([offer = std::move(offer)] { *offer = nullptr; });
 }
 
@@ -86,7 +86,7 @@ BlockCommitter::Candidate* BlockCommitter::Place(std::uint64_t number, msp::Bloc
     return &*equal;
   }
   if (candidates.size() >= config_.max_candidates) {
-    // The first one may be under verification.
+    // The first candidate is never evicted, because it may be under verification.
     const auto unverified = std::find_if(candidates.begin() + 1, candidates.end(), [](const Candidate& candidate) {
       return candidate.origin != BlockOrigin::kGossip;
     });
@@ -131,11 +131,11 @@ void BlockCommitter::StartVerifications() {
   for (auto& [number, candidates] : pending_) {
     if (number - next_ >= config_.max_verifying) return;
     Candidate& candidate = candidates.front();
-    const bool its_turn = number == next_;
-    if (!candidate.verifying && candidate.verified_under != epoch_ && (its_turn || !candidate.verify_at_its_turn)) {
+    const bool is_next = number == next_;
+    if (!candidate.verifying && candidate.verified_under != epoch_ && (is_next || !candidate.verify_at_its_turn)) {
       Verify(number, candidate);
     }
-    if (candidate.block.is_config()) return;  // what follows is verified under the configuration that it sets
+    if (candidate.block.is_config()) return;  // Later blocks must wait for the configuration that it sets.
   }
 }
 
@@ -143,26 +143,27 @@ void BlockCommitter::Verify(std::uint64_t number, Candidate& candidate) {
   candidate.verifying = true;
   candidate.verification = crypto_.VerifyBlock(
       config_.channel, number, candidate.block,
-      [this, number, epoch = epoch_](const base::Result<void>& verdict) { Verified(number, epoch, verdict); });
+      [this, number, epoch = epoch_](const base::Result<void>& result) { Verified(number, epoch, result); });
 }
 
-// Only the first candidate of a number is ever under verification, and it stays the first one meanwhile.
-void BlockCommitter::Verified(std::uint64_t number, std::uint64_t epoch, const base::Result<void>& verdict) {
+// Only the first candidate of a number is ever verified here, and it stays the first until the result arrives.
+void BlockCommitter::Verified(std::uint64_t number, std::uint64_t epoch, const base::Result<void>& result) {
   Candidate& candidate = pending_.at(number).front();
   candidate.verifying = false;
-  if (verdict) {
+  if (result) {
     candidate.verified_under = epoch;
   } else if (number == next_ && epoch == epoch_) {
-    Refuse(verdict.error());
+    Refuse(result.error());
   } else {
     candidate.verify_at_its_turn = true;
   }
   Advance();
 }
 
-// What the orderers have signed and yet does not follow our chain would be a fork; the ledger never has to refuse it.
+// Checks that the block follows the chain. A block that the orderers have signed and that does not would be a fork. It
+// is rejected here, so that the ledger never has to reject a block.
 base::Result<void> BlockCommitter::CheckLink(const Candidate& candidate) const {
-  const base::ByteView previous = candidate.block.view()->header.previous_hash;  // it has been verified
+  const base::ByteView previous = candidate.block.view()->header.previous_hash;  // A verified block can be parsed.
   if (previous == last_hash_) return {};
   return base::Fail(ErrorCode::kInvalid, "it follows a block with header hash {}, the chain here ends with {}",
                     base::ToHex(previous), base::ToHex(last_hash_));
@@ -174,7 +175,7 @@ void BlockCommitter::Take(const Candidate& candidate) {
   const auto origin = candidate.origin;
   last_hash_ = candidate.block.hash();
   if (candidate.block.is_config()) configuration_ = number;
-  // All copies are taken: the senders of the other ones need not care any more.
+  // Every source of this number is told of success, whichever copy it offered.
   auto taken = std::move(pending_.extract(number).mapped());
   for (Candidate& copy : taken) {
     pending_bytes_ -= copy.block.size();
@@ -186,7 +187,7 @@ void BlockCommitter::Take(const Candidate& candidate) {
   if (origin != BlockOrigin::kGossip && observers_.verified) observers_.verified(number, block, origin);
 }
 
-// The first candidate of the next number.
+// Rejects the first candidate for the next block number.
 void BlockCommitter::Refuse(const base::Error& error) {
   const auto lowest = pending_.begin();
   Candidate refused = std::move(lowest->second.front());
@@ -201,11 +202,11 @@ void BlockCommitter::Refuse(const base::Error& error) {
   if (refused.origin == BlockOrigin::kGossip && observers_.refused) observers_.refused(next_);
 }
 
-void BlockCommitter::Resolve(Candidate& candidate, const base::Result<void>& verdict) {
+void BlockCommitter::Resolve(Candidate& candidate, const base::Result<void>& result) {
   if (candidate.offers.empty()) return;
-  environment_.executor.Post(lifetime_.Guard([offers = std::move(candidate.offers), verdict]() mutable {
+  environment_.executor.Post(lifetime_.Guard([offers = std::move(candidate.offers), result]() mutable {
     for (const auto& offer : offers) {
-      if (auto done = std::exchange(*offer, nullptr)) done(verdict);
+      if (auto done = std::exchange(*offer, nullptr)) done(result);
     }
   }));
 }

@@ -1,4 +1,6 @@
-// Blocks that arrive in any order, from anybody, become a verified, durable chain.
+// The single entry point for a channel's blocks. It takes them in any order from the ordering service, gossip and state
+// transfer, verifies them, and appends them to the ledger in order. Transactions are validated later, by
+// follower::Follower.
 #pragma once
 
 #include <concepts>
@@ -23,27 +25,32 @@ namespace grapevine::node {
 
 struct BlockCommitterConfig {
   std::string channel;
-  // Blocks this far above the next one are kept until those before them arrive; later ones are refused.
+  // Blocks less than this far above the next one are buffered until their predecessors arrive. Higher ones are refused.
   std::uint64_t window = 200;
-  // Different blocks of one number that are kept: a forged one must not keep the true one away.
+  // This many different blocks with the same number are buffered, so that a forged one cannot keep the real one out.
   std::size_t max_candidates = 3;
-  // The most blocks that are verified at a time, counted from the next one.
+  // Only this many blocks, counted from the next one, are verified at a time.
   std::size_t max_verifying = 8;
-  // Verified blocks whose commit is under way, and their bytes, but one block; the ledger writes those that wait
-  // together.
+  // These limit the verified blocks that the ledger is writing, which it does in groups. One block is always allowed,
+  // whatever its size.
   std::size_t max_commits = 64;
   std::size_t max_commit_bytes = 4UL << 20;
-  // Offered blocks that wait, in bytes; the next one is taken regardless, and so are those that gossip holds anyway.
+  // This limits the bytes of all blocks that are not durable yet. The next block is accepted regardless, and so are
+  // blocks from gossip, which holds them in memory anyway.
   std::size_t max_pending_bytes = 128UL << 20;
 };
 
-// Verifies each block under the configuration that the blocks before it have set and stores it. Several are verified at
-// a time, and what was verified under another configuration than the one in force at its turn is verified again: the
-// configuration only changes when a configuration block is durable, and nothing behind it is taken before. One
-// executor. The ledger and the crypto must outlive it.
+// The sources call Offer. Each block's signatures are verified under the channel configuration that the preceding
+// blocks have set, and the result goes to the source's callback (ledger::BlockSink lists the errors).
+//
+// An epoch is the sequence number of a channel configuration. Several blocks are verified in parallel, and a block is
+// verified again if the epoch has changed by the time it is next. The epoch changes only when a configuration block is
+// durable, and no later block is appended before that. The owner then calls SetEpoch from Observers::committed.
+//
+// ChannelPeer owns it. Use it on one executor. `ledger` and `crypto` must outlive it.
 class BlockCommitter final : public ledger::BlockSink {
  public:
-  // A function of a committed block. It may leave out the last parameter, as in the first release.
+  // The callback for a committed block. It may omit the last parameter, as callbacks for the first release do.
   struct OnCommitted : std::function<void(std::uint64_t number, const base::Bytes& block, bool is_config)> {
     using function::function;
     using function::operator();
@@ -59,13 +66,14 @@ class BlockCommitter final : public ledger::BlockSink {
   };
 
   struct Observers {
-    // A block from outside gossip is the chain's next one, before it is durable: may enter gossip.
+    // Reports that a block that did not come from gossip was verified and is the chain's next one. It is not durable
+    // yet, but may be passed to gossip.
     std::function<void(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin)> verified;
-    // The block is durable and the height includes it. With `is_config`: make its configuration take effect, SetEpoch
-    // included, before returning. May destroy the committer.
+    // Reports that the block is durable and the ledger's height includes it. If `is_config` is set, the callback must
+    // apply the configuration and call SetEpoch before it returns. It may destroy the committer.
     OnCommitted committed;
-    // A block from gossip, verified under an earlier configuration, is not valid under the one in force: the component
-    // that passed it on must take another one of that number.
+    // Reports that a block from gossip, which was accepted earlier, is invalid under the current configuration or does
+    // not follow the chain. Gossip must then accept another block with that number.
     std::function<void(std::uint64_t number)> refused;
   };
 
@@ -75,7 +83,7 @@ class BlockCommitter final : public ledger::BlockSink {
   BlockCommitter(const BlockCommitter&) = delete;
   BlockCommitter& operator=(const BlockCommitter&) = delete;
 
-  // ledger::BlockSink.
+  // These implement ledger::BlockSink.
   std::uint64_t next() const override { return next_; }
   std::uint64_t limit() const override { return next_ + config_.window; }
   std::size_t pending_bytes() const override { return pending_bytes_ + storing_bytes_; }
@@ -85,32 +93,38 @@ class BlockCommitter final : public ledger::BlockSink {
   // or beyond the window.
   bool OfferVerified(std::uint64_t number, base::Bytes block, std::uint64_t epoch);
 
-  // Sets the sequence of the configuration in force.
+  // Sets the sequence number of the current channel configuration.
   void SetEpoch(std::uint64_t epoch) { epoch_ = epoch; }
 
-  // Whether the newest verified block is a configuration block that is not durable yet; none follows it before it is.
+  // Returns whether the newest verified block is a configuration block that is not durable yet. No block follows it
+  // until it is.
   bool is_storing_configuration() const { return configuration_.has_value(); }
 
-  // Holds an error while verified blocks cannot be stored.
+  // Returns an error while verified blocks cannot be stored.
   const base::Result<void>& health() const { return ledger_.health(); }
-  // The newest verdict against a block: which one and why. Others may offer a good copy of it.
+  // Returns which block was last rejected, and why. Another source may still offer a valid copy of it.
   const std::optional<base::Error>& last_refusal() const { return last_refusal_; }
 
  private:
+  // One copy of a block that is not in the chain yet.
   struct Candidate {
     msp::Block block;
     ledger::BlockOrigin origin{};
+    // This is the epoch under which it passed verification, if it has.
     std::optional<std::uint64_t> verified_under;
-    bool verify_at_its_turn = false;  // was refused under a configuration that need not be the one of its turn
+    // It failed verification under a configuration that may not be the one that applies to it, so it is verified again
+    // when it is next.
+    bool verify_at_its_turn = false;
     bool verifying = false;
     base::Handle verification;
-    std::vector<std::shared_ptr<Verdict>> offers;  // callers that wait for the verdict; null inside: forgotten
+    // These are the callbacks of the sources that offered it. One is empty if its handle was destroyed.
+    std::vector<std::shared_ptr<Verdict>> offers;
   };
   using Candidates = std::deque<Candidate>;
 
   base::Handle VerifyAtOnce(std::uint64_t number, msp::Block block, Verdict done);
   bool KeepVerified(std::uint64_t number, msp::Block block, std::uint64_t epoch);
-  // The place for a block of this number: an equal one that is pending already, or a new one. Null if there is none.
+  // Returns the buffered candidate that equals this block, or adds a new one. Returns null if there are too many.
   Candidate* Place(std::uint64_t number, msp::Block block, bool verified);
   void Advance();
   void TakeVerified();
@@ -134,8 +148,8 @@ class BlockCommitter final : public ledger::BlockSink {
   base::Gauge& buffered_;
   std::uint64_t next_;
   std::string last_hash_;                        // header hash of block next_ - 1
-  std::map<std::uint64_t, Candidates> pending_;  // by number, at next_ and above; never empty
-  std::size_t pending_bytes_ = 0;                // in pending_
+  std::map<std::uint64_t, Candidates> pending_;  // by block number, from next_ on; no entry is empty
+  std::size_t pending_bytes_ = 0;                // the size of the blocks in pending_
   std::map<std::uint64_t, base::Handle> gossip_verifications_;
   std::uint64_t last_gossip_verification_ = 0;
   std::uint64_t epoch_ = 0;

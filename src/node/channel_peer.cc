@@ -22,11 +22,11 @@ BlockCommitterConfig WithChannel(BlockCommitterConfig config, const std::string&
   return config;
 }
 
-// The heights that other peers advertise; 0 without such peers.
+// The heights that other peers advertise. Each is 0 if there is no such peer.
 struct ClaimedHeights {
   std::uint64_t greatest = 0;
-  std::uint64_t own_organization = 0;  // the greatest there
-  std::uint64_t half_of_others = 0;    // what at least half of the peers of other organisations have
+  std::uint64_t own_organization = 0;  // the greatest in this peer's organisation
+  std::uint64_t half_of_others = 0;    // what at least half of the peers of other organisations have reached
 };
 
 ClaimedHeights FindClaimedHeights(channel::GossipService& gossip, const std::string& name) {
@@ -135,6 +135,7 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
   WatchSupply();
 }
 
+// Starts the components that monitor whether blocks keep arriving, and that replace a slow or cut-off leader.
 void ChannelPeer::WatchSupply() {
   if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name)) {
     watched_delivery_ = joined->blocks().transfers()->WatchOrderer(
@@ -217,8 +218,8 @@ services::OrderingService ChannelPeer::FindOrderers() const {
           .is_byzantine = sources.consensus_type == "BFT"};
 }
 
-// A node that pulls from an orderer trusts only its own organisation about heights; other nodes have only their peers
-// to go by.
+// Runs the periodic checks of the block sources, and returns their state. A peer that pulls from an orderer believes
+// only the heights of its own organisation. Any other peer has only gossip to go by, and believes all of them.
 Supply ChannelPeer::LookAtSupply() {
   const bool pulls = deliver_ != nullptr;
   const ClaimedHeights claimed = FindClaimedHeights(parts_.gossip, setup_.name);
@@ -241,11 +242,11 @@ void ChannelPeer::LookAtLeader() {
   leader_watch_->Look();
   if (election_->is_leader()) return;
   if (!leader_watch_->has_left_leader()) return deliver_.reset();
-  // While this node may still be elected, it leaves the missing blocks to that term, which pushes them.
+  // While this peer may still be elected, it does not pull for itself: as the leader it would also push the blocks.
   if (!deliver_ && leader_watch_->follows_successor()) StartDelivery(std::nullopt);
 }
 
-// What waiting does not help against. That orderers or peers are down for a while is none of it.
+// Explains why no blocks can arrive, if waiting will not help. Orderers or peers that are merely down do not count.
 std::string ChannelPeer::FindObstacle() const {
   if (is_supplied()) return {};
   const std::string& organization = parts_.gossip.Self().organization;
@@ -285,6 +286,7 @@ base::Handle ChannelPeer::ReadBlocks(std::uint64_t first, std::uint64_t last, st
       std::move(done));
 }
 
+// Hands a newly verified block that did not come by gossip to the components that pass blocks on.
 void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin) {
   if (parts_.arrivals != nullptr && parts_.arrivals->is_read()) {
     parts_.arrivals->Add(setup_.name, number, origin, deliver_ ? deliver_->state().endpoint : base::Endpoint());
@@ -296,7 +298,7 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
   }
   if (channel::Channel* joined = parts_.gossip.FindChannel(setup_.name);
       joined && deliver_ && !election_->is_leader()) {
-    return joined->blocks().Keep(number, block);  // the leader pushes it
+    return joined->blocks().Keep(number, block);  // The leader pushes it.
   }
   if (const auto given = parts_.gossip.GossipBlock(setup_.name, number, block); !given) {
     environment_.log.Warn("block {} of channel {} is not passed on: {}", number, setup_.name, given.error().message);
@@ -306,15 +308,16 @@ void ChannelPeer::PassOn(std::uint64_t number, const msp::Block& block, ledger::
 void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool is_config) {
   if (is_config) {
     if (const auto applied = ApplyConfiguration(block); !applied) {
-      const auto stopped = setup_.stopped;  // destroys this object
+      const auto stopped = setup_.stopped;  // Call a copy, because the callback destroys this object.
       return stopped(base::Wrap(applied.error(), "the configuration of block {} cannot be applied", number).error());
     }
   }
   Advertise();
   if (follower_) follower_->HeightChanged();
-  if (private_data_ && !follower_) private_data_->HeightChanged();  // else when the block is judged
+  // If validation is on, the private data component is told later, when the block has been validated.
+  if (private_data_ && !follower_) private_data_->HeightChanged();
   if (ordered_) ordered_->HeightChanged();
-  const auto committed = setup_.committed;  // may destroy this object
+  const auto committed = setup_.committed;  // Call a copy, because the callback may destroy this object.
   if (committed) committed(number);
 }
 

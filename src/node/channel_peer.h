@@ -1,5 +1,8 @@
-// One channel of a node: blocks from gossip, state transfer and the ordering service become one verified, durable
-// chain.
+// Everything that a peer does for one channel. Blocks from gossip, state transfer and the ordering service are verified
+// and appended to the ledger, then validated, and then served to applications and other peers.
+//
+// Some names here use older terms. "Judged" means validated, the follower is the component that validates blocks and
+// keeps the world state, and "supply" is the flow of new blocks to this peer.
 #pragma once
 
 #include <cstdint>
@@ -35,47 +38,51 @@ class HandOver;
 class LagWatch;
 class LeaderWatch;
 
-// What an applied channel configuration means for the parts of a node.
+// The parts of a channel configuration that gossip and block delivery need.
 struct AppliedConfiguration {
   channel::JoinMessage join;
   delivery::OrdererSources orderers;
-  msp::ChannelConfigPtr config{};  // null: the channel is not offered to other peers in the place of an orderer
+  // If this is null, the channel's blocks are not served to other peers as an orderer would serve them.
+  msp::ChannelConfigPtr config{};
 };
 
-// What a node needs to take part in a channel. The ledger is borrowed, holds at least the genesis block and must
-// outlive the node; the configuration in force at its height has been applied already.
+// What a node needs to take part in a channel. The ledger is borrowed, holds at least the genesis block, and must
+// outlive the node. The caller has already applied the ledger's newest configuration.
 struct ChannelSetup {
-  // Makes the configuration of a committed configuration block take effect (identities and policies first, then TLS
-  // trust) and says what it means. All known identities are validated anew afterwards.
+  // Applies a committed configuration block, first its MSPs and policies and then its TLS roots, and returns the
+  // result. All known identities are validated again afterwards.
   using ApplyConfiguration = std::function<base::Result<AppliedConfiguration>(const base::Bytes& config_block)>;
-  using OnCommitted = std::function<void(std::uint64_t number)>;  // may leave the channel
-  // `apply` has failed for a committed block: instead of trusting whom an earlier configuration names, the node has
-  // left the channel and needs neither its ledger nor its configuration any more.
+  using OnCommitted = std::function<void(std::uint64_t number)>;  // Reports a durable block; may leave the channel.
+  // Reports that `apply` has failed for a committed block. Rather than trust the identities of an outdated
+  // configuration, the node has left the channel, and no longer uses its ledger or configuration.
   using OnStopped = std::function<void(const base::Error& reason)>;
 
   std::string name;
   ledger::Ledger& ledger;
-  AppliedConfiguration configuration;  // in force
+  AppliedConfiguration configuration;  // the current one
   ApplyConfiguration apply;
   OnCommitted committed;
-  // Where pushed private data is kept; borrowed like the ledger. Null: such pushes are refused.
+  // This store holds private data, and is borrowed like the ledger. If it is null, pushed private data is refused.
   base::KeyValueIndex* private_data = nullptr;
-  // Where the world state is kept; borrowed likewise. Null: the node passes blocks on and does not judge transactions.
+  // This folder holds the world state, and is borrowed like the ledger. If it is null, the peer stores and forwards
+  // blocks without validating their transactions.
   follower::StateFolder* state = nullptr;
   OnStopped stopped = {};
-  // Gives private data a chain that was judged elsewhere, if there is no `state`. Valid as long as the channel.
+  // If there is no `state`, this gives the private data component a chain that was validated elsewhere. It must stay
+  // valid for as long as the channel is joined.
   privatedata::GetCommittedChain judged = {};
-  // Lets private data wait for the last job of the channel's previous peer. Pass the same one each time that the
-  // channel is joined in this process; borrowed like the ledger. Null: no such job is running.
+  // Makes the private data store wait for the last job from the previous time that the channel was joined. Pass the
+  // same object each time within a process; it is borrowed like the ledger. Null means that no such job is running.
   std::weak_ptr<const void>* previous_private_store = nullptr;
 };
 
-// Settings of a channel's parts; one value for all channels of a node.
+// The settings of a channel's components. All channels of a node share them.
 struct ChannelPeerConfig {
-  BlockCommitterConfig committer;  // its channel is filled in
+  BlockCommitterConfig committer;  // ChannelPeer fills in the channel's name.
   election::ElectionConfig election;
   statetransfer::StateTransferConfig state;
-  statetransfer::StateTransferLimits state_limits;  // Node sets small_gap_blocks: what gossip can repair itself
+  // Node sets small_gap_blocks to the largest gap that gossip can repair by itself.
+  statetransfer::StateTransferLimits state_limits;
   delivery::DeliverClientConfig deliver;
   std::vector<delivery::OrdererOverride> orderer_overrides;
   privatedata::StoreConfig private_data{};
@@ -85,22 +92,22 @@ struct ChannelPeerConfig {
   SupplyConfig supply{};
 };
 
-// Borrowed; must outlive the channel.
+// The components that a channel uses. They are borrowed and must outlive it.
 struct ChannelPeerParts {
   channel::GossipService& gossip;
   msp::MessageCrypto& crypto;
   delivery::Dialer& orderers;
-  ApplicationServices* services;               // null: nothing is offered to applications
-  base::Bytes identity;                        // own serialised identity
+  ApplicationServices* services;               // serves applications; may be null
+  base::Bytes identity;                        // this peer's serialised identity
   const services::Members* members = nullptr;  // passed to `services`
-  OrdererServices* relay = nullptr;            // null: other peers get nothing in the place of an orderer
-  ArrivalLog* arrivals = nullptr;              // hears of the blocks that gossip has not brought; null: nobody does
+  OrdererServices* relay = nullptr;            // serves blocks to other peers as an orderer would; may be null
+  ArrivalLog* arrivals = nullptr;              // records blocks that did not come by gossip; may be null
 };
 
-// How blocks reach a channel, as measured within the last seconds.
+// Says where a channel's blocks come from and how fast, as measured over the last few seconds.
 struct SupplyStatus {
-  std::uint64_t known_height = 0;      // the height of others, or the own one if that is greater
-  base::Endpoint source{};             // the orderer, or a faster peer that is ahead; empty: none
+  std::uint64_t known_height = 0;      // the height of other peers, or this peer's if that is greater
+  base::Endpoint source{};             // the orderer, or a faster peer that is ahead; empty if there is none
   std::uint64_t bytes_per_second = 0;  // for a peer, this includes its other channels
   std::string trouble{};               // set while the channel is behind and does not advance
 };
@@ -108,23 +115,29 @@ struct SupplyStatus {
 // A channel's status, for `grapevine channel getinfo`, `node status` and tests.
 struct ChannelStatus {
   std::uint64_t height = 0;
-  std::string current_hash;   // raw
-  bool leader = false;        // this node pulls from the ordering service
-  wire::PkiId leader_pki_id;  // empty: unknown
+  std::string current_hash;   // raw bytes
+  bool leader = false;        // This peer is its organisation's leader.
+  wire::PkiId leader_pki_id;  // empty if no leader is known
   std::optional<delivery::DeliverState> deliver;
   statetransfer::StateTransferProgress state_transfer;
-  std::optional<base::Error> trouble;                   // why blocks are not stored at the moment
-  privatedata::StoreUse private_data{};                 // pushed sets that are kept
-  std::uint64_t missing_private_data = 0;               // committed sets that should be here
-  std::string private_data_trouble{};                   // why more may be missing; empty: nothing is wrong
-  std::optional<follower::FollowerStatus> judgement{};  // nothing: transactions are not judged here
-  std::optional<Agreement> agreement{};                 // the last one with another peer about the world state
-  std::string obstacle{};  // why no block can come, and what would help; empty: one can, or it is too early to say
+  std::optional<base::Error> trouble;                   // why blocks cannot be stored at the moment
+  privatedata::StoreUse private_data{};                 // the contents of the transient store
+  std::uint64_t missing_private_data = 0;               // committed private write sets that this peer lacks
+  std::string private_data_trouble{};                   // why more may be missing, or empty
+  std::optional<follower::FollowerStatus> judgement{};  // the state of validation; empty if it is off
+  std::optional<Agreement> agreement{};                 // the last equal comparison of the world state
+  // This says why no block can arrive, and what would help. It is empty if one can, or if it is too early to say.
+  std::string obstacle{};
   SupplyStatus supply{};
   std::string agreement_trouble{};  // See AgreementCheck::trouble.
 };
 
-// One executor; destroying it leaves the ledger as it is and gossip's channel to GossipService::LeaveChannel.
+// Node owns one for each joined channel. The constructor joins the channel's gossip and starts all components, so there
+// is nothing else to call. Errors appear in status(), except that a configuration block that cannot be applied is
+// reported through ChannelSetup::stopped, which must be set.
+//
+// Use it on one executor. Destroying it keeps the ledger, and does not leave the channel's gossip: the owner calls
+// GossipService::LeaveChannel for that.
 class ChannelPeer {
  public:
   ChannelPeer(base::Environment environment, ChannelPeerParts parts, ChannelSetup setup, ChannelPeerConfig config);
@@ -136,23 +149,24 @@ class ChannelPeer {
   const ledger::Ledger& ledger() const { return setup_.ledger; }
   // Tests and embedding programs offer blocks from other sources here.
   ledger::BlockSink& blocks() { return committer_; }
-  // The newest verdict against a block: which one and why. Others may offer a good copy of it.
+  // Returns which block was last rejected, and why. Another source may still offer a valid copy of it.
   const std::optional<base::Error>& last_refusal() const { return committer_.last_refusal(); }
   bool keeps_private_data() const { return private_data_ != nullptr; }
-  // Null if there is no place for it.
+  // These return null if the channel has no store for private data.
   const privatedata::PrivateData* private_data() const { return private_data_.get(); }
   privatedata::PrivateData* private_data() { return private_data_.get(); }
-  // The index of private data was damaged, and has what could be read.
+  // Reports that the private data store was damaged, and now holds only what could be recovered.
   void PrivateDataWasRepaired() {
     if (private_data_) private_data_->StoreWasRepaired();
   }
-  // What Listing asks for.
+  // Returns the progress of validation, from which Listing decides whether discovery may list this peer.
   ChannelProgress progress() const;
-  // Whether new blocks reach this node.
+  // Returns whether new blocks reach this peer.
   bool is_supplied() const { return ordered_ ? ordered_->is_supplied() : supply_->is_supplied(); }
-  // Whether others shall hear how far the blocks are judged, rather than how many are stored.
+  // Sets whether other peers are told the validated height instead of the stored height. Precondition for true:
+  // follower() is not null.
   void AdvertiseJudged(bool judged);
-  // Knows what the blocks mean. Null if nobody here judges them.
+  // Returns the component that validates the blocks and keeps the world state, or null if validation is off.
   follower::Follower* follower() { return follower_.get(); }
   // Reads like Ledger::ReadBlocks. The blocks carry this node's validation results, never another peer's.
   base::Handle ReadBlocks(std::uint64_t first, std::uint64_t last, std::size_t max_bytes,
@@ -163,7 +177,7 @@ class ChannelPeer {
   void Committed(std::uint64_t number, const base::Bytes& block, bool is_config);
   void Advertise();
   base::Result<void> ApplyConfiguration(const base::Bytes& block);
-  // A follower that pulls blocks for itself has no term.
+  // Starts pulling blocks from an orderer. `term` is empty if this peer is not the leader and pulls only for itself.
   void StartDelivery(std::optional<election::Term> term);
   void LookAtLeader();
   void OfferToApplications();
@@ -179,24 +193,24 @@ class ChannelPeer {
   ChannelSetup setup_;
   ChannelPeerConfig config_;
   BlockCommitter committer_;
-  std::unique_ptr<follower::Follower> follower_;  // null: no place for the state
+  std::unique_ptr<follower::Follower> follower_;  // null if validation is off
   base::Handle growth_;
   bool advertises_judged_ = false;
-  std::unique_ptr<AgreementCheck> agreement_;               // likewise
-  std::unique_ptr<privatedata::PrivateData> private_data_;  // null: no place for it
-  std::unique_ptr<HeldPrivateBlocks> private_blocks_;       // null: no private data, or nothing is judged
-  base::Handle offered_;                                    // what is known here, to applications
+  std::unique_ptr<AgreementCheck> agreement_;               // null if validation is off
+  std::unique_ptr<privatedata::PrivateData> private_data_;  // null without a store for private data
+  std::unique_ptr<HeldPrivateBlocks> private_blocks_;       // null without private data or validation
+  base::Handle offered_;                                    // keeps the channel registered with the services
   std::unique_ptr<statetransfer::StateResponder> responder_;
-  std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null: switched off
-  std::unique_ptr<delivery::DeliverClient> deliver_;              // while this node leads, or has left its leader
-  base::Handle watched_delivery_;  // keeps gossip from fetching what an orderer is sending
+  std::unique_ptr<statetransfer::StateTransfer> state_transfer_;  // null if state transfer is disabled
+  std::unique_ptr<delivery::DeliverClient> deliver_;  // set while this peer leads, or bypasses a slow leader
+  base::Handle watched_delivery_;                     // keeps gossip from fetching what an orderer is sending
   std::unique_ptr<election::LeaderElection> election_;
   std::unique_ptr<HandOver> hand_over_;
   std::unique_ptr<LagWatch> lag_;
   std::unique_ptr<LeaderWatch> leader_watch_;  // null without election
-  std::unique_ptr<OrderedLedger> ordered_;     // null: not offered
+  std::unique_ptr<OrderedLedger> ordered_;     // null unless blocks are served as an orderer would
   base::Handle relayed_;
-  std::unique_ptr<SupplyMonitor> supply_;  // null: ordered_ has its own
+  std::unique_ptr<SupplyMonitor> supply_;  // null if ordered_ is set, which has its own monitor
 };
 
 }  // namespace grapevine::node

@@ -28,10 +28,10 @@ bool Listing::Look(base::SteadyTime now, const std::map<std::string, ChannelProg
 void Listing::Update(base::SteadyTime now, const ChannelProgress& progress, ChannelRecord& channel) const {
   const std::uint64_t before = std::exchange(channel.judged, progress.judged);
   const bool is_healthy = progress.trouble.empty();
-  // Coming further is worth nothing while others have come to another state.
+  // Progress does not count while there is an error, such as a dispute about the state.
   if (is_healthy && (progress.judged > before || progress.judged >= progress.known)) channel.moved = now;
   const bool is_stuck = now - channel.moved >= config_.stuck_after;
-  // A height that has fallen is that of a state which is built anew.
+  // The validated height falls only when the state is being rebuilt.
   const bool stays = channel.is_current && progress.judged >= before;
   const bool is_near = progress.judged > 0 && is_healthy && progress.known <= progress.judged + config_.near_blocks;
   if (is_stuck || !(stays || is_near)) {

@@ -35,7 +35,8 @@ Node::Node(base::Environment environment, NodeParts parts, base::Bytes identity,
 
 void Node::Start() {
   gossip_.Start();
-  // Applications see the signed message that names it, which no other peer may be there to ask for.
+  // Sign an alive message with the endpoint now. Applications get that message from discovery, and without other peers
+  // nothing else would cause it to be signed.
   if (config_.listing.always && !config_.listing.endpoint.empty()) {
     gossip_.membership().UpdateExternalEndpoint(config_.listing.endpoint);
   }
@@ -82,8 +83,8 @@ base::Result<void> Node::JoinChannel(ChannelSetup setup) {
                                                                          .relay = parts_.relay,
                                                                          .arrivals = &arrivals_},
                                                         std::move(setup), config_.channel));
-  // Soon, because it counts from the first look how long a channel is up to date; once for all that are joined
-  // together.
+  // Check soon, because the time for which a channel is up to date counts from its first check. The short delay lets
+  // channels that are joined together share one check.
   if (!config_.listing.endpoint.empty()) {
     next_look_ = environment_.executor.After(config_.listing.interval / 10, [this] { UpdateListing(); });
   }

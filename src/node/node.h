@@ -1,4 +1,5 @@
-// One peer: gossip and its channels.
+// The protocol logic of one peer: its gossip and its joined channels. The same code runs in a real peer (runtime::Peer)
+// and in simulations, which differ only in the environment and the parts that they pass in.
 #pragma once
 
 #include <cstdint>
@@ -22,44 +23,46 @@ namespace grapevine::node {
 struct NodeConfig {
   channel::GossipConfig gossip;
   ChannelPeerConfig channel;
-  // Decides about the external endpoint if it names one; else gossip's configuration does.
+  // If this names an external endpoint, it decides when that is published. Otherwise gossip's configuration does.
   ListingConfig listing{};
 };
 
-// What a node is made from; borrowed, and must outlive it. The same code runs in both worlds.
+// The components that a node uses. They are borrowed and must outlive it.
 struct NodeParts {
   base::Transport& transport;
   base::Server& server;
   msp::MessageCrypto& crypto;
   delivery::Dialer& orderers;
-  ApplicationServices* services = nullptr;  // offers what is judged here; null: nothing is offered
-  OrdererServices* relay = nullptr;         // offers all blocks to other peers; null: likewise
+  ApplicationServices* services = nullptr;  // serves validated data to applications; may be null
+  OrdererServices* relay = nullptr;         // serves blocks to other peers as an orderer would; may be null
 };
 
-// One executor, that of the environment; destroying it stops it.
+// Construct it, call Start, and call JoinChannel for each channel. The node owns the gossip service and one ChannelPeer
+// per channel. Use it only on the executor of `environment`. Destroying it stops it.
 class Node {
  public:
-  // `identity` is the own serialised identity.
+  // `identity` is this peer's serialised identity.
   Node(base::Environment environment, NodeParts parts, base::Bytes identity, NodeConfig config);
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
   void Start();
 
-  // Takes part in a channel. kInvalid if it does already.
+  // Starts taking part in a channel. Returns kInvalid if the channel is already joined.
   base::Result<void> JoinChannel(ChannelSetup setup);
-  // Tells the others and takes no more blocks; the ledger stays. Joining again is possible.
+  // Tells the other peers that this one has left, and takes no more blocks. The ledger is kept, and the channel can be
+  // joined again.
   void LeaveChannel(const std::string& channel);
-  // Null if not joined.
+  // Returns null if the channel is not joined.
   ChannelPeer* FindChannel(const std::string& channel);
   std::vector<std::string> Channels() const;
 
-  // Explains why discovery does not list this peer, for people; empty if it does or if the configuration alone decides
-  // it.
+  // Explains to an operator why the discovery service does not list this peer (see listing.h). It is empty if the peer
+  // is listed, or if the configuration alone decides that.
   const std::string& listing_obstacle() const { return listing_obstacle_; }
   const wire::PkiId& pki_id() const { return gossip_.Self().pki_id; }
   channel::GossipService& gossip() { return gossip_; }
-  // When blocks came to this node and to others.
+  // Returns the component that finds out when blocks arrived at this peer and at others.
   ArrivalSurvey& arrival_survey() { return arrival_survey_; }
 
  private:
