@@ -141,7 +141,7 @@ void OrderingService::Delete(const std::string& channel, Done done) {
 void OrderingService::Order(const base::Bytes& envelope, Chain::Answered answered) {
   auto message = ParseMessage(envelope);
   Chain* chain = message ? Find(message->channel) : nullptr;
-  // Clients choose names and types freely, so only known ones become labels.
+  // Clients can send any channel name and type, so only known ones are used as metric labels.
   const char* type = !message ? "unknown" : message->is_config_update() ? "CONFIG_UPDATE" : "ENDORSER_TRANSACTION";
   auto report = lifetime_.Guard([this, channel = chain != nullptr ? message->channel : "unknown", type,
                                  answered = std::move(answered)](Answer answer) mutable {

@@ -1,4 +1,5 @@
-// An ordering service of one node, for development: its channels, Broadcast and Deliver (docs/protocol/ordering.md).
+// A single-node ordering service for development. It keeps the channels, and serves Broadcast and Deliver
+// (docs/protocol/ordering.md).
 #pragma once
 
 #include <cstdint>
@@ -19,20 +20,23 @@ namespace grapevine::ordering {
 
 struct OrderingConfig {
   SigningIdentity identity;
-  std::string tls_certificate = {};  // PEM; a channel is joined only if its consenter has this key. Empty: any has
+  // A channel is joined only if its consenter has the key of this PEM certificate. If it is empty, that is not checked.
+  std::string tls_certificate = {};
   ChainConfig chain = {};
   delivery::DeliverServiceConfig deliver = {.mutual_tls = false};
 };
 
-// Why a channel was not joined or removed. The message is the whole text of the participation API.
+// Says why a channel was not joined or removed. The message is the complete error text of the channel participation
+// API.
 struct ChannelRefusal {
   enum class Kind : std::uint8_t { kInvalid, kExists, kNotFound, kPending, kDisk };
   Kind kind = Kind::kInvalid;
   std::string message;
 };
 
-// The service belongs to one executor, and serves from Open to destruction. Every `done` runs once, as an event of its
-// own, unless the service is destroyed before.
+// Call Open, which serves the stored channels until the service is destroyed, and then Join for each new channel. The
+// caller owns the service and uses it on one executor. Every `done` runs once, in a later event, with the channel's
+// name or a ChannelRefusal, unless the service is destroyed first.
 class OrderingService {
  public:
   using Done = std::move_only_function<void(std::expected<std::string, ChannelRefusal> channel)>;
@@ -42,7 +46,7 @@ class OrderingService {
   static base::Result<std::unique_ptr<OrderingService>> Open(const base::Environment& environment, base::Server& server,
                                                              LedgerFolder folder, OrderingConfig config);
 
-  // Begins a channel with a genesis block, or with a later configuration block, before which it has no blocks.
+  // Creates a channel from its genesis block, or from a later configuration block, at which the ledger then starts.
   void Join(const msp::Block& block, Done done);
   // Ends the streams of the channel and deletes its ledger.
   void Remove(const std::string& channel, Done done);
