@@ -1,5 +1,8 @@
-// Private data of one channel: what the organisation has a right to is kept, fetched if it is missing, and given to
-// members of its collection: to some when it is endorsed, to others when they ask for it.
+// The private data of one channel. The peer stores the data of the collections that its organisation is a member of,
+// and fetches what is missing. It pushes data to some members of a collection at endorsement, and serves it to others
+// on request (docs/protocol/private-data.md).
+//
+// A "set" is the private write set of one transaction for one collection.
 #pragma once
 
 #include <chrono>
@@ -30,24 +33,30 @@ namespace grapevine::privatedata {
 
 class AwaitedSets;
 
-// Borrowed; must outlive the channel, and the ledger and the index also the workers' jobs.
+// The components that private data uses. They are borrowed and must outlive it. The ledger and the index must also
+// outlive the workers' jobs.
 struct PrivateDataParts {
   channel::GossipService& gossip;
   msp::MessageCrypto& crypto;
   const ledger::Ledger& ledger;
-  base::KeyValueIndex& index;  // may be that of other channels too
+  base::KeyValueIndex& index;  // may be shared with other channels
   FindUndefinedCollection is_undefined = {};
-  // What is judged. Empty: pushed sets are kept for the retention, and nothing else is known of private data.
+  // Gives access to the validated chain. If it is empty, pushed sets are only kept in the transient store until their
+  // retention ends; nothing is committed or fetched.
   GetCommittedChain chain = {};
   std::weak_ptr<const void>* previous_store = nullptr;  // see SetWriterParts
 };
 
-// One executor; destroying it leaves what is kept as it is, and a later one goes on with it.
+// node::ChannelPeer owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
+// data is committed after its block, in the background, so readers first wait for it with AwaitSettled or
+// AwaitTransaction, or call CheckComplete. Failures of the store appear in health().
+//
+// Use it on one executor. Destroying it keeps the stored data, and a later instance continues with that.
 class PrivateData {
  public:
-  // AwaitSettled waits so long: time for one peer that is silent, and for another one that answers.
+  // AwaitSettled waits at most this long, which allows for one peer that does not answer and a second one that does.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(2);
-  // Listeners wait so long for the missing data of a new block if StoreConfig::pull_time is 0.
+  // Event listeners wait this long for the missing data of a new block if StoreConfig::pull_time is 0.
   static constexpr base::Duration kDefaultListenerWait = std::chrono::seconds(5);
 
   PrivateData(const base::Environment& environment, PrivateDataParts parts, const std::string& channel,
@@ -96,26 +105,27 @@ class PrivateData {
     writer_.OnChange([this] { changes_.Tell(); });
   }
 
-  // The ledger has grown, or more of its blocks are judged.
+  // Reports that the ledger has grown, or that more of its blocks are validated.
   void HeightChanged() { writer_.SetHeight(ledger_.height()); }
   // Builds these indexes of rich queries in the background, and removes all others. Until the first call the stored
   // ones are kept.
   void KeepIndexes(std::vector<IndexedCollection> indexes) { writer_.KeepIndexes(std::move(indexes)); }
 
-  // Gives others what an endorsed transaction writes, and keeps it until the transaction is committed: see
-  // SetDistributor. `height`: of the chain by which it was simulated.
+  // Pushes an endorsed transaction's private writes to other members of their collections, and keeps them in the
+  // transient store until the transaction is committed. `height` is the ledger height at which it was simulated.
+  // SetDistributor lists the errors.
   base::Handle Distribute(std::string tx_id, std::uint64_t height, std::vector<EndorsedSet> sets,
                           SetDistributor::Done done) {
     return distributor_.Distribute(std::move(tx_id), height, std::move(sets), std::move(done));
   }
 
-  // Returns whether the private data of the blocks below `height` is stored, but for what the other peers were asked
-  // for in vain.
+  // Returns whether the private data of the blocks below `height` is stored, except for sets that other peers were
+  // asked for without success.
   bool IsSettled(std::uint64_t height) const {
     return !collector_ || (gathered_to() >= height && !collector_->IsFetchingBelow(height));
   }
-  // `done` runs once, in a later event, when IsSettled has become true or after kMaxWait. Destroying the handle
-  // suppresses it; the handle may outlive this object.
+  // Calls `done` once, in a later event: at the next change after which IsSettled is true, or after kMaxWait. Check
+  // IsSettled first. Destroying the handle cancels the wait, and the handle may outlive this object.
   base::Handle AwaitSettled(std::uint64_t height, std::function<void()> done) {
     struct Wait {
       base::Handle change;
@@ -123,7 +133,7 @@ class PrivateData {
     };
     auto wait = std::make_unique<Wait>();
     const auto end = [wait = wait.get(), done = std::move(done)] {
-      const auto report = done;  // ending the wait destroys this function
+      const auto report = done;  // Call a copy, because ending the wait destroys this function.
       const Wait ended = std::move(*wait);
       report();
     };
@@ -134,35 +144,37 @@ class PrivateData {
     return base::Handle([wait = std::move(wait)]() mutable { wait.reset(); });
   }
 
-  // Returns how long a listener waits for the data that a new block lacks.
+  // Returns how long an event listener waits for the missing data of a new block.
   base::Duration listener_wait() const {
     return pull_time_ > base::Duration::zero() ? pull_time_ : kDefaultListenerWait;
   }
-  // Returns whether private data of a validated block is still to come: the store has not reached the block, or the
-  // block has lacked a set for less than listener_wait(). OnChange's observer runs when that ends.
+  // Returns whether private data of a validated block is still expected: the store has not processed the block, or a
+  // set of it has been missing for less than listener_wait(). The observer of OnChange runs when that ends.
   bool IsPending(std::uint64_t block) const;
-  // Waits for the store to reach the block, and then up to StoreConfig::pull_time for what the transaction lacks.
-  // Returns nothing if no wait is needed. Otherwise `done` runs once, in a later event. Destroying the handle
-  // suppresses it; the handle may outlive this object.
+  // Waits until the store has processed the block, and then up to StoreConfig::pull_time for the transaction's missing
+  // sets. Returns nullopt if no wait is needed. Otherwise `done` runs once, in a later event. Destroying the handle
+  // cancels the wait, and the handle may outlive this object.
   std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index, std::function<void()> done);
   // Fails with kUnavailable if a query over the collection at this height would lack rows that are still to come.
   base::Result<void> CheckComplete(std::uint64_t height, base::ByteView chaincode, base::ByteView collection) const;
 
-  // What was pushed and is not committed, as far as that is known here.
+  // Returns how much the transient store holds: sets that were pushed and are not known to be committed.
   const StoreUse& use() const { return writer_.use(); }
-  // What is known of committed private data, by collection.
+  // Returns the statistics of committed private data, by collection.
   const CollectionUses& collections() const { return writer_.collections(); }
-  // Blocks below it have been looked at.
+  // Returns the height below which the store has processed all blocks: their sets are stored or noted as missing.
   std::uint64_t gathered_to() const { return writer_.gathered_to(); }
-  // Whether the store is well. What is missing is counted there, too.
+  // Returns the state of the store, including the number of missing sets.
   const StoreHealth& health() const { return writer_.health(); }
-  // The store was damaged, and holds what could be read.
+  // Reports that the store was damaged, and now holds only what could be recovered.
   void StoreWasRepaired() { writer_.Suspect(); }
-  // Runs when what is held, missing or looked at may have changed, as an event of its own. One observer.
+  // Sets the single observer, which runs in a later event when the stored sets, the missing sets or gathered_to() may
+  // have changed.
   void OnChange(std::function<void()> changed) { change_ = changes_.Add(std::move(changed)); }
-  // What is there in detail. Any thread, as long as the index is there.
+  // Returns a reader of the committed private data. Any thread may use it for as long as the index exists.
   CommittedReader reader() const { return reader_; }
-  // These are null if nothing is judged here.
+  // These return null if there is no validated chain. The companion finds the private data that is sent along with
+  // blocks in state transfer, and asked() describes the peers that were asked for missing sets.
   BlockCompanion* companion() { return companion_ ? &*companion_ : nullptr; }
   const AskedPeers* asked() const { return collector_ ? &collector_->asked() : nullptr; }
 
