@@ -23,7 +23,7 @@ using base::Result;
 
 constexpr std::size_t kMaxConfigtxFiles = 50;
 
-// Returns the YAML and JSON files with this name, the least deep first.
+// Returns the YAML and JSON files with this name, those nearest to the project's root first.
 std::vector<std::string> FilesCalled(const ProjectFiles& files, const std::string& stem) {
   std::vector<std::string> paths;
   for (const std::string& path : files.paths) {
@@ -57,7 +57,7 @@ bool IsUnchangedTestNetwork(const Configtx& configtx) {
          std::ranges::all_of(configtx.organizations, [](const auto& one) { return kIds.contains(one.id); });
 }
 
-// The first file is the chosen one.
+// Adds a note that the first file was chosen and the others were not.
 void NoteOtherNetworks(const Words& files, Notes& notes) {
   if (files.size() < 2) return;
   notes.push_back(fmt::format("GUESS: {} is the network. `grapevine dev init --force --from FILE` takes another: {}.",
@@ -66,11 +66,12 @@ void NoteOtherNetworks(const Words& files, Notes& notes) {
 
 struct ConfigtxChoice {
   std::vector<Configtx> networks;  // the most likely first
-  std::vector<Configtx> later;     // files without profiles
+  std::vector<Configtx> later;     // files without profiles, which may define organisations that are added later
   Notes notes;
 };
 
-// Returns the best tier at which a script gives the file to configtxgen.
+// Returns how directly a script passes the file to configtxgen, as the tier of the best such command; kDistant if none
+// does.
 Rank TierOfUse(const Evidence& evidence, const std::string& file) {
   for (const ScriptCommand& command : evidence.commands) {
     if (command.words[0] != "configtxgen") continue;
@@ -83,7 +84,8 @@ Rank TierOfUse(const Evidence& evidence, const std::string& file) {
   return Rank::kDistant;
 }
 
-// Lowers the rank of all that lies nearer to another network's configtx.yaml than to the chosen one.
+// Demotes all evidence from files that are nearer to another network's configtx.yaml than to the chosen one, which is
+// the first.
 void SetOtherNetworksAside(const std::vector<Configtx>& networks, Evidence& evidence) {
   const auto weigh = [&](auto& list) {
     for (auto& one : list) {
@@ -190,8 +192,8 @@ FoundNetwork TestNetwork(const Evidence& evidence) {
   return network;
 }
 
-// Makes an organisation that no profile has a member where a script adds it. That script is named after the folder of
-// the organisation's configtx.yaml.
+// Adds an organisation that is in no profile to the channels to which a script adds it. That script is named after the
+// folder of the organisation's configtx.yaml.
 void AddToChannels(const Evidence& evidence, FoundOrganization& organization, std::vector<FoundChannel>& channels) {
   const std::size_t notes = organization.notes.size();
   for (const ScriptCommand& command : evidence.commands) {
@@ -248,7 +250,7 @@ Result<FoundNetwork> NetworkOfChoice(const Evidence& evidence, const ConfigtxCho
   return network;
 }
 
-// Files for alternative networks may name a port or a node twice.
+// Makes ports and node names unique, because files for alternative networks may use one twice.
 void ResolveConflicts(FoundNetwork& network) {
   std::set<std::uint16_t> ports;
   std::set<std::string> names;
