@@ -18,7 +18,7 @@ using base::Result;
 
 namespace {
 
-// Copying so many bytes of a value counts as one step.
+// Copying this many bytes of a value counts as one step of an Effort.
 constexpr std::size_t kCopiedInStep = 4;
 
 // Returns the text up to the bracket that closes its first value: Fabric's peers read no further.
@@ -51,8 +51,8 @@ bool DividesByZero(const Condition& condition) {
   return std::ranges::any_of(condition.children, DividesByZero);
 }
 
-// Checks a query that says "allow_fallback": false. CouchDB then wants the index that the query names, or without a
-// name a choice of two, of which the order of keys may be one.
+// Checks a query that says "allow_fallback": false. CouchDB then requires the index that the query names. If it names
+// none, there must be at least two usable indexes, of which the order of keys may be one.
 Result<void> CheckNoFallback(const IndexWish& wish, const Index* chosen, std::size_t choices) {
   if (wish.use.empty()) {
     if (choices > 1) return {};
@@ -211,12 +211,12 @@ Result<void> Find::UseIndex(const Index& index, const FieldRanges& ranges) {
   return {};
 }
 
-// The range leaves out only documents that PlaceOf or the selector would reject.
+// Chooses the index range. It excludes only documents that PlaceOf or the selector would reject.
 void Find::PlanIndexRange(const Index& index, const FieldRanges& ranges, bool sorts) {
   if (keys_.is_empty || keys_.last || !FieldsOfStoredIndex(index.columns)) return;
   // A scan is quicker than looking up all keys, unless a sorted page lets the query end early.
   if (first_values_.empty() && last_values_.empty() && !sorts) return;
-  // Such a query fails at any document, also at one outside of the range.
+  // Such a query must fail on any document, even one outside the range.
   if (DividesByZero(selector_.root())) return;
   const auto edge = [&](std::span<const Value> values, std::optional<FieldRange::Bound> FieldRange::* bound) {
     const bool is_first = bound == &FieldRange::first;
@@ -242,7 +242,8 @@ void Find::BeginIndexRangeAfter(const Place& place) {
     range.first += place.id + '\0';
     return;
   }
-  // A bookmark of another query, or one with a NaN, which is not the same as itself, has no place in the index.
+  // A bookmark has no position in the index if it belongs to another query, or contains a NaN, which is not equal to
+  // itself.
   const bool has_place = place.values.size() == order_.size() &&
                          std::ranges::all_of(place.values, [](const Value& value) { return IsSame(value, value); });
   if (!has_place) return index_range_.reset();

@@ -1,5 +1,5 @@
-// A whole query, as a chaincode passes it to GetQueryResult: CouchDB's request _find, and what a Fabric peer makes of
-// it.
+// A rich query, as a chaincode passes it to GetQueryResult. It is evaluated without CouchDB, but with the results that
+// a Fabric peer would get from CouchDB's _find request.
 #pragma once
 
 #include <cstddef>
@@ -23,10 +23,10 @@
 
 namespace grapevine::query {
 
-// The longest text of a query: some 30,000 hashes in a list.
+// This limits the text of a query. It allows a list of about 30,000 hashes.
 inline constexpr std::size_t kMaxQueryBytes = std::size_t{2} << 20;
 
-// A part of a stored index. An entry of the index is the sort key of a document, followed by the document's key.
+// A range of entries in a stored index. An entry is a document's sort key followed by the document's key.
 struct IndexRange {
   std::vector<std::string> columns;
   std::string first;
@@ -34,45 +34,51 @@ struct IndexRange {
   bool is_descending = false;
 };
 
-// One thread at a time.
+// A parsed and planned query. It is a value that reads no data by itself; use it on one thread at a time.
+//
+// Call Parse, and then read the candidates from index_range() or else from keys(). For each document call Matches and
+// PlaceOf, order the results with IsBefore, and return Extract of each. A Place is a document's position in the result
+// order, and an Effort counts the work done, so that the caller can limit it.
 class Find {
  public:
-  // `bookmark` replaces that of the query, unless it is empty. `indexes` are those that CouchDB would have. What
-  // follows the first JSON value of `query` is ignored. kInvalid with CouchDB's name for the error if CouchDB refuses
-  // the query; kExhausted if it passes a bound.
+  // Parses and plans a query. A non-empty `bookmark` replaces the one in the query. `indexes` are those that CouchDB
+  // would have. Text after the first JSON value is ignored. It fails with kInvalid and CouchDB's name for the error if
+  // CouchDB would refuse the query, and with kExhausted if the query exceeds a limit.
   static base::Result<Find> Parse(base::ByteView query, base::ByteView bookmark, std::span<const Index> indexes = {});
 
   const Selector& selector() const { return selector_; }
   const Collator& collator() const { return collator_; }
-  // Matching documents that are left out: at the beginning, and again behind each bookmark.
+  // Returns how many matching documents to skip, at the start and again after each bookmark.
   std::uint64_t skip() const { return skip_; }
-  // Only what is behind the place that the bookmark names.
+  // These return the bookmark and the position that it encodes. Only documents after that position are results.
   const std::string& bookmark() const { return bookmark_; }
   const std::optional<Place>& after() const { return after_; }
-  // Keys beyond it cannot match, or CouchDB does not look there.
+  // Returns the range of keys to scan. Keys outside it cannot match, or CouchDB would not read them.
   const KeyRange& keys() const { return keys_; }
-  // Returns the entries among which all rows behind the bookmark are; nothing if the query must scan the keys.
+  // Returns the index range that contains all results after the bookmark, or nullopt if the keys must be scanned.
   const std::optional<IndexRange>& index_range() const { return index_range_; }
-  // The fields by which the query sorts, if none of the indexes can. CouchDB refuses it then, unless it has further
-  // indexes.
+  // Returns the query's sort fields if none of the indexes can sort by them. CouchDB refuses such a query, unless it
+  // has further indexes.
   const std::vector<std::string>& missing_index() const { return missing_index_; }
-  // Whether documents need Document::AddVersion.
+  // Returns whether Document::AddVersion must be called on each document first.
   bool needs_version() const { return needs_version_; }
 
-  // Whether the selector wants the document, and a partial index in use holds it. Errors are the selector's.
+  // Returns whether the document matches the selector, and also the filter of a partial index that is in use. The
+  // errors are those of the selector.
   base::Result<bool> Matches(const Document& document, Effort& effort) const;
-  // Counts what PlaceOf and Extract would copy of the document, before they do.
+  // Charges `effort` for what PlaceOf and Extract would copy from the document. Call it before them.
   void SpendOnCopies(const Document& document, Effort& effort) const;
 
-  // Documents come in the order of their keys, bytewise.
+  // Returns whether the results are in the bytewise order of their keys, and so need no sorting.
   bool is_by_key() const { return is_by_key_; }
-  // Returns the place of a document with this key. Nothing if the document is left out: it lacks a field by which the
-  // query sorts, or lies outside of the part of the index that CouchDB reads.
+  // Returns the position of the document with this key. It is nullopt if the document is not a result, because it lacks
+  // a sort field or lies outside the part of the index that CouchDB reads.
   std::optional<Place> PlaceOf(base::ByteView key, const Document& document) const;
-  // Whether a place comes before another one.
+  // Returns whether `a` comes before `b` in the results.
   bool IsBefore(const Place& a, const Place& b, Effort* effort = nullptr) const;
 
-  // What the chaincode gets: sorted JSON with the fields that the query names; `value` itself if that is no JSON.
+  // Returns what the chaincode gets: JSON with sorted members and only the requested fields, or `value` itself if that
+  // is not JSON.
   std::string Extract(const Document& document, base::ByteView value) const;
 
  private:
@@ -86,11 +92,12 @@ class Find {
   void BeginIndexRangeAfter(const Place& place);
 
   Selector selector_;
-  std::optional<Selector> filter_;  // the partial index's
+  std::optional<Selector> filter_;  // the filter of the partial index in use
   Collator collator_;
-  std::vector<FieldPath> order_;  // none: by key
+  std::vector<FieldPath> order_;  // the sort fields; empty to sort by key
   bool has_index_ = false;
-  Value::Array first_values_;  // the part of the index that is read: bounds of its first columns, both included
+  // These are the inclusive bounds of the index's first columns, which delimit the part that is read.
+  Value::Array first_values_;
   Value::Array last_values_;
   bool is_descending_ = false;
   bool is_by_key_ = true;
