@@ -27,26 +27,27 @@ using base::Result;
 namespace {
 
 constexpr int kAcceptsPerEvent = 16;
-constexpr Duration kAcceptPause = 100ms;  // when the process has no descriptors left
-constexpr Duration kRoomPause = 10ms;     // when all places for handshakes are taken, or workers are behind
-// While workers are behind, the timeout of a handshake begins again until the connection is this old.
+constexpr Duration kAcceptPause = 100ms;  // when the process has no file descriptors left
+constexpr Duration kRoomPause = 10ms;     // when too many handshakes are in progress, or workers are behind
+// While workers are behind, a handshake's timeout is restarted until the connection is this old.
 constexpr Duration kMaxBacklogWait = 30s;
 
-// What clients on the same machine can dial when every interface is listened on.
+// Returns a host that clients on this machine can dial, also if the server listens on all interfaces.
 std::string DialableHost(const std::string& host) {
   if (host.empty() || host == "0.0.0.0") return "127.0.0.1";
   if (host == "::") return "[::1]";
   return host.find(':') != std::string::npos ? "[" + host + "]" : host;
 }
 
-// Connections that say nothing must leave descriptors for the ledger and for clients.
+// Limits unfinished handshakes to a quarter of the file descriptors, so that silent connections leave enough for the
+// ledger and for clients.
 std::size_t HandshakeLimit(std::size_t wanted) {
   rlimit descriptors{};
   if (getrlimit(RLIMIT_NOFILE, &descriptors) == 0) wanted = std::min<std::size_t>(wanted, descriptors.rlim_cur / 4);
   return std::max<std::size_t>(wanted, 1);
 }
 
-// One host's half has room for two of the largest messages.
+// One client host may use half of the memory for requests, and that half must hold two messages of the largest size.
 std::shared_ptr<RequestMemory> MemoryFor(const ServerOptions& options) {
   const std::size_t largest = std::min<std::size_t>(options.limits.max_receive_message_bytes, UINT32_MAX);
   return std::make_shared<RequestMemory>(std::max(options.max_request_bytes, 4 * largest));
@@ -133,16 +134,17 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   std::size_t connections() const { return connections_.size() - unauthenticated_.size(); }
 
  private:
-  // A connection from its acceptance on.
+  // The state of a connection from the moment it is accepted.
   struct Entry {
     std::shared_ptr<HttpConnection> connection;
-    std::string client;  // its address
+    std::string client;  // the client's address
     base::SteadyTime accepted_at;
-    Handle timeout;  // until it is ready
-    Handle open;     // set once it is ready: counts its end
+    Handle timeout;  // the handshake timeout
+    Handle open;     // set after the handshake; updates the metrics when it is destroyed
   };
 
-  // Clients that come faster than handshakes are computed wait in the system's queue, where their time does not run.
+  // If clients connect faster than handshakes can be computed, they are left in the kernel's queue, where their
+  // handshake timeout has not started yet.
   void AcceptAvailable() {
     if (buffers_->gate.is_crowded()) return;
     if (buffers_->gate.has_backlog()) return PauseAccepting(kRoomPause);
@@ -167,7 +169,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     watch_->SetInterest(false, false);
     accept_pause_ = loop_.After(pause, [this] { watch_->SetInterest(true, false); });
   }
-  // Whether a new connection needs the place of one whose handshake is not over.
+  // Returns whether a new connection can be accepted only by dropping one that has not finished its handshake.
   bool IsFull() const {
     if (unauthenticated_.empty()) return false;
     return unauthenticated_.size() >= max_unauthenticated_ || connections_.size() >= options_.max_connections;
@@ -252,7 +254,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     found->second.open = Handle([metrics = metrics_] { metrics->ConnectionClosed(); });
     unauthenticated_.erase(id);
   }
-  // A crowd may be accepted before its first messages arrive. Its wait for workers is not the fault of its clients.
+  // Many connections may be accepted before their first messages arrive. If their handshakes then wait for workers,
+  // that is not the clients' fault, so the timeout is restarted.
   void TimedOut(std::uint64_t id) {
     Entry& entry = connections_.at(id);
     if (buffers_->gate.has_backlog() && loop_.Now() - entry.accepted_at < kMaxBacklogWait) {

@@ -1,4 +1,4 @@
-// gRPC server: base::Server over real sockets.
+// The gRPC server, which implements base::Server over TCP or Unix sockets, with or without TLS.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +14,15 @@
 
 namespace grapevine::rpc {
 
-// Belongs to `loop`'s executor. Destroying it closes every connection at once; streams that were handed out hear
-// nothing of it and may be destroyed later.
+// Create it with Listen, and register handlers with ServeStream and ServeUnary; each method is served until its handle
+// is destroyed. To stop gracefully, call Shutdown and destroy the server when that is done.
+//
+// Use it only on the executor of `loop`. Destroying it closes every connection at once. Streams that were passed to
+// handlers get no event about that, and may be destroyed later.
 class GrpcServer final : public base::Server {
  public:
-  // Listens from now on; connections are served as soon as the loop runs. `loop` and `metrics` (optional) must outlive
-  // it. Errors: kInvalid (endpoint), kUnavailable (address in use), kIo.
+  // Starts listening; connections are served once the loop runs. `loop` and the optional `metrics` must outlive the
+  // server. It fails with kInvalid for a malformed address, kUnavailable if the address is in use, and otherwise kIo.
   static base::Result<std::unique_ptr<GrpcServer>> Listen(base::IoLoop& loop, ServerOptions options,
                                                           base::Metrics* metrics = nullptr);
   ~GrpcServer() override;
@@ -28,16 +31,16 @@ class GrpcServer final : public base::Server {
   base::Handle ServeUnary(std::string method, std::function<void(std::unique_ptr<base::UnaryCall>)> handler) override;
   const base::Endpoint& address() const override;
 
-  // `may_come` is asked when a method is called that nobody serves: whether it may be served soon, as while a program
-  // starts. Then the client hears kUnavailable, after which it tries again, instead of kUnimplemented. So it does after
-  // Shutdown.
+  // Sets the test for whether a method without a handler may get one soon, for example during startup. While `may_come`
+  // returns true, and after Shutdown, a call of such a method gets kUnavailable, which clients retry, instead of
+  // kUnimplemented.
   void ExpectMethods(std::function<bool()> may_come);
 
-  // Accepts nobody any more, tells every client to go elsewhere (GOAWAY), and calls `done` when the last stream has
-  // ended and the clients have closed (they get a second for that) or, after closing what is left, when `drain` has
-  // passed. Call it once.
+  // Stops accepting connections and sends GOAWAY to every client. `done` runs when the last stream has ended and the
+  // clients have closed their connections, for which they get one second. After `drain`, the remaining connections are
+  // closed and `done` runs anyway. Call it only once.
   void Shutdown(base::Duration drain, base::Task done);
-  // Connections that are established, and those whose handshake is not over.
+  // These count the established connections, and those that have not finished their handshake.
   std::size_t connections() const;
   std::size_t unauthenticated() const;
 
