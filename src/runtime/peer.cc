@@ -27,10 +27,10 @@ using base::Result;
 
 namespace {
 
-// Clients are given so long to close by themselves when the peer stops.
+// Clients get this long to close their connections when the peer stops.
 constexpr base::Duration kDrain = std::chrono::seconds(2);
 
-// A peer that is up to date has seen the other organisations this long after its start.
+// A peer that is up to date has discovered the other organisations this long after its start.
 constexpr base::Duration kWarmUp = std::chrono::seconds(20);
 
 // The rate limit for log lines about clients that TLS refuses.
@@ -49,7 +49,8 @@ rpc::SessionLimits LimitsOf(const config::Configuration& configuration) {
   return limits;
 }
 
-// The peer's limits are for other peers: no block may be too large to be had from its orderer.
+// The configured limits are meant for other peers. They may only raise the limits for orderers, so that no block is too
+// large to be received from there.
 rpc::SessionLimits OrdererLimitsOf(const config::Configuration& configuration) {
   rpc::SessionLimits limits;
   limits.max_receive_message_bytes = std::max(limits.max_receive_message_bytes, configuration.max_receive_bytes);
@@ -57,8 +58,8 @@ rpc::SessionLimits OrdererLimitsOf(const config::Configuration& configuration) {
   return limits;
 }
 
-// The start of a container is mostly waiting for Docker, so the next one need not wait for its end. Processes that
-// builders start keep their turns.
+// Starting a container mostly means waiting for Docker, so the next launch need not wait for it to finish. Processes
+// that external builders start are still launched one after another.
 chaincode::ChaincodeConfig LaunchingOf(const config::Configuration& configuration) {
   constexpr base::Duration kContainerTurn = std::chrono::milliseconds(100);
   chaincode::ChaincodeConfig launching = node::ToChaincodeSupportConfig(configuration).chaincodes;
@@ -68,7 +69,7 @@ chaincode::ChaincodeConfig LaunchingOf(const config::Configuration& configuratio
   return launching;
 }
 
-// What cannot be used was told when it was read.
+// Invalid proxy settings are ignored here, because they were reported when the configuration was read.
 rpc::ProxyRules ProxiesOf(const config::Configuration& configuration) {
   return rpc::ProxyRules::Parse(configuration.proxy.https_proxy, configuration.proxy.no_proxy)
       .value_or(rpc::ProxyRules());
@@ -179,12 +180,14 @@ Result<void> Peer::OpenChannels() {
   return {};
 }
 
-// Nothing if the one in force stays. Half of a renewal, a key without its certificate or the other way round, is none.
+// Returns the identity in `files`, or nullopt if the current one stays. A new key without its certificate, or the
+// reverse, is not a new identity.
 Result<std::optional<msp::LocalMsp>> Peer::FindNewIdentity(const PeerFiles& files) {
   auto local =
       msp::LoadLocalMsp(files.msp, configuration_.organization, kLocalMspVersion, host_.loop.WallNow(), files.find_key);
   if (!local) {
-    if (local_ && files.msp == files_.msp) return std::nullopt;  // it has expired; what else is renewed is taken up
+    // The MSP folder is unchanged, so the current identity has expired. Other renewed files are still used.
+    if (local_ && files.msp == files_.msp) return std::nullopt;
     return base::Wrap(local.error(), "peer.mspConfigPath '{}' of peer.localMspId '{}'", configuration_.msp_folder,
                       configuration_.organization);
   }
@@ -390,7 +393,8 @@ Result<void> Peer::StartNode() {
                                        hooks_.network ? hooks_.network(parts) : parts, local_->serialized_identity,
                                        std::move(node_config));
   pki_id_ = node_->pki_id();
-  // Durable before anybody hears of it: after a crash the next start must outrank it, whatever the clock says.
+  // The incarnation orders this run's gossip messages after those of earlier runs. It is stored before any peer hears
+  // it, so that the next start after a crash uses a greater one, whatever the clock says.
   const std::uint64_t incarnation = node_->gossip().membership().incarnation();
   const std::uint64_t reserved = std::exchange(reserved_incarnation_, 0);
   if (auto written = incarnation == reserved ? Result<void>() : data_->WriteIncarnation(incarnation); !written) {
@@ -404,7 +408,8 @@ Result<void> Peer::StartNode() {
   return {};
 }
 
-// It grows when an own message of a later incarnation turns up, because the file or the clock was set back.
+// Stores the incarnation if it has grown. That happens when one of this peer's own messages with a later incarnation is
+// received, because the file or the clock was set back.
 void Peer::PersistIncarnation() {
   const std::uint64_t incarnation = node_->gossip().membership().incarnation();
   if (incarnation <= durable_incarnation_) return;
@@ -453,7 +458,7 @@ void Peer::Kill() {
 }
 
 void Peer::Stop(base::Task done) {
-  if (services_) services_->Stop();  // tells listeners while the server shuts down
+  if (services_) services_->Stop();  // This tells event listeners while the server shuts down.
   if (relay_) relay_->Stop();
   EndRenewal();
   membership_changes_.Reset();
@@ -472,7 +477,7 @@ base::Endpoint Peer::external_endpoint() const {
 
 std::string Peer::token_trouble() const { return token_work_ ? token_work_->trouble() : ""; }
 
-// What happens to a channel is in PeerChannels.
+// PeerChannels implements the operations on channels.
 void Peer::JoinChannel(base::Bytes block, Joined done) { channels_->Join(std::move(block), std::move(done)); }
 void Peer::JoinBySnapshot(std::string folder, Joined done) {
   channels_->JoinBySnapshot(std::move(folder), std::move(done));

@@ -1,4 +1,5 @@
-// A peer of the real world: sockets, TLS, X.509 identities and ledgers on disk around a node::Node.
+// A real peer: it surrounds the protocol logic (node::Node, "the node" below) with sockets, TLS, X.509 identities and
+// ledgers on disk. This is the class that a program embeds to run a peer.
 #pragma once
 
 #include <cstdint>
@@ -42,7 +43,7 @@ namespace grapevine::runtime {
 class PeerChannels;
 class TokenWork;
 
-// What the peers of a process share; borrowed, and must outlive them.
+// What the peers of one process share. It is borrowed and must outlive them.
 struct PeerHost {
   base::IoLoop& loop;
   base::Workers& workers;
@@ -50,132 +51,143 @@ struct PeerHost {
   base::LogSink& log;
 };
 
-// A channel's stores, as the hooks of a peer get them. They stay valid until the peer closes its data folder.
+// A channel's stores, as they are passed to PeerHooks. They stay valid until the peer closes its data folder.
 struct ChannelStorage {
   std::string channel;
   base::KeyValueIndex& private_data;
   ledger::BlockReader blocks;
-  std::stop_token stop;  // It is requested when the peer is destroyed.
+  std::stop_token stop;  // A stop is requested when the peer is destroyed.
 };
 
-// Callbacks for demos, tests and shared folders. All optional; called on the executor unless they say otherwise.
+// Optional callbacks for demos, tests, and data folders that are shared with a Fabric peer. They run on the executor
+// unless their comment says otherwise.
 struct PeerHooks {
-  // Puts something between the node and the network. What is returned must live until the peer is stopped.
+  // Wraps the parts through which the node reaches the network. What it returns must live until the peer is stopped.
   std::function<node::NodeParts(node::NodeParts)> network;
-  // Changes what a channel's configuration says: a recorded network runs at other addresses than it names.
+  // Changes a channel's configuration as the node sees it, for example to run a recorded network at other addresses.
   std::function<void(const std::string& channel, node::AppliedConfiguration&)> configuration;
-  // The block is durable. May leave channels, but not stop or destroy the peer.
+  // Reports that a block is durable. It may leave channels, but must not stop or destroy the peer.
   std::function<void(const std::string& channel, std::uint64_t number)> committed;
-  // Changes how the node works, as times that no test waits for.
+  // Changes the node's settings, for example to shorten timeouts that a test cannot wait for.
   std::function<void(node::NodeConfig&)> node_config = {};
-  // Runs on a worker when a channel is joined, once its ledger has begun. An error fails the join.
+  // Runs on a worker when a channel is joined, once its ledger has been created. An error fails the join.
   std::function<base::Result<void>(const ChannelStorage&)> joining = {};
-  // Returns the index through which the channel uses its private data. It must live as long as this hook.
+  // Returns the index through which the channel accesses its private data. The index must live as long as this hook.
   std::function<base::KeyValueIndex*(const ChannelStorage&)> private_data = {};
   // These change how chaincodes are run and how applications are served, as a development network does to observe them.
   std::function<void(chaincode::ChaincodeConfig&)> chaincode_config = {};
   std::function<void(node::MoreServices&)> services_config = {};
-  // Returns a server that stands between the peer's and its services for applications. The peer owns it while it
-  // listens, also while it replaces those services.
+  // Returns a server that wraps the peer's own, and on which the services for applications register. The peer owns it
+  // while it listens, also while it replaces those services.
   std::function<std::unique_ptr<base::Server>(base::Server&)> application_server = {};
 };
 
 struct PeerOptions {
-  // Has passed config::Check. Port 0 in listen_address: any; port 0 in the gossip endpoints: the one listened on.
+  // This must have passed config::Check. Port 0 means any free port in listen_address, and the port that the peer
+  // listens on in the gossip endpoints.
   config::Configuration configuration;
   PeerFiles files;
   PeerHooks hooks;
   std::string log_name = "gossip";    // the root of its loggers (base::Logger::Renamed)
-  std::optional<std::uint64_t> seed;  // seeds its randomness; nothing: the operating system's
-  // Open waits neither for the ledgers, so that each channel is joined when its own is open (OpeningChannels), nor for
-  // the store of private data.
+  std::optional<std::uint64_t> seed;  // If this is empty, the operating system provides the seed.
+  // If this is set, Open waits neither for the ledgers nor for the private data store. Each channel is joined when its
+  // ledger is open (see OpeningChannels).
   bool opens_in_background = false;
 };
 
-// One executor, the loop's. Several peers of a process share a loop and workers; each has its own data folder, port,
-// metrics and randomness. Destroying it is a crash of the peer: nothing is said to anybody, and the ledgers are intact.
+// Call Open, then Start, then JoinChannel for each new channel; channels that were joined earlier resume by themselves.
+// To shut down, call Stop, and destroy the peer after its callback. Destroying a running peer is like a crash: no other
+// peer is told, and the ledgers stay intact.
+//
+// Use it only on the executor of the host's loop. Several peers in a process may share the loop and the workers; each
+// has its own data folder, port, metrics and randomness.
 class Peer {
  public:
   using Joined = std::move_only_function<void(base::Result<std::string> channel)>;
   using Done = std::move_only_function<void(base::Result<void>)>;
 
-  // Opens the data folder with the ledgers of all channels joined earlier, and the port; blocks on the disk. Errors
-  // name the key, file or folder, and what would be right.
+  // Opens the data folder, the ledgers of all channels that were joined earlier, and the port. It blocks on the disk.
+  // An error names the key, file or folder, and the remedy.
   static base::Result<std::unique_ptr<Peer>> Open(PeerHost host, PeerOptions options);
   ~Peer();
   Peer(const Peer&) = delete;
   Peer& operator=(const Peer&) = delete;
 
-  // Takes part in gossip and in every channel; again after Stop or Kill, at the same address.
+  // Starts gossip and all channels. After Stop or Kill, it starts the peer again at the same address.
   base::Result<void> Start();
-  // Ends streams and connections in good order, then calls `done`; the ledgers stay open.
+  // Closes streams and connections gracefully, then calls `done`. The ledgers stay open.
   void Stop(base::Task done);
   // Stops the peer as if its process had died.
   void Kill();
 
-  // Takes part in the channel that begins with `block`: a serialised configuration block, given by an administrator and
-  // trusted. The genesis block, which need not know this peer's organisation, or a later one that does, before which
-  // the ledger is empty. A channel that was left goes on with its ledger. `done` runs once, as an event
-  // of its own, with the channel's name; kInvalid if the block is none of these or if the peer is in the channel
-  // already.
+  // Joins a channel with `block`, a serialised configuration block that comes from an administrator and is trusted. It
+  // may be the genesis block, which need not include this peer's organisation. It may also be a later configuration
+  // block that does include it, and the ledger then starts there. A channel that was left continues with its ledger.
+  //
+  // `done` runs once, in a later event, with the channel's name. It gets kInvalid if the block is unsuitable or the
+  // channel is already joined.
   void JoinChannel(base::Bytes block, Joined done);
-  // Joins a channel by the snapshot in a folder, made by a Fabric peer or this one. The ledger begins behind its last
-  // block, and the folder is not needed afterwards. Takes long. kInvalid also if there is another ledger of the
-  // channel.
+  // Joins a channel from the snapshot in `folder`, which a Fabric or Grapevine peer has made. The ledger starts after
+  // the snapshot's last block, and the folder is not needed afterwards. This takes long. It also fails with kInvalid if
+  // the peer has a different ledger of the channel.
   void JoinBySnapshot(std::string folder, Joined done);
-  // Tells the others; the ledger stays on the disk, and a restart does not join again. kNotFound if not joined.
+  // Leaves a channel and tells the other peers. The ledger stays on disk, but a restart does not join the channel
+  // again. Returns kNotFound if the channel is not joined.
   base::Result<void> LeaveChannel(const std::string& channel);
-  // Leaves a channel without blocking on the disk. `done` runs once, as an event of its own.
+  // Leaves a channel without blocking on the disk. `done` runs once, in a later event.
   void LeaveChannel(const std::string& channel, Done done);
-  // Joined and running, in order of name.
+  // Lists the channels that are joined and running, in order of name.
   std::vector<std::string> Channels() const;
-  // Joined too, but the peer takes no part in them and trusts nobody through them: why, and what would help. A restart
-  // tries again, and so does JoinChannel. Leaving them is possible.
+  // Lists the joined channels that an error has stopped, each with the reason and the remedy. The peer takes no part in
+  // them and trusts no identity through them. A restart or JoinChannel tries again, and they can be left.
   const std::map<std::string, base::Error>& StoppedChannels() const;
-  // Joined too, but their ledgers are not open yet: the peer takes part in each as soon as that is done. In order of
-  // name.
+  // Lists the joined channels whose ledgers are still being opened, in order of name. Each starts when its ledger is
+  // open.
   std::vector<std::string> OpeningChannels() const;
-  // `done` runs once, as an event of its own, when there is none of them any more.
+  // Calls `done` once, in a later event, when OpeningChannels is empty.
   void WhenOpen(base::Task done);
-  // Lists the channels of the Fabric peer that the take-over has left out, each with the reason and the remedy. Joining
-  // a channel takes it off the list, and so does LeaveChannel.
+  // Lists the channels that were left out when a Fabric peer's data was taken over, each with the reason and the
+  // remedy. Joining a channel takes it off the list, and so does LeaveChannel.
   const std::map<std::string, std::string>& LeftOutChannels() const;
   // Lists the channels that `grapevine node pause` keeps closed, in order of name.
   const std::vector<std::string>& PausedChannels() const;
   // Says why a channel whose ledger was rolled back keeps the peer from endorsing. Empty if it does not.
   std::string DescribeRollback(const std::string& channel) const { return client_joins_.resets().Describe(channel); }
-  // Says why other members of a channel refuse the peer's certificates, by the channel's configuration in force.
+  // Says why other members of a channel refuse this peer's certificates under the channel's current configuration.
   std::vector<std::string> CertificateWarnings(const std::string& channel) const;
   // Says which folders should have been deleted at the start, and could not be.
   const std::vector<std::string>& leftovers() const { return data_->leftovers(); }
-  // Null unless joined. Valid until the channel is left.
+  // These return null unless the channel is joined. The ledger is valid until the channel is left.
   ledger::Ledger* FindLedger(const std::string& channel);
   msp::ChannelConfigPtr FindConfig(const std::string& channel) const;
 
-  // Renewed certificates and keys. A TLS certificate serves the connections made from now on. A new enrolment
-  // certificate, or another change in the MSP folder, is another identity: the node within is built anew, as by a
-  // restart of the peer that takes no time. A key or a certificate that is there alone, without the other one, changes
-  // nothing yet. On an error everything stays as it was.
+  // Switches to renewed certificates and keys. A new TLS certificate is used for connections from now on. A new
+  // enrolment certificate, or any other change in the MSP folder, means a new identity: the node is replaced, as if the
+  // peer had restarted instantly. A new key without its certificate, or the reverse, changes nothing yet. After an
+  // error everything stays as it was.
   base::Result<void> Reload(PeerFiles files);
-  // Reloads without disturbing applications: before the node is built anew, proposals and gateway calls in work get
-  // time to end, new ones wait for the new node, and chaincodes keep running. `done` runs once, as an event of its own,
-  // unless Stop, Kill or a later Renew comes before the files are taken up.
+  // Works like Reload, without disturbing applications. Before the node is replaced, proposals and gateway calls in
+  // progress get time to finish. New ones wait for the new node, and chaincodes keep running. `done` runs once, in a
+  // later event, unless Stop, Kill or another Renew is called before the files are in use.
   void Renew(PeerFiles files, Done done);
-  // Does beforehand what Reload would wait for on the disk and on a token: within `done`, neither LoadPeerFiles nor
-  // Reload nor Renew waits for a token. `done` runs once, as an event of its own; after an error Reload can be called
-  // all the same.
+  // Does in advance the work for which Reload would block on the disk or on a PKCS #11 token. Inside `done`, neither
+  // LoadPeerFiles nor Reload nor Renew waits for the token. `done` runs once, in a later event. Reload may be called
+  // even after an error.
   void PrepareReload(Done done);
-  // When a certificate that is there already begins to be valid, which Reload then takes up. Nothing if there is none.
+  // Returns when an enrolment certificate that is present but not yet valid becomes valid, if there is one. Reload
+  // switches to it from then on.
   const std::optional<base::WallTime>& next_identity_from() const { return next_identity_from_; }
 
-  // These let a caller copy or replace the data of a running peer, whose clients stay connected and whose chaincodes
-  // keep running. The caller takes them in this order.
-  // New proposals and gateway calls wait. `idle` runs once, as an event, when those in work have ended or had their
-  // time.
+  // The next five methods let a caller copy or replace the data of a running peer, while its clients stay connected and
+  // its chaincodes keep running. Call them in this order.
+  //
+  // Makes new proposals and gateway calls wait. `idle` runs once, in a later event, when those in progress have
+  // finished or their grace period is over.
   void HoldCalls(base::Task idle);
-  // Stops the node within. The caller then lets the loop turn until the workers have reported all jobs.
+  // Stops the node. The caller must then run the loop until all worker jobs have completed.
   void Suspend();
-  // Blocks on the disk. The loop must not turn until Resume has succeeded, or the peer is destroyed.
+  // Closes the stores, and blocks on the disk. The loop must not run again until Resume has succeeded or the peer is
+  // destroyed.
   void CloseDataFolder();
   base::Result<void> Resume();
   void ReleaseCalls();
@@ -184,37 +196,38 @@ class Peer {
 
   bool running() const { return node_ != nullptr; }
   ChaincodeHost& chaincode_host() { return *chaincode_host_; }
-  // Null unless running; another one after Reload.
+  // Returns null unless the peer is running. Reload may replace the node.
   node::Node* node() { return node_.get(); }
-  // Where peers of the own organisation reach it, with the real port.
+  // Returns the endpoint at which peers of the same organisation reach this one, with the actual port.
   const base::Endpoint& endpoint() const { return endpoint_; }
-  // Where those of other organisations do, as it is published; empty: hidden from them, or not running.
+  // Returns the endpoint that is published to other organisations. It is empty if the peer is hidden from them or is
+  // not running.
   base::Endpoint external_endpoint() const;
   const config::Configuration& configuration() const { return configuration_; }
   const msp::LocalMsp& identity() const { return *local_; }
-  // Certificates and authorities in use; TLS off: empty.
+  // Returns the TLS certificates and authorities in use. They are empty if TLS is off.
   const TlsMaterial& tls() const { return files_.tls; }
-  // When they expire.
+  // Returns the monitor of the certificates' expiry.
   const CertificateWatch& certificates() const { return certificates_; }
   // Says why keys in a token cannot sign at present; the text is empty if they can, or if there is no token.
   std::string token_trouble() const;
   const wire::PkiId& pki_id() const { return pki_id_; }
-  // Null unless running, or if no chaincode is executed here.
+  // Returns null unless the peer is running and executes chaincodes.
   const node::ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
   base::Metrics& metrics() { return metrics_; }
 
  private:
-  // Lasts from closing the gates to opening both.
+  // The state of a Renew, from closing the two call gates until both are open again.
   struct Renewal {
-    std::map<std::string, std::size_t> known;  // FindKnown before the node was replaced
+    std::map<std::string, std::size_t> known;  // the result of FindKnown before the node was replaced
     base::Handle chaincodes;                   // keeps them running
-    bool is_draining = false;                  // the files are not taken up yet
-    bool is_serving = false;                   // only the gateway's Endorse still waits
+    bool is_draining = false;                  // The new files are not in use yet.
+    bool is_serving = false;                   // Only the gateway's Endorse calls still wait.
     base::Handle look{};
   };
 
   Peer(PeerHost host, PeerOptions options);
-  // Runs a job on the disk, then done(its result), even if the caller stops waiting.
+  // Runs a disk job on a worker, and then passes its result to `then`. It cannot be cancelled by the caller.
   template <typename Job, typename Then>
   void Run(Job job, Then then) {
     workers_.Run(base::WorkKind::kDisk, std::move(job), lifetime_.Guard(std::move(then))).Detach();
@@ -267,11 +280,11 @@ class Peer {
   std::unique_ptr<ChaincodeHost> chaincode_host_;
   ClientJoins client_joins_{host_.loop, *this, log_};
 
-  std::unique_ptr<chaincode::Chaincodes> chaincodes_;  // outlive a node that is built anew
+  std::unique_ptr<chaincode::Chaincodes> chaincodes_;  // They outlive the replacement of the node.
   std::shared_ptr<rpc::WindowBudget> window_budget_;   // shared by all connections
   std::unique_ptr<rpc::GrpcServer> server_;
   std::unique_ptr<base::Server> logged_server_;  // All services get their calls through it.
-  // Both stand between the server and the services for applications. The gateway's Endorse waits at the outer one.
+  // These two can hold back calls to the services for applications. The gateway's Endorse waits at the outer one.
   std::unique_ptr<CallGate> endorse_gate_;
   std::unique_ptr<CallGate> gate_;
   std::unique_ptr<base::Server> application_server_;  // null without its hook
@@ -280,12 +293,12 @@ class Peer {
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<OrdererDialer> orderers_;
   std::unique_ptr<msp::MspMessageCrypto> crypto_;
-  std::unique_ptr<node::ApplicationServices> services_;  // null: transactions are not judged
+  std::unique_ptr<node::ApplicationServices> services_;  // null if validation is off
   std::unique_ptr<node::OrdererServices> relay_;
   std::unique_ptr<node::Node> node_;
   base::Handle membership_changes_;
   std::uint64_t durable_incarnation_ = 0;
-  std::uint64_t reserved_incarnation_ = 0;  // the next node's: durable, and not used yet; 0: none
+  std::uint64_t reserved_incarnation_ = 0;  // stored in advance for the next node; 0 if there is none
   std::stop_source stop_;                   // cancels long jobs
   base::Lifetime lifetime_;
 };
