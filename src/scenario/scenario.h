@@ -1,5 +1,5 @@
-// A scenario: a network, its load, what befalls it, and what must come of it. docs/simulation.md has the format of the
-// files; reader.h reads them.
+// A scenario for the simulator: a network, its load, the faults that occur, and the expected results. It is a plain
+// value. reader.h reads it from a file, whose format is in docs/simulation.md, and run.h runs it.
 #pragma once
 
 #include <cstddef>
@@ -15,14 +15,15 @@ namespace grapevine::scenario {
 
 using namespace std::chrono_literals;  // NOLINT: 1s in the defaults below
 
-// Words that name machines: "org1", "peer0.org1", "leader.org1", "europe", "orderers", "30%" (machines.h).
+// Selects simulated machines by words such as "org1", "peer0.org1", "leader.org1", "europe", "orderers" or "30%"
+// (machines.h).
 using Group = std::vector<std::string>;
 
 // Where the peers of an organisation get their blocks.
 enum class Supply {
-  kLeader,    // an elected leader pulls them from the ordering service, gossip brings them to the others
-  kOrderers,  // every peer pulls them from the ordering service, nobody passes them on
-  kRelays     // the first peers pull them, and are the ordering service of the others
+  kLeader,    // An elected leader pulls them from the ordering service, and gossip brings them to the others.
+  kOrderers,  // Every peer pulls them from the ordering service, and none forwards them.
+  kRelays     // The first `relays` peers pull them, and act as the ordering service for the others.
 };
 
 struct Organization {
@@ -31,7 +32,7 @@ struct Organization {
   Supply supply = Supply::kLeader;
   std::size_t relays = 1;
   config::ConfigValues core{};  // keys of core.yaml, for all its peers
-  bool models_fabric = false;   // its peers follow Fabric's rules for members and state infos
+  bool models_fabric = false;   // Its peers follow Fabric's rules for membership and state infos.
 };
 
 struct Channel {
@@ -44,10 +45,10 @@ struct Region {
   Group members;
 };
 
-// The link between every machine of one group and every machine of another. What is not set stays as it was.
+// Sets the properties of the links between groups of machines. Properties that are not set keep their values.
 struct Link {
-  std::vector<Group> between;  // each with each, in both directions
-  Group from;                  // or one direction only
+  std::vector<Group> between;  // connects each of these groups with each other, in both directions
+  Group from;                  // Alternatively, `from` and `to` set one direction only.
   Group to;
   std::optional<base::Duration> latency;  // one way
   std::optional<base::Duration> jitter;   // on top of the latency; a tenth of it if not set
@@ -56,7 +57,7 @@ struct Link {
   std::optional<bool> connects;  // whether `from` may open connections to `to`
 };
 
-// Machines whose connections to all others share one line.
+// A site whose machines share the bandwidth of one uplink for their connections to all other machines.
 struct Line {
   Group site;
   simulation::LineModel model;
@@ -67,7 +68,7 @@ struct Load {
   std::size_t blocks = 30;
   base::Duration every = 1s;
   std::uint64_t bytes = 20'000;     // transaction bytes per block
-  std::uint64_t private_bytes = 0;  // the least size of the private value that goes with each block
+  std::uint64_t private_bytes = 0;  // the minimum size of the private value that goes with each block
 };
 
 enum class Action {
@@ -91,18 +92,19 @@ enum class Action {
   kSlowProcessor
 };
 
+// A fault or an operator's action, which happens to the machines `who` at the time `at`.
 struct Event {
   Action action = Action::kStop;
   base::Duration at{};
   Group who{};
-  std::optional<base::Duration> lasts{};  // the field `for`; nothing: to the end
-  base::Duration every{};                 // not zero: one after the other, so long apart
+  std::optional<base::Duration> lasts{};  // the field `for`; if empty, it lasts until the end
+  base::Duration every{};                 // if not zero, the machines are affected in turn, this far apart
   base::Duration by{};                    // kSlowDisk, kSlowProcessor, kSlowReader, kClock: how much
-  Group from{};                           // kCut: only from these; empty: from everybody else
+  Group from{};                           // kCut: the machines to cut them off from; if empty, all others
   Link link{};                            // kLink
 };
 
-// A figure (figures.h) must not be greater.
+// Requires that a measured figure (figures.h) is at most `most`.
 struct Expectation {
   std::string figure;
   std::int64_t most = 0;
@@ -116,18 +118,20 @@ struct Scenario {
   std::size_t orderers = 3;
   bool byzantine = false;  // the ordering service is a BFT one
   std::vector<Channel> channels;
-  std::vector<std::string> private_data;  // organisations whose peers get some with each block; none: nothing is judged
+  // The peers of these organisations get private data with each block. If there are none, transactions are not
+  // validated.
+  std::vector<std::string> private_data;
   std::vector<Region> regions;
   std::vector<Link> links;
   std::vector<Line> lines{};
   Load load{};
   std::vector<Event> events;
   std::vector<Expectation> expectations;
-  base::Duration at_least{};       // goes on for so long, also if nothing is left to do
-  base::Duration patience = 2min;  // so long after the last block and event everybody must have everything
+  base::Duration at_least{};       // The run lasts at least this long, even if nothing is left to do.
+  base::Duration patience = 2min;  // All peers must have all data this long after the last block and event.
 };
 
-// Bounds of what one process simulates in reasonable time.
+// Limits a scenario to what one process can simulate in reasonable time.
 struct Limits {
   std::size_t machines = 2000;
   std::size_t blocks = 100'000;
