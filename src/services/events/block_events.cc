@@ -12,7 +12,7 @@ namespace grapevine::services {
 
 namespace {
 
-// The size of the responses that are kept for clients that come a little later than the first.
+// This many bytes of responses are cached, for clients that ask for a block shortly after the first one did.
 constexpr std::size_t kMaxKeptBytes = 32UL << 20;
 
 struct EventMethod {
@@ -28,7 +28,7 @@ constexpr std::array kMethods = {
 constexpr EventMethod kPrivateMethod{"/protos.Deliver/DeliverWithPrivateData", "event/Block", "block_and_pvtdata",
                                      false};
 
-// One channel as one method sends it.
+// Provides the blocks of one channel in the form that one of the methods sends.
 class EventSource : public delivery::DeliverSource {
  public:
   EventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,
@@ -58,7 +58,8 @@ class EventSource : public delivery::DeliverSource {
   std::uint64_t config_sequence() const override { return channel_.config()->sequence(); }
 
  protected:
-  // A response may come from a cache or after a wait, so the dispute is looked at when it is there.
+  // Wraps `done` so that it fails if other peers dispute the block's validation results. The check runs when the
+  // response is ready, because it may come from a cache or after a wait.
   Done<base::Bytes> UnlessDisputed(std::uint64_t number, Done<base::Bytes> done) const {
     return [this, number, done = std::move(done)](base::Result<base::Bytes> response) mutable {
       const auto undisputed = channel_.CheckUndisputed(number);
@@ -73,7 +74,7 @@ class EventSource : public delivery::DeliverSource {
   const EventMethod& method_;
 };
 
-// An event source with private data, in which every reader has its own responses.
+// An event source with private data. Each client gets its own responses, because its rights decide their content.
 class PrivateEventSource final : public EventSource {
  public:
   PrivateEventSource(const base::Environment& environment, BlockResponses& responses, JudgedChannel& channel,

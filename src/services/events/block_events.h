@@ -1,5 +1,5 @@
-// Blocks for applications: /protos.Deliver/Deliver, /protos.Deliver/DeliverFiltered and
-// /protos.Deliver/DeliverWithPrivateData.
+// The peer's Deliver service, which streams validated blocks to applications: /protos.Deliver/Deliver,
+// /protos.Deliver/DeliverFiltered and /protos.Deliver/DeliverWithPrivateData.
 #pragma once
 
 #include <map>
@@ -16,9 +16,12 @@
 
 namespace grapevine::services {
 
-// Serves the methods from construction to destruction. An application may read what the channel's ACLs "event/Block"
-// and "event/FilteredBlock" say, and of private data what its collections admit it to. The limits hold for all
-// together. One executor.
+// Serves the three methods from construction until destruction. node::ApplicationServices owns it, calls AddChannel and
+// RemoveChannel as the peer joins and leaves channels, and calls Stop at shutdown. Use it on one executor.
+//
+// A client must satisfy the channel's ACL "event/Block" or "event/FilteredBlock", and gets only the private data of
+// collections that it is a member of. Errors are sent to the client as the stream's status. The limits in the
+// configuration apply to the three methods together.
 class BlockEvents {
  public:
   // `server` is borrowed and must outlive it.
@@ -27,13 +30,13 @@ class BlockEvents {
   BlockEvents(const BlockEvents&) = delete;
   BlockEvents& operator=(const BlockEvents&) = delete;
 
-  // Starts serving a channel. `channel` and `private_blocks` are borrowed until RemoveChannel or destruction. An
-  // unknown channel is NOT_FOUND; so is one without `private_blocks` for clients that want private data.
+  // Starts serving a channel. `channel` provides its validated blocks; it and `private_blocks` are borrowed until
+  // RemoveChannel or destruction. Clients get NOT_FOUND for a channel that was not added, and also if they ask for
+  // private data and `private_blocks` is null.
   void AddChannel(const std::string& name, JudgedChannel& channel, PrivateBlocks* private_blocks = nullptr);
   // Stops serving a channel. Its listeners get NOT_FOUND.
   void RemoveChannel(const std::string& name);
-  // Tells all clients SERVICE_UNAVAILABLE for as long as this object and the server live. Call it before the server
-  // shuts down.
+  // Answers all current and future clients with SERVICE_UNAVAILABLE. Call it before the server shuts down.
   void Stop() { streams_.Stop(); }
 
  private:
