@@ -1,11 +1,13 @@
-// A simulated world: clock, network and hosts from one seed. The entry point of every test on virtual time.
+// A simulated world: a virtual clock, a network and hosts, all driven by one seed. Every test on virtual time starts
+// here.
 //
 //   World world(seed);
 //   Host& alice = world.AddHost("alice");
 //   ... build a node from alice.environment(), alice.transport(), alice.server() ...
 //   EXPECT_TRUE(world.scheduler().RunUntil([&] { return connected; }, 10s));
 //
-// Equal seeds and equal calls give the same run; scheduler().trace_hash() is its fingerprint.
+// The same seed and the same calls give the same run, and scheduler().trace_hash() is its fingerprint. The test owns
+// the world. Everything runs on the test's thread, and time advances only while the scheduler runs.
 #pragma once
 
 #include <cstdint>
@@ -27,19 +29,19 @@ class World {
   World(const World&) = delete;
   World& operator=(const World&) = delete;
 
-  // `name` is what others dial, with port 7051 (Host::endpoint). Hosts live as long as the world; objects of nodes on
-  // them must be destroyed before it.
+  // Adds a host that others reach at `name` and port 7051 (Host::endpoint). The world owns it. Objects that run on a
+  // host must be destroyed before the world is.
   Host& AddHost(std::string name, HostOptions options = {});
 
   Scheduler& scheduler() { return scheduler_; }
   const Scheduler& scheduler() const { return scheduler_; }
   Network& network() { return network_; }
   const Network& network() const { return network_; }
-  // The source of randomness for decisions of the scenario itself.
+  // Returns the source of randomness for the test's own decisions.
   base::Random& random() { return random_; }
   std::uint64_t seed() const { return seed_; }
 
-  // Runs `task` after `delay` as an event of the world: faults, and what a user does.
+  // Runs `task` after `delay`, on no particular host. Use it for faults and for the actions of users.
   void After(base::Duration delay, base::Task task);
 
  private:
