@@ -24,7 +24,7 @@ std::unexpected<base::Error> Damaged(ByteView key) {
               base::ToHex(key));
 }
 
-std::string EncodeVerdict(const BlockChanges& block) {
+std::string EncodeValidationResults(const BlockChanges& block) {
   std::string encoded;
   ledger::AppendVarint(encoded, block.commit_hash.size());
   encoded += block.commit_hash;
@@ -77,7 +77,7 @@ void AddExpiring(std::uint64_t last_block, const ExpiringKey& key, base::IndexBa
   batch.Put(ExpiryKey(last_block, key), std::move(written_in));
 }
 
-// `savepoint` is the last block of the batch: what expires up to there needs no schedule any more.
+// `savepoint` is the last block of the batch. Keys that expire up to that block need no entry in the expiry schedule.
 void AddBlock(const BlockChanges& block, std::uint64_t savepoint, base::IndexBatch& batch) {
   AddUpdates(block.updates, batch);
   for (const ExpiringKey& key : block.expired) {
@@ -91,10 +91,11 @@ void AddBlock(const BlockChanges& block, std::uint64_t savepoint, base::IndexBat
     AppendHistoryVersion(key, {block.number, entry.transaction});
     batch.Put(std::move(key), {});
   }
-  batch.Put(BlockKey(block.number), EncodeVerdict(block));
+  batch.Put(BlockKey(block.number), EncodeValidationResults(block));
 }
 
-// A store has the height 0 while it takes the parts of a snapshot. `height` is the one after `batch`.
+// Records which namespaces of a snapshot have key metadata. The store's height is 0 during the import; `height` is its
+// height after `batch`.
 Result<void> NoteSnapshotMetadata(const base::KeyValueIndex& index, const UpdateBatch& values, std::uint64_t height,
                                   base::IndexBatch& batch) {
   auto namespaces = ReadNamespacesWithMetadata(index, 0);
@@ -186,7 +187,8 @@ Result<void> StateStore::FinishSnapshot(const Savepoint& savepoint) {
 }
 
 Result<void> StateStore::Clear() {
-  // The format key goes first. The store does not open without it, so a crash cannot make half of it look whole.
+  // The format key is deleted first. The store does not open without it, so after a crash a half-cleared store cannot
+  // be mistaken for a complete one.
   base::IndexBatch batch;
   batch.Delete(std::string(kFormatKey));
   while (!batch.changes.empty()) {
@@ -231,7 +233,7 @@ Result<void> StateStore::Scan(ByteView name_space, ByteView start, ByteView end,
 Result<Savepoint> StateStore::ScanAll(const std::function<bool(ByteView, ByteView, const StoredValue&)>& visit) const {
   std::optional<Savepoint> savepoint;
   std::string damaged;
-  // One call, and so one moment: the savepoint lies behind the values.
+  // A single scan sees a single moment. It includes the savepoint, whose key sorts after all values.
   const auto scanned = index_.ScanFrom({}, kDataKind, [&](ByteView full_key, ByteView value) {
     if (full_key == kSavepointKey) {
       savepoint = DecodeSavepoint(value);
@@ -325,7 +327,7 @@ Result<void> StateStore::HistoryFrom(ByteView name_space, ByteView key, const Ve
                                      const std::function<bool(const Version&)>& visit) const {
   const std::string prefix = HistoryPrefix(name_space, key);
   std::string start = prefix;
-  // The whole history begins with the prefix itself, so that a damaged key there is noticed.
+  // A scan of the whole history starts at the prefix itself, so that a damaged key there is noticed.
   if (newest.block != UINT64_MAX) AppendHistoryVersion(start, newest);
   std::string damaged;
   const auto scanned = index_.ScanFrom(prefix, start, [&](ByteView full_key, ByteView) {

@@ -1,8 +1,9 @@
-// The world state of one channel on disk, with what was judged of each block and the history of the public keys.
+// The world state of one channel on disk, together with each block's validation results and the history of the public
+// keys.
 //
-// How a follower of the ledger uses it: Open; if the savepoint does not belong to the chain (Savepoint), Clear; then
-// take the blocks behind the savepoint in order, ApplyBlock each to a MemoryState that lies over the store, and Write
-// one or several at a time. A crash loses at most what was written without sync: the savepoint tells where to go on.
+// To use it, call Open and ReadSavepoint. If the savepoint is not a block of the chain, call Clear. Then take the
+// blocks after the savepoint in order, apply each with ApplyBlock to a MemoryState on top of the store, and Write them
+// singly or in groups. A crash loses at most the writes without sync, and the savepoint says where to continue.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +21,8 @@
 
 namespace grapevine::state {
 
-// The last block whose changes the state contains. It belongs to a chain that has a block of this number with this
-// header hash; otherwise the state is that of another chain, or of blocks that were lost.
+// The last block whose changes the state contains. If the chain has no block with this number and header hash, the
+// state belongs to another chain, or to blocks that were lost.
 struct Savepoint {
   std::uint64_t block = 0;
   std::string block_hash;
@@ -30,35 +31,35 @@ struct Savepoint {
   friend bool operator==(const Savepoint&, const Savepoint&) = default;
 };
 
-// What the state made of a block: slots 2 and 4 of its metadata.
+// The validation results of a block, which Fabric keeps in slots 2 and 4 of its metadata.
 struct BlockVerdict {
-  std::string codes;        // one byte per transaction
+  std::string codes;        // one validation code per transaction
   std::string commit_hash;  // empty if there is none
 };
 
-// All calls may take long: from a worker job, or at start. Reading: any thread, also while blocks are written, which
-// then are seen completely or not at all by each call. Writing: one thread at a time. kCorrupt says that the state must
-// be built anew from the blocks: Clear.
+// All calls block on the disk, so make them from a worker job or at startup. Any thread may read, also during a write;
+// each call sees a block's changes completely or not at all. Only one thread at a time may write. kCorrupt means that
+// the state must be cleared and rebuilt from the blocks.
 class StateStore final : public StateReader {
  public:
-  // `index` holds nothing else and must outlive the store.
+  // `index` must hold nothing else, and must outlive the store.
   explicit StateStore(base::KeyValueIndex& index) : index_(index) {}
 
-  // Marks an empty index as a state store. Before anything else; kCorrupt if it holds something else, or a state that
-  // was being cleared.
+  // Checks the format, or marks an empty index as a state store. Call it first. It fails with kCorrupt if the index
+  // holds something else, or a state whose clearing or import was interrupted.
   base::Result<void> Open();
-  // Nothing before the first block.
+  // Returns nullopt if no block has been written.
   base::Result<std::optional<Savepoint>> ReadSavepoint() const;
-  // All or none; `blocks` follow the savepoint without gaps. `sync`: they survive a crash once this has succeeded.
-  // After an error it is unknown whether they were written: Open, and go on behind the savepoint. `batch` has further
-  // changes that are written with them, to keys that the store itself does not use.
+  // Writes the blocks' changes atomically. They must follow the savepoint without gaps. With `sync`, they survive a
+  // crash once this has succeeded. After an error it is unknown whether they were written: call Open, and continue
+  // after the savepoint. `batch` may hold further changes to write with them, to keys that the store does not use.
   base::Result<void> Write(std::span<const BlockChanges> blocks, bool sync, base::IndexBatch batch = {});
-  // Adds a part of a snapshot, in any order, to a new store whose state begins with that snapshot instead of block 0.
-  // Before FinishSnapshot they are no state, and the store does not open again.
+  // Adds one part of a snapshot to a new store, whose state then starts from that snapshot instead of block 0. Parts
+  // may come in any order. Until FinishSnapshot the state is incomplete, and the store cannot be opened again.
   base::Result<void> AddSnapshot(const SnapshotPart& part);
-  // All parts are there: durably the state after the block of `savepoint`.
+  // Completes the import, which durably becomes the state after the block of `savepoint`.
   base::Result<void> FinishSnapshot(const Savepoint& savepoint);
-  // Removes everything; then the store is as new.
+  // Removes everything, and leaves an open, empty store.
   base::Result<void> Clear();
 
   base::Result<std::optional<StoredValue>> Get(base::ByteView name_space, base::ByteView key) const override;
@@ -67,23 +68,25 @@ class StateStore final : public StateReader {
   base::Result<std::vector<ExpiringKey>> ExpiringAt(std::uint64_t block) const override;
   base::Result<bool> MayHaveMetadata(base::ByteView name_space) const override;
 
-  // Visits the keys of all namespaces, both ascending, until `visit` returns false. They are those of one moment, even
-  // if blocks are written meanwhile; returns which. kNotFound before the first block. `visit` must not use the store.
+  // Visits all keys in order of namespace and key, and returns the savepoint of the state that it saw. It sees the
+  // state of one moment, even if blocks are written meanwhile. `visit` must not use the store. The result is kNotFound
+  // if no block has been written, and also if `visit` stops the scan by returning false.
   base::Result<Savepoint> ScanAll(
       const std::function<bool(base::ByteView name_space, base::ByteView key, const StoredValue&)>& visit) const;
 
-  // Nothing above the savepoint.
+  // Returns a block's validation results, or nullopt for a block above the savepoint.
   base::Result<std::optional<BlockVerdict>> VerdictOf(std::uint64_t block) const;
-  // Visits the valid transactions that wrote or deleted a public key, newest first, until `visit` returns false. What
-  // they wrote is in their blocks.
+  // Visits the valid transactions that wrote or deleted a public key, newest first, until `visit` returns false. The
+  // values that they wrote are in their blocks.
   base::Result<void> HistoryOf(base::ByteView name_space, base::ByteView key,
                                const std::function<bool(const Version&)>& visit) const;
-  // Visits like HistoryOf, without the transactions that come after `newest`.
+  // Works like HistoryOf, but skips the transactions after `newest`.
   base::Result<void> HistoryFrom(base::ByteView name_space, base::ByteView key, const Version& newest,
                                  const std::function<bool(const Version&)>& visit) const;
 
-  // What came with a snapshot, until `visit` returns false: ids behind `after`, ascending by length, then bytewise;
-  // packages of a chaincode, newest first.
+  // These read what was imported from a snapshot, and the scans stop when `visit` returns false. Transaction ids are
+  // visited after `after`, ordered by length and then bytewise. A chaincode's collection configurations are visited
+  // newest first.
   base::Result<bool> HasSnapshotId(base::ByteView transaction_id) const;
   base::Result<void> ScanSnapshotIds(base::ByteView after, const std::function<bool(base::ByteView id)>& visit) const;
   base::Result<void> ScanSnapshotCollections(base::ByteView chaincode,
