@@ -13,19 +13,19 @@ using comm::ReceivedMessagePtr;
 
 namespace {
 
-// The members are looked at again at most so often, however many heights they advertise.
-constexpr base::Duration kLookInterval = std::chrono::milliseconds(250);
-// The sink is looked at again after this time when it has no room and no verdict is awaited that would tell.
+// The members' heights are checked at most this often, however many updates arrive.
+constexpr base::Duration kMinHeightCheckInterval = std::chrono::milliseconds(250);
+// The transfer tries again after this time if the sink is full and no pending result would wake it.
 constexpr base::Duration kRoomPause = std::chrono::milliseconds(10);
 // A block that the sink has not taken is offered again after this time.
 constexpr base::Duration kOfferPause = std::chrono::milliseconds(100);
-// More blocks are never asked for at once: the responder's limit is its own configuration, and this its default.
+// A request never asks for more blocks than this. Each responder has its own configured limit, and this is the default.
 constexpr std::uint64_t kMaxRangeBlocks = 11;
 // Verifying and storing a range takes at least this long, so more ranges per round trip would be of no use.
 constexpr base::Duration kShortestRangeTime = std::chrono::milliseconds(1);
-// Below this round trip, TCP evens out the shares of connections within a few seconds.
+// Below this round-trip time, TCP evens out the bandwidth of competing connections within a few seconds.
 constexpr base::Duration kUnfairRoundTrip = std::chrono::milliseconds(100);
-// A member counts as lacking what it said it lacks for this many check intervals.
+// That a member lacks certain blocks is remembered for this many check intervals.
 constexpr int kMemoryIntervals = 10;
 
 constexpr char kLeftOut[] = "the peer left it out of its answer";
@@ -59,51 +59,52 @@ StateTransfer::StateTransfer(base::Environment environment, StateTransferParts p
   if (channel::Channel* joined = parts_.gossip.FindChannel(channel_)) {
     transfers_ = joined->blocks().transfers();
     observers_.push_back(joined->OnPeerHeight([this](const wire::PkiId&, std::uint64_t height) {
-      if (height > parts_.blocks.next()) LookSoon();
+      if (height > parts_.blocks.next()) CheckSoon();
     }));
   } else {
     transfers_ = std::make_shared<gossip::TransferWatch>(environment_.executor, parts_.gossip.comm(),
                                                          [](const comm::Arrival&) { return false; });
   }
-  observers_.push_back(parts_.gossip.membership().OnChange([this] { LookSoon(); }));
+  observers_.push_back(parts_.gossip.membership().OnChange([this] { CheckSoon(); }));
   observers_.push_back(parts_.gossip.comm().OnPresumedDead([this](const wire::PkiId& peer) {
-    Forsake(peer);
+    AbandonRequestsTo(peer);
     Step();
   }));
-  LookRegularly();
-  LookSoon();
+  CheckPeriodically();
+  CheckSoon();
 }
 
-// ---- Knowing that this node is behind
+// ---- Noticing that this peer is behind
 
-void StateTransfer::LookSoon() {
-  if (std::exchange(look_armed_, true)) return;
-  const base::Duration since = environment_.executor.Now() - last_look_;
-  look_ = environment_.executor.After(last_look_ == base::SteadyTime() ? base::Duration() : kLookInterval - since,
-                                      [this] { Look(); });
+void StateTransfer::CheckSoon() {
+  if (std::exchange(check_armed_, true)) return;
+  const base::Duration since = environment_.executor.Now() - last_check_;
+  check_ = environment_.executor.After(
+      last_check_ == base::SteadyTime() ? base::Duration() : kMinHeightCheckInterval - since,
+      [this] { CheckHeights(); });
 }
 
-void StateTransfer::LookRegularly() {
-  regular_look_ = environment_.executor.After(config_.check_interval, [this] {
-    LookRegularly();
-    resting_ = false;
-    Look();
+void StateTransfer::CheckPeriodically() {
+  periodic_check_ = environment_.executor.After(config_.check_interval, [this] {
+    CheckPeriodically();
+    has_given_up_ = false;
+    CheckHeights();
   });
 }
 
-void StateTransfer::Look() {
-  look_armed_ = false;
-  look_.Reset();
-  last_look_ = environment_.executor.Now();
+void StateTransfer::CheckHeights() {
+  check_armed_ = false;
+  check_.Reset();
+  last_check_ = environment_.executor.Now();
   sources_.Update(parts_.gossip.PeersOfChannel(channel_));
   std::set<wire::PkiId> gone;
   for (const auto& [nonce, request] : requests_) {
     if (!sources_.Contains(request.peer)) gone.insert(request.peer);
   }
-  for (const wire::PkiId& peer : gone) Forsake(peer);
+  for (const wire::PkiId& peer : gone) AbandonRequestsTo(peer);
   const std::uint64_t next = parts_.blocks.next();
   goal_ = std::min(goal_, sources_.highest());  // the peer that had more may be gone
-  if (!resting_ && sources_.highest() > next) {
+  if (!has_given_up_ && sources_.highest() > next) {
     if (active() || sources_.highest() - next > limits_.small_gap_blocks) {
       Begin();
     } else {
@@ -113,13 +114,13 @@ void StateTransfer::Look() {
   Step();
 }
 
-// Blocks that are on their way by gossip need not be asked for, as long as there is progress.
+// Leaves a small gap to gossip for as long as the ledger grows or blocks are arriving.
 void StateTransfer::WaitForGossip() {
   if (std::exchange(waiting_for_gossip_, true)) return;
   gossip_wait_ = environment_.executor.After(limits_.small_gap_wait, [this, before = parts_.blocks.next()] {
     waiting_for_gossip_ = false;
     const std::uint64_t next = parts_.blocks.next();
-    if (resting_ || active() || sources_.highest() <= next) return;
+    if (has_given_up_ || active() || sources_.highest() <= next) return;
     if (next != before || ShouldWait()) return WaitForGossip();
     Begin();
     Step();
@@ -133,23 +134,23 @@ void StateTransfer::Begin() {
                           sources_.highest());
     plan_.Restart(next);
     offered_.clear();
-    put_off_.clear();
-    troubles_.clear();
+    postponed_.clear();
+    failures_.clear();
     far_budgets_.clear();
     budget_ = gossip::RequestBudget(limits_.first_request_blocks);
   }
   goal_ = sources_.highest();
 }
 
-// Gives up until the next regular look: asking again now would get no better answer.
+// Gives up until the next periodic check, because asking again now would get no better answer.
 void StateTransfer::GiveUp(std::uint64_t number) {
   if (log_limit_.Allow()) {
     environment_.log.Warn(
         "channel {}: block {} did not come in {} attempts, at last because {}; trying again within {} s", channel_,
-        number, config_.max_retries + 1, troubles_[number].cause,
+        number, config_.max_retries + 1, failures_[number].cause,
         std::chrono::duration_cast<std::chrono::seconds>(config_.check_interval).count());
   }
-  resting_ = true;
+  has_given_up_ = true;
   goal_ = 0;
   for (const auto& [nonce, request] : requests_) sources_.Released(request.peer);
   requests_.clear();
@@ -160,7 +161,7 @@ void StateTransfer::GiveUp(std::uint64_t number) {
 void StateTransfer::Step() {
   const std::uint64_t next = parts_.blocks.next();
   plan_.Advance(next);
-  troubles_.erase(troubles_.begin(), troubles_.lower_bound(next));
+  failures_.erase(failures_.begin(), failures_.lower_bound(next));
   std::erase_if(late_, [next](const auto& late) { return late.second.range.last < next; });
   if (goal_ != 0 && !active()) {
     environment_.log.Info("channel {}: at height {}, no known peer has more", channel_, next);
@@ -168,9 +169,9 @@ void StateTransfer::Step() {
   }
   step_.Reset();
   step_at_ = base::SteadyTime::max();
-  while (!put_off_.empty() && *put_off_.begin() < parts_.blocks.limit())
-    Offer(put_off_.extract(put_off_.begin()).value());
-  if (!put_off_.empty()) StepLater(kOfferPause);
+  while (!postponed_.empty() && *postponed_.begin() < parts_.blocks.limit())
+    Offer(postponed_.extract(postponed_.begin()).value());
+  if (!postponed_.empty()) StepLater(kOfferPause);
   while (active() && AskForMore()) {
   }
 }
@@ -195,11 +196,11 @@ std::size_t StateTransfer::MaxRequests() const {
   return std::max(limits_.max_requests, std::min(per_round_trip, limits_.max_far_requests));
 }
 
-// Connections on a far line get very unequal shares of it, and all blocks wait for the range of the slowest one. So
-// each far peer has a budget of its own as well.
+// Connections over a long-distance link get very unequal shares of its bandwidth, and all blocks wait for the range of
+// the slowest one. Each distant peer therefore has a budget of its own as well.
 std::uint64_t StateTransfer::MaxRangeBlocksOf(const Sources::Choice& source) {
   const wire::PkiId& peer = *source.peer.pki_id;
-  // The distance is unknown until a stream is open, and that of the last answer is the best guess.
+  // The round-trip time is unknown until a stream is open. That of the last response is then the best guess.
   const base::Duration measured = parts_.gossip.comm().RoundTrip(peer);
   if ((measured > base::Duration::zero() ? measured : round_trip_) < kUnfairRoundTrip) return source.max_blocks;
   return far_budgets_.try_emplace(peer, limits_.first_request_blocks).first->second.items() / limits_.max_requests + 1;
@@ -221,7 +222,7 @@ void StateTransfer::Measure(const Request& request, std::uint64_t blocks, std::u
   budget_.Answered(request.mark, blocks, bytes, now, round_trip_);
   const auto far = far_budgets_.find(request.peer);
   if (far == far_budgets_.end() || request.source_mark.sent != request.mark.sent) return;
-  // Half as many round trips keep the connection busy, and shorten the wait for the last range.
+  // A budget for half as many round trips still keeps the connection busy, and shortens the wait for the last range.
   far->second.Answered(request.source_mark, blocks, bytes, now, round_trip_ / 2);
 }
 
@@ -231,9 +232,10 @@ std::uint64_t StateTransfer::BlocksInFlight() const {
   return blocks;
 }
 
-// Blocks that gossip has brought are not asked for.
+// Returns the number below which blocks may be requested now. It stops at the first block that gossip already holds.
 std::uint64_t StateTransfer::EndOfWanted() const {
-  // A far line holds more blocks than the sink takes. That bound moves by whole ranges, or requests would become small.
+  // Filling a long-distance link takes more blocks than the sink accepts, so the limit is raised. It moves by whole
+  // ranges, because requests would otherwise become small.
   const std::uint64_t limit = std::min(goal_, parts_.blocks.limit());
   const std::uint64_t far_limit = (limit / kMaxRangeBlocks + MaxRequests() - limits_.max_requests) * kMaxRangeBlocks;
   const std::uint64_t end = std::clamp(far_limit, limit, goal_);
@@ -241,23 +243,24 @@ std::uint64_t StateTransfer::EndOfWanted() const {
   return joined == nullptr ? end : std::min(end, joined->blocks().NextHeld(parts_.blocks.next()));
 }
 
-// Whether the next blocks are arriving by gossip, from an orderer, or in a late answer.
+// Returns whether the next blocks are already arriving by gossip, from an orderer, or in a late response.
 bool StateTransfer::ShouldWait() {
   return transfers_->ShouldWait(comm::Cargo::kStateResponse) ||
          std::ranges::any_of(late_, [this](const auto& late) { return transfers_->IsWaitingFor(late.second.peer); });
 }
 
-// Blocks may be larger than was expected, and what waits for the next one makes no room before it has come.
+// Returns whether the range fits the memory limit. With no request in flight, the next block may always be requested:
+// blocks can be larger than expected, and those that wait for it free no memory until it has arrived.
 bool StateTransfer::HasRoomFor(const BlockRange& range) const {
   const std::uint64_t blocks = range.size() + BlocksInFlight();
-  const std::size_t pending = parts_.blocks.pending_bytes() + put_off_.size() * budget_.item_bytes();
+  const std::size_t pending = parts_.blocks.pending_bytes() + postponed_.size() * budget_.item_bytes();
   return pending + blocks * budget_.item_bytes() <= limits_.max_pending_bytes ||
          (requests_.empty() && (pending == 0 || range.first == parts_.blocks.next()));
 }
 
-// Sends one request, if there is something to ask for, room for the answer, and a peer to ask.
+// Sends one request and returns true if blocks are missing, their response fits in memory, and a peer can be asked.
 bool StateTransfer::AskForMore() {
-  // How large blocks are must be known before several answers may come at once.
+  // Only one request is sent until the size of the blocks is known.
   if (requests_.size() >= (budget_.item_bytes() == 0 ? 1 : MaxRequests())) return false;
   if (BlocksInFlight() >= budget_.items()) return false;
   const auto range = plan_.Next(EndOfWanted(), MaxRangeBlocks());
@@ -269,20 +272,20 @@ bool StateTransfer::AskForMore() {
     StepLater(gossip::TransferWatch::kLookInterval);
     return false;
   }
-  const Trouble& trouble = troubles_[range->first];
-  if (trouble.attempts > config_.max_retries) {
+  const Failures& failures = failures_[range->first];
+  if (failures.attempts > config_.max_retries) {
     GiveUp(range->first);
     return false;
   }
   const base::SteadyTime now = environment_.executor.Now();
-  const auto choice = sources_.Choose(range->first, trouble.sources, now, [this](const wire::PkiId& peer) {
+  const auto choice = sources_.Choose(range->first, failures.sources, now, [this](const wire::PkiId& peer) {
     return transfers_->IsOccupied(peer) || HasEnoughRequests(peer);
   });
   if (!choice) {
     if (const auto free = sources_.FreeAt(range->first, now)) {
       StepLater(*free > now ? *free - now : gossip::TransferWatch::kLookInterval);
     }
-    return false;  // else a peer that has the block must come
+    return false;  // Without a timer, this waits until a peer that has the block appears.
   }
   const std::uint64_t last = std::min({range->last, choice->height - 1, range->first + MaxRangeBlocksOf(*choice) - 1});
   Ask({range->first, last}, choice->peer);
@@ -346,22 +349,23 @@ void StateTransfer::Answered(const ReceivedMessagePtr& message) {
   if (found == requests_.end()) return Refuse("nonce");
   if (found->second.peer != sender.pki_id) return Refuse("sender");
   if (std::exchange(found->second.answered, true)) return Refuse("duplicate");
-  // Readers of the channel count only. Under the configuration of this moment, therefore asked anew each time; the
-  // crypto remembers the signature.
+  // Only readers of the channel may respond. The policy is evaluated for each response, because the configuration may
+  // have changed; the signature check is cached.
   found->second.step =
       parts_.crypto.VerifyByChannel(channel_, sender.identity, sender.evidence_signature, sender.evidence_payload,
-                                    [this, nonce, message](const Result<void>& verdict) {
-                                      Checked(nonce, message, verdict);
+                                    [this, nonce, message](const Result<void>& result) {
+                                      OnSenderChecked(nonce, message, result);
                                       Step();
                                     });
-  // The peer's other answers come behind this one.
+  // The peer's other responses were queued behind this one, so their timeouts start again.
   for (auto& [other, request] : requests_) {
     if (request.peer == sender.pki_id && !request.answered) ReplaceTimeout(other, request);
   }
 }
 
-void StateTransfer::Checked(std::uint64_t nonce, const ReceivedMessagePtr& message, const Result<void>& verdict) {
-  if (!verdict && verdict.error().code != ErrorCode::kExhausted) {
+void StateTransfer::OnSenderChecked(std::uint64_t nonce, const ReceivedMessagePtr& message,
+                                    const Result<void>& result) {
+  if (!result && result.error().code != ErrorCode::kExhausted) {
     Refuse("not_reader");
     return NoAnswer(nonce, "not_reader");
   }
@@ -369,7 +373,7 @@ void StateTransfer::Checked(std::uint64_t nonce, const ReceivedMessagePtr& messa
   if (done.empty()) return;
   const Request& request = done.mapped();
   sources_.Released(request.peer);
-  if (!verdict) {  // this node's crypto has no room, which is not the peer's fault
+  if (!result) {  // This peer's verification queue is full, which is not the sender's fault.
     Refuse("busy");
     for (std::uint64_t number = request.range.first; number <= request.range.last; ++number) plan_.Return(number);
     return;
@@ -393,8 +397,9 @@ void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse
       received_bytes_.Add(payload.block.size());
       bytes += payload.block.size();
       for (const base::Bytes& private_data : payload.private_data) bytes += private_data.size();
-      if (payload.number < parts_.blocks.next()) continue;  // came by gossip meanwhile
-      offered_.insert_or_assign(payload.number, Offered{.source = request.peer, .block = payload.block, .verdict = {}});
+      if (payload.number < parts_.blocks.next()) continue;  // It has arrived by gossip in the meantime.
+      offered_.insert_or_assign(payload.number,
+                                Offered{.source = request.peer, .block = payload.block, .verification = {}});
       Offer(payload.number);
     }
   }
@@ -413,8 +418,9 @@ void StateTransfer::TakeBlocks(const Request& request, const wire::StateResponse
   }
 }
 
-// What is left out at the end is legal, answers are shortened. What is left out at the beginning the peer does not
-// have: its chain began with a snapshot. A hole between is its fault.
+// Puts the blocks that a response lacks back into the plan. Blocks missing at the end are legal, because responders
+// shorten responses. Blocks missing at the beginning mean that the responder joined from a later snapshot. A gap in the
+// middle counts as a failure of the responder.
 void StateTransfer::ReturnMissing(const Request& request, const std::set<std::uint64_t>& received) {
   const auto [first, last] = request.range;
   const std::uint64_t lowest = received.empty() ? last + 1 : *received.begin();
@@ -450,8 +456,8 @@ void StateTransfer::NoAnswer(std::uint64_t nonce, const char* reason) {
   }
 }
 
-// The peer is gone: its answers are not waited for.
-void StateTransfer::Forsake(const wire::PkiId& peer) {
+// Stops waiting for responses from a peer that has died or left the channel.
+void StateTransfer::AbandonRequestsTo(const wire::PkiId& peer) {
   std::vector<std::uint64_t> nonces;
   for (const auto& [nonce, request] : requests_) {
     if (request.peer == peer && !request.answered) nonces.push_back(nonce);
@@ -462,23 +468,23 @@ void StateTransfer::Forsake(const wire::PkiId& peer) {
 void StateTransfer::AskElsewhere(std::uint64_t number, const wire::PkiId& source, const char* cause) {
   sources_.Failed(source, environment_.executor.Now());
   if (number < parts_.blocks.next()) return;
-  Trouble& trouble = troubles_[number];
-  ++trouble.attempts;
-  trouble.cause = cause;
-  trouble.sources.insert(source);
+  Failures& failures = failures_[number];
+  ++failures.attempts;
+  failures.cause = cause;
+  failures.sources.insert(source);
   plan_.Return(number);
 }
 
-// ---- Verdicts
+// ---- Passing blocks to the sink
 
-// Many ranges were requested as small ones, and may turn out to be large. The last blocks are then asked for again
-// later.
+// Many ranges may have been requested in the belief that blocks are small. If they turn out to be large, the highest
+// blocks are dropped here and requested again later.
 void StateTransfer::DropExcess() {
   std::size_t bytes = 0;
   std::erase_if(offered_, [&](const auto& offered) {
     bytes += offered.second.block.size();
     if (bytes <= limits_.max_requests * limits_.max_answer_bytes || offered.first <= parts_.blocks.next()) return false;
-    put_off_.erase(offered.first);
+    postponed_.erase(offered.first);
     plan_.Return(offered.first);
     return true;
   });
@@ -488,29 +494,29 @@ void StateTransfer::Offer(std::uint64_t number) {
   const auto offered = offered_.find(number);
   if (offered == offered_.end()) return;
   if (number >= parts_.blocks.limit()) {
-    put_off_.insert(number);
+    postponed_.insert(number);
     return;
   }
-  offered->second.verdict =
+  offered->second.verification =
       parts_.blocks.Offer(number, offered->second.block, ledger::BlockOrigin::kStateTransfer,
-                          [this, number](const Result<void>& verdict) { Judged(number, verdict); });
+                          [this, number](const Result<void>& result) { OnBlockVerified(number, result); });
 }
 
-void StateTransfer::Judged(std::uint64_t number, const Result<void>& verdict) {
-  const bool postponed = !verdict && verdict.error().code != ErrorCode::kInvalid;
-  if (postponed) {  // no room, or trouble of the own disk: not the peer's fault
-    put_off_.insert(number);
+void StateTransfer::OnBlockVerified(std::uint64_t number, const Result<void>& result) {
+  const bool postponed = !result && result.error().code != ErrorCode::kInvalid;
+  if (postponed) {  // The sink is full or the local disk has failed, which is not the sender's fault.
+    postponed_.insert(number);
     return StepLater(kOfferPause);
   }
-  const auto judged = offered_.extract(number);
-  const wire::PkiId source = judged.mapped().source;
-  if (verdict) {
+  const auto finished = offered_.extract(number);
+  const wire::PkiId source = finished.mapped().source;
+  if (result) {
     sources_.Proved(source);
   } else {
     Refuse("invalid");
     if (log_limit_.Allow()) {
       environment_.log.Warn("channel {}: block {} from {} refused: {}", channel_, number, source.Short(),
-                            verdict.error().message);
+                            result.error().message);
     }
     AskElsewhere(number, source, kGaveInvalid);
     Distrust(source);
@@ -518,7 +524,8 @@ void StateTransfer::Judged(std::uint64_t number, const Result<void>& verdict) {
   Step();
 }
 
-// What else came from there is not waited for: others are asked at once. The sink may take it nevertheless.
+// Requests the other pending blocks from this source again, from other peers. The sink may still accept the first
+// copies.
 void StateTransfer::Distrust(const wire::PkiId& source) {
   for (auto offered = offered_.begin(); offered != offered_.end();) {
     if (offered->second.source != source) {

@@ -1,4 +1,6 @@
-// A node that is behind asks others for the blocks that it lacks (docs/protocol/state-transfer.md#asking).
+// State transfer: a peer whose ledger is behind requests the missing blocks from other peers of the channel
+// (docs/protocol/state-transfer.md#asking). Despite Fabric's name for it, blocks are transferred, not the world state.
+// This is the requesting side; state_responder.h has the answering side.
 #pragma once
 
 #include <cstdint>
@@ -21,25 +23,30 @@
 
 namespace grapevine::statetransfer {
 
-// Borrowed; must outlive what is made from it. The channel is joined.
+// The components that state transfer uses. They are borrowed and must outlive it. `gossip` has joined the channel.
 struct StateTransferParts {
   channel::GossipService& gossip;
-  msp::MessageCrypto& crypto;  // /Channel/Application/Readers judges the peers that answer
+  msp::MessageCrypto& crypto;  // checks responders against /Channel/Application/Readers
   ledger::BlockSink& blocks;
 };
 
-// Where a transfer stands, for metrics, status and tests.
+// The progress of a transfer, for metrics, status reports and tests.
 struct StateTransferProgress {
-  std::uint64_t target = 0;  // highest height that members advertise; 0: nobody
-  std::size_t requests = 0;  // in flight
-  bool active = false;       // behind, and asking
+  std::uint64_t target = 0;  // the greatest height that a member advertises, or 0
+  std::size_t requests = 0;  // the number of requests in flight
+  bool active = false;       // This peer is behind and is requesting blocks.
 };
 
-// The requester of one channel. Beyond Fabric, without change on the wire: the first request leaves within a second of
-// learning that this node is behind; several ranges are in flight to different peers, chosen by height, latency and
-// past success; what is missing from an answer, malformed or refused is asked for again at once elsewhere; an answer
-// counts only from the peer that was asked, for the blocks that it was asked for; memory is bounded by
-// StateTransferLimits. One executor; destroying it stops it.
+// Watches the heights that the channel's members advertise and fetches missing blocks, from construction until
+// destruction. There is nothing to call. Failures are counted and retried, and logged if they persist. Use it on one
+// executor.
+//
+// It uses Fabric's messages unchanged, but differs from Fabric's requester:
+// * The first request is sent within a second of learning that this peer is behind.
+// * Several ranges are requested from different peers at once, chosen by height, latency and past success.
+// * Blocks that are missing from a response, malformed or invalid are requested again at once, from another peer.
+// * A response is accepted only from the peer that was asked, and only for the requested blocks.
+// * Memory is bounded by StateTransferLimits.
 class StateTransfer {
  public:
   StateTransfer(base::Environment environment, StateTransferParts parts, std::string channel,
@@ -52,32 +59,32 @@ class StateTransfer {
   }
 
  private:
-  // One range in flight; by its nonce.
+  // A request for one range of blocks.
   struct Request {
     BlockRange range;
     wire::PkiId peer;
     gossip::RequestBudget::Mark mark;
-    bool answered = false;                      // and the answerer is being checked
-    base::Handle step;                          // the timeout, then the check
-    gossip::RequestBudget::Mark source_mark{};  // in the budget of a far peer
+    bool answered = false;                      // The response has arrived, and its sender is being checked.
+    base::Handle step;                          // first the timeout, then the check of the sender
+    gossip::RequestBudget::Mark source_mark{};  // the same mark in a distant peer's own budget
   };
-  // A block that waits for the sink's verdict.
+  // A received block that waits for the sink to verify it.
   struct Offered {
     wire::PkiId source;
     base::Bytes block;
-    base::Handle verdict;
+    base::Handle verification;
   };
-  // What went wrong with a number.
-  struct Trouble {
+  // The failed attempts to fetch one block.
+  struct Failures {
     std::uint64_t attempts = 0;
     std::set<wire::PkiId> sources;
     const char* cause = "";  // why the last attempt failed
   };
 
   bool active() const { return goal_ > parts_.blocks.next(); }
-  void LookSoon();
-  void Look();
-  void LookRegularly();
+  void CheckSoon();
+  void CheckHeights();
+  void CheckPeriodically();
   void WaitForGossip();
   void Begin();
   void GiveUp(std::uint64_t number);
@@ -97,19 +104,19 @@ class StateTransfer {
   void StepLater(base::Duration delay);
 
   void Answered(const comm::ReceivedMessagePtr& message);
-  void Checked(std::uint64_t nonce, const comm::ReceivedMessagePtr& message, const base::Result<void>& verdict);
+  void OnSenderChecked(std::uint64_t nonce, const comm::ReceivedMessagePtr& message, const base::Result<void>& result);
   void TakeBlocks(const Request& request, const wire::StateResponse& response);
   void ReturnMissing(const Request& request, const std::set<std::uint64_t>& received);
   void TimedOut(std::uint64_t nonce);
   void Revive(std::uint64_t nonce, const wire::PkiId& sender);
   void NoAnswer(std::uint64_t nonce, const char* reason);
-  void Forsake(const wire::PkiId& peer);
+  void AbandonRequestsTo(const wire::PkiId& peer);
   void AskElsewhere(std::uint64_t number, const wire::PkiId& source, const char* cause);
   void ReplaceTimeout(std::uint64_t nonce, Request& request);
 
   void DropExcess();
   void Offer(std::uint64_t number);
-  void Judged(std::uint64_t number, const base::Result<void>& verdict);
+  void OnBlockVerified(std::uint64_t number, const base::Result<void>& result);
   void Distrust(const wire::PkiId& source);
   void Refuse(const char* reason) { CountRefusal(environment_.metrics, kStateResponse, reason); }
 
@@ -125,25 +132,27 @@ class StateTransfer {
   base::LogLimit log_limit_;
 
   Sources sources_;
-  std::shared_ptr<gossip::TransferWatch> transfers_;  // the channel's; null if switched off
+  std::shared_ptr<gossip::TransferWatch> transfers_;  // shared with the channel; null if state transfer is disabled
+  // This limits the blocks in flight, and adapts to the measured rate.
   gossip::RequestBudget budget_;
-  base::Duration round_trip_{};                               // to the peer that gave blocks last
-  std::map<wire::PkiId, gossip::RequestBudget> far_budgets_;  // for each far peer that this transfer has asked
+  base::Duration round_trip_{};                               // to the peer that last sent blocks
+  std::map<wire::PkiId, gossip::RequestBudget> far_budgets_;  // one for each distant peer that this transfer has asked
   BlockPlan plan_;
-  std::uint64_t goal_ = 0;  // the height that is being fetched; 0: none
+  std::uint64_t goal_ = 0;  // the height to reach, or 0 while no transfer is running
+  // This holds the requests in flight, by nonce.
   std::map<std::uint64_t, Request> requests_;
-  std::map<std::uint64_t, Request> late_;     // timed out, by nonce
-  std::map<std::uint64_t, Offered> offered_;  // by number
-  std::set<std::uint64_t> put_off_;           // blocks for which the sink had no room
-  std::map<std::uint64_t, Trouble> troubles_;
+  std::map<std::uint64_t, Request> late_;     // requests that have timed out, by nonce
+  std::map<std::uint64_t, Offered> offered_;  // by block number
+  std::set<std::uint64_t> postponed_;         // blocks that the sink could not take yet
+  std::map<std::uint64_t, Failures> failures_;
 
-  bool look_armed_ = false;
-  base::SteadyTime last_look_;
-  base::Handle look_;
-  base::Handle regular_look_;
-  base::Handle gossip_wait_;  // while gossip may close a small gap by itself
+  bool check_armed_ = false;
+  base::SteadyTime last_check_;
+  base::Handle check_;
+  base::Handle periodic_check_;
+  base::Handle gossip_wait_;  // runs while gossip may close a small gap by itself
   bool waiting_for_gossip_ = false;
-  bool resting_ = false;  // after giving up, until the next regular look
+  bool has_given_up_ = false;  // set by GiveUp, until the next periodic check
   base::Handle step_;
   base::SteadyTime step_at_ = base::SteadyTime::max();
   base::Handle answers_;
