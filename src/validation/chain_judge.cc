@@ -59,8 +59,8 @@ struct ChainJudge::Step {
   const PreparedBlock& prepared;
   std::vector<Code> codes;
   EndorsementJudge endorsements;
-  LegacyJudge legacy;                 // below V2_0
-  msp::ChannelConfigPtr next_config;  // if the block changes it
+  LegacyJudge legacy;                 // used below capability V2_0
+  msp::ChannelConfigPtr next_config;  // set if the block changes the configuration
 };
 
 ChainJudge::ChainJudge(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
@@ -71,7 +71,7 @@ ChainJudge::ChainJudge(const state::StateReader& state, state::StateDatabase dat
 
 void ChainJudge::Use(msp::ChannelConfigPtr config) {
   position_.config = std::move(config);
-  checker_ = SignatureChecker();  // the old one keeps the old configuration
+  checker_ = SignatureChecker();  // The old checker has cached results of the old configuration.
   rules_ = RulesOf(*position_.config);
   const bool is_legacy = rules_ < Rules::kV2_0;
   policies_ = std::make_unique<PolicyResolver>(position_.config,
@@ -80,14 +80,14 @@ void ChainJudge::Use(msp::ChannelConfigPtr config) {
 }
 
 Result<state::BlockChanges> ChainJudge::Judge(const base::Bytes& block) {
-  if (position_.height == 0) return JudgeGenesis(block);
+  if (position_.height == 0) return ValidateGenesis(block);
   auto prepared = PreparedBlock::Parse(block, position_.config);
   if (!prepared) return std::unexpected(prepared.error());
   prepared->CheckSignatures(checker_);
   return Judge(*prepared);
 }
 
-Result<state::BlockChanges> ChainJudge::JudgeGenesis(const base::Bytes& block) {
+Result<state::BlockChanges> ChainJudge::ValidateGenesis(const base::Bytes& block) {
   auto config = msp::ChannelConfig::FromBlock(block);
   if (!config) return std::unexpected(config.error());
   const auto parsed = ParsedBlock::Parse(block);
@@ -106,8 +106,8 @@ Result<state::BlockChanges> ChainJudge::Judge(const PreparedBlock& prepared) {
   Step step(prepared, rules_, state_, *definitions_, *policies_);
   const ParsedBlock& block = step.prepared.block;
   for (std::size_t i = 0; i < step.codes.size(); ++i) {
-    if (auto judged = JudgeTransaction(step, i); !judged) {
-      return base::Wrap(judged.error(), "block {}, transaction {}", number, i);
+    if (auto validated = ValidateTransaction(step, i); !validated) {
+      return base::Wrap(validated.error(), "block {}, transaction {}", number, i);
     }
   }
   if (rules_ >= Rules::kV1_1) MarkDuplicates(block, step.codes);
@@ -118,7 +118,7 @@ Result<state::BlockChanges> ChainJudge::Judge(const PreparedBlock& prepared) {
   return changes;
 }
 
-Result<void> ChainJudge::JudgeTransaction(Step& step, std::size_t index) {
+Result<void> ChainJudge::ValidateTransaction(Step& step, std::size_t index) {
   const Transaction& transaction = step.prepared.block.transactions[index];
   Code& code = step.codes[index];
   const bool has_headers = transaction.form == Code::kValid || transaction.stage != Transaction::Stage::kHeaders;
@@ -148,13 +148,14 @@ Result<void> ChainJudge::JudgeTransaction(Step& step, std::size_t index) {
     code = Code::kValid;
     return {};
   }
-  const auto judged = JudgeEndorserTransaction(step, index);
-  if (!judged) return std::unexpected(judged.error());
-  code = *judged;
+  const auto validated = ValidateEndorserTransaction(step, index);
+  if (!validated) return std::unexpected(validated.error());
+  code = *validated;
   return {};
 }
 
-// The right to make the change was checked by the orderers, whose signatures the block has.
+// Parses the configuration in a CONFIG transaction. Whether the update was authorised is not checked here: the orderers
+// that signed the block have done that.
 Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& transaction) const {
   auto config =
       msp::ChannelConfig::FromEnvelope(position_.config->channel_id(), transaction.data, {&position_.config, 1});
@@ -166,7 +167,7 @@ Result<msp::ChannelConfigPtr> ChainJudge::NextConfiguration(const Transaction& t
   return config;
 }
 
-Result<Code> ChainJudge::JudgeEndorserTransaction(Step& step, std::size_t index) {
+Result<Code> ChainJudge::ValidateEndorserTransaction(Step& step, std::size_t index) {
   const Transaction& transaction = step.prepared.block.transactions[index];
   const auto known = find_id_(transaction.id, position_.height);
   if (!known) return std::unexpected(known.error());
@@ -174,17 +175,17 @@ Result<Code> ChainJudge::JudgeEndorserTransaction(Step& step, std::size_t index)
   if (transaction.form != Code::kValid) return transaction.form;
   if (rules_ < Rules::kV2_0) return step.legacy.Judge(index);
   const ByteView invoked = transaction.chaincode->name;
-  const auto code = JudgeNamespace(step, index, invoked);
+  const auto code = ValidateNamespace(step, index, invoked);
   if (!code || *code != Code::kValid) return code;
   for (const state::NamespaceSet& set : transaction.results->namespaces) {
     if (set.name == invoked || !WritesTo(set)) continue;
-    const auto other = JudgeNamespace(step, index, set.name);
+    const auto other = ValidateNamespace(step, index, set.name);
     if (!other || *other != Code::kValid) return other;
   }
   return Code::kValid;
 }
 
-Result<Code> ChainJudge::JudgeNamespace(Step& step, std::size_t index, ByteView name_space) {
+Result<Code> ChainJudge::ValidateNamespace(Step& step, std::size_t index, ByteView name_space) {
   const auto definition = definitions_->Find(name_space);
   if (!definition) return std::unexpected(definition.error());
   if (*definition == nullptr) return Code::kInvalidChaincode;
@@ -206,10 +207,10 @@ Result<Code> ChainJudge::JudgeNamespace(Step& step, std::size_t index, ByteView 
   return *may_write ? Code::kValid : Code::kEndorsementPolicyFailure;
 }
 
-// Nobody can tell who should have the private data of a collection that does not exist, even if the transaction is not
-// valid.
+// Fails if a transaction, even an invalid one, writes to a collection that does not exist. It would be undefined which
+// peers should have its private data.
 Result<void> ChainJudge::CheckCollections(const ParsedBlock& block) {
-  // The ledger knows the collections of `_lifecycle` under every capability.
+  // The collections of `_lifecycle` count under every capability, as they do in Fabric's ledger.
   ChaincodeDefinitions of_ledger(state_, database_, false);
   ChaincodeDefinitions& definitions = rules_ < Rules::kV2_0 ? of_ledger : *definitions_;
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {

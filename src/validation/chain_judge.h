@@ -1,7 +1,8 @@
-// Judges the transactions of a chain, block after block, as every peer of its channel must: codes, changes of the world
-// state, commit hashes (docs/protocol/validation.md).
+// ChainJudge is the transaction validator of one channel. For each block in order, it computes what every Fabric peer
+// must compute: the validation codes, the changes to the world state, and the commit hash
+// (docs/protocol/validation.md). In names, "judge" means validate.
 //
-// Synchronous and free of side effects: the caller stores what comes out.
+// It is synchronous and writes nothing; the caller stores the results.
 #pragma once
 
 #include <cstdint>
@@ -22,45 +23,50 @@
 
 namespace grapevine::validation {
 
-// Where a chain stands after the blocks that the world state has.
+// The position in the chain up to which the world state has been updated.
 struct ChainPosition {
-  std::uint64_t height = 0;      // number of the next block
-  std::string commit_hash;       // the previous block's; empty if there is none
-  msp::ChannelConfigPtr config;  // in force; null before block 0
+  std::uint64_t height = 0;      // the number of the next block
+  std::string commit_hash;       // the previous block's, or empty if there is none
+  msp::ChannelConfigPtr config;  // the current configuration; null before block 0
 };
 
-// Whether a block below `height` has a transaction of this id (ledger::TransactionId), valid or not.
+// Returns whether a block below `height` has a transaction with this id (ledger::TransactionId), valid or not.
 using FindTransactionId = std::function<base::Result<bool>(base::ByteView id, std::uint64_t height)>;
 
-// The configuration in force, as the world state has it. `relatives`: see ChannelConfig.
+// Returns the channel configuration that is stored in the world state, or kNotFound. MSPs are shared with `relatives`
+// where they are equal.
 base::Result<msp::ChannelConfigPtr> ConfigurationIn(const state::StateReader& state, std::string channel_id,
                                                     msp::ChannelConfig::Relatives relatives = {});
 
-// One thread. What it is given must outlive it.
+// Construct it at the position of the world state. Then call Judge for each block, and apply the returned changes to
+// `state` before the next call. Use it on one thread at a time. `state`, and everything that `find_id` uses, must
+// outlive it.
 class ChainJudge {
  public:
   ChainJudge(const state::StateReader& state, state::StateDatabase database, FindTransactionId find_id,
              ChainPosition position);
 
-  // Judges the next block, whose header and orderers' signatures were verified; block 0 is taken as it is. What it
-  // returns must be in the world state before the next call. After an error nothing has changed here. kInvalid: the
-  // protocol does not define the outcome of this block, so nobody can judge anything behind it; other errors are those
-  // of reading, and trying again may help.
+  // Validates the next block, whose header and orderer signatures the caller has verified. The transaction of block 0
+  // is valid without checks. After an error the position is unchanged.
+  //
+  // kInvalid means that the block's result cannot be determined, so no later block can be validated either: Fabric does
+  // not define it, or it needs Idemix or a validation plugin. Other errors come from reading the state, and a retry may
+  // succeed.
   base::Result<state::BlockChanges> Judge(const base::Bytes& block);
-  // Judges a block whose preparation was done ahead. The preparation is repeated if the configuration has changed
-  // since.
+  // Validates a block that was parsed, and whose signatures were checked, in advance. That work is repeated if the
+  // configuration has changed since.
   base::Result<state::BlockChanges> Judge(const PreparedBlock& block);
 
   const ChainPosition& position() const { return position_; }
 
  private:
-  struct Step;  // one block under judgement
+  struct Step;  // the state of the block that is being validated
 
-  base::Result<state::BlockChanges> JudgeGenesis(const base::Bytes& block);
+  base::Result<state::BlockChanges> ValidateGenesis(const base::Bytes& block);
   base::Result<msp::ChannelConfigPtr> NextConfiguration(const Transaction& transaction) const;
-  base::Result<void> JudgeTransaction(Step& step, std::size_t index);
-  base::Result<Code> JudgeEndorserTransaction(Step& step, std::size_t index);
-  base::Result<Code> JudgeNamespace(Step& step, std::size_t index, base::ByteView name_space);
+  base::Result<void> ValidateTransaction(Step& step, std::size_t index);
+  base::Result<Code> ValidateEndorserTransaction(Step& step, std::size_t index);
+  base::Result<Code> ValidateNamespace(Step& step, std::size_t index, base::ByteView name_space);
   base::Result<void> CheckCollections(const ParsedBlock& block);
   base::Result<state::BlockChanges> Apply(const ParsedBlock& block, const std::vector<Code>& codes);
   void Use(msp::ChannelConfigPtr config);
@@ -70,7 +76,7 @@ class ChainJudge {
   FindTransactionId find_id_;
   ChainPosition position_;
   SignatureChecker checker_;
-  // These follow from the configuration in force.
+  // These are derived from the current configuration.
   Rules rules_ = Rules::kV2_0;
   std::unique_ptr<PolicyResolver> policies_;
   std::unique_ptr<ChaincodeDefinitions> definitions_;
