@@ -67,8 +67,8 @@ void Record::AddArrival(base::Duration time, const Arrival& arrival) {
   if (arrivals_.size() > limits_.max_arrivals) ForgetOldBlocks();
 }
 
-// Forgets a tenth at a time, and whole blocks only, because half of a block's way would mislead. Pages that have them
-// may keep them.
+// Drops about the oldest tenth of the arrivals. It drops all arrivals of a block together, because part of a block's
+// path would mislead. Browsers that already have them may keep them.
 void Record::ForgetOldBlocks() {
   std::set<std::pair<std::size_t, std::uint64_t>> forgotten;
   for (std::size_t i = 0; i <= limits_.max_arrivals / 10; ++i) {

@@ -1,6 +1,7 @@
-// What a network looked like over time: filled from a simulated run or by a running node, shown by the page (page.h).
+// The history of a network, which the web UI shows (page.h). A simulation or a running peer records it.
 //
-// A source says what is so at a moment, as often as it likes; only changes are kept. Texts may come from anybody.
+// The recorder reports the current values as often as it likes, and only changes are kept. Texts may come from other
+// peers, so they must not be trusted.
 #pragma once
 
 #include <cstddef>
@@ -15,12 +16,13 @@
 
 namespace grapevine::view {
 
+// Describes who records the history.
 struct Source {
-  std::string title;         // a simulation's scenario, or the node that tells what it knows
-  bool live = false;         // told by a running node, the first peer that is added
+  std::string title;         // a simulation's scenario, or the name of the recording peer
+  bool live = false;         // A running peer records it, and is the first peer that is added.
   std::uint64_t seed = 0;    // a simulation's seed
   std::string version = {};  // this program's version
-  base::WallTime started{};  // all other times count from here; tells one live record from the next
+  base::WallTime started{};  // All other times count from here. It also tells live records apart.
 };
 
 using PeerIndex = std::size_t;  // in the order of AddPeer
@@ -37,27 +39,29 @@ struct Peer {
   bool operator==(const Peer&) const = default;
 };
 
-enum class PeerState { kUnknown, kAlive, kDead, kStopped, kUnreachable };  // the last: runs, and is cut off
+// kUnreachable means that the peer is running but cut off from the network.
+enum class PeerState { kUnknown, kAlive, kDead, kStopped, kUnreachable };
 
-// How far a peer is in a channel. Height 0: it is not in it.
+// A peer's progress in a channel. A height of 0 means that it has not joined the channel.
 struct Progress {
   std::uint64_t height = 0;
-  std::uint64_t judged = 0;   // blocks whose transactions are judged; 0: not known
-  std::uint64_t missing = 0;  // private data sets that it still looks for
+  std::uint64_t judged = 0;   // the number of validated blocks, or 0 if unknown
+  std::uint64_t missing = 0;  // private write sets that it is still fetching
   bool leader = false;        // pulls from the ordering service for its organisation
   bool operator==(const Progress&) const = default;
 };
 
-// Messages of one type, in total.
+// The total traffic of one message type.
 struct Traffic {
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
   bool operator==(const Traffic&) const = default;
 };
 
-enum class Way { kUnknown, kOrderer, kPush, kPull, kStateTransfer, kGossip };  // the last: pushed or pulled
+// Says how a block reached a peer. kGossip means either push or pull.
+enum class Way { kUnknown, kOrderer, kPush, kPull, kStateTransfer, kGossip };
 
-// A block reaches a peer for the first time.
+// The first arrival of a block at a peer.
 struct Arrival {
   PeerIndex peer = 0;
   std::string channel;
@@ -72,52 +76,56 @@ struct Event {
   std::string text;
   Severity severity = Severity::kInfo;
   PeerIndex peer = kNobody;
-  bool is_fault = false;   // one that the scenario makes: marked on the time line
+  bool is_fault = false;   // A fault that the scenario injects is marked on the timeline.
   base::Duration lasts{};  // a fault's duration
 };
 
-// What a scenario demands, and what became of it.
+// An expectation of a scenario, and whether it was met.
 struct Expectation {
   std::string text;
   bool met = false;
   std::string found = {};  // what was measured
 };
 
-// The limits beyond which old changes are thinned out, and the oldest arrivals and events go.
+// Beyond these limits, old changes are thinned out and the oldest arrivals and events are dropped.
 struct RecordLimits {
   std::size_t max_changes = 400'000;   // per kind
   std::size_t max_arrivals = 600'000;  // blocks times peers
   std::size_t max_events = 20'000;
 };
 
-// Times count from Source::started and do not go back, except for those of arrivals, which may be told late: an earlier
-// one is taken for the last. One thread.
+// The recorder owns it, adds each peer with AddPeer, and reports changes with the other methods. The web UI polls
+// ToJson. Use it on one thread. No method fails.
+//
+// Times count from Source::started, and a time earlier than the latest one is replaced by that. Only arrivals keep
+// their time, because they may be reported late.
 class Record {
  public:
   explicit Record(Source source, RecordLimits limits = {});
 
   PeerIndex AddPeer(Peer peer);
-  // Describes it anew, as after a move to another address.
+  // Replaces a peer's description, for example after it has moved to another address.
   void SetPeer(PeerIndex index, Peer peer);
 
   void SetState(base::Duration time, PeerIndex peer, PeerState state);
   void SetProgress(base::Duration time, PeerIndex peer, const std::string& channel, const Progress& progress);
-  // Whether two peers are connected; a stream has no direction here.
+  // Sets whether two peers are connected. The direction of the stream does not matter here.
   void SetStream(base::Duration time, PeerIndex one, PeerIndex other, bool is_open);
-  // `type`: gossip's names, as data_msg.
+  // Sets the total for one message type. `type` is the type's name in gossip, such as data_msg.
   void SetTraffic(base::Duration time, const std::string& type, const Traffic& total);
   void AddArrival(base::Duration time, const Arrival& arrival);
   void AddEvent(base::Duration time, Event event);
   void SetExpectations(std::vector<Expectation> expectations);
-  // Advances the time; until then everything stays as it was set.
+  // Advances the time without changing any value.
   void Advance(base::Duration time);
 
-  // Returns JSON for the page: everything, or what has changed since an earlier answer, whose "next" is the cursor.
-  // A cursor of another record, or from before something was thinned out, gets everything.
+  // Returns JSON for the web UI. Without a cursor it has everything. With the "next" field of an earlier answer as the
+  // cursor, it has only the changes since. A cursor of another record, or from before data was thinned out, gets
+  // everything.
   std::string ToJson(std::string_view cursor = {}) const;
 
  private:
-  // Texts that are told once; others name their places.
+  // A table of names. Each is sent once, and other entries refer to it by its index.
   struct Names {
     std::vector<std::string> all;
     std::size_t Find(const std::string& name);
