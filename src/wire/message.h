@@ -1,8 +1,13 @@
-// The messages of the gossip protocol as validated values (docs/protocol/messages.md).
+// The messages of Fabric's gossip protocol as plain C++ values (docs/protocol/messages.md). All functions here are free
+// of state and may be called on any thread.
 //
-// DecodeMessage is the only way from remote bytes to these types: behind it no code asks whether a required part is
-// there. Byte strings are slices of the received buffer. Messages embedded in others stay envelopes: their split is
-// checked, their payload is decoded by the code that needs it, after recognising a duplicate.
+// To receive, pass an envelope's payload to DecodeMessage. It is the only way from a remote peer's bytes to these
+// types, and it fails with a DecodeError if a required part is missing, so later code need not check. To send, call
+// NewMessage, then EncodeMessage or UnsignedEnvelope.
+//
+// Byte strings share the received buffer. A message that is embedded in another one stays an Envelope: its division
+// into payload and signature is checked, but the payload is decoded by the code that needs it, which can skip
+// duplicates first.
 #pragma once
 
 #include <compare>
@@ -31,10 +36,11 @@ enum class Tag : std::int32_t {
   kChannelOrOrg = 5
 };
 
-// A received message may hold a value that is not listed here.
+// Says what a pull round exchanges. A received message may hold a value that is not listed here.
 enum class PullType : std::int32_t { kUndefined = 0, kBlock = 1, kIdentity = 2 };
 
-// Logical time: incarnation of the sender's module, then a counter.
+// Orders the messages of one peer. The incarnation is the time at which the sending component started, and the sequence
+// counts up from there. A later incarnation supersedes all messages of an earlier one.
 struct PeerTime {
   std::uint64_t incarnation = 0;
   std::uint64_t sequence = 0;
@@ -43,15 +49,16 @@ struct PeerTime {
 };
 
 struct Member {
-  std::string endpoint{};  // external; may be empty
+  std::string endpoint{};  // This is the peer's external endpoint, which may be empty.
   base::Bytes metadata{};
   PkiId pki_id{};
 };
 
+// A peer's periodic announcement that it is running.
 struct AliveMessage {
   Member membership{};
   PeerTime timestamp{};
-  base::Bytes identity{};  // only shortly after the sender's start
+  base::Bytes identity{};  // The sender includes this only shortly after its start.
 };
 
 struct MembershipRequest {
@@ -63,7 +70,7 @@ struct MembershipResponse {
   std::vector<Envelope> dead{};
 };
 
-// A block on its way.
+// A block as gossip carries it.
 struct BlockPayload {
   std::uint64_t number = 0;
   base::Bytes block{};                      // serialised common.Block
@@ -74,6 +81,8 @@ struct DataMessage {
   BlockPayload payload{};
 };
 
+// A pull round has four messages with the same nonce: the initiator's hello, a digest of what the responder has, the
+// initiator's request for what it lacks, and an update with those items.
 struct PullHello {
   std::uint64_t nonce = 0;
   PullType type = PullType::kUndefined;
@@ -97,6 +106,7 @@ struct PullUpdate {
   PullType type = PullType::kUndefined;
 };
 
+// The handshake message, which binds a peer's identity to its TLS certificate.
 struct ConnEstablish {
   PkiId pki_id{};
   base::Bytes identity{};
@@ -116,6 +126,8 @@ struct Properties {
   std::vector<Chaincode> chaincodes{};
 };
 
+// A peer's announcement of its ledger height and chaincodes in one channel. The MAC identifies the channel without
+// revealing its name.
 struct StateInfo {
   PeerTime timestamp{};
   PkiId pki_id{};
@@ -131,13 +143,13 @@ struct StateInfoPullRequest {
   base::Bytes channel_mac{};
 };
 
-// Blocks `start` to `end`, both included.
+// Requests the blocks from `start` to `end`, both included.
 struct StateRequest {
   std::uint64_t start = 0;
   std::uint64_t end = 0;
 
-  // Whether a responder answers: not reversed, at most batch_size + 1 blocks. The sum wraps as Fabric's does: a range
-  // at the very end of the numbers is refused.
+  // Returns whether a responder answers this request: the range must not be reversed, and must have at most batch_size
+  // + 1 blocks. The sum overflows as Fabric's does, so a range at the very end of the 64-bit numbers is refused.
   bool IsServable(std::uint64_t batch_size) const { return start <= end && end <= start + batch_size; }
 };
 
@@ -184,20 +196,21 @@ struct PrivateDataResponse {
   std::vector<PrivateDataElement> elements{};
 };
 
-// All empty if it came without a payload: the receiver still has to answer.
+// Pushes private data at endorsement. If the message came without a payload, all fields are empty; it is still decoded,
+// because the receiver has to answer it.
 struct PrivateDataMessage {
   std::string collection{};
   std::string chaincode{};
   std::string tx_id{};
   base::Bytes rwset{};  // serialised kvrwset.KVRWSet
   std::uint64_t simulation_height = 0;
-  base::Bytes collection_configs{};  // serialised protos.CollectionConfigPackage, not looked into
+  base::Bytes collection_configs{};  // serialised protos.CollectionConfigPackage; not decoded here
 };
 
 // Current peers do not send this message.
 struct Empty {};
 
-// One alternative per member of the oneof `content`, in the order of their field numbers 5 to 25.
+// The variant has one alternative for each member of the oneof `content`, in the order of their field numbers 5 to 25.
 using Content = std::variant<AliveMessage, MembershipRequest, MembershipResponse, DataMessage, PullHello, PullDigest,
                              PullRequest, PullUpdate, Empty, ConnEstablish, StateInfo, StateInfoSnapshot,
                              StateInfoPullRequest, StateRequest, StateResponse, LeadershipMessage, PeerIdentity,
@@ -205,36 +218,36 @@ using Content = std::variant<AliveMessage, MembershipRequest, MembershipResponse
 
 struct Message {
   std::uint64_t nonce = 0;
-  std::string channel{};  // empty: not about a channel, or about one that only a MAC names
+  std::string channel{};  // This is empty if the message is not about a channel, or names it only by a MAC.
   Tag tag = Tag::kUndefined;
   Content content{};
 
-  // The content if it is a T, else null.
+  // Returns the content if it is a T, and null otherwise.
   template <typename T>
   const T* As() const {
     return std::get_if<T>(&content);
   }
 };
 
-// What one message may make a receiver allocate.
+// Limits the memory that one message can make its receiver allocate.
 struct DecodeLimits {
   std::size_t max_elements = 100000;  // all lists of one message together
 };
 
 // Decodes and validates the payload of an envelope. The result shares the payload's buffer.
 std::expected<Message, DecodeError> DecodeMessage(const base::Bytes& payload, const DecodeLimits& limits = {});
-// Decodes in place. `message` must be new, and is unusable after an error.
+// Decodes like DecodeMessage, but into `message`, which must be newly constructed and is unusable after an error.
 std::expected<void, DecodeError> DecodeInto(Message& message, const base::Bytes& payload,
                                             const DecodeLimits& limits = {});
 
-// A message as senders make it: with the tag for its content.
+// Returns a message with the tag that Fabric's peers use for this content.
 Message NewMessage(Content content, std::string channel = {}, std::uint64_t nonce = 0);
-// The payload of an envelope: fields in ascending order, defaults left out.
+// Returns the payload for an envelope. Fields are in ascending order, and default values are left out.
 base::Bytes EncodeMessage(const Message& message);
-// Encoded and without signature, for the types that are not signed.
+// Encodes the message into an envelope without a signature, for the message types that are not signed.
 Envelope UnsignedEnvelope(const Message& message);
 
-// The member of the oneof, as in the schema: "alive_msg".
+// Returns the content's field name in the protobuf schema, such as "alive_msg".
 const char* TypeName(const Content& content);
 
 }  // namespace grapevine::wire
