@@ -5,7 +5,7 @@
 # $PEER_KINDS is "fabric grapevine indexed". The last are Grapevine peers that answer as with CouchDB, and measure only
 # writes and a rich query with an index. A further word there is the path of another Grapevine program to compare.
 # ROWS=aged measures a used ledger instead: KEYS private keys, as many deleted entries of a queue, and a key with a tenth
-# as many versions. Each size purges 300 of the private keys. ROWS=users calls as KEYS different users in turns.
+# as many versions. Each size purges 302 random private keys. ROWS=users calls as KEYS different users in turns.
 # ROWS=chain adds KEYS transaction ids to the block index, with long_chain_bench, which must be in $FABRIC_BIN.
 # $ONLY is a regular expression for the rows to run, for example "private|purge".
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, with labload, and with workcc and
@@ -121,19 +121,37 @@ measure_process() {
   until_true 120 commits > /dev/null || fail "the network commits nothing after the restart"
 }
 
+written_by() { awk '$1 == "write_bytes:" {print $2}' "/proc/$1/io"; }
+
+# Grapevine begins to erase within a minute after a removal. Fabric does so after 100 more blocks, which is not counted.
+await_erasure() {
+  [ "$kind" = fabric ] || observe_for 65
+  await_quiet "$(pid_of $peer)"
+}
+
+purge_rows() { # purge_rows COUNT: purges so many random keys, and also notes what their erasure writes
+  local pid before name="submit, one of $1 purges"
+  [[ $name =~ ${ONLY:-.} ]] || return 0
+  pid=$(pid_of $peer)
+  before=$(written_by "$pid")
+  row "$name" -submit -f purge -among "$keys" -n "$1" -c 10 -limit 10s
+  await_erasure
+  note "written for $1 purges, MB" $((($(written_by "$pid") - before) >> 20))
+}
+
 measure_aged() { # measure_aged KEYS_BEFORE
   local more=$(((keys - $1) / 100)) fill=(-submit -orgs Org1MSP -limit 20m -first "$1")
   row "submit, 100 private keys" "${fill[@]}" -f privates -each 100 -n $more -c 20
   row "submit, 100 entries of a queue" "${fill[@]}" -f enqueue -each 100 -n $((more + 1)) -c 20
   row "submit, 100 deletions" "${fill[@]}" -f dequeue -each 100 -n $more -c 20
   row "submit, a version of one key" "${fill[@]}" -f hot -n $((more * 10)) -c 400
-  row "evaluate, a private read" -f privateread -first "$purged" -among $((keys - purged)) -n 3000
-  row "evaluate, a range of 10 private keys" -f privaterange -each 10 -first "$purged" -among $((keys - purged - 10)) -n 1000 -c 4 -limit 10s
+  row "evaluate, a private read" -f privateread -among "$keys" -n 3000
+  row "evaluate, a range of 10 private keys" -f privaterange -each 10 -among $((keys - 10)) -n 1000 -c 4 -limit 10s
   row "evaluate, the head of the queue" -f head -n 1000 -c 4 -limit 10s
   row "submit, after reading that head" -submit -f headwrite -n 400 -c 40 -limit 10s
   row "evaluate, the 10 last versions" -f hothistory -each 10 -n 500 -c 4 -limit 10s
-  row "submit, a purge" -submit -f purge -first "$purged" -n 300 -c 10 -limit 10s
-  purged=$((purged + 300))
+  purge_rows 2
+  purge_rows 300
 }
 
 measure_users() {
@@ -172,7 +190,7 @@ for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
       fail "purges cannot be enabled"
   fi
   until_true 120 commits > /dev/null || fail "the network commits nothing"
-  filled=0 purged=0 next=1000000000
+  filled=0 next=1000000000
   for keys in "$@"; do
     "measure${ROWS:+_$ROWS}" "$filled"
     measure_process

@@ -35,11 +35,11 @@
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/log_writer.h"
 #include "runtime/platform/posix_files.h"
-#include "runtime/platform/processors.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/platform/storage_trimmer.h"
 #include "runtime/platform/worker_pool.h"
+#include "runtime/processor_use.h"
 #include "runtime/takeover/linked_blocks.h"
 #include "runtime/takeover/restored_blocks.h"
 #include "runtime/takeover/shared_folder.h"
@@ -56,6 +56,8 @@ namespace {
 
 constexpr const char* kServiceUser = "grapevine";
 constexpr const char* kNodeLogger = "nodeCmd";
+// With two jobs at a time, a short one need not wait for a long one even on a single processor.
+constexpr std::size_t kMinCores = 2;
 constexpr base::Duration kPrinterExitWait = std::chrono::seconds(1);
 constexpr base::Duration kLogSummaryInterval = std::chrono::seconds(10);
 // A state that is built anew takes longer, and nobody waits for that.
@@ -149,6 +151,7 @@ class NodeProcess {
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
     runtime::StorageMemory::SetMegabytes(configuration_.storage_megabytes);
+    workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
     if (auto changed = LeaveRoot(); !changed) return changed;
     AnswerProbes(/*may_use_token=*/false);
     if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
@@ -413,7 +416,7 @@ class NodeProcess {
   std::optional<runtime::SignalWatch> interrupt_{std::in_place, loop_, SIGINT, [this] { Stop(SIGINT); }};
   runtime::SignalWatch hang_up_{loop_, SIGHUP, [this] { PrepareReload(); }};
   runtime::SignalWatch report_{loop_, SIGUSR1, [this] { LogState(); }};
-  runtime::WorkerPool workers_{loop_, std::max(2U, runtime::UsableProcessors())};
+  runtime::WorkerPool workers_{loop_, kMinCores};
   std::shared_ptr<runtime::Token> token_;             // stays open between the check and the start
   std::unique_ptr<runtime::StartupEndpoint> probes_;  // until the peer's own operations endpoint listens
   std::unique_ptr<HostedPeer> hosted_;

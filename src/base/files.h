@@ -124,6 +124,8 @@ class KeyValueIndex {
     while (scanned && !entries.empty() && visit(entries.back().first, entries.back().second)) entries.pop_back();
     return scanned;
   }
+  // Returns about how many bytes the keys from `first` up to `end` take on the disk; 0 if that is not known.
+  virtual std::uint64_t EstimateBytes(ByteView /*first*/, ByteView /*end*/) const { return 0; }
 };
 
 }  // namespace grapevine::base

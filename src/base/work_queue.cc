@@ -26,6 +26,8 @@ WorkQueue::LaneIndex WorkQueue::LaneOf(WorkKind kind) {
       return kHandshakes;
     case WorkKind::kQuery:
       return kQueries;
+    case WorkKind::kErase:
+      return kErasure;
   }
   return kDisk;
 }
@@ -55,7 +57,9 @@ std::optional<WorkQueue::Job> WorkQueue::Cancel(std::uint64_t id) {
 bool WorkQueue::HasRoom(LaneIndex index) const {
   const std::size_t running = lanes_[index].running;
   if (running == 0) return true;
-  if (index == kDisk || index == kQueries) return running < kMaxDiskJobs;
+  if (index == kErasure) return false;
+  if (index == kDisk) return running < kMaxDiskJobs;
+  if (index == kQueries) return running < MaxQueryJobs(cores_);
   if (index == kNames) return running < kMaxLookUps;
   if (index == kHandshakes) return running < cores_;
   if (index == kJudging) return running <= cores_;

@@ -1,6 +1,7 @@
 // The lanes of jobs for workers, real and simulated alike: which job begins next, and how many run at a time.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +13,7 @@
 namespace grapevine::base {
 
 // Every kind of work belongs to a lane: own signatures; verification of messages and identities; blocks; judging them;
-// disk; names; TLS handshakes; queries.
+// disk; names; TLS handshakes; queries; erasure.
 // A lane in which nothing runs may always begin a job, whatever the others do: no hanging disk, silent name server or
 // long queue delays another lane. Beyond that the first three, which need processors, share `cores` jobs. Judging takes
 // no room from them: its threads give way to the others, unless many blocks wait (WorkKind). It has one job more than
@@ -27,14 +28,17 @@ class WorkQueue {
     Task run;
   };
 
-  // Jobs that use the disk at a time: each channel writes one, and readers should not wait for them. Queries have
-  // as many again.
+  // Jobs that use the disk at a time: each channel writes one, and readers should not wait for them.
   static constexpr std::size_t kMaxDiskJobs = 8;
   // Names looked up at a time. Beyond it the ones that can be found wait for those that a silent name server withholds.
   static constexpr std::size_t kMaxLookUps = 64;
 
+  // Returns the number of queries that run at a time. They compute, and also wait for the disk.
+  static constexpr std::size_t MaxQueryJobs(std::size_t cores) { return std::max(kMaxDiskJobs, 2 * cores); }
+
   // `cores` > 0.
   explicit WorkQueue(std::size_t cores) : cores_(cores) {}
+  void SetCores(std::size_t cores) { cores_ = cores; }
 
   // `id` must be greater than all before.
   void Add(std::uint64_t id, Job job);
@@ -70,6 +74,7 @@ class WorkQueue {
     kNames,
     kHandshakes,
     kQueries,
+    kErasure,
     kLanes
   };
 

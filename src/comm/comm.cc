@@ -413,12 +413,25 @@ bool Comm::IsArriving(const wire::PkiId& pki_id) const {
 }
 
 std::vector<Arrival> Comm::Arrivals() const {
-  std::vector<Arrival> arrivals;
-  for (const auto& [pki_id, link] : links_) {
-    link->ForEachOpenStream([&](const PeerStream& stream) {
-      if (auto arrival = stream.arrival()) arrivals.push_back(std::move(*arrival));
-    });
+  if (const base::SteadyTime now = environment_.executor.Now(); now >= next_survey_) {
+    next_survey_ = now + static_cast<std::int64_t>(links_.size()) * kSurveyPausePerLink;
+    senders_.clear();
+    for (const auto& [pki_id, link] : links_) {
+      bool is_sending = false;
+      link->ForEachOpenStream([&](const PeerStream& stream) { is_sending = is_sending || stream.arrival(); });
+      if (is_sending) senders_.push_back(pki_id);
+    }
   }
+  std::vector<Arrival> arrivals;
+  for (const wire::PkiId& sender : senders_) std::ranges::move(ArrivalsFrom(sender), std::back_inserter(arrivals));
+  return arrivals;
+}
+
+std::vector<Arrival> Comm::ArrivalsFrom(const wire::PkiId& pki_id) const {
+  std::vector<Arrival> arrivals;
+  ForEachStreamOf(pki_id, [&](const PeerStream& stream) {
+    if (auto arrival = stream.arrival()) arrivals.push_back(std::move(*arrival));
+  });
   return arrivals;
 }
 

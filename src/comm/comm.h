@@ -120,8 +120,12 @@ class Comm : private PeerLinkHost {
   // The peer's other messages wait behind that one, so their absence does not mean that the peer is silent. Call this
   // when a timeout expires, and then once a second.
   bool IsArriving(const wire::PkiId& pki_id) const;
-  // Returns the messages of all peers that are arriving at base::kLowestRate or faster.
+  // Returns the messages of all peers that are arriving at base::kLowestRate or faster. All callers share one search of
+  // the links, so a peer that begins to send may be missing for kSurveyPausePerLink times the number of links.
   std::vector<Arrival> Arrivals() const;
+  static constexpr base::Duration kSurveyPausePerLink = std::chrono::microseconds(10);
+  // Returns the arriving messages of one peer, without that delay.
+  std::vector<Arrival> ArrivalsFrom(const wire::PkiId& pki_id) const;
   // Returns the round-trip time that was measured in the handshake with the peer, or zero if no stream is open.
   base::Duration RoundTrip(const wire::PkiId& pki_id) const;
 
@@ -186,6 +190,8 @@ class Comm : private PeerLinkHost {
   Probes probes_;
   std::map<base::Endpoint, PendingEndpoint> endpoints_;
   wire::PkiIdMap<std::unique_ptr<PeerLink>> links_;
+  mutable std::vector<wire::PkiId> senders_;  // Their messages were arriving when all links were last searched.
+  mutable base::SteadyTime next_survey_{};
   Acceptor acceptor_;
   base::Handle purges_;
   base::Lifetime lifetime_;

@@ -78,6 +78,7 @@ class Checker {
     CheckPrivateData();
     CheckDeliverClient();
     CheckMetrics();
+    CheckProcessors();
     return std::move(findings_);
   }
 
@@ -96,6 +97,13 @@ class Checker {
 
   void CheckZeros() {
     for (const NeverZero& row : kNeverZero) NotZero(row.key, row.consequence);
+  }
+
+  void CheckProcessors() {
+    constexpr std::uint64_t kMaxProcessors = 4096;
+    if (configuration_.processors <= kMaxProcessors) return;
+    Error("grapevine.processors", fmt::format("must be at most {}, because threads follow it", kMaxProcessors),
+          "set it to the number of cores, or to 0");
   }
 
   void CheckEndpoints() {

@@ -138,6 +138,7 @@ struct Configuration {
   bool history_enabled = true;                    // ledger.history.enableHistoryDatabase
   std::uint64_t chaincode_keepalive_seconds = 0;  // 0: no keepalive messages
   bool ignores_plugins = false;                   // grapevine.ignorePlugins
+  std::uint64_t processors = 0;                   // grapevine.processors; 0: as many as the process can use
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -108,6 +108,8 @@ constexpr ConfigKey kKeys[] = {
     {"grapevine.sharedDataFolder", kRaw, "node", &At<&C::shares_data_folder>,
      "peer.fileSystemPath is shared with a Fabric peer: Grapevine takes over its data at start, and keeps the folder "
      "ready for that peer"},
+    {"grapevine.processors", kUnlessPositive, "node", &At<&C::processors>,
+     "processors that threads and jobs are sized for; 0: those that the affinity mask, cpuset and CPU quota allow"},
     {"grapevine.storage.memoryMegabytes", kUnlessPositive, "node", &At<&C::storage_megabytes>,
      "memory for the caches and write buffers of all databases together"},
     WithDefault(Path({"grapevine.admin.socket", kRaw, "node", &At<&C::admin_socket>,

@@ -56,7 +56,8 @@ struct EndorserConfig {
   std::size_t max_answer_bytes = std::size_t{100} << 20;
   ExecutionObserver* observer = nullptr;  // borrowed; only a development network has one
   EnabledSystemChaincodes system_chaincodes{};
-  bool answers_history = true;  // whether chaincodes and `_state` may read the history of a key
+  bool answers_history = true;   // whether chaincodes and `_state` may read the history of a key
+  std::size_t max_searches = 4;  // jobs of rich queries that run at a time
 };
 
 // The components that the endorser uses. The references are borrowed and must outlive it.

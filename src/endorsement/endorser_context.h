@@ -46,7 +46,8 @@ struct EndorserContext {
   mutable KnownChaincodes chaincodes{};
   mutable KnownIndexes indexes{};
   mutable ValueCache values{config.database == state::StateDatabase::kCouchDb ? config.cache_bytes : 0};
-  mutable Searches searches{};
+  mutable Searches searches{config.max_searches};
+  mutable Searches collection_scans{1};  // A collection without an index takes long to read, and tens of megabytes.
   mutable std::set<std::string> told_of_index{};  // the chaincodes whose missing index the log has named
   std::map<std::string, Channel*> channels{};
   std::map<std::string, Channel*> queried_channels{};

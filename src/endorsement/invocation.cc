@@ -71,12 +71,14 @@ class RequestAnswer {
 
   // Runs the job that begins to answer `request`, or without a request the next job.
   void Run(std::optional<Request> request) {
+    const bool is_scan = !request && requests_->IsAboutToScan();
+    Searches& turns = is_scan ? context_.collection_scans : context_.searches;
     auto job = [requests = requests_, request = std::move(request)] {
       return request ? requests->Answer(*request) : requests->Continue();
     };
     const auto done = [this](Result<QueryAnswer> answer) { Done(std::move(answer)); };
-    pending_ = is_search_ ? context_.searches.Run({scope_, &scope_->jobs}, std::move(job), done)
-                          : scope_->jobs.Run(std::move(job), done);
+    pending_ = is_search_ || is_scan ? turns.Run({scope_, &scope_->jobs}, std::move(job), done)
+                                     : scope_->jobs.Run(std::move(job), done);
   }
 
   void Done(Result<QueryAnswer> answer) {

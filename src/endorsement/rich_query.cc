@@ -81,6 +81,7 @@ class RichRows final : public RowSource {
       if (!is_scanned_ && collection_ != nullptr) {
         done = ReadCollectionPart();
       } else if (!is_scanned_) {
+        if (!query_.collection.empty() && !MayScan()) return false;
         done = index_ ? ReadIndexPart() : ScanPart();
       } else if (in_heap_ > 0) {
         SortPart();

@@ -12,7 +12,7 @@ base::Handle Searches::Run(std::shared_ptr<base::JobSequence> jobs, Job job, Don
 }
 
 void Searches::BeginNext() {
-  if (waiting_.empty() || running_.size() == kMaxJobs) return;
+  if (waiting_.empty() || running_.size() == max_jobs_) return;
   auto& [id, part] = *running_.insert(waiting_.extract(waiting_.begin())).position;
   part.running = part.jobs->Run(std::move(part.job), [this, ended_id = id](base::Result<QueryAnswer> answer) {
     auto ended = running_.extract(ended_id);

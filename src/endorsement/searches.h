@@ -21,6 +21,8 @@ class Searches {
  public:
   static constexpr std::size_t kMaxJobs = base::WorkQueue::kMaxDiskJobs / 2;
 
+  explicit Searches(std::size_t max_jobs = kMaxJobs) : max_jobs_(max_jobs) {}
+
   using Job = std::move_only_function<base::Result<QueryAnswer>()>;
   using Done = std::move_only_function<void(base::Result<QueryAnswer>)>;
 
@@ -39,6 +41,7 @@ class Searches {
   void BeginNext();
   void GiveUp(std::uint64_t id);
 
+  const std::size_t max_jobs_;
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, Part> waiting_;  // by id, which is the order of arrival
   std::map<std::uint64_t, Part> running_;

@@ -32,7 +32,7 @@ constexpr std::size_t kMaxBytesReadAhead = std::size_t{256} << 10;
 // Fewer rows are read once they have so many bytes. Each reading of a collection without an index looks at all of its
 // keys, so it takes more.
 constexpr std::size_t kBytesReadAtOnce = std::size_t{4} << 20;
-constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{64} << 20;
+constexpr std::size_t kPrivateBytesReadAtOnce = std::size_t{16} << 20;
 // A range of a collection lets other jobs begin, and can be cancelled, after so many steps: some milliseconds.
 constexpr std::uint64_t kStepsOfRangePart = 500'000;
 // The most that an open query sets aside for its next answer.
@@ -155,7 +155,8 @@ class PrivateRange final : public RowSource {
       if (!opened) return std::unexpected(opened.error());
       index_ = std::move(*opened);
     }
-    if (index_ == nullptr || !rows_.empty()) return true;
+    if (!rows_.empty()) return true;
+    if (index_ == nullptr) return is_over_ || MayScan();
     const auto row = index_->Next(part_);
     if (!row) return std::unexpected(row.error());
     if (*row) Add((*row)->key, (*row)->value);

@@ -33,6 +33,18 @@ class RowSource {
   virtual bool HasInMemory(std::size_t /*rows*/) const { return false; }
   // Where the next page begins; empty if there is no further row.
   virtual base::Result<std::string> Bookmark() { return std::string(); }
+  // Returns whether the next Prepare or Next reads a whole collection, because it has no index.
+  bool is_about_to_scan() const { return is_about_to_scan_; }
+
+ protected:
+  // Prepare calls this before each such scan, and returns false if this does. So the scan gets a job of its own.
+  bool MayScan() {
+    is_about_to_scan_ = !is_about_to_scan_;
+    return !is_about_to_scan_;
+  }
+
+ private:
+  bool is_about_to_scan_ = false;
 };
 
 // Rows of the public state that the simulation records. With `page_size` no more rows are read than the page needs.
@@ -69,6 +81,11 @@ class StateQueries {
   bool HasNextInMemory(const std::string& id) const;
   // Goes on with the last call, which had no answer yet.
   base::Result<QueryAnswer> Continue() { return Answer(current_); }
+  // Returns whether Continue would read a whole collection.
+  bool IsAboutToScan() const {
+    const auto query = queries_.find(current_);
+    return query != queries_.end() && query->second.rows->is_about_to_scan();
+  }
   // No error if there is no such query.
   std::string Close(const std::string& id);
 

@@ -53,6 +53,8 @@ class StateRequests {
   const std::string& chaincode() const { return caller_.chaincode; }
   // Whether answering may mean work on a rich query.
   bool IsSearch(const chaincode::Request& request) const;
+  // Returns whether Continue would read a whole collection.
+  bool IsAboutToScan() const { return queries_.IsAboutToScan(); }
   // Returns whether the executor may answer: that needs no disk, and is done sooner than a worker has begun.
   bool IsQuick(const chaincode::Request& request) const;
   // What the peer's cache says about the keys of the next request, and afterwards what has changed.

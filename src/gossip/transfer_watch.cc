@@ -120,13 +120,12 @@ void TransferWatch::Check(Wait& wait) {
   Look();
   const base::SteadyTime now = executor_.Now();
   // A message that has been arriving for a while shows a slow link, on which the answer may be queued.
-  const auto is_ahead = [&](const comm::Arrival& arrival) {
-    return arrival.peer == wait.peer && now - arrival.since >= kLookInterval;
-  };
-  const bool waits = IsSending(wait.peer) ? IsWaitingFor(wait.peer)
-                                          : now - wait.since < kLongestQueueing &&
-                                                (wait.is_queued ? comm_.IsArriving(wait.peer)
-                                                                : std::ranges::any_of(comm_.Arrivals(), is_ahead));
+  const auto is_ahead = [&](const comm::Arrival& arrival) { return now - arrival.since >= kLookInterval; };
+  const bool waits = IsSending(wait.peer)
+                         ? IsWaitingFor(wait.peer)
+                         : now - wait.since < kLongestQueueing &&
+                               (wait.is_queued ? comm_.IsArriving(wait.peer)
+                                               : std::ranges::any_of(comm_.ArrivalsFrom(wait.peer), is_ahead));
   if (!waits) return std::exchange(wait.expired, nullptr)();
   wait.is_queued = true;
   wait.timer = executor_.After(kLookInterval, [this, &wait] { Check(wait); });

@@ -26,10 +26,8 @@ LeaderWatch::LeaderWatch(Parts parts, base::Duration interval, base::Duration al
     : parts_(std::move(parts)), interval_(interval), alive_threshold_(alive_threshold), meter_(delivery::kLateAfter) {}
 
 bool LeaderWatch::IsSending(const wire::PkiId& peer) const {
-  const comm::Comm& comm = parts_.gossip.comm();
-  return comm.IsArriving(peer) && std::ranges::any_of(comm.Arrivals(), [&](const comm::Arrival& arrival) {
-           return arrival.peer == peer && arrival.channel == parts_.context.channel;
-         });
+  return std::ranges::any_of(parts_.gossip.comm().ArrivalsFrom(peer),
+                             [&](const comm::Arrival& arrival) { return arrival.channel == parts_.context.channel; });
 }
 
 bool LeaderWatch::has_left_leader() const {

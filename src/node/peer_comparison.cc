@@ -94,9 +94,9 @@ void PeerComparison::Request(base::Bytes own_block) {
 // A Fabric peer adds the block's private data, whose size is not known before. Asking the next peer meanwhile would put
 // another copy on the line.
 void PeerComparison::Overdue() {
-  const bool is_arriving = std::ranges::any_of(parts_.gossip.comm().Arrivals(), [this](const comm::Arrival& arrival) {
-    return arrival.peer == peer_.pki_id && arrival.cargo == comm::Cargo::kStateResponse;
-  });
+  const bool is_arriving =
+      std::ranges::any_of(parts_.gossip.comm().ArrivalsFrom(peer_.pki_id),
+                          [](const comm::Arrival& arrival) { return arrival.cargo == comm::Cargo::kStateResponse; });
   if (!is_arriving) return End("timeout");
   const base::Duration waited = parts_.environment.executor.Now() - since_;
   if (waited >= kLongestArrivingAnswer) {

@@ -1,6 +1,7 @@
 #include "privatedata/committed_values.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -59,46 +60,116 @@ Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteVi
   return outdated;
 }
 
+// Keeps the values of the lowest keys of a range, as far as they fit.
+class CommittedValues::FirstValues {
+ public:
+  FirstValues(std::string start, ByteView end, std::size_t max_bytes)
+      : start_(std::move(start)), end_(end), max_bytes_(max_bytes) {}
+
+  bool Wants(ByteView key) const { return key >= start_ && (end_.empty() || key < end_) && !values_.contains(key); }
+  void Add(const WrittenValue& write) {
+    if (!Wants(write.key)) return;
+    bytes_ += BytesOf(*values_.emplace(write.key, write.value).first);
+    while (bytes_ > max_bytes_ && values_.size() > 1) {
+      bytes_ -= BytesOf(*values_.rbegin());
+      end_ = std::move(values_.extract(std::prev(values_.end())).key());
+      is_cut_ = true;
+    }
+  }
+
+  const auto& values() const { return values_; }
+  // Returns the first key that did not fit.
+  std::optional<std::string> rest() const { return is_cut_ ? std::optional(end_) : std::nullopt; }
+
+ private:
+  using Values = std::map<std::string, std::string, std::less<>>;
+
+  static std::size_t BytesOf(const Values::value_type& entry) {
+    constexpr std::size_t kBytesOfNode = 128;
+    return kBytesOfNode + entry.first.size() + entry.second.size();
+  }
+
+  const std::string start_;
+  std::string end_;
+  const std::size_t max_bytes_;
+  Values values_;
+  std::size_t bytes_ = 0;
+  bool is_cut_ = false;
+};
+
 Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, ByteView start, ByteView end,
-                                   const std::function<bool(ByteView, ByteView)>& visit) const {
+                                   const std::function<bool(ByteView, ByteView)>& visit,
+                                   const ScanLimits& limits) const {
+  const CollectionName name(chaincode, collection);
+  for (std::optional<std::string> next(start); next;) {
+    FirstValues first(std::move(*next), end, limits.max_bytes);
+    const auto is_small = FindByState(name, limits.max_keys, first);
+    if (!is_small) return std::unexpected(is_small.error());
+    if (auto found = *is_small ? Result<void>() : FindInAllSets(name, first); !found) return found;
+    for (const auto& [key, value] : first.values()) {
+      if (!visit(key, value)) return {};
+    }
+    next = first.rest();
+  }
+  return {};
+}
+
+Result<void> CommittedValues::FindInAllSets(const CollectionName& collection, FirstValues& values) const {
+  const std::string hashed = state::HashedNamespace(collection.first, collection.second);
+  Result<void> looked_up;
+  const auto walked = sets_.ForEachHeld(0, UINT64_MAX, [&](const SetPlace& place, ByteView rwset) {
+    if (place.chaincode != collection.first || place.collection != collection.second) return true;
+    for (const WrittenValue& write : WrittenValuesOf(rwset)) {
+      if (!values.Wants(write.key)) continue;
+      const auto known = state_.Get(hashed, crypto::Sha256(write.key).view());
+      if (!known) {
+        looked_up = std::unexpected(known.error());
+        return false;
+      }
+      if (*known && (*known)->value == crypto::Sha256(write.value).view()) values.Add(write);
+    }
+    return true;
+  });
+  return walked ? looked_up : walked;
+}
+
+Result<bool> CommittedValues::FindByState(const CollectionName& collection, std::size_t max_keys,
+                                          FirstValues& values) const {
   // Groups the keys by the transaction that wrote them last, so that each transaction's set is read once.
   std::map<state::Version, std::map<std::string, std::string>> by_version;  // hash of the key, of the value
-  const auto scanned = state_.Scan(state::HashedNamespace(chaincode, collection), {}, {},
+  std::size_t count = 0;
+  const auto scanned = state_.Scan(state::HashedNamespace(collection.first, collection.second), {}, {},
                                    [&](ByteView key_hash, const state::StoredValue& value) {
                                      by_version[value.version].emplace(key_hash, value.value);
-                                     return true;
+                                     return ++count <= max_keys;
                                    });
-  if (!scanned) return scanned;
-  std::map<std::string, std::string> values;
+  if (!scanned) return std::unexpected(scanned.error());
+  if (count > max_keys) return false;
   const auto take = [&](const state::Version& version, std::map<std::string, std::string>& wanted) -> Result<void> {
-    const auto set = ReadWrites(sets_, chaincode, collection, version);
+    const auto set = ReadWrites(sets_, collection.first, collection.second, version);
     if (!set) return std::unexpected(set.error());
     if (!*set) return {};
     for (const WrittenValue& write : WrittenValuesOf(**set)) {
       const auto found = wanted.find(crypto::Sha256(write.key).ToString());
       if (found == wanted.end() || found->second != crypto::Sha256(write.value).view()) continue;
       wanted.erase(found);
-      if (write.key >= start && (end.empty() || write.key < end)) values[std::string(write.key)] = write.value;
+      values.Add(write);
     }
     return {};
   };
   for (auto& [version, keys] : by_version) {
-    if (auto taken = take(version, keys); !taken) return taken;
+    if (auto taken = take(version, keys); !taken) return std::unexpected(taken.error());
     // The remaining keys are those whose metadata was written last.
     for (auto key = keys.begin(); key != keys.end();) {
       std::map<std::string, std::string> wanted = {*key++};
-      const auto transactions =
-          sets_.TransactionsWith({std::string(chaincode), std::string(collection)}, wanted.begin()->first);
+      const auto transactions = sets_.TransactionsWith(collection, wanted.begin()->first);
       if (!transactions) return std::unexpected(transactions.error());
       for (auto one = transactions->rbegin(); one != transactions->rend() && !wanted.empty(); ++one) {
-        if (auto taken = take({one->first, one->second}, wanted); !taken) return taken;
+        if (auto taken = take({one->first, one->second}, wanted); !taken) return std::unexpected(taken.error());
       }
     }
   }
-  for (const auto& [key, value] : values) {
-    if (!visit(key, value)) break;
-  }
-  return {};
+  return true;
 }
 
 Result<std::shared_ptr<const follower::JudgedState>> HeldState::Freeze() const {

@@ -1,6 +1,7 @@
 // Private data of committed transactions as chaincodes see it: values of keys.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <optional>
 #include <string>
@@ -15,6 +16,14 @@
 namespace grapevine::privatedata {
 
 using KeyValue = follower::PrivateValue;
+
+// Bounds the memory of CommittedValues::Scan.
+struct ScanLimits {
+  // A collection with more keys is found by reading all sets of the channel.
+  std::size_t max_keys = 50'000;
+  // A range with more bytes takes several passes.
+  std::size_t max_bytes = std::size_t{32} << 20;
+};
 
 // The world state says which keys there are, and what their values hash to; the values are in the sets that are held.
 // Any thread; all calls block on the disk.
@@ -33,9 +42,16 @@ class CommittedValues {
   // an empty `end` means the end of the collection. It reads the whole collection, so HeldState calls it only while
   // there is no index.
   base::Result<void> Scan(base::ByteView chaincode, base::ByteView collection, base::ByteView start, base::ByteView end,
-                          const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const;
+                          const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
+                          const ScanLimits& limits = {}) const;
 
  private:
+  class FirstValues;
+
+  // Returns false if the collection has more than `max_keys` keys.
+  base::Result<bool> FindByState(const CollectionName& collection, std::size_t max_keys, FirstValues& values) const;
+  base::Result<void> FindInAllSets(const CollectionName& collection, FirstValues& values) const;
+
   const CommittedReader& sets_;
   const state::StateReader& state_;
   std::uint64_t height_ = 0;

@@ -32,12 +32,22 @@ std::vector<BlockRange> JoinNearRanges(std::vector<BlockRange> ranges, std::uint
   return joined;
 }
 
+std::vector<KeyRange> JoinNearEntries(const base::KeyValueIndex& index, const IndexGarbage& entries) {
+  std::vector<KeyRange> joined;
+  for (const auto& [first, end] : entries.ranges) {
+    if (joined.empty() || index.EstimateBytes(joined.back().second, first) > kBytesPerCompactedRange) {
+      joined.emplace_back(first, end);
+    }
+    joined.back().second = end;
+  }
+  return joined;
+}
+
 // Returns whether a copy of the store has more to erase.
 base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channel,
                            const std::vector<BlockRange>& blocks, const IndexGarbage& entries, bool is_small) {
   const ImportedSets imported(index, channel);
-  std::vector<KeyRange> ranges;
-  for (const auto& [prefix, keys] : entries.ranges) ranges.push_back(keys);
+  std::vector<KeyRange> ranges = JoinNearEntries(index, entries);
   if (!blocks.empty()) {  // What was pushed or imported has left copies, too.
     ranges.push_back(ContentKeys(channel));
     ranges.push_back(imported.KeysOf({blocks.front().first, blocks.back().last}));
@@ -89,7 +99,7 @@ void Compaction::Work() {
   const std::vector<BlockRange> blocks = JoinNearRanges(std::exchange(garbage_, {}), max_gap_);
   const IndexGarbage entries = std::exchange(entries_, {});
   step_ = environment_.workers.Run(
-      base::WorkKind::kDisk,
+      base::WorkKind::kErase,
       [index = &index_, channel = channel_, blocks, entries, is_small = max_gap_ == kAnyGap] {
         return Compact(*index, channel, blocks, entries, is_small);
       },

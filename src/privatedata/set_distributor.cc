@@ -18,14 +18,16 @@ constexpr base::Duration kMeetingOthers = std::chrono::seconds(15);
 constexpr base::Duration kNextLook = std::chrono::milliseconds(200);
 
 // `count` of them by lot: first one of each organisation, then any.
-std::vector<comm::RemotePeer> ChooseReceivers(base::Random& random, std::vector<const gossip::Peer*> candidates,
-                                              std::size_t count) {
+std::vector<const channel::ChannelMember*> ChooseReceivers(base::Random& random,
+                                                           std::vector<const channel::ChannelMember*> candidates,
+                                                           std::size_t count) {
   random.Shuffle(candidates);
-  std::set<std::string> organizations;
-  std::vector<comm::RemotePeer> chosen;
-  std::vector<comm::RemotePeer> others;
-  for (const gossip::Peer* peer : candidates) {
-    (organizations.insert(peer->organization).second ? chosen : others).push_back(peer->remote());
+  std::set<base::ByteView> organizations;
+  std::vector<const channel::ChannelMember*> chosen;
+  std::vector<const channel::ChannelMember*> others;
+  for (const channel::ChannelMember* member : candidates) {
+    if (chosen.size() == count) break;
+    (organizations.insert(member->peer.organization).second ? chosen : others).push_back(member);
   }
   std::ranges::move(others, std::back_inserter(chosen));
   chosen.resize(std::min(chosen.size(), count));
@@ -62,6 +64,7 @@ base::Handle SetDistributor::Distribute(std::string tx_id, std::uint64_t height,
   return base::Handle(lifetime_.Guard([this, id] { distributions_.erase(id); }));
 }
 
+// Only as many peers are verified as the sets need. All are verified if one of those fails or goes.
 void SetDistributor::FindMembers(std::uint64_t id) {
   Distribution& distribution = distributions_.at(id);
   const auto peers = parts_.gossip.PeersOfChannel(channel_);
@@ -71,9 +74,14 @@ void SetDistributor::FindMembers(std::uint64_t id) {
     if (!terms) return End(id, std::unexpected(terms.error()));
     share.terms = std::move(*terms);
     if (share.terms.required_peers == 0 && share.terms.max_peers == 0) continue;
+    std::vector<const channel::ChannelMember*> candidates;
     for (const channel::ChannelMember& peer : peers) {
-      if (share.terms.IsMember(peer.peer.organization)) Judge(id, i, peer);
+      if (share.terms.IsMember(peer.peer.organization)) candidates.push_back(&peer);
     }
+    const std::size_t needed = std::max(share.terms.required_peers, share.terms.max_peers);
+    share.drawn = distribution.verifies_all || candidates.size() <= needed ? 0 : needed;
+    if (share.drawn > 0) candidates = ChooseReceivers(environment_.random, std::move(candidates), needed);
+    for (const channel::ChannelMember* peer : candidates) Judge(id, i, *peer);
   }
   if (distribution.awaited == 0) Send(id);
 }
@@ -94,9 +102,24 @@ void SetDistributor::Judge(std::uint64_t id, std::size_t index, const channel::C
                                    }));
 }
 
+std::vector<const channel::ChannelMember*> SetDistributor::Share::Eligible(
+    const std::vector<channel::ChannelMember>& peers) const {
+  std::vector<const channel::ChannelMember*> eligible;
+  for (const channel::ChannelMember& peer : peers) {
+    if (members.contains(peer.peer.pki_id)) eligible.push_back(&peer);
+  }
+  return eligible;
+}
+
 void SetDistributor::Send(std::uint64_t id) {
   Distribution& distribution = distributions_.at(id);
-  if (auto planned = Plan(distribution); !planned) {
+  const auto peers = parts_.gossip.PeersOfChannel(channel_);  // some may have gone since they were judged
+  const auto lacks_drawn = [&](const Share& share) { return share.Eligible(peers).size() < share.drawn; };
+  if (std::ranges::any_of(distribution.shares, lacks_drawn)) {
+    distribution.verifies_all = true;
+    return FindMembers(id);
+  }
+  if (auto planned = Plan(distribution, peers); !planned) {
     if (planned.error().code != ErrorCode::kUnavailable || !MayStillMeetOthers()) return End(id, std::move(planned));
     distribution.steps.push_back(environment_.executor.After(kNextLook, [this, id] { FindMembers(id); }));
     return;
@@ -120,21 +143,20 @@ bool SetDistributor::MayStillMeetOthers() const {
 }
 
 // Plans everything before anything is sent, so that data that cannot be endorsed reaches no peer.
-Result<void> SetDistributor::Plan(Distribution& distribution) {
-  const auto peers = parts_.gossip.PeersOfChannel(channel_);  // some may have gone since they were judged
+Result<void> SetDistributor::Plan(Distribution& distribution, const std::vector<channel::ChannelMember>& peers) {
   std::size_t bytes = 0;
   for (Share& share : distribution.shares) {
-    std::vector<const gossip::Peer*> eligible;
-    for (const channel::ChannelMember& peer : peers) {
-      if (share.members.contains(peer.peer.pki_id)) eligible.push_back(&peer.peer);
-    }
+    std::vector<const channel::ChannelMember*> eligible = share.Eligible(peers);
     if (eligible.size() < share.terms.required_peers) {
       return base::Fail(ErrorCode::kUnavailable,
                         "could not build private data dissemination plan for chaincode {} and collection {}: required "
                         "to disseminate to at least {} peers, but know of only {} eligible peers",
                         share.set.chaincode, share.set.collection, share.terms.required_peers, eligible.size());
     }
-    share.receivers = ChooseReceivers(environment_.random, std::move(eligible), share.terms.max_peers);
+    share.receivers.clear();
+    for (const auto* chosen : ChooseReceivers(environment_.random, std::move(eligible), share.terms.max_peers)) {
+      share.receivers.push_back(chosen->peer.remote());
+    }
     bytes += share.set.rwset.size() + share.set.collection_config.size();
   }
   if (parts_.writer.HasRoom(parts_.gossip.Self().pki_id, bytes)) return {};

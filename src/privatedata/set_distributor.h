@@ -62,7 +62,10 @@ class SetDistributor {
     CollectionTerms terms{};
     std::set<wire::PkiId> members{};  // the peers that the collection admits
     std::vector<comm::RemotePeer> receivers{};
+    std::size_t drawn = 0;  // So many peers were chosen for verification; 0: all were verified.
 
+    // Returns the peers that are among `members`.
+    std::vector<const channel::ChannelMember*> Eligible(const std::vector<channel::ChannelMember>& peers) const;
     // The number of receivers that must acknowledge the set. A collection may require more than it lets have the set.
     std::size_t required() const { return std::min(terms.required_peers, receivers.size()); }
   };
@@ -76,13 +79,14 @@ class SetDistributor {
     std::size_t failed = 0;   // acknowledgements that are missing
     base::Result<void> kept;
     bool pushes_wait = false;  // until the sets are kept here
+    bool verifies_all = false;
   };
 
   void FindMembers(std::uint64_t id);
   void Judge(std::uint64_t id, std::size_t index, const channel::ChannelMember& member);
   void Send(std::uint64_t id);
   bool MayStillMeetOthers() const;
-  base::Result<void> Plan(Distribution& distribution);
+  base::Result<void> Plan(Distribution& distribution, const std::vector<channel::ChannelMember>& peers);
   void PushAll(std::uint64_t id);
   void Push(std::uint64_t id, std::size_t index);
   void Pushed(std::uint64_t id, std::size_t index, const std::vector<comm::AckResult>& results);

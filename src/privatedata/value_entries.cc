@@ -116,7 +116,7 @@ std::vector<ValueEntry> ValueEntriesOf(const std::string& channel, const SetPlac
       if (!sort_key) continue;
       std::string length;
       ledger::AppendVarint(length, sort_key->size());
-      entries.push_back({prefix, ValueEntryStart(prefix, sort_key->append(key)) + version, std::move(length)});
+      entries.push_back({ValueEntryStart(prefix, sort_key->append(key)) + version, std::move(length)});
     }
   }
   return entries;

@@ -49,8 +49,7 @@ std::string PrunedValueKey(const std::string& channel, const SetPlace& place, ba
 std::string PrunedValueKey(const std::string& channel, const SetPlace& place, const WrittenValue& write);
 
 struct ValueEntry {
-  std::string prefix;
-  std::string key;  // It begins with the prefix.
+  std::string key;
   std::string value;
 };
 // Returns the entries of a set's writes in the indexes with these columns.

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "crypto/hash.h"
 #include "privatedata/value_entries.h"
@@ -25,16 +26,38 @@ std::string DescribeValueIndex(const IndexedCollection& name, ByteView what) {
                      name.collection.first, fmt::to_string(fmt::join(name.columns, ", ")), what);
 }
 
+// Closes at least half of the gaps: those whose two ends have the most leading bytes in common.
+void CloseNarrowGaps(std::map<std::string, std::string>& ranges) {
+  const auto common_bytes = [](auto range) {
+    return std::ranges::mismatch(range->second, std::next(range)->first).in1 - range->second.begin();
+  };
+  std::vector<std::ptrdiff_t> gaps;
+  for (auto range = ranges.begin(); std::next(range) != ranges.end(); ++range) gaps.push_back(common_bytes(range));
+  const auto median = gaps.begin() + std::ssize(gaps) / 2;
+  std::ranges::nth_element(gaps, median);
+  for (auto range = ranges.begin(); std::next(range) != ranges.end();) {
+    if (common_bytes(range) < *median) {
+      ++range;
+    } else {
+      range->second = std::move(ranges.extract(std::next(range)).mapped());
+    }
+  }
+}
+
 }  // namespace
 
-void IndexGarbage::Add(const std::string& prefix, const KeyRange& keys) {
-  KeyRange& range = ranges.try_emplace(prefix, keys).first->second;
-  if (keys.first < range.first) range.first = keys.first;
-  if (keys.second > range.second) range.second = keys.second;
+void IndexGarbage::Add(KeyRange keys) {
+  auto next = ranges.upper_bound(keys.first);
+  if (next != ranges.begin() && std::prev(next)->second >= keys.first) keys.first = (--next)->first;
+  for (; next != ranges.end() && next->first <= keys.second; next = ranges.erase(next)) {
+    if (next->second > keys.second) keys.second = std::move(next->second);
+  }
+  ranges.insert(next, std::move(keys));
+  if (ranges.size() > kMaxRanges) CloseNarrowGaps(ranges);
 }
 
 void IndexGarbage::Add(const IndexGarbage& other) {
-  for (const auto& [prefix, keys] : other.ranges) Add(prefix, keys);
+  for (const auto& [first, end] : other.ranges) Add({first, end});
 }
 
 Result<void> ValueIndexes::Load(bool has_sets) {
@@ -68,7 +91,7 @@ void ValueIndexes::PutCatalog(base::IndexBatch& batch) {
 
 void ValueIndexes::NoteGarbageEverywhere() {
   const std::string prefix = prefix_ + kEntryKind;
-  garbage_.Add(prefix, {prefix, prefix + '\xff'});
+  garbage_.Add({prefix, prefix + '\xff'});
 }
 
 std::vector<std::vector<std::string>> ValueIndexes::ColumnsOf(const SetPlace& place) const {
@@ -92,7 +115,7 @@ void ValueIndexes::Remove(const SetPlace& place, ByteView rwset, const KeyTest& 
   std::vector<WrittenValue> writes = WrittenValuesOf(rwset);
   std::erase_if(writes, [&](const WrittenValue& write) { return goes && !goes(crypto::Sha256(write.key).view()); });
   for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place))) {
-    garbage_.Add(entry.prefix, {entry.key, entry.key + '\0'});
+    garbage_.Add({entry.key, entry.key + '\0'});
     batch.Delete(std::move(entry.key));
   }
   for (const WrittenValue& write : writes) {
@@ -149,7 +172,7 @@ Result<bool> ValueIndexes::RemovePart(const IndexedCollection& name, base::Index
   });
   if (!scanned) return std::unexpected(scanned.error());
   if (!removed_to_.empty()) return false;
-  garbage_.Add(prefix, {prefix, prefix + '\xff'});
+  garbage_.Add({prefix, prefix + '\xff'});
   work.has_removed = true;
   return true;
 }

@@ -43,11 +43,14 @@ struct ValueCatalog {
   std::uint64_t min_height = 0;  // A world state of a lower height may need entries that were pruned.
 };
 
-// These ranges have deleted entries, which a compaction must erase. There is one for each prefix of an index.
+// These ranges have deleted entries, which a compaction must erase.
 struct IndexGarbage {
-  std::map<std::string, KeyRange> ranges{};
+  // Beyond this number the ranges that are nearest to each other are joined.
+  static constexpr std::size_t kMaxRanges = 1024;
 
-  void Add(const std::string& prefix, const KeyRange& keys);
+  std::map<std::string, std::string> ranges{};  // Maps the first key of each range to its end. They do not overlap.
+
+  void Add(KeyRange keys);
   void Add(const IndexGarbage& other);
 };
 

@@ -175,7 +175,7 @@ Result<void> ValueIndexes::DeleteOutdated(const Outdated& outdated, base::IndexB
       writes.push_back(write);
     }
     for (ValueEntry& entry : ValueEntriesOf(prefix_, place, writes, ColumnsOf(place))) {
-      pruned_.Add(entry.prefix, {entry.key, entry.key + '\0'});
+      pruned_.Add({entry.key, entry.key + '\0'});
       ++pruned_entries_;
       batch.Delete(std::move(entry.key));
     }

@@ -17,6 +17,7 @@
 #include "runtime/operations/logged_calls.h"
 #include "runtime/peer_channels.h"
 #include "runtime/platform/storage_memory.h"
+#include "runtime/processor_use.h"
 #include "runtime/token/token_work.h"
 
 namespace grapevine::runtime {
@@ -245,8 +246,7 @@ Result<void> Peer::Listen() {
   }
   options.limits = LimitsOf(configuration_);
   if (window_budget_ == nullptr) {
-    window_budget_ = std::make_shared<rpc::WindowBudget>(
-        rpc::WindowBudget{StorageMemory::window_bytes(), StorageMemory::LendToWindows});
+    window_budget_ = std::make_shared<rpc::WindowBudget>(rpc::WindowBudget{StorageMemory::window_bytes()});
   }
   options.limits.window_budget = window_budget_;
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
@@ -321,6 +321,7 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   membership.last_incarnation = last_incarnation;
   config.listing = {.endpoint = external_endpoint_, .always = configuration_.always_listed};
   config.channel = node::ToChannelPeerConfig(configuration_);
+  ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
   config.channel.orderer_overrides = files_.overrides;
   if (hooks_.node_config) hooks_.node_config(config);
   return config;
@@ -350,6 +351,7 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                           .control = &client_joins_,
                           .snapshots = &snapshots_,
                           .opens_ledgers = [this] { return !OpeningChannels().empty(); }};
+  more.chaincode_support.endorsing.max_searches = MaxSearchJobs(ProcessorsToUse(configuration_));
   if (hooks_.services_config) hooks_.services_config(more);
   return std::make_unique<node::ApplicationServices>(
       MakeEnvironment(), application_server_ ? *application_server_ : *gate_,

@@ -102,6 +102,7 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
   Host& host(Side side) const { return *ends_[side].host; }
   SimulatedExecutor& executor(Side side) const { return *ends_[side].executor; }
   const NetworkConfig& config() const { return network_.config_; }
+  void CountProgressRead() { ++network_.progress_reads_; }
 
  private:
   struct End {

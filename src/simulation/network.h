@@ -94,6 +94,8 @@ class Network {
   std::size_t connections() const { return alive_; }
   // Messages (not control packets) handed to the network so far.
   std::uint64_t messages() const { return messages_; }
+  // Returns how often the progress of any stream has been read.
+  std::uint64_t progress_reads() const { return progress_reads_; }
 
  private:
   friend class Host;
@@ -145,6 +147,7 @@ class Network {
   std::size_t alive_ = 0;
   std::uint64_t next_connection_ = 1;
   std::uint64_t messages_ = 0;
+  std::uint64_t progress_reads_ = 0;
   OnMessage observer_;
 };
 

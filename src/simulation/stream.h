@@ -27,7 +27,10 @@ class SimulatedStream final : public base::Stream {
   void Finish(base::Status status) override;
   const base::PeerInfo& peer() const override { return connection_->peer(side_); }
   const base::Metadata& metadata() const override { return metadata_; }
-  base::StreamProgress progress() const override { return progress_; }
+  base::StreamProgress progress() const override {
+    connection_->CountProgressRead();
+    return progress_;
+  }
 
   // A packet of this stream has arrived. In an event of this end.
   void Deliver(Packet packet);

@@ -20,6 +20,7 @@ base::Duration WorkCosts::Of(base::WorkKind kind) const {
       return block;
     case base::WorkKind::kDisk:
     case base::WorkKind::kQuery:
+    case base::WorkKind::kErase:
       return disk;
     case base::WorkKind::kResolve:
       return resolve;
@@ -61,7 +62,8 @@ void SimulatedWorkers::BeginJobs() {
     busy_ += cost;
     // Jobs that take time may end in any order.
     const std::uint64_t lane = cost > base::Duration::zero() ? executor_.NewLane() : 0;
-    const base::WorkKind device = kind == base::WorkKind::kQuery ? base::WorkKind::kDisk : kind;
+    const bool uses_disk = kind == base::WorkKind::kQuery || kind == base::WorkKind::kErase;
+    const base::WorkKind device = uses_disk ? base::WorkKind::kDisk : kind;
     executor_.scheduler().ScheduleDetached(
         std::max({executor_.Now(), stalled_until_[kind], stalled_until_[device]}) + cost, &executor_,
         {EventKind::kWork, static_cast<std::uint64_t>(kind), lane}, std::move(begun->job.run));

@@ -68,6 +68,21 @@ TEST_F(WorkQueueTest, NoNumberOfQueriesTakesThePlaceOfAWrite) {
   EXPECT_EQ(Begin(), (Ids{101, 102, 103}));
 }
 
+TEST_F(WorkQueueTest, ErasuresRunOneAtATimeAndTakeNoPlaceOfAWrite) {
+  Add(std::vector(20, WorkKind::kErase));
+  EXPECT_EQ(Begin(), Ids{1});
+  Add(std::vector(WorkQueue::kMaxDiskJobs, WorkKind::kDisk));
+  EXPECT_EQ(Begin().size(), WorkQueue::kMaxDiskJobs);
+  queue_.End(WorkKind::kErase);
+  EXPECT_EQ(Begin(), Ids{2});
+}
+
+TEST_F(WorkQueueTest, QueriesFollowTheProcessors) {
+  queue_.SetCores(16);
+  Add(std::vector(100, WorkKind::kQuery));
+  EXPECT_EQ(Begin().size(), 32U);
+}
+
 TEST_F(WorkQueueTest, DiskAndNamesHaveBoundsOfTheirOwn) {
   Add(std::vector(WorkQueue::kMaxDiskJobs + 1, WorkKind::kDisk));
   EXPECT_EQ(Begin().size(), WorkQueue::kMaxDiskJobs);

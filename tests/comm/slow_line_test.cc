@@ -55,6 +55,22 @@ TEST_F(SlowLineTest, AnArrivingMessageIsKnownByItsFirstBytesUntilItStalls) {
   EXPECT_FALSE(receiver.comm->IsArriving(sender_.pki_id()));
 }
 
+TEST_F(SlowLineTest, TheLooksOfManyChannelsShareOneSearchOfTheLinks) {
+  constexpr std::size_t kIdleLinks = 20;
+  constexpr std::size_t kChannels = 50;
+  Node& receiver = AddReceiver();
+  for (std::size_t i = 0; i < kIdleLinks; ++i) {
+    AddNode("idle" + std::to_string(i)).comm->Send(Text("hello"), {receiver.remote()});
+  }
+  ASSERT_TRUE(RunUntil([&] { return receiver.arrivals.size() == 1 + kIdleLinks; }));
+  EXPECT_TRUE(receiver.comm->Arrivals().empty());
+  sender_.comm->Send(Taking(2), {receiver.remote()});
+  RunFor(1s);
+  const std::uint64_t before = world.network().progress_reads();
+  for (std::size_t i = 0; i < kChannels; ++i) EXPECT_EQ(receiver.comm->Arrivals().size(), 1U);
+  EXPECT_EQ(world.network().progress_reads() - before, 1 + kIdleLinks + kChannels);
+}
+
 TEST_F(SlowLineTest, ControlMessagesOvertakeQueuedBlocks) {
   Node& receiver = AddReceiver();
   for (int i = 0; i < 3; ++i) sender_.comm->Send(Taking(2), {receiver.remote()});

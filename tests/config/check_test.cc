@@ -42,6 +42,13 @@ TEST(ConfigCheckTest, AGoodConfigurationHasNoFindings) {
   EXPECT_FALSE(HasError(Check(Good())));
 }
 
+TEST(ConfigCheckTest, ProcessorsHaveAnUpperBound) {
+  EXPECT_EQ(CheckWith([](Configuration& c) { c.processors = 4097; }),
+            Lines{"error: grapevine.processors = 4097: must be at most 4096, because threads follow it; set it to the "
+                  "number of cores, or to 0"});
+  EXPECT_EQ(CheckWith([](Configuration& c) { c.processors = 4096; }), Lines());
+}
+
 TEST(ConfigCheckTest, PullIntervalExceedsDigestAndResponseWait) {
   EXPECT_EQ(CheckWith([](Configuration& c) { c.gossip.pull_interval = 2s; }),
             Lines{"error: peer.gossip.pullInterval = 2s: must be greater than digestWaitTime + responseWaitTime (3s), "

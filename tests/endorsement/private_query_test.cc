@@ -167,9 +167,21 @@ class PrivateQueryTest : public ::testing::Test {
     }
     return rows;
   }
+  Rows ScanWith(const follower::JudgedBlocks& frozen, const std::string& start, const privatedata::ScanLimits& limits) {
+    Rows rows;
+    const auto add = [&](base::ByteView key, base::ByteView value) {
+      rows.push_back(fmt::format("{}={}", key, value));
+      return true;
+    };
+    privatedata::CommittedValues(reader_, frozen).Scan("cc", "own", start, end_, add, limits).value();
+    return rows;
+  }
   // Expects the same rows with and without indexes, and returns their number. The counts are those with indexes.
   std::size_t AskBothWays(const follower::JudgedBlocks& frozen, const std::string& text, std::size_t max) {
     const Rows scanned = Ask(std::make_shared<UnindexedHeldState>(frozen, reader_), text, max);
+    if (!text.starts_with('{')) {
+      EXPECT_EQ(ScanWith(frozen, text, {.max_keys = 0, .max_bytes = 20'000}), ScanWith(frozen, text, {})) << text;
+    }
     EXPECT_EQ(Ask(std::make_shared<privatedata::HeldState>(frozen, reader_), text, max), scanned) << text;
     return scanned.size();
   }
@@ -322,6 +334,43 @@ TEST_F(PrivateQueryTest, AStoreOfAnEarlierReleaseIsIndexedDespiteACrashOrAFullDi
   }
 }
 
+TEST_F(PrivateQueryTest, AScanBeyondItsLimitsTakesMorePassesForTheSameRows) {
+  Fill(0, 40, "ann");
+  Fill(0, 10, "");
+  Commit({{"k0020", "invalid"}}, Fate::kInvalid);
+  Commit({{"k0021", "missing"}}, Fate::kMissing);
+  Commit({{"k0022", std::string(2000, 'x')}, {"a", "before the range"}});
+  index_.records = 0;
+  const Rows rows = ScanWith(Freeze(), "k", {});
+  const std::size_t records = index_.records;
+  EXPECT_EQ(rows.size(), 29U);
+  for (const std::size_t max_keys : {5U, 100U}) {
+    index_.records = 0;
+    EXPECT_EQ(ScanWith(Freeze(), "k", {.max_keys = max_keys, .max_bytes = 1000}), rows);
+    EXPECT_GT(index_.records, 3 * records);
+  }
+}
+
+TEST_F(PrivateQueryTest, AScanWithoutAnIndexIsAnnouncedSoThatItCanWaitForItsTurn) {
+  Fill(0, 10, "ann");
+  const auto state = std::make_shared<UnindexedHeldState>(Freeze(), reader_);
+  Simulation simulation(state, "tx");
+  const RichQuery rich{
+      .chaincode = "cc", .collection = "own", .text = R"({"selector":{}})", .bookmark = {}, .indexes = indexes_};
+  for (const bool is_rich : {false, true}) {
+    StateQueries queries(100, 100'000);
+    index_.records = 0;
+    EXPECT_FALSE(queries
+                     .Open(is_rich ? RichQueryOf(simulation, rich, 100).value()
+                                   : PrivateRangeOf(*state, state::StateDatabase::kLevelDb, "cc", "own", "", "", 100))
+                     .value());
+    EXPECT_TRUE(queries.IsAboutToScan());
+    EXPECT_EQ(index_.records, 0U);
+    EXPECT_TRUE(queries.Continue().value());
+    EXPECT_FALSE(queries.IsAboutToScan());
+  }
+}
+
 TEST_F(PrivateQueryTest, PurgedAndExpiredKeysLeaveTheFiles) {
   Begin(runtime::RocksDbIndex::Open(folder_.path()).value());
   const auto is_in_a_file = [&](const std::string& text) {
@@ -353,7 +402,7 @@ TEST_F(PrivateQueryTest, PurgedAndExpiredKeysLeaveTheFiles) {
   store_.Expire(2, 100).value();
   EXPECT_EQ(Entries(), 1U);
   const privatedata::IndexGarbage garbage = store_.TakeIndexGarbage();
-  EXPECT_EQ(garbage.ranges.size(), 2U);
+  EXPECT_EQ(garbage.ranges.size(), 5U);
   simulation::World world(1);
   privatedata::Compaction compaction(world.AddHost("peer").environment(), *index_.real, "channel");
   compaction.RemovedEntries(garbage);

@@ -304,5 +304,19 @@ TEST_F(SetDistributorTest, AClientThatNeverSubmitsLeavesRoomForOthers) {
   EXPECT_GT(Fill("stranger", kOrg1), first / 2);
 }
 
+TEST_F(SetDistributorTest, VerifiesOnlyAsManyMembersAsItNeeds) {
+  Build({4, 4});
+  const auto count_jobs = [&](const std::string& tx_id, int max) {
+    const auto& workers = network_->peer(0).host().workers();
+    const std::uint64_t before = workers.submitted();
+    const base::Handle distribution = Begin(tx_id, {SetFor({.members = {kOrg1, kOrg2}, .required = 1, .max = max})});
+    EXPECT_TRUE(network_->world().scheduler().RunUntil([&] { return workers.submitted() > before; }, 1s));
+    return workers.submitted() - before;
+  };
+  network_->RunFor(10s);
+  EXPECT_EQ(count_jobs("two", 2), 2U);
+  EXPECT_EQ(count_jobs("all", 10), 7U);
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

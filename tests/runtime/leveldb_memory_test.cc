@@ -18,6 +18,7 @@
 #include "runtime/platform/leveldb_write_buffer.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/platform/storage_trimmer.h"
+#include "runtime/platform/storage_usage.h"
 #include "runtime/platform/throwaway_data.h"
 #include "simulation/world.h"
 #include "support/scratch_folder.h"
@@ -184,18 +185,19 @@ TEST_F(LevelDbMemory, MoreTablesThanDescriptorsCanBeRead) {
   EXPECT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
-TEST_F(LevelDbMemory, WindowsBorrowFromTheWriteBuffers) {
-  const auto loan = static_cast<std::ptrdiff_t>(StorageMemory::window_bytes());
+TEST_F(LevelDbMemory, UsageShowsTheWriteBuffersTheCacheAndTheWaitForAFlush) {
+  const StorageUsage before = StorageUsage::OfLevelDb();
   const auto index = Open();
-  Write(*index, 0, 5);
+  Write(*index, 0, 1);
+  EXPECT_GT(StorageUsage::OfLevelDb().write_buffer_bytes, before.write_buffer_bytes + kKeysInABatch * kValueBytes);
+  EXPECT_EQ(StorageUsage::OfLevelDb().write_wait, before.write_wait);
+  Write(*index, 100, 20);
+  EXPECT_GT(StorageUsage::OfLevelDb().write_wait, before.write_wait);
   WaitForBackgroundThread();
-  EXPECT_TRUE(Files(".ldb").empty());
-  StorageMemory::LendToWindows(loan);
-  Write(*index, 1, 2);
-  StorageMemory::LendToWindows(-loan);
-  WaitForBackgroundThread();
-  EXPECT_FALSE(Files(".ldb").empty());
-  EXPECT_EQ(StorageMemory::unlent_write_buffer_bytes(), StorageMemory::write_buffer_bytes());
+  for (int i = 0; i < 2; ++i) LevelDbCache::Shared().EvictUnused();
+  const std::size_t cached = StorageUsage::OfLevelDb().cache_bytes;
+  ASSERT_TRUE(index->Get(Key(0)).value());
+  EXPECT_GT(StorageUsage::OfLevelDb().cache_bytes, cached + kValueBytes);
 }
 
 class StorageTrimming : public LevelDbMemory {

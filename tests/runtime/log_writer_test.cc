@@ -118,6 +118,7 @@ TEST_F(StalledLogTest, TheWaitAtTheExitEnds) {
 TEST_F(StalledLogTest, AnAbortWaitsForTheLinesAndThenHasItsEarlierEffect) {
   const auto run = [] {
     const int reader = StallStandardError();
+    LogWriter::SetCrashWait(1h);
     static auto* const writer = new LogWriter(STDERR_FILENO, kWaitingLogBytes);
     std::signal(SIGABRT, [](int) { _exit(writer->Flush({}) ? 0 : 1); });
     writer->Write("last words\n");

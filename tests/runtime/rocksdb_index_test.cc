@@ -15,6 +15,7 @@
 #include "crypto/hash.h"
 #include "runtime/platform/leveldb_index.h"
 #include "runtime/platform/leveldb_migration.h"
+#include "runtime/platform/storage_usage.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {
@@ -144,6 +145,21 @@ TEST_F(RocksDbIndexTest, TakingOverCanBeStoppedAndGoesOn) {
   ASSERT_TRUE(MoveToRocksDb(folder_));
   Open();
   EXPECT_EQ(index_->Get("y").value(), std::string(1UL << 20, 'y'));
+}
+
+TEST_F(RocksDbIndexTest, ShowsItsMemoryAndTheSizeOfARange) {
+  const StorageUsage empty = StorageUsage::OfRocksDb();
+  const std::size_t value_bytes = LargeValueOf("").size();
+  for (char key = 'a'; key < 'k'; ++key) ASSERT_TRUE(TryToPut(std::string(1, key)));
+  EXPECT_GT(StorageUsage::OfRocksDb().write_buffer_bytes, 10 * value_bytes);
+  ASSERT_TRUE(index_->Compact("a", "z"));
+  EXPECT_EQ(index_->EstimateBytes("c", "h") / value_bytes, 5U);
+  EXPECT_EQ(index_->EstimateBytes("x", "z"), 0U);
+  ASSERT_TRUE(index_->Get("c").value());
+  const std::size_t cached = StorageUsage::OfRocksDb().cache_bytes;
+  EXPECT_GT(cached, empty.cache_bytes + value_bytes);
+  index_.reset();
+  EXPECT_LT(StorageUsage::OfRocksDb().cache_bytes, cached - value_bytes);
 }
 
 // Blocks of a table have 4 KiB, and each has a checksum.

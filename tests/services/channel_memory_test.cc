@@ -3,6 +3,7 @@
 
 #include "services/discovery/member_identities.h"
 #include "services/event_world.h"
+#include "services/gateway/channel_members.h"
 #include "services/gateway/peer_progress.h"
 #include "services/gateway/settled_height.h"
 
@@ -32,6 +33,25 @@ TEST(PeerProgress, WhatAPeerHasAnsweredCountsUntilAClientKnowsMore) {
   progress.Told("second", {.block = 10});
   EXPECT_TRUE(progress.IsBehind(peer));
   EXPECT_EQ(progress.transaction(), "second");
+}
+
+TEST(RecentMembers, TenTimesTheMembersCostNoMoreRankingInASecondOfCalls) {
+  simulation::World world(1);
+  base::Executor& executor = world.AddHost("peer").executor();
+  for (const std::size_t size : {50U, 500U}) {
+    RecentMembers recent;
+    std::size_t ranked = 0;
+    const auto list = [&] { return MemberList{.self = {}, .others = std::vector<Member>(size)}; };
+    const auto rank = [&](const std::shared_ptr<const MemberList>& members) {
+      ranked += members->others.size();
+      return ChannelPeers{.list = members};
+    };
+    for (int call = 0; call < 1000; ++call) {
+      recent.Get(executor, "basic", list, rank);
+      world.scheduler().RunFor(1ms);
+    }
+    EXPECT_EQ(ranked, 10'000U) << size;
+  }
 }
 
 TEST(SettledHeight, IsThatOfAWhileAgo) {

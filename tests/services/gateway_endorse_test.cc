@@ -407,5 +407,25 @@ TEST(GatewayEndorse, APolicyThatNobodyCanSatisfyIsExplained) {
               HasSubstr("more endorsements than these can give"));
 }
 
+TEST(GatewayEndorse, CallsShareOneListOfALargeChannelUntilItIsOld) {
+  EndorseWorld world;
+  world.AddEndorser(1, 0);
+  EXPECT_THAT(world.Endorse(), SizeIs(2));  // It makes the connections.
+  for (int i = 0; i < 2000; ++i) {
+    const std::string endpoint = "far" + std::to_string(i) + ":7051";
+    world.members.members.push_back(
+        {.organization = "Org2MSP", .identity = {}, .endpoint = endpoint, .external_endpoint = endpoint});
+  }
+  world.members.listings = 0;
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer0.org2"));
+    EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("own"));
+  }
+  EXPECT_EQ(world.members.listings, 1);
+  world.members.members.resize(1);
+  world.world.scheduler().RunFor(200ms);
+  EXPECT_THAT(world.Endorse(), IsEmpty());
+}
+
 }  // namespace
 }  // namespace grapevine::services

@@ -15,6 +15,8 @@
 #include <optional>
 #include <sstream>
 
+#include "runtime/platform/storage_usage.h"
+
 namespace grapevine::runtime {
 
 namespace {
@@ -111,6 +113,16 @@ std::vector<ProcessMetric> ProcessMetrics::Read(const base::Metrics& metrics) co
       metrics.CounterValue("rpc_received_bytes"));
   add("process_network_transmit_bytes_total", "counter", "Bytes sent on connections.",
       metrics.CounterValue("rpc_sent_bytes"));
+  const auto add_storage = [&](const StorageUsage& usage, const char* cache, const char* buffers, const char* wait) {
+    add(cache, "gauge", "Memory in the cache of table blocks.", usage.cache_bytes);
+    add(buffers, "gauge", "Memory in write buffers.", usage.write_buffer_bytes);
+    add(wait, "counter", "Time that writers have waited for flushes and compactions, in seconds.",
+        std::chrono::duration<double>(usage.write_wait).count());
+  };
+  add_storage(StorageUsage::OfLevelDb(), "grapevine_leveldb_cache_bytes", "grapevine_leveldb_write_buffer_bytes",
+              "grapevine_leveldb_write_wait_seconds_total");
+  add_storage(StorageUsage::OfRocksDb(), "grapevine_rocksdb_cache_bytes", "grapevine_rocksdb_write_buffer_bytes",
+              "grapevine_rocksdb_write_wait_seconds_total");
   return read;
 }
 

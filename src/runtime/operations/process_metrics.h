@@ -1,5 +1,6 @@
 // What the operating system tells of this process, under the names that Prometheus' clients for all languages have:
-// process_*, and go_threads, the one of Go's that has a counterpart here.
+// process_*, and go_threads, the one of Go's that has a counterpart here. Also the usage of the databases, which all
+// peers of a process share.
 #pragma once
 
 #include <string>

@@ -229,6 +229,12 @@ void LevelDbEnvironment::Schedule(void (*function)(void*), void* argument) {
   if (environment_being_read != this || unhindered_ > 0) StartPostponedJob();
 }
 
+// LevelDB delays each write like this while its first level has many tables.
+void LevelDbEnvironment::SleepForMicroseconds(int microseconds) {
+  LevelDbWriteBuffer::NoteWait(std::chrono::microseconds(microseconds));
+  target()->SleepForMicroseconds(microseconds);
+}
+
 void LevelDbEnvironment::StartPostponedJob() {
   if (!std::exchange(is_postponed_, false)) return;
   read_time_ = {};

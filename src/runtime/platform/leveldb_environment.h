@@ -60,6 +60,7 @@ class LevelDbEnvironment final : public leveldb::EnvWrapper {
   leveldb::Status LockFile(const std::string& name, leveldb::FileLock** lock) override;
   leveldb::Status UnlockFile(leveldb::FileLock* lock) override;
   void Schedule(void (*function)(void*), void* argument) override;
+  void SleepForMicroseconds(int microseconds) override;
 
  private:
   // LevelDB has one job at a time for each database, which decides what to do when it runs.

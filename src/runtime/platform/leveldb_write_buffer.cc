@@ -2,12 +2,15 @@
 
 #include <leveldb/env.h>
 
+#include <algorithm>
 #include <condition_variable>
 #include <mutex>
 #include <set>
 #include <utility>
 
+#include "runtime/platform/leveldb_cache.h"
 #include "runtime/platform/storage_memory.h"
+#include "runtime/platform/storage_usage.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -19,10 +22,11 @@ struct AllWriteBuffers {
     return *kInstance;
   }
 
-  bool exceed_bound() const { return std::cmp_greater(bytes.load(), StorageMemory::unlent_write_buffer_bytes()); }
+  bool exceed_bound() const { return std::cmp_greater(bytes.load(), StorageMemory::write_buffer_bytes()); }
   bool can_flush() const { return !is_flushing && called == nullptr; }
 
   std::atomic<std::ptrdiff_t> bytes = 0;
+  std::atomic<std::chrono::nanoseconds::rep> waited = 0;
   std::mutex mutex;  // guards all below
   std::condition_variable changed;
   std::set<LevelDbWriteBuffer*> buffers;
@@ -31,6 +35,15 @@ struct AllWriteBuffers {
 };
 
 }  // namespace
+
+StorageUsage StorageUsage::OfLevelDb() {
+  const AllWriteBuffers& all = AllWriteBuffers::Instance();
+  return {.cache_bytes = LevelDbCache::Shared().TotalCharge(),
+          .write_buffer_bytes = static_cast<std::size_t>(std::max<std::ptrdiff_t>(all.bytes, 0)),
+          .write_wait = std::chrono::nanoseconds(all.waited.load())};
+}
+
+void LevelDbWriteBuffer::NoteWait(std::chrono::nanoseconds time) { AllWriteBuffers::Instance().waited += time.count(); }
 
 void LevelDbWriteBuffer::NoteFlushed() {
   AllWriteBuffers& all = AllWriteBuffers::Instance();
@@ -66,6 +79,7 @@ void LevelDbWriteBuffer::Clear() {
 void LevelDbWriteBuffer::EnforceBound() {
   AllWriteBuffers& all = AllWriteBuffers::Instance();
   if (!all.exceed_bound()) return;
+  const auto begin = std::chrono::steady_clock::now();
   std::unique_lock lock(all.mutex);
   all.changed.wait(lock, [&] { return all.can_flush(); });
   LevelDbWriteBuffer* largest = nullptr;
@@ -73,6 +87,7 @@ void LevelDbWriteBuffer::EnforceBound() {
     if (largest == nullptr || buffer->bytes_ > largest->bytes_) largest = buffer;
   }
   if (largest != nullptr && all.exceed_bound()) largest->Flush(lock);
+  NoteWait(std::chrono::steady_clock::now() - begin);
 }
 
 void LevelDbWriteBuffer::AgeAndFlush() {

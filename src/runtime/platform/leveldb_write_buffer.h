@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <mutex>
@@ -34,6 +35,8 @@ class LevelDbWriteBuffer {
   static void AgeAndFlush();
   // Notes that a buffer has reached the disk, which may happen in the middle of a long compaction.
   static void NoteFlushed();
+  // Adds to the time that writers have waited for the background thread.
+  static void NoteWait(std::chrono::nanoseconds time);
 
  private:
   // The caller holds the lock on the set of all buffers, which is released while flush_ runs.

@@ -24,10 +24,10 @@
 namespace grapevine::runtime {
 namespace {
 
-constexpr int kCrashWaitMilliseconds = 2000;
 constexpr std::array kCrashSignals = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
 
 // A signal handler uses these, so they are static.
+std::atomic<int> crash_wait_milliseconds = 2000;
 std::atomic<int> writers_with_backlog = 0;
 std::atomic<int> backlog_end_event = -1;
 std::array<struct sigaction, NSIG> actions_before_log{};
@@ -37,7 +37,7 @@ void AwaitLogAndCrash(int signal) {
   pollfd ended{.fd = backlog_end_event, .events = POLLIN, .revents = 0};
   eventfd_t earlier = 0;
   eventfd_read(ended.fd, &earlier);
-  if (writers_with_backlog > 0) poll(&ended, 1, kCrashWaitMilliseconds);
+  if (writers_with_backlog > 0) poll(&ended, 1, crash_wait_milliseconds);
   raise(signal);
 }
 
@@ -159,6 +159,10 @@ bool LogWriter::Write(std::string_view line) {
 bool LogWriter::Flush(std::chrono::steady_clock::time_point end) {
   std::unique_lock lock(backlog_->mutex);
   return backlog_->changed.wait_until(lock, end, [this] { return backlog_->bytes == 0; });
+}
+
+void LogWriter::SetCrashWait(std::chrono::milliseconds time) {
+  crash_wait_milliseconds = static_cast<int>(time.count());
 }
 
 bool LogWriter::WriteAtOnce(std::string_view& line) const {

@@ -25,6 +25,8 @@ class LogWriter {
   bool Write(std::string_view line);
   // Waits until no line waits, and returns false if `end` comes first.
   bool Flush(std::chrono::steady_clock::time_point end);
+  // Replaces the two seconds, for all writers of the process.
+  static void SetCrashWait(std::chrono::milliseconds time);
 
  private:
   enum class Way { kWrite, kSend, kThreadOnly };

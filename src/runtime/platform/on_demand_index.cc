@@ -94,6 +94,11 @@ Result<void> OnDemandIndex::Compact(base::ByteView first, base::ByteView end) {
   return (*index)->Compact(first, end);
 }
 
+std::uint64_t OnDemandIndex::EstimateBytes(base::ByteView first, base::ByteView end) const {
+  const auto index = Open(false);
+  return index && *index != nullptr ? (*index)->EstimateBytes(first, end) : 0;
+}
+
 Result<void> OnDemandIndex::Write(const base::IndexBatch& batch, bool sync) {
   const auto index = Open(true);
   if (!index) return std::unexpected(index.error());

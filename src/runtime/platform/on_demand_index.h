@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -45,6 +46,7 @@ class OnDemandIndex final : public base::KeyValueIndex {
       base::ByteView first, base::ByteView end,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
   base::Result<void> Compact(base::ByteView first, base::ByteView end) override;
+  std::uint64_t EstimateBytes(base::ByteView first, base::ByteView end) const override;
 
  private:
   // Null if there is none and `create` is false. Never closed before this object is.

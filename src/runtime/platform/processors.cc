@@ -24,20 +24,10 @@ std::optional<unsigned> ReadGroupQuota(const std::string& folder) {
 
 }  // namespace
 
-std::optional<unsigned> ReadProcessorQuota(const std::string& memberships, const std::string& mounts) {
+std::optional<unsigned> ReadProcessorQuota(const ControlGroupFiles& files) {
   std::optional<unsigned> least;
-  std::ifstream file(memberships);
-  for (std::string id, controllers, group;
-       std::getline(file, id, ':') && std::getline(file, controllers, ':') && std::getline(file, group);) {
-    if (!controllers.empty() && !("," + controllers + ",").contains(",cpu,")) continue;
-    const std::string top = controllers.empty() ? mounts : mounts + "/cpu";
-    // A container may have its own group mounted at the top, so that the folders of the path do not exist.
-    while (true) {
-      if (const auto quota = ReadGroupQuota(top + group)) least = std::min(*quota, least.value_or(*quota));
-      const std::size_t slash = group.rfind('/');
-      if (slash == std::string::npos) break;
-      group.resize(slash);
-    }
+  for (const std::string& folder : FindControlGroups("cpu", files)) {
+    if (const auto quota = ReadGroupQuota(folder)) least = std::min(*quota, least.value_or(*quota));
   }
   return least;
 }
@@ -46,7 +36,7 @@ unsigned UsableProcessors() {
   cpu_set_t mask;
   const unsigned allowed = sched_getaffinity(0, sizeof(mask), &mask) == 0 ? static_cast<unsigned>(CPU_COUNT(&mask))
                                                                           : std::thread::hardware_concurrency();
-  return std::max(1U, std::min(allowed, ReadProcessorQuota("/proc/self/cgroup", "/sys/fs/cgroup").value_or(allowed)));
+  return std::max(1U, std::min(allowed, ReadProcessorQuota().value_or(allowed)));
 }
 
 }  // namespace grapevine::runtime

@@ -2,16 +2,16 @@
 #pragma once
 
 #include <optional>
-#include <string>
+
+#include "runtime/platform/control_groups.h"
 
 namespace grapevine::runtime {
 
-// Returns the processors of the affinity mask, or the CPU quota if that is less; at least 1. Reads files; any thread.
+// Returns the processors of the affinity mask, which the kernel keeps within the cpuset, or the CPU quota if that is
+// less; at least 1. Reads files; any thread.
 unsigned UsableProcessors();
 
-// Returns the smallest CPU quota, rounded up, of the control groups (version 1 or 2) that `memberships` names and of
-// their parents; nothing if they have none. `memberships` is a file like /proc/self/cgroup, and `mounts` a folder like
-// /sys/fs/cgroup.
-std::optional<unsigned> ReadProcessorQuota(const std::string& memberships, const std::string& mounts);
+// Returns the smallest CPU quota of the process's control groups, rounded up; nothing if they have none.
+std::optional<unsigned> ReadProcessorQuota(const ControlGroupFiles& files = {});
 
 }  // namespace grapevine::runtime

@@ -9,6 +9,7 @@
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
+#include <rocksdb/write_buffer_manager.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,12 +22,14 @@
 #include <mutex>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "base/damage_mark.h"
 #include "base/handle.h"
 #include "runtime/platform/empty_ranges.h"
 #include "runtime/platform/fail_stop_files.h"
 #include "runtime/platform/storage_memory.h"
+#include "runtime/platform/storage_usage.h"
 #include "runtime/platform/throwaway_data.h"
 
 // ThreadSanitizer defines these; they are null in other builds.
@@ -56,11 +59,34 @@ class NoInfoLog final : public rocksdb::Logger {
   void Logv(rocksdb::InfoLogLevel /*level*/, const char* /*format*/, va_list /*arguments*/) override {}
 };
 
+// Accounts for all databases of the process. It is never destroyed, because RocksDB's threads may outlive main.
+struct AllRocksDatabases {
+  static AllRocksDatabases& Instance() {
+    static auto* const kInstance = new AllRocksDatabases();
+    return *kInstance;
+  }
+
+  std::shared_ptr<rocksdb::Cache> MakeCache(std::size_t capacity) {
+    std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(capacity);
+    const std::scoped_lock lock(mutex);
+    std::erase_if(caches, [](const auto& earlier) { return earlier.expired(); });
+    caches.push_back(cache);
+    return cache;
+  }
+
+  // RocksDB counts only if there is a bound. This one is never reached.
+  const std::shared_ptr<rocksdb::WriteBufferManager> write_buffers =
+      std::make_shared<rocksdb::WriteBufferManager>(SIZE_MAX / 16);
+  std::atomic<std::uint64_t> waited_nanoseconds = 0;
+  std::mutex mutex;  // guards `caches`
+  std::vector<std::weak_ptr<rocksdb::Cache>> caches;
+};
+
 // Tables without filters, or with an index in one piece, are read as well.
 rocksdb::BlockBasedTableOptions MakeTableOptions() {
   rocksdb::BlockBasedTableOptions table;
   // Each opening has its own cache. A shared one would answer for a damaged copy of a table that it has read before.
-  table.block_cache = rocksdb::NewLRUCache(StorageMemory::private_data_bytes() / 2);
+  table.block_cache = AllRocksDatabases::Instance().MakeCache(StorageMemory::private_data_bytes() / 2);
   // Most keys that are looked up do not exist, and a filter tells so without a search.
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   // Indexes and filters grow with the data, so they are read in small parts and kept only in the cache.
@@ -84,6 +110,7 @@ rocksdb::Options MakeOptions(rocksdb::Env& environment) {
   options.compression = rocksdb::kSnappyCompression;
   // One write buffer fills while another one goes to the disk. The cache has the other half of the memory.
   options.write_buffer_size = std::min(StorageMemory::private_data_bytes() / 4, kMaxWriteBufferBytes);
+  options.write_buffer_manager = AllRocksDatabases::Instance().write_buffers;
   // Keys are hashes, so each compaction of level 0 rewrites all of level 1, which must not be much larger.
   options.max_bytes_for_level_base = 4 * options.write_buffer_size;
   options.target_file_size_base = options.write_buffer_size;
@@ -154,7 +181,11 @@ rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
 rocksdb::Status WriteUnwatched(rocksdb::DB& database, const rocksdb::WriteOptions& options,
                                rocksdb::WriteBatch& batch) {
   if (AnnotateIgnoreReadsBegin != nullptr) AnnotateIgnoreReadsBegin(__FILE__, __LINE__);
+  const rocksdb::PerfLevel level = rocksdb::GetPerfLevel();
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableTimeExceptForMutex);
   rocksdb::Status status = database.Write(options, &batch);
+  rocksdb::SetPerfLevel(level);
+  AllRocksDatabases::Instance().waited_nanoseconds += std::exchange(rocksdb::get_perf_context()->write_delay_time, 0);
   if (AnnotateIgnoreReadsEnd != nullptr) AnnotateIgnoreReadsEnd(__FILE__, __LINE__);
   return status;
 }
@@ -175,6 +206,17 @@ bool IsDiskFull(const std::string& folder) {
 }
 
 }  // namespace
+
+StorageUsage StorageUsage::OfRocksDb() {
+  AllRocksDatabases& all = AllRocksDatabases::Instance();
+  StorageUsage usage{.write_buffer_bytes = all.write_buffers->memory_usage(),
+                     .write_wait = std::chrono::nanoseconds(all.waited_nanoseconds.load())};
+  const std::scoped_lock lock(all.mutex);
+  for (const auto& known : all.caches) {
+    if (const auto cache = known.lock()) usage.cache_bytes += cache->GetUsage();
+  }
+  return usage;
+}
 
 std::unexpected<base::Error> RocksDbIndex::Refused(const char* what, const rocksdb::Status& status) const {
   // After a failed write RocksDB misses what it believes to have written: that is no damage.
@@ -370,6 +412,13 @@ Result<void> RocksDbIndex::Compact(base::ByteView first, base::ByteView end) {
   }
   if (!status.ok() || files_->has_failed()) return Refused("compact", status);
   return {};
+}
+
+std::uint64_t RocksDbIndex::EstimateBytes(base::ByteView first, base::ByteView end) const {
+  const auto lock = Use(Access::kRead);
+  const rocksdb::Range range(AsSlice(first), AsSlice(end));
+  std::uint64_t bytes = 0;
+  return lock && first < end && database_->GetApproximateSizes(&range, 1, &bytes).ok() ? bytes : 0;
 }
 
 }  // namespace grapevine::runtime

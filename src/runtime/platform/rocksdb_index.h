@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -51,6 +52,7 @@ class RocksDbIndex final : public base::KeyValueIndex {
       base::ByteView first, base::ByteView end,
       const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override;
   base::Result<void> Compact(base::ByteView first, base::ByteView end) override;
+  std::uint64_t EstimateBytes(base::ByteView first, base::ByteView end) const override;
 
  private:
   enum class Access { kRead, kWrite };

@@ -25,18 +25,10 @@ class StorageMemory {
   // Returns the share of the RocksDB database of private data, for its cache and its write buffers together.
   static std::size_t private_data_bytes() { return total / 4; }
 
-  // Returns how much the receive windows of far streams may borrow from the write buffers.
+  // Returns how much the receive windows of far streams may grow together. It is not part of total_bytes.
   static std::size_t window_bytes() { return total / 8 * 3; }
-  // A negative number gives bytes back.
-  static void LendToWindows(std::ptrdiff_t bytes) { lent += static_cast<std::size_t>(bytes); }
-  // Returns the bound on the write buffers at this moment. Half of the loan comes from the buffer on its way to the
-  // disk.
-  static std::size_t unlent_write_buffer_bytes() {
-    return write_buffer_bytes() - std::min(lent.load(), window_bytes()) / 2;
-  }
 
  private:
-  static inline std::atomic<std::size_t> lent = 0;
   static inline std::atomic<std::size_t> total = kDefaultBytes;
 };
 

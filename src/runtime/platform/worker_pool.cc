@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/work_queue.h"
+#include "runtime/platform/allocator_arenas.h"
 
 namespace grapevine::runtime {
 
@@ -90,6 +91,13 @@ class WorkerPool::State {
     AddThread(resolvers_);
   }
 
+  void SetCores(std::size_t cores) {
+    const std::lock_guard lock(mutex_);
+    cores_ = cores;
+    queue_.SetCores(cores);
+    Wake(BeginJobs(nullptr));
+  }
+
   void Stop() {
     for (auto& thread : Drop()) thread.join();
     queue_length_ = nullptr;
@@ -140,7 +148,7 @@ class WorkerPool::State {
 
   // Destroys the jobs that no thread has taken, and tells the threads to end: those returned are to be waited for.
   std::vector<std::thread> Drop() {
-    WorkQueue waiting(cores_);
+    WorkQueue waiting(1);
     std::vector<std::deque<WorkQueue::Begun>> ready;
     const std::lock_guard lock(mutex_);
     stopping_ = true;
@@ -196,7 +204,10 @@ class WorkerPool::State {
   }
   void AddThread(Crew& crew) {
     try {
-      crew.threads.emplace_back([self = self_.lock(), &crew] { self->Work(crew); });
+      crew.threads.emplace_back([self = self_.lock(), &crew, cores = cores_] {
+        JoinAllocatorArena(cores);
+        self->Work(crew);
+      });
     } catch (const std::system_error&) {
       if (crew.threads.empty()) throw;  // else those that run take the job in their turn
     }
@@ -247,7 +258,6 @@ class WorkerPool::State {
   }
 
   base::Executor& executor_;
-  const std::size_t cores_;
 
   // Executor only.
   base::Gauge* queue_length_ = nullptr;
@@ -257,6 +267,7 @@ class WorkerPool::State {
 
   std::mutex mutex_;  // guards all below
   std::weak_ptr<State> self_;
+  std::size_t cores_;
   WorkQueue queue_;
   Crew workers_;
   Crew judges_{10};  // a tenth of a processor is left to them where another thread uses it all the time
@@ -280,6 +291,8 @@ Handle WorkerPool::Submit(base::WorkKind kind, Task job, Task done) {
     if (const auto state = weak.lock()) state->Cancel(id);
   });
 }
+
+void WorkerPool::SetCores(std::size_t cores) { state_->SetCores(std::max<std::size_t>(cores, 1)); }
 
 void WorkerPool::ShowIn(base::Metrics& metrics) { state_->ShowIn(metrics); }
 

@@ -25,6 +25,8 @@ class WorkerPool final : public base::Workers {
   WorkerPool& operator=(const WorkerPool&) = delete;
 
   base::Handle Submit(base::WorkKind kind, base::Task job, base::Task done) override;
+  // Replaces the constructor's `cores`, for a program that reads its configuration later.
+  void SetCores(std::size_t cores);
   // Shows `worker_queue_length` there from now on. `metrics` must last until the last Submit and the last `done`.
   void ShowIn(base::Metrics& metrics);
   // Jobs submitted and not yet reported by `done`, without those that were cancelled in time.

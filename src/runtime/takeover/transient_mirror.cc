@@ -50,6 +50,9 @@ class TransientMirror::Index final : public privatedata::CopiedIndex {
     if (!end.starts_with(mirror_.channel_ + '\0' + privatedata::kHeldKind)) return {};
     return mirror_.EraseUrgent(source_.stop_asked);
   }
+  std::uint64_t EstimateBytes(ByteView first, ByteView end) const override {
+    return source_.private_data.EstimateBytes(first, end);
+  }
   Result<bool> EraseNextPart() override { return mirror_.EraseNextSlice(); }
 
  private:

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
 #include <numeric>
 #include <utility>
 
@@ -20,44 +21,90 @@ using base::Result;
 using base::StatusCode;
 using endorsement::LoggedProposal;
 
+namespace {
+
+std::vector<Standing> StandingsOf(const std::vector<RankedPeer>& peers,
+                                  const std::map<PeerAddress, Standing>& outcomes) {
+  std::vector<Standing> standings;
+  for (const RankedPeer& peer : peers) {
+    const auto outcome = outcomes.empty() ? outcomes.end() : outcomes.find(AddressOf(*peer.member));
+    const Standing possible = peer.is_avoided ? Standing::kDoubtful : Standing::kNew;
+    standings.push_back(outcome == outcomes.end() ? possible : outcome->second);
+  }
+  return standings;
+}
+
+// Plans among all members of the channel. A worker does that, because it takes longer in a larger channel.
+struct EndorsementSearch {
+  void Run(const follower::JudgedState& state) {
+    endorsers = InOrder(peers->others, random);
+    InsertSelf(endorsers, peers->self, height);
+    std::vector<Member> members;
+    members.reserve(endorsers.size());
+    for (const RankedPeer& peer : endorsers) members.push_back(*peer.member);
+    std::vector<Candidate> candidates = identities->Recognize(std::move(members), config);
+    const auto unknown = std::ranges::count(candidates, nullptr, &Candidate::identity);
+    plan = PlanEndorsements(transaction, state, config, candidates, StandingsOf(endorsers, outcomes), random);
+    if (std::ranges::count(candidates, nullptr, &Candidate::identity) == unknown) return;
+    learned = std::make_shared<MemberIdentities>();
+    learned->Remember(candidates, config);
+  }
+
+  EndorsedTransaction transaction;
+  std::shared_ptr<const ChannelPeers> peers;
+  std::shared_ptr<const MemberIdentities> identities;
+  msp::ChannelConfigPtr config;
+  std::uint64_t height = 0;
+  std::map<PeerAddress, Standing> outcomes;
+  base::Random random;
+
+  // Run sets these.
+  std::vector<RankedPeer> endorsers{};
+  std::optional<Result<EndorsementPlan>> plan{};
+  std::shared_ptr<MemberIdentities> learned{};  // It is null if no identity was new.
+};
+
+}  // namespace
+
 void EndorseCall::Start() {
-  const std::string& own = context_.identity.msp->id();
-  const ChannelPeers peers = ListPeers(context_, channel_, request_.chaincode);
-  can_pass_on_ = std::ranges::any_of(
-      peers.others, [&](const Member* peer) { return peer->organization == own && TakesCalls(*peer); });
+  members_ = ListPeers(context_, channel_, request_.chaincode);
+  can_pass_on_ = std::ranges::any_of(members_->Of(context_.identity.msp->id()), &RankedPeer::takes_calls);
   current_height_ = channel_.judged.current_height();
-  if (can_pass_on_ && (!current_height_ || !HasChaincode(peers.list->self, request_.chaincode))) return PassOn();
+  if (can_pass_on_ && (!current_height_ || !members_->self.has_chaincode)) return PassOn();
   if (!current_height_ && request_.organizations.empty()) {
     return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + channel_.judged.NotCurrent().message);
   }
-  members_ = peers.list;
-  endorsers_ = InOrder(context_, channel_, peers);
   request_.organizations.empty() ? AskFirst() : AskNamed();
 }
 
 // Passes the call on. RelayedCall parses the request again.
 void EndorseCall::PassOn() { call_.Run(std::make_unique<RelayedCall>(context_, call_, kRelayedEndorse)); }
 
+void EndorseCall::SetEndorsers(std::vector<RankedPeer> others, bool with_self) {
+  endorsers_ = InOrder(std::move(others), context_.environment.random);
+  if (with_self) InsertSelf(endorsers_, members_->self, channel_.judged.height());
+}
+
 void EndorseCall::AskFirst() {
-  const std::string& own = context_.identity.msp->id();
-  std::erase_if(endorsers_, [&](const Member* peer) { return !HasChaincode(*peer, request_.chaincode); });
-  const auto is_elsewhere = [&](const Member* peer) { return peer->organization != own; };
-  if (!std::ranges::all_of(endorsers_, is_elsewhere)) {
-    std::erase_if(endorsers_, is_elsewhere);
-  } else if (request_.has_transient_data) {
+  const auto choose = [this](std::vector<RankedPeer> others) {
+    std::erase_if(others, [](const RankedPeer& peer) { return !peer.has_chaincode; });
+    SetEndorsers(std::move(others), members_->self.has_chaincode);
+  };
+  choose(members_->Of(context_.identity.msp->id()));
+  if (endorsers_.empty() && !request_.has_transient_data) choose(members_->others);
+  if (endorsers_.empty()) {
     Guess(StatusCode::kFailedPrecondition,
-          "no endorsers found in the gateway's organization; retry specifying endorsing organization(s) to "
-          "protect transient data");
-  } else if (endorsers_.empty()) {
-    Guess(StatusCode::kFailedPrecondition,
-          fmt::format("no combination of peers can be derived which satisfy the endorsement policy: no peer in "
-                      "channel {} has chaincode {}",
-                      request_.channel, request_.chaincode));
+          request_.has_transient_data
+              ? "no endorsers found in the gateway's organization; retry specifying endorsing organization(s) to "
+                "protect transient data"
+              : fmt::format("no combination of peers can be derived which satisfy the endorsement policy: no peer in "
+                            "channel {} has chaincode {}",
+                            request_.channel, request_.chaincode));
+    endorsers_ = {members_->self};
   }
-  if (refusal_) endorsers_ = {&members_->self};
   EndorsementPlan::Endorsers anyone(endorsers_.size());
   std::iota(anyone.begin(), anyone.end(), std::size_t{0});
-  plan_ = EndorsementPlan(Standings(), {std::move(anyone)}, {Layout{0}});
+  plan_ = EndorsementPlan(StandingsOf(endorsers_, {}), {std::move(anyone)}, {Layout{0}});
   Continue();
 }
 
@@ -67,13 +114,18 @@ void EndorseCall::AskNamed() {
   Layout layout;
   std::vector<std::string> missing;
   const std::set<std::string> organizations(request_.organizations.begin(), request_.organizations.end());
+  std::vector<RankedPeer> named;
+  for (const std::string& organization : organizations) {
+    std::ranges::copy(members_->Of(organization), std::back_inserter(named));
+  }
+  SetEndorsers(std::move(named), organizations.contains(context_.identity.msp->id()));
   for (const std::string& organization : organizations) {
     layout.push_back(static_cast<EndorserGroups::Group>(groups.size()));
     EndorsementPlan::Endorsers& group = groups.emplace_back();
     for (std::size_t i = 0; i < endorsers_.size(); ++i) {
-      if (endorsers_[i]->organization == organization) group.push_back(i);
+      if (endorsers_[i].member->organization == organization) group.push_back(i);
     }
-    const auto is_silent = [&](std::size_t i) { return !HasChaincode(*endorsers_[i], request_.chaincode); };
+    const auto is_silent = [&](std::size_t i) { return !endorsers_[i].has_chaincode; };
     if (std::ranges::all_of(group, is_silent)) {
       missing.push_back(organization);
     } else {
@@ -84,7 +136,7 @@ void EndorseCall::AskNamed() {
     Guess(StatusCode::kUnavailable,
           fmt::format("failed to find any endorsing peers for org(s): {}", fmt::join(missing, ", ")));
   }
-  plan_ = EndorsementPlan(Standings(), std::move(groups), {std::move(layout)});
+  plan_ = EndorsementPlan(StandingsOf(endorsers_, {}), std::move(groups), {std::move(layout)});
   Continue();
 }
 
@@ -103,41 +155,33 @@ void EndorseCall::FindOthersWhenCurrent() {
 }
 
 void EndorseCall::FindOthers(bool is_guess) {
-  struct Search {  // the job's until it is over
-    EndorsedTransaction transaction;
-    std::vector<Candidate> candidates;
-    std::vector<Standing> standings;
-    std::optional<Result<EndorsementPlan>> plan;
-  };
   asked_.clear();
   if (!is_guess) refusal_.reset();
   config_ = channel_.judged.config();
-  const ChannelPeers peers = ListPeers(context_, channel_, request_.chaincode);
-  members_ = peers.list;
-  endorsers_ = InOrder(context_, channel_, peers);
-  std::vector<Member> members;
-  members.reserve(endorsers_.size());
-  for (const Member* member : endorsers_) members.push_back(*member);
-  const auto search =
-      std::make_shared<Search>(Search{.transaction = {.chaincode = request_.chaincode,
-                                                      .interest = interest_,
-                                                      .payload = payload_,
-                                                      .has_transient_data = request_.has_transient_data,
-                                                      .presumes_chaincodes = is_guess},
-                                      .candidates = channel_.identities.Recognize(std::move(members), config_),
-                                      .standings = Standings(),
-                                      .plan = {}});
+  const auto search = std::make_shared<EndorsementSearch>(
+      EndorsementSearch{.transaction = {.chaincode = request_.chaincode,
+                                        .interest = interest_,
+                                        .payload = payload_,
+                                        .has_transient_data = request_.has_transient_data,
+                                        .presumes_chaincodes = is_guess},
+                        .peers = ListPeers(context_, channel_, request_.chaincode),
+                        .identities = channel_.identities,
+                        .config = config_,
+                        .height = channel_.judged.height(),
+                        .outcomes = Outcomes(),
+                        .random = context_.environment.random.Split()});
   search_ = channel_.state->ReadState(
-      [search, config = config_, random = context_.environment.random.Split()](const follower::JudgedState& state) {
-        search->plan =
-            PlanEndorsements(search->transaction, state, config, search->candidates, search->standings, random);
+      [search](const follower::JudgedState& state) {
+        search->Run(state);
         return true;
       },
       [this, search, is_guess](bool) {
         if (!*search->plan && search->plan->error().code == base::ErrorCode::kUnavailable) {
           return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + search->plan->error().message);
         }
-        channel_.identities.Remember(search->candidates, config_);
+        members_ = search->peers;
+        endorsers_ = std::move(search->endorsers);
+        if (search->learned != nullptr) channel_.identities = search->learned;
         if (!*search->plan && is_guess) return Fail(refusal_->code, refusal_->message);
         if (!*search->plan) {
           GuessWithoutPlan(search->plan->error().message);
@@ -151,8 +195,9 @@ void EndorseCall::FindOthers(bool is_guess) {
 // The policy may only seem impossible, because gossip has not shown this peer the other organisations.
 void EndorseCall::GuessWithoutPlan(const std::string& reason) {
   const std::string& own = context_.identity.msp->id();
-  const bool is_alone = config_->application_organizations().size() > 1 &&
-                        std::ranges::all_of(endorsers_, [&](const Member* peer) { return peer->organization == own; });
+  const bool is_alone =
+      config_->application_organizations().size() > 1 &&
+      std::ranges::all_of(endorsers_, [&](const RankedPeer& peer) { return peer.member->organization == own; });
   if (!is_alone) return Guess(StatusCode::kFailedPrecondition, reason);
   if (context_.environment.executor.Now() - context_.started < context_.config.warm_up) {
     return Guess(StatusCode::kUnavailable,
@@ -179,13 +224,13 @@ void EndorseCall::Continue() {
 
 void EndorseCall::Ask(std::size_t endorser) {
   asked_[endorser] = std::make_unique<EndorserQuestion>(
-      context_, channel_, *endorsers_[endorser], request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
+      context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
       [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); });
 }
 
 void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
   const auto over = asked_.extract(endorser);
-  const Member& peer = *endorsers_[endorser];
+  const Member& peer = *endorsers_[endorser].member;
   if (answer.status.code == StatusCode::kUnimplemented && can_pass_on_ && endorsements_.empty()) return PassOn();
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
   if (base::Status failure = Check(peer, answer); failure.ok()) {
@@ -226,7 +271,7 @@ base::Status EndorseCall::Check(const Member& peer, EndorserAnswer& answer) {
 void EndorseCall::Finish() {
   std::vector<protos::Endorsement> endorsements;
   for (const std::size_t endorser : plan_->team()) {
-    endorsements.push_back(endorsements_.at(AddressOf(*endorsers_[endorser])));
+    endorsements.push_back(endorsements_.at(AddressOf(*endorsers_[endorser].member)));
   }
   call_.Finish(
       {.status = {}, .response = base::Bytes(PrepareResponse(request_.signed_proposal, payload_, endorsements))});
@@ -240,16 +285,11 @@ void EndorseCall::Fail(StatusCode code, std::string message) {
   call_.Finish({.status = WithDetails(code, std::move(message), failures_), .response = {}});
 }
 
-std::vector<Standing> EndorseCall::Standings() const {
-  std::vector<Standing> standings;
-  for (const Member* peer : endorsers_) {
-    const PeerAddress address = AddressOf(*peer);
-    const Standing possible = context_.peers.IsAvoided(address) ? Standing::kDoubtful : Standing::kNew;
-    standings.push_back(endorsements_.contains(address) ? Standing::kEndorsed
-                        : failed_.contains(address)     ? Standing::kFailed
-                                                        : possible);
-  }
-  return standings;
+std::map<PeerAddress, Standing> EndorseCall::Outcomes() const {
+  std::map<PeerAddress, Standing> outcomes;
+  for (const PeerAddress& address : failed_) outcomes[address] = Standing::kFailed;
+  for (const auto& endorsed : endorsements_) outcomes[endorsed.first] = Standing::kEndorsed;
+  return outcomes;
 }
 
 base::Logger EndorseCall::Log() const {

@@ -32,6 +32,8 @@ class EndorseCall final : public GatewayTask {
 
  private:
   void PassOn();
+  // Makes these the endorsers, in the order in which they are asked.
+  void SetEndorsers(std::vector<RankedPeer> others, bool with_self);
   void AskFirst();
   void AskNamed();
   // No peer that is needed has advertised the chaincode. That takes a while after its definition is committed, so
@@ -50,7 +52,8 @@ class EndorseCall final : public GatewayTask {
   void Finish();
   void Fail(base::StatusCode code, std::string message);
 
-  std::vector<Standing> Standings() const;
+  // Returns the standings of the peers that have endorsed or failed.
+  std::map<PeerAddress, Standing> Outcomes() const;
   base::Logger Log() const;
   bool is_first() const { return request_.organizations.empty() && config_ == nullptr; }
 
@@ -60,10 +63,10 @@ class EndorseCall final : public GatewayTask {
   ProposalRequest request_;
   bool can_pass_on_ = false;
   std::optional<std::uint64_t> current_height_;  // the channel's when the call began
-  std::shared_ptr<const MemberList> members_;
-  std::vector<const Member*> endorsers_;  // by index, as the plan has them
-  std::optional<EndorsementPlan> plan_;   // first for one endorser, then for all
-  msp::ChannelConfigPtr config_;          // by whose policies they are chosen; null: by none yet
+  std::shared_ptr<const ChannelPeers> members_;
+  std::vector<RankedPeer> endorsers_;    // by index, as the plan has them
+  std::optional<EndorsementPlan> plan_;  // first for one endorser, then for all
+  msp::ChannelConfigPtr config_;         // by whose policies they are chosen; null: by none yet
   std::map<std::size_t, std::unique_ptr<EndorserQuestion>> asked_;
   protos::ChaincodeInterest interest_;  // the first answer's interest
   std::string payload_;                 // the first answer's payload: all must endorse the same

@@ -48,7 +48,7 @@ struct GatewayChannel {
   PeerProgress progress{};
   SettledHeight settled;
   RecentMembers recent_members{};
-  MemberIdentities identities{};
+  std::shared_ptr<const MemberIdentities> identities = std::make_shared<const MemberIdentities>();  // Workers read it.
   endorsement::KnownCreators clients{};       // clients that were allowed to wait or listen
   base::SteadyTime orderers_avoided_until{};  // others come first, since they did not answer
 };

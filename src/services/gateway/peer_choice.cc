@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <functional>
 #include <map>
-#include <ranges>
-#include <tuple>
 #include <utility>
 
 namespace grapevine::services {
@@ -44,6 +42,15 @@ MemberList ListMembers(const GatewayContext& context, const GatewayChannel& chan
   return list;
 }
 
+// Equal peers keep their order. There are few different ranks.
+void SortByRank(std::vector<RankedPeer>& peers) {
+  if (peers.size() < 2) return;
+  std::map<decltype(RankedPeer().rank()), std::vector<RankedPeer>, std::greater<>> by_rank;
+  for (const RankedPeer& peer : peers) by_rank[peer.rank()].push_back(peer);
+  auto next = peers.begin();
+  for (const auto& [rank, equal] : by_rank) next = std::ranges::copy(equal, next).out;
+}
+
 }  // namespace
 
 bool HasChaincode(const Member& member, const std::string& chaincode) {
@@ -57,38 +64,41 @@ bool TakesCalls(const Member& member) {
   });
 }
 
-ChannelPeers ListPeers(GatewayContext& context, GatewayChannel& channel, const std::string& chaincode) {
-  ChannelPeers peers{
-      .list = channel.recent_members.Get(context.environment.executor, [&] { return ListMembers(context, channel); }),
-      .others = {}};
-  const std::uint64_t enough = SufficientHeight(peers.list->others, channel);
-  for (const Member& member : peers.list->others) {
-    if (!member.endpoint.empty()) peers.others.push_back(&member);
-  }
-  if (peers.others.size() < 2) return peers;
-  context.environment.random.Shuffle(peers.others);
-  // Equal ones keep their order.
-  std::multimap<std::tuple<bool, bool, std::uint64_t>, const Member*, std::greater<>> sorted;
-  for (const Member* member : peers.others) {
-    sorted.emplace(std::tuple(!context.peers.IsAvoided(AddressOf(*member)), HasChaincode(*member, chaincode),
-                              std::min(member->height, enough)),
-                   member);
-  }
-  std::ranges::copy(sorted | std::views::values, peers.others.begin());
+std::shared_ptr<const ChannelPeers> ListPeers(GatewayContext& context, GatewayChannel& channel,
+                                              const std::string& chaincode) {
+  const auto rank = [&](const std::shared_ptr<const MemberList>& list) {
+    ChannelPeers peers{.list = list,
+                       .self = {.member = &list->self, .has_chaincode = HasChaincode(list->self, chaincode)}};
+    const std::uint64_t enough = SufficientHeight(list->others, channel);
+    for (const Member& member : list->others) {
+      if (member.endpoint.empty()) continue;
+      peers.others.push_back({.member = &member,
+                              .is_avoided = context.peers.IsAvoided(AddressOf(member)),
+                              .has_chaincode = HasChaincode(member, chaincode),
+                              .takes_calls = TakesCalls(member),
+                              .height = std::min(member.height, enough)});
+    }
+    SortByRank(peers.others);
+    for (const RankedPeer& peer : peers.others) peers.by_organization[peer.member->organization].push_back(peer);
+    return peers;
+  };
+  return channel.recent_members.Get(
+      context.environment.executor, chaincode, [&] { return ListMembers(context, channel); }, rank);
+}
+
+bool KnowsMore(const RankedPeer& peer, std::uint64_t height) {
+  return peer.member->height > height && !peer.is_avoided;
+}
+
+std::vector<RankedPeer> InOrder(std::vector<RankedPeer> peers, base::Random& random) {
+  random.Shuffle(peers);
+  SortByRank(peers);
   return peers;
 }
 
-bool KnowsMore(const GatewayContext& context, const GatewayChannel& channel, const Member& peer) {
-  return peer.height > channel.judged.height() && !context.peers.IsAvoided(AddressOf(peer));
-}
-
-std::vector<const Member*> InOrder(const GatewayContext& context, const GatewayChannel& channel,
-                                   const ChannelPeers& peers) {
-  std::vector<const Member*> all = peers.others;
-  const auto place =
-      std::ranges::find_if_not(all, [&](const Member* peer) { return KnowsMore(context, channel, *peer); });
-  all.insert(place, &peers.list->self);
-  return all;
+void InsertSelf(std::vector<RankedPeer>& ordered, const RankedPeer& self, std::uint64_t height) {
+  ordered.insert(std::ranges::find_if_not(ordered, [&](const RankedPeer& peer) { return KnowsMore(peer, height); }),
+                 self);
 }
 
 }  // namespace grapevine::services

@@ -16,18 +16,15 @@ bool HasChaincode(const Member& member, const std::string& chaincode);
 // endorsers, never by their gateways: so no call comes back to where it has been.
 bool TakesCalls(const Member& member);
 
-// The members of a channel.
-struct ChannelPeers {
-  std::shared_ptr<const MemberList> list;  // owns the members
-  std::vector<const Member*> others;       // the best first, equal ones in random order
-};
 // Lists a channel's peers: reachable ones first, then those with the chaincode, then those with the highest ledgers.
-ChannelPeers ListPeers(GatewayContext& context, GatewayChannel& channel, const std::string& chaincode);
+std::shared_ptr<const ChannelPeers> ListPeers(GatewayContext& context, GatewayChannel& channel,
+                                              const std::string& chaincode);
 
-// It can be reached, and has blocks that are not judged here yet.
-bool KnowsMore(const GatewayContext& context, const GatewayChannel& channel, const Member& peer);
-// All of them: this peer first, unless others know more.
-std::vector<const Member*> InOrder(const GatewayContext& context, const GatewayChannel& channel,
-                                   const ChannelPeers& peers);
+// Returns whether the peer can be reached, and has more than `height` blocks.
+bool KnowsMore(const RankedPeer& peer, std::uint64_t height);
+// Returns the peers with the best first, and equal ones in random order. Any thread.
+std::vector<RankedPeer> InOrder(std::vector<RankedPeer> peers, base::Random& random);
+// Inserts this peer, which has validated `height` blocks, behind the first peers that know more. Any thread.
+void InsertSelf(std::vector<RankedPeer>& ordered, const RankedPeer& self, std::uint64_t height);
 
 }  // namespace grapevine::services

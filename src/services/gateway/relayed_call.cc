@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
+#include <cstdint>
 #include <utility>
 
 #include "common/common.pb.h"
@@ -87,20 +87,11 @@ void RelayedCall::ChoosePeers() {
   const bool is_shared =
       validation::FindSystemName(request_.chaincode).answered_by == validation::AnsweredBy::kEveryPeer;
   const std::string chaincode = is_shared ? "" : request_.chaincode;
-  const ChannelPeers peers = ListPeers(context_, *channel_, chaincode);
-  members_ = peers.list;
-  const auto executes = [&](const Member& peer) {
-    return method_.is_query && MayAsk(peer.organization) && HasChaincode(peer, chaincode);
-  };
-  const auto choose = [&](const auto& is_good) {
-    std::ranges::copy_if(peers.others, std::back_inserter(peers_), [&](const Member* peer) { return is_good(*peer); });
-  };
-  choose([&](const Member& peer) { return peer.organization == own && (TakesCalls(peer) || executes(peer)); });
-  // Gateways of the own organisation would have asked them.
-  if (peers_.empty()) choose(executes);
-  std::ranges::reverse(peers_);
+  members_ = ListPeers(context_, *channel_, chaincode);
+  peers_ = FindPeers(1);
   if (method_.is_query) {
-    const bool has_it = is_shared || IsAnsweredHereOnly(request_.chaincode) || executes(members_->self);
+    const bool has_it =
+        is_shared || IsAnsweredHereOnly(request_.chaincode) || (members_->self.has_chaincode && MayAsk(own));
     is_guess_ = !has_it && peers_.empty() && MayAsk(own);
     may_answer_ = context_.queries != nullptr && (has_it || is_guess_);
   } else {
@@ -108,15 +99,29 @@ void RelayedCall::ChoosePeers() {
   }
 }
 
+std::vector<RankedPeer> RelayedCall::FindPeers(std::size_t max) const {
+  std::vector<RankedPeer> found;
+  const auto choose = [&](const std::vector<RankedPeer>& peers, bool takes_gateways) {
+    for (auto peer = peers.begin(); peer != peers.end() && found.size() < max; ++peer) {
+      const bool executes = method_.is_query && peer->has_chaincode && MayAsk(peer->member->organization);
+      if (executes || (takes_gateways && peer->takes_calls)) found.push_back(*peer);
+    }
+  };
+  choose(members_->Of(context_.identity.msp->id()), /*takes_gateways=*/true);
+  // Gateways of the own organisation would have asked the peers of others.
+  if (found.empty() && method_.is_query) choose(members_->others, /*takes_gateways=*/false);
+  return found;
+}
+
 bool RelayedCall::IsBestHere() const {
   if (peers_.empty()) return true;
   if (!method_.has_proposal) return context_.environment.executor.Now() >= channel_->orderers_avoided_until;
-  return IsAnsweredHereOnly(request_.chaincode) || !KnowsMore(context_, *channel_, *peers_.back());
+  return IsAnsweredHereOnly(request_.chaincode) || !KnowsMore(peers_.back(), channel_->judged.height());
 }
 
 void RelayedCall::AskHere() {
   may_answer_ = false;
-  method_.has_proposal ? AskEndorser(members_->self) : AskOrderers();
+  method_.has_proposal ? AskEndorser(*members_->self.member) : AskOrderers();
 }
 
 void RelayedCall::AskOrderers() {
@@ -177,10 +182,15 @@ void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) 
 }
 
 void RelayedCall::AskNext() {
+  if (!std::exchange(has_all_peers_, true)) {
+    peers_ = InOrder(FindPeers(SIZE_MAX), context_.environment.random);
+    std::ranges::reverse(peers_);
+  }
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
-  const bool is_gateway = TakesCalls(*peers_.back()) && peers_.back()->organization == context_.identity.msp->id();
+  const bool is_gateway =
+      peers_.back().takes_calls && peers_.back().member->organization == context_.identity.msp->id();
   if (is_gateway) return AskGateway();
-  const Member& endorser = *peers_.back();
+  const Member& endorser = *peers_.back().member;
   peers_.pop_back();
   AskEndorser(endorser);
 }
@@ -189,9 +199,9 @@ void RelayedCall::AskGateway() {
   PeerConnections::Request request{.method = method_.path, .message = call_.request(), .deadline = call_.deadline()};
   const auto answered = [this](PeerConnections::Answer answer) { TakeGatewaysAnswer(std::move(answer)); };
   if (method_.has_proposal) {
-    gateway_ = std::make_unique<PeerQuestion>(context_, *channel_, *peers_.back(), std::move(request), answered);
+    gateway_ = std::make_unique<PeerQuestion>(context_, *channel_, *peers_.back().member, std::move(request), answered);
   } else {
-    pending_ = context_.peers.Call(AddressOf(*peers_.back()), std::move(request), answered);
+    pending_ = context_.peers.Call(AddressOf(*peers_.back().member), std::move(request), answered);
   }
 }
 
@@ -203,7 +213,7 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
   }
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
   if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
-  const Member& peer = *peers_.back();
+  const Member& peer = *peers_.back().member;
   peers_.pop_back();
   TryNext(peer, answer ? std::move(answer->status) : Unreachable(answer.error()));
 }

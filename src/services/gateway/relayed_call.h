@@ -71,6 +71,8 @@ class RelayedCall final : public GatewayTask {
   bool Read();
   void RefuseChannel();
   void ChoosePeers();
+  // Returns the best `max` of the other peers that may be asked.
+  std::vector<RankedPeer> FindPeers(std::size_t max) const;
   // Whether the client lets this organisation see its proposal.
   bool MayAsk(const std::string& organization) const;
   bool IsBestHere() const;
@@ -95,11 +97,13 @@ class RelayedCall final : public GatewayTask {
   ProposalRequest request_;  // Submit sets only the channel
   base::Bytes envelope_;     // Submit's envelope
   GatewayChannel* channel_ = nullptr;
-  std::shared_ptr<const MemberList> members_;
+  std::shared_ptr<const ChannelPeers> members_;
   bool may_answer_ = false;  // this peer itself, which has not been asked yet
   // No peer has advertised the chaincode. This one is asked all the same: its definition may just have been committed.
   bool is_guess_ = false;
-  std::vector<const Member*> peers_;     // to be asked, the best last
+  // These are to be asked, the best last. Most calls ask none, so until AskNext only the best one is here.
+  std::vector<RankedPeer> peers_;
+  bool has_all_peers_ = false;
   std::optional<base::Status> refusal_;  // the first gateway's that has answered
   std::vector<PeerFailure> failures_;
   std::unique_ptr<EndorserQuestion> endorser_;

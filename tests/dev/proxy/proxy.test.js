@@ -16,8 +16,14 @@ const submissionsPerReload = 10;
 const portOf = (address) => Number(address.split(':')[1]);
 
 // This client library repeats a call only once if the proxy has not taken it, but a reload may follow a retirement at
-// once. The peer's own errors have other texts.
-const untilTaken = (call) => call().catch((error) => (error.cause?.details === 'Stream refused by server' ? untilTaken(call) : Promise.reject(error)));
+// once. Each further repetition therefore needs a reload of its own. The peer's own errors have other texts.
+const reloads = Math.floor(submissions / submissionsPerReload);
+function untilTaken(call, repetitions = reloads) {
+  return call().catch((error) => {
+    if (error.cause?.details !== 'Stream refused by server' || repetitions === 0) throw error;
+    return untilTaken(call, repetitions - 1);
+  });
+}
 
 async function routeTo(address, tls, calls) {
   const socket = await listen(0, '127.0.0.1');

@@ -69,7 +69,7 @@ func runApplication(arguments []string) error {
 	}
 	start := time.Now()
 	sampled := make(chan []sample)
-	go func() { sampled <- takeSamples(running, members, checks.load) }()
+	go func() { sampled <- takeSamples(running, members, *steady, checks.load) }()
 	checks.load.run(running, *rate)
 	samples := <-sampled
 

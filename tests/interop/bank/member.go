@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,6 +27,8 @@ const (
 	chaincodeName  = "bank"
 	callTimeout    = 30 * time.Second
 	reconnectDelay = 2 * time.Second
+
+	operationsPortOffset = 2
 )
 
 // A member is a peer of the network, with the connection of a user of its organisation.
@@ -33,6 +36,7 @@ type member struct {
 	name         string
 	organisation string
 	folder       string
+	metricsURL   string
 	network      *client.Network
 	contract     *client.Contract
 	endorser     peer.EndorserClient
@@ -44,7 +48,12 @@ func connectAll(folder string, peers []string) ([]*member, error) {
 	for _, argument := range peers {
 		name, port, _ := strings.Cut(argument, "=")
 		_, organisation, _ := strings.Cut(name, ".")
-		added := &member{name: name, organisation: organisation, folder: folder}
+		number, err := strconv.Atoi(port)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		metricsURL := fmt.Sprintf("http://127.0.0.1:%d/metrics", number+operationsPortOffset)
+		added := &member{name: name, organisation: organisation, folder: folder, metricsURL: metricsURL}
 		if err := added.connect("127.0.0.1:" + port); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}

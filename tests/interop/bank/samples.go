@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,9 +34,10 @@ type sample struct {
 	peers     map[string]usage
 }
 
-type usage struct{ memory, files, disk, cpu float64 }
+// The cache is the part of the memory that RocksDB fills slowly, up to its bound.
+type usage struct{ memory, cache, files, disk, cpu float64 }
 
-func takeSamples(running context.Context, members []*member, of *load) (samples []sample) {
+func takeSamples(running context.Context, members []*member, steady string, of *load) (samples []sample) {
 	start, commits, failures := time.Now(), 0, 0
 	for ticks := time.Tick(sampleInterval); running.Err() == nil; {
 		taken := sample{end: (<-ticks).Sub(start), failures: -failures, peers: map[string]usage{}}
@@ -47,7 +50,11 @@ func takeSamples(running context.Context, members []*member, of *load) (samples 
 		commits += len(taken.latencies)
 		failures += taken.failures
 		for _, m := range members {
-			taken.peers[m.name] = m.usage()
+			used := m.usage(steady)
+			if math.IsNaN(used.cache) && len(samples) > 0 {
+				used.cache = samples[len(samples)-1].peers[m.name].cache
+			}
+			taken.peers[m.name] = used
 		}
 		samples = append(samples, taken)
 	}
@@ -55,7 +62,7 @@ func takeSamples(running context.Context, members []*member, of *load) (samples 
 }
 
 // usage returns megabytes, and the milliseconds of CPU since the start of the process.
-func (m *member) usage() usage {
+func (m *member) usage(steady string) usage {
 	used := usage{memory: math.NaN(), files: math.NaN(), cpu: math.NaN()}
 	_ = filepath.Walk(m.dataFolder(), func(_ string, info fs.FileInfo, err error) error {
 		if err == nil {
@@ -78,7 +85,26 @@ func (m *member) usage() usage {
 	used.cpu = (field(14) + field(15)) * tickMilliseconds
 	used.memory = field(24) * float64(os.Getpagesize()) / 1e6
 	used.files = float64(len(files))
+	if m.name == steady {
+		used.cache = m.rocksDBCache()
+	}
 	return used
+}
+
+// rocksDBCache returns megabytes, or NaN if the peer does not answer.
+func (m *member) rocksDBCache() float64 {
+	response, err := (&http.Client{Timeout: sampleInterval / 2}).Get(m.metricsURL)
+	if err != nil {
+		return math.NaN()
+	}
+	defer response.Body.Close()
+	text, _ := io.ReadAll(response.Body)
+	_, rest, _ := strings.Cut(string(text), "\ngrapevine_rocksdb_cache_bytes ")
+	var bytes float64
+	if _, err := fmt.Sscan(rest, &bytes); err != nil {
+		return math.NaN()
+	}
+	return bytes / 1e6
 }
 
 // quantile returns seconds.
@@ -89,11 +115,12 @@ func quantile(durations []time.Duration, share float64) float64 {
 	return slices.Sorted(slices.Values(durations))[int(share*float64(len(durations)))].Seconds()
 }
 
-// average returns the mean memory and open files after the first sample, and the CPU time for each transaction.
+// average returns the mean memory without the cache and the mean open files after the first sample, and the CPU time
+// for each transaction.
 func average(samples []sample, peer string) (mean usage) {
 	commits := 0
 	for _, sample := range samples[1:] {
-		mean.memory += sample.peers[peer].memory / float64(len(samples)-1)
+		mean.memory += (sample.peers[peer].memory - sample.peers[peer].cache) / float64(len(samples)-1)
 		mean.files += sample.peers[peer].files / float64(len(samples)-1)
 		commits += len(sample.latencies)
 	}
@@ -111,7 +138,7 @@ func checkGrowth(samples []sample, peer, reference string) result {
 	second, last := samples[quarter:2*quarter], samples[3*quarter:]
 	describe := func(name string) string {
 		before, after := average(second, name), average(last, name)
-		return fmt.Sprintf("%.0f to %.0f MB, %.0f to %.0f open files, %.2f to %.2f ms of CPU for each transaction",
+		return fmt.Sprintf("%.0f to %.0f MB without RocksDB's cache, %.0f to %.0f open files, %.2f to %.2f ms of CPU for each transaction",
 			before.memory, after.memory, before.files, after.files, before.cpu, after.cpu)
 	}
 	evidence := describe(peer) + "; Fabric's peer: " + describe(reference)
