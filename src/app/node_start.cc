@@ -23,6 +23,7 @@
 #include "host/admin_report.h"
 #include "host/hosted_peer.h"
 #include "runtime/configuration_file.h"
+#include "runtime/memory_budget.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/operations_peer.h"
 #include "runtime/operations/process_metrics.h"
@@ -34,7 +35,9 @@
 #include "runtime/platform/file_watch.h"
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/log_writer.h"
+#include "runtime/platform/memory_limit.h"
 #include "runtime/platform/posix_files.h"
+#include "runtime/platform/processors.h"
 #include "runtime/platform/signal_watch.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/platform/storage_trimmer.h"
@@ -150,8 +153,10 @@ class NodeProcess {
     auto loaded = runtime::LoadConfiguration(options_.config, environment);
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
-    runtime::StorageMemory::SetMegabytes(configuration_.storage_megabytes);
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
+    configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
+    runtime::StorageMemory::SetMegabytes(runtime::MemoryBudget(configuration_).storage_megabytes());
+    LogResources();
     if (auto changed = LeaveRoot(); !changed) return changed;
     AnswerProbes(/*may_use_token=*/false);
     if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
@@ -166,6 +171,18 @@ class NodeProcess {
     if (!config::HasError(findings)) return {};
     return Fail(ErrorCode::kInvalid,
                 "the configuration '{}' has errors, listed above: `grapevine node check` lists all", loaded->path);
+  }
+
+  void LogResources() const {
+    const auto quota = runtime::ReadProcessorQuota();
+    const std::uint64_t limit = configuration_.container_memory_bytes;
+    log_.Info("processors: {} (CPU quota: {}); memory budget: {} MB (limit of the container: {})",
+              runtime::ProcessorsToUse(configuration_), quota ? fmt::format("{}, rounded up", *quota) : "none",
+              runtime::MemoryBudget(configuration_).total() >> 20,
+              limit > 0 ? fmt::format("{} MB", limit >> 20) : "none");
+    if (limit > 0 && configuration_.memory_megabytes > limit >> 20) {
+      log_.Warn("grapevine.memoryMegabytes is above the container's limit, so the kernel may kill the peer under load");
+    }
   }
 
   // The check would find the address of the operations endpoint in use, by this process.

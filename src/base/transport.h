@@ -132,6 +132,8 @@ class UnaryCall {
   virtual const Metadata& metadata() const = 0;
   virtual const PeerInfo& peer() const = 0;
   virtual void Respond(UnaryResult result) = 0;
+  // Whether the client has cancelled the call or its deadline has passed, as far as the transport knows.
+  virtual bool is_cancelled() const { return false; }
 };
 
 // The accepting side: one port, many services. A method without handler is answered with kUnimplemented.

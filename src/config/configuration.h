@@ -139,6 +139,8 @@ struct Configuration {
   std::uint64_t chaincode_keepalive_seconds = 0;  // 0: no keepalive messages
   bool ignores_plugins = false;                   // grapevine.ignorePlugins
   std::uint64_t processors = 0;                   // grapevine.processors; 0: as many as the process can use
+  std::uint64_t memory_megabytes = 0;             // grapevine.memoryMegabytes; 0: see runtime::MemoryBudget
+  std::uint64_t container_memory_bytes = 0;       // no key: `node start` sets it to the control groups' limit
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -112,6 +112,8 @@ constexpr ConfigKey kKeys[] = {
      "processors that threads and jobs are sized for; 0: those that the affinity mask, cpuset and CPU quota allow"},
     {"grapevine.storage.memoryMegabytes", kUnlessPositive, "node", &At<&C::storage_megabytes>,
      "memory for the caches and write buffers of all databases together"},
+    {"grapevine.memoryMegabytes", kUnlessPositive, "node", &At<&C::memory_megabytes>,
+     "memory budget for requests, calls, queues and caches; 0: 1024, or the container's limit if that is less"},
     WithDefault(Path({"grapevine.admin.socket", kRaw, "node", &At<&C::admin_socket>,
                       "Unix socket on which the command line talks to the running peer"}),
                 "peer.fileSystemPath/grapevine/admin.sock",
@@ -172,8 +174,8 @@ constexpr ConfigKey kKeys[] = {
     {"peer.limits.concurrency.deliverService", kWhenAbsent, "services", &At<&C::limits, &L::deliver>,
      "maximum of concurrent event streams; 0: no limit"},
     {"peer.limits.concurrency.gatewayService", kWhenAbsent, "services", &At<&C::limits, &L::gateway>,
-     "maximum of concurrent gateway calls and, counted separately, of chaincode event streams (2500 if the key is "
-     "absent); waits for a commit are limited to this or 20000, whichever is more; 0: no limit"},
+     "maximum of concurrent evaluations and endorsements and, counted separately, of chaincode event streams (2500 if "
+     "the key is absent); submissions and waits for a commit have this or 20000, whichever is more; 0: no limit"},
     {"peer.gateway.enabled", kWhenAbsent, "services", &At<&C::gateway_enabled>,
      "serve the gateway; it needs peer.discovery.enabled too, as in Fabric"},
     {"peer.gateway.broadcastTimeout", kUnlessPositive, "services", &At<&C::gateway_broadcast_timeout>,

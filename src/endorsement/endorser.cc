@@ -56,14 +56,14 @@ void Endorser::Leave(const std::string& channel) {
 }
 
 base::Handle Endorser::Process(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
-  return Start(std::move(signed_proposal), /*is_evaluation=*/false, std::move(done));
+  return Start(std::move(signed_proposal), /*is_evaluation=*/false, {}, std::move(done));
 }
 
 base::Handle Endorser::Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
-  return Start(std::move(signed_proposal), /*is_evaluation=*/true, std::move(done));
+  return Start(std::move(signed_proposal), /*is_evaluation=*/true, {}, std::move(done));
 }
 
-base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation,
+base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
                              std::move_only_function<void(base::UnaryResult)> done) {
   const std::uint64_t id = next_id_++;
   auto run = std::make_unique<ProposalRun>(*context_, std::move(signed_proposal),
@@ -71,7 +71,7 @@ base::Handle Endorser::Start(base::Bytes signed_proposal, bool is_evaluation,
                                              const auto over = runs_.extract(id);
                                              done(std::move(result));
                                            });
-  run->Start(is_evaluation);
+  run->Start(is_evaluation, std::move(call));
   runs_[id] = std::move(run);
   return base::Handle(lifetime_.Guard([this, id] { runs_.erase(id); }));
 }

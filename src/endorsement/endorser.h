@@ -25,6 +25,7 @@
 
 namespace grapevine::endorsement {
 
+class AdmittedCall;
 struct EndorserContext;
 class ExecutionObserver;
 class ProposalRun;
@@ -113,13 +114,16 @@ class Endorser {
   // its payload must not be used.
   base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done);
 
+  // Does the same as Evaluate or Process, in the turns that the peer's admission control gives to `call`, which may be
+  // empty.
+  base::Handle Start(base::Bytes signed_proposal, bool is_evaluation, std::weak_ptr<AdmittedCall> call,
+                     std::move_only_function<void(base::UnaryResult)> done);
+
   // The result expires when the endorser is destroyed.
   std::weak_ptr<const bool> Watch() const { return lifetime_.Watch(); }
 
  private:
   void Leave(const std::string& channel);
-  base::Handle Start(base::Bytes signed_proposal, bool is_evaluation,
-                     std::move_only_function<void(base::UnaryResult)> done);
 
   std::unique_ptr<EndorserContext> context_;
   std::uint64_t next_id_ = 0;

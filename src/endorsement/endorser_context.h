@@ -82,6 +82,10 @@ struct Scope {
   std::shared_ptr<Execution> record;  // null unless the endorser has an observer; used on the executor
   std::shared_ptr<Scope> caller;      // the scope of the calling chaincode, if that runs in another channel
   std::string unavailable;            // why the proposal gets UNAVAILABLE; empty if it does not
+  std::weak_ptr<AdmittedCall> call;   // empty without admission control, and in the scope of a called chaincode
+
+  // Returns the call for which the transaction runs; null if there is none. Call it on the executor.
+  std::shared_ptr<AdmittedCall> FindCall() const { return caller != nullptr ? caller->FindCall() : call.lock(); }
 
   // Makes the proposal end with UNAVAILABLE, even if a chaincode ignores the error that it gets. Call it on the
   // executor.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "endorsement/admission.h"
 #include "endorsement/chaincode_call.h"
 #include "endorsement/execution.h"
 
@@ -38,6 +39,18 @@ void RecordQueryFaults(Execution* record, const StateRequests& requests, std::si
   if (record == nullptr) return;
   if (record->missing_index.empty()) record->missing_index = requests.missing_index();
   if (requests.has_reached_query_limit()) record->reached_query_limit = total_limit;
+}
+
+std::size_t CostOfRequest(const Request& request) {
+  const bool is_query = request.type == Message::GET_STATE_BY_RANGE || request.type == Message::GET_QUERY_RESULT ||
+                        request.type == Message::GET_HISTORY_FOR_KEY || request.type == Message::QUERY_STATE_NEXT;
+  return StepCost::Of(is_query ? StepCost::kQuery : StepCost::kRequest, request.payload.size());
+}
+
+// Charges the client for a job's answer, or for the next job if there is no answer yet.
+void ChargeAnswer(const Scope& scope, const Result<QueryAnswer>& answer) {
+  const auto call = scope.FindCall();
+  if (call != nullptr && answer) call->Charge(*answer ? StepCost::Of(0, (*answer)->size()) : StepCost::kQuery);
 }
 
 // Answers by as many jobs as it takes, so that those of others begin in between.
@@ -82,6 +95,7 @@ class RequestAnswer {
   }
 
   void Done(Result<QueryAnswer> answer) {
+    ChargeAnswer(*scope_, answer);
     if (answer && !*answer) return Run(std::nullopt);
     context_.values.Update(std::exchange(requests_->forms(), {}));
     TellOfMissingIndex();
@@ -181,6 +195,20 @@ void Invocation::End(Result<Message> message) {
 
 base::Handle Invocation::Answer(const Request& request, chaincode::Responder respond) {
   has_asked_ = true;
+  const auto call = scope_->FindCall();
+  if (call != nullptr) call->AddMemory(request.payload.size() * AdmittedCall::kResultCopies);
+  if (call == nullptr || call->TakeTurn(CostOfRequest(request))) return AnswerInTurn(request, std::move(respond));
+  auto answer = std::make_unique<base::Handle>();
+  base::Handle turn = call->AwaitTurn([this, answer = answer.get(), request, respond = std::move(respond)]() mutable {
+    *answer = AnswerInTurn(request, std::move(respond));
+  });
+  return base::Handle([turn = std::move(turn), answer = std::move(answer)]() mutable {
+    turn.Reset();
+    answer.reset();
+  });
+}
+
+base::Handle Invocation::AnswerInTurn(const Request& request, chaincode::Responder respond) {
   if (scope_->record != nullptr) respond = RecordExchange(scope_->record, chaincode_, request, std::move(respond));
   if (request.type == Message::INVOKE_CHAINCODE) {
     auto call = std::make_unique<ChaincodeCall>(context_, proposal_, scope_, std::move(respond));
@@ -189,6 +217,7 @@ base::Handle Invocation::Answer(const Request& request, chaincode::Responder res
   }
   if (scope_->jobs.is_idle() && requests_->IsQuick(request)) {
     auto answer = requests_->Answer(request);  // never in parts
+    ChargeAnswer(*scope_, answer);
     RecordQueryFaults(scope_->record.get(), *requests_, context_.config.total_query_limit);
     respond(answer ? Result<std::string>(std::move(**answer)) : std::unexpected(answer.error()));
     return {};

@@ -38,6 +38,7 @@ class Invocation {
   void ReadIndexes(const std::string& package_id);
   void End(base::Result<chaincode::Message> message);
   base::Handle Answer(const chaincode::Request& request, chaincode::Responder respond);
+  base::Handle AnswerInTurn(const chaincode::Request& request, chaincode::Responder respond);
 
   const EndorserContext& context_;
   const std::shared_ptr<const Proposal> proposal_;

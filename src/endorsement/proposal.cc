@@ -256,6 +256,9 @@ Result<ProposalTarget> CheckForm(const base::Bytes& signed_proposal) {
 
 ByteView ChannelOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 1, 4}); }
 
+// The fields lead through SignedProposal, Proposal, Header and SignatureHeader.
+ByteView CreatorOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 2, 1}); }
+
 // SignedProposal, Proposal, Header, ChannelHeader.
 ByteView TransactionIdOf(ByteView signed_proposal) { return ContentAt(signed_proposal, {1, 1, 1, 5}); }
 

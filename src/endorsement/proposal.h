@@ -61,6 +61,8 @@ struct ProposalTarget {
 ProposalTarget TargetOf(base::ByteView signed_proposal);
 // Returns only the channel, as a part of the proposal.
 base::ByteView ChannelOf(base::ByteView signed_proposal);
+// Returns the serialised identity that the proposal claims, as a part of it; empty if there is none.
+base::ByteView CreatorOf(base::ByteView signed_proposal);
 // Returns the transaction id that the proposal claims, as a part of it; empty if there is none.
 base::ByteView TransactionIdOf(base::ByteView signed_proposal);
 

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "endorsement/admission.h"
 #include "endorsement/disabled_calls.h"
 #include "endorsement/distributed_sets.h"
 #include "endorsement/execution.h"
@@ -56,7 +57,8 @@ ProposalRun::~ProposalRun() {
 
 // ---- Checks
 
-void ProposalRun::Start(bool is_evaluation) {
+void ProposalRun::Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call) {
+  call_ = std::move(call);
   const ProposalTarget target = TargetOf(signed_proposal_);
   channel_ = target.channel;
   if (context_.config.observer != nullptr && !IsSystemChaincode(target.chaincode)) {
@@ -64,7 +66,11 @@ void ProposalRun::Start(bool is_evaluation) {
     report_ = context_.config.observer->Begin(signed_proposal_);
   }
   is_evaluation_ = is_evaluation && record_ == nullptr;
-  Check(target);
+  const auto admitted = call_.lock();
+  if (admitted == nullptr || admitted->TakeTurn(StepCost::Of(StepCost::kProposal, signed_proposal_.size()))) {
+    return Check(target);
+  }
+  pending_ = admitted->AwaitTurn([this] { Check(TargetOf(signed_proposal_)); });
 }
 
 void ProposalRun::Check(const ProposalTarget& target) {
@@ -224,6 +230,7 @@ void ProposalRun::LookedUp(LookUp found) {
   scope_ = std::make_shared<Scope>(context_.environment.workers, config_, std::move(found.simulation));
   scope_->signers = {proposal_->creator};
   scope_->record = record_;
+  scope_->call = call_;
   height_ = height;
   Invoke();
 }
@@ -293,6 +300,12 @@ void ProposalRun::InvokeLifecycle() {
 }
 
 void ProposalRun::Ended(Result<Message> message) {
+  if (const auto call = call_.lock()) {
+    const std::size_t bytes = message ? message->payload().size() + message->chaincode_event().size() : 0;
+    call->EndTurn();
+    call->Charge(StepCost::Of(0, bytes));
+    call->AddMemory(bytes * AdmittedCall::kResultCopies);
+  }
   if (!scope_->unavailable.empty()) return Refuse(StatusCode::kUnavailable, scope_->unavailable);
   if (!message) {
     return FailSimulation(

@@ -30,7 +30,7 @@ class ProposalRun {
   ~ProposalRun();
 
   // Call it once. An evaluation records no reads and signs nothing, unless the endorser has an observer.
-  void Start(bool is_evaluation);
+  void Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call = {});
   // Whether it needs the channel.
   bool Concerns(const std::string& channel) const { return channel_ == channel; }
   // Whatever it is doing, the client gets this status.
@@ -100,6 +100,7 @@ class ProposalRun {
   const base::SteadyTime since_;
   base::Bytes signed_proposal_;
   std::move_only_function<void(base::UnaryResult)> answer_;
+  std::weak_ptr<AdmittedCall> call_;  // empty without admission control
   bool is_evaluation_ = false;
   bool is_successful_ = false;
   std::string channel_;           // the channel that it names

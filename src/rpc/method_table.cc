@@ -42,6 +42,7 @@ class MethodTable::UnaryOperation final : public base::StreamHandler,
   }
   const Bytes& request() const { return request_; }
   const base::Stream& stream() const { return *stream_; }
+  bool has_ended() const { return has_ended_; }
 
  private:
   class Call;
@@ -53,6 +54,7 @@ class MethodTable::UnaryOperation final : public base::StreamHandler,
   void OnHalfClose() override;
   void OnEnd(const Status& /*status*/) override {
     const auto keep = shared_from_this();
+    has_ended_ = true;
     if (const auto state = state_.lock()) state->calls.erase(id_);
   }
 
@@ -62,6 +64,7 @@ class MethodTable::UnaryOperation final : public base::StreamHandler,
   std::unique_ptr<base::Stream> stream_;
   Bytes request_;
   int messages_ = 0;
+  bool has_ended_ = false;
 };
 
 class MethodTable::UnaryOperation::Call final : public base::UnaryCall {
@@ -76,6 +79,7 @@ class MethodTable::UnaryOperation::Call final : public base::UnaryCall {
   const Bytes& request() const override { return operation_->request(); }
   const base::Metadata& metadata() const override { return operation_->stream().metadata(); }
   const base::PeerInfo& peer() const override { return operation_->stream().peer(); }
+  bool is_cancelled() const override { return operation_->has_ended(); }
   void Respond(UnaryResult result) override {
     if (std::exchange(answered_, true)) return;
     operation_->Respond(std::move(result));

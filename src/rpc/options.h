@@ -83,6 +83,14 @@ struct ClientOptions {
   ProxyRules proxies;  // unix sockets have none
 };
 
+// The memory for requests that are larger than a stream's window. When it is in use, their clients wait, and are served
+// in a fair order. A stream on which AllowLargeWindow was called does not count.
+struct RequestBudgetOptions {
+  std::size_t bytes = 0;                             // 0: clients never wait. A larger message is refused.
+  std::string advice = {};                           // tells the client of such a message what would help
+  std::vector<std::string> continuing_methods = {};  // these go first, because they finish work that has begun
+};
+
 struct ServerOptions {
   // Numeric host or empty host for every interface, port 0 for any; or "unix:/path" for the own user
   // and root (unix_socket.h).
@@ -108,6 +116,7 @@ struct ServerOptions {
   std::size_t max_request_bytes = 2UL << 30;
   // Optional. A limit on connections turns a client away or slows it down; the text names the limit.
   std::function<void(const std::string& text)> overloaded = {};
+  RequestBudgetOptions request_budget = {};
 };
 
 }  // namespace grapevine::rpc

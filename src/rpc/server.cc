@@ -13,6 +13,7 @@
 #include "base/client_host.h"
 #include "rpc/http_connection.h"
 #include "rpc/method_table.h"
+#include "rpc/request_budget.h"
 #include "rpc/unix_socket.h"
 
 namespace grapevine::rpc {
@@ -49,7 +50,8 @@ std::size_t HandshakeLimit(std::size_t wanted) {
 
 // One client host may use half of the memory for requests, and that half must hold two messages of the largest size.
 std::shared_ptr<RequestMemory> MemoryFor(const ServerOptions& options) {
-  const std::size_t largest = std::min<std::size_t>(options.limits.max_receive_message_bytes, UINT32_MAX);
+  std::size_t largest = std::min<std::size_t>(options.limits.max_receive_message_bytes, UINT32_MAX);
+  if (options.request_budget.bytes > 0) largest = std::min(largest, options.request_budget.bytes);
   return std::make_shared<RequestMemory>(std::max(options.max_request_bytes, 4 * largest));
 }
 
@@ -219,7 +221,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
                     .authority = {},
                     .min_ping_interval = options_.min_ping_interval,
                     .tolerated_pings = options_.tolerated_pings,
-                    .memory = std::make_shared<RequestMemory::Account>(memory_, base::ClientHost(client))},
+                    .memory = std::make_shared<RequestMemory::Account>(memory_, base::ClientHost(client)),
+                    .budget = budget_},
         .keepalive = options_.keepalive};
     const std::uint64_t id = next_id_++;
     Entry& entry = connections_[id];
@@ -299,6 +302,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   ServerOptions options_;
   const std::size_t max_unauthenticated_ = HandshakeLimit(options_.max_unauthenticated);
   const std::shared_ptr<RequestMemory> memory_ = MemoryFor(options_);
+  const std::shared_ptr<RequestBudget> budget_ =
+      options_.request_budget.bytes == 0 ? nullptr : std::make_shared<RequestBudget>(loop_, options_.request_budget);
   std::shared_ptr<RpcMetrics> metrics_;
   TlsContext tls_{TlsContext::Role::kServer};
   std::shared_ptr<SharedBuffers> buffers_ = std::make_shared<SharedBuffers>(loop_);

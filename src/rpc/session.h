@@ -25,6 +25,8 @@
 
 namespace grapevine::rpc {
 
+class RequestBudget;
+
 struct SessionSettings {
   StreamCore::Side side = StreamCore::Side::kClient;
   SessionLimits limits;
@@ -32,6 +34,7 @@ struct SessionSettings {
   base::Duration min_ping_interval = 60s;                    // server
   std::uint32_t tolerated_pings = 2;                         // server
   std::shared_ptr<RequestMemory::Account> memory = nullptr;  // server; null: requests are not counted
+  std::shared_ptr<RequestBudget> budget = nullptr;           // server; null: requests never wait
 };
 
 class SessionEvents {
@@ -93,6 +96,7 @@ class Session {
   const SessionLimits& limits() const { return settings_.limits; }
   const std::shared_ptr<const base::PeerInfo>& peer() const { return peer_; }
   const std::shared_ptr<RequestMemory::Account>& memory() const { return settings_.memory; }
+  RequestBudget* budget() const { return settings_.budget.get(); }
   RpcMetrics& metrics() { return metrics_; }
   // Returns how long the remote took to acknowledge the settings, or zero until then. Unlike TCP's estimate, this
   // includes the way beyond a proxy.

@@ -7,7 +7,9 @@
 #include <limits>
 #include <utility>
 
+#include "base/client_host.h"
 #include "base/unseen_call.h"
+#include "rpc/request_budget.h"
 #include "rpc/session.h"
 #include "rpc/status_mapping.h"
 #include "rpc/window_growth.h"
@@ -78,6 +80,7 @@ void StreamCore::Send(Bytes message) {
     session_->executor().Post([self = shared_from_this(), status = std::move(status)] { self->Violated(status); });
     return;
   }
+  request_.reset();
   queue_.Push(std::move(message));
   ++unsent_;
   if (meter_) meter_->MessageSent();
@@ -123,6 +126,7 @@ void StreamCore::Finish(Status status) {
 
 void StreamCore::LetGo() {
   handler_ = nullptr;
+  request_.reset();
   GiveBack(std::exchange(first_bytes_, 0));
   if (ended_ || session_ == nullptr) return;
   if (finish_) {  // what was queued and the status still go out, for a while
@@ -289,6 +293,7 @@ void StreamCore::DropInput() {
   growth_.reset();
   GiveBack(std::exchange(unfinished_bytes_, 0));
   message_timeout_.Reset();
+  arriving_.reset();
 }
 
 void StreamCore::GiveBack(std::size_t bytes) {
@@ -297,20 +302,22 @@ void StreamCore::GiveBack(std::size_t bytes) {
 
 bool StreamCore::CountReceived(bool is_complete) {
   if (memory_ == nullptr) return true;
+  const bool begins = !std::exchange(is_timing_message_, !is_complete);
   if (is_complete) message_timeout_.Reset();
   if (is_complete && has_delivered_) {  // the consumer's credit bounds these
     GiveBack(std::exchange(unfinished_bytes_, 0));
     return true;
   }
-  if (!memory_->Take(reader_.received() - unfinished_bytes_)) {
+  // The messages of authenticated peers are blocks, which are never refused.
+  const std::size_t counted = growth_ != nullptr ? unfinished_bytes_ : reader_.received();
+  if (!memory_->Take(counted - unfinished_bytes_)) {
     session_->metrics().Refused("request_bytes");
     Violated(MakeStatus(
         StatusCode::kResourceExhausted,
         "the requests from this host take too much of the server's memory: send fewer large ones at a time"));
     return false;
   }
-  const bool begins = unfinished_bytes_ == 0;
-  unfinished_bytes_ = reader_.received();
+  unfinished_bytes_ = counted;
   if (is_complete) {
     first_bytes_ = std::exchange(unfinished_bytes_, 0);
   } else if (begins) {
@@ -362,7 +369,11 @@ std::size_t StreamCore::Deliver(ByteView input) {
     const bool begins = reader_.expected() == 0;
     const auto outcome = reader_.Feed(input);
     if (begins && outcome == MessageReader::Outcome::kNeedMore) progress_.arriving_since = session_->executor().Now();
-    RenewWindow(before - input.size());
+    unrenewed_ += before - input.size();
+    if (outcome == MessageReader::Outcome::kNeedMore && !AcceptRest()) break;
+    if (arriving_ == nullptr || arriving_->is_granted() || outcome != MessageReader::Outcome::kNeedMore) {
+      RenewWindow(std::exchange(unrenewed_, 0));
+    }
     if (growth_ != nullptr) growth_->Consumed(before - input.size(), session_->round_trip());
     if (!DeliverOne(outcome)) break;
   }
@@ -375,15 +386,15 @@ bool StreamCore::DeliverOne(MessageReader::Outcome outcome) {
   switch (outcome) {
     case MessageReader::Outcome::kNeedMore:
       if (!CountReceived(/*is_complete=*/false)) return false;
-      if (reader_.expected() > window_) {
-        const SessionLimits& limits = session_->limits();
-        GrowWindow(reader_.expected() > limits.stream_window_bytes ? limits.max_stream_window_bytes
-                                                                   : limits.stream_window_bytes);
-      }
+      if (arriving_ == nullptr || arriving_->is_granted()) GrowWindowForMessage();
       return true;
     case MessageReader::Outcome::kMessage:
       if (!CountReceived(/*is_complete=*/true)) return false;
       --credit_;
+      if (auto reservation = std::move(arriving_); reservation && !has_delivered_) {
+        reservation->Complete();
+        request_ = std::move(reservation);
+      }
       // The window does not grow with the first message: it may be the only one, or come from a client that has yet to
       // authenticate.
       if (std::exchange(has_delivered_, true)) GrowWindow(session_->limits().stream_window_bytes);
@@ -404,6 +415,32 @@ bool StreamCore::DeliverOne(MessageReader::Outcome outcome) {
       return false;
   }
   return false;
+}
+
+bool StreamCore::AcceptRest() {
+  RequestBudget* const budget = session_->budget();
+  if (budget == nullptr || growth_ != nullptr || arriving_ != nullptr || reader_.expected() <= window_) return true;
+  if (const Status fits = budget->Check(reader_.expected()); !fits.ok()) {
+    session_->metrics().Refused("request_size");
+    Violated(fits);
+    return false;
+  }
+  request_.reset();  // A stream that waits must not hold what it waits for.
+  const std::hash<std::string> hash;
+  const base::ClientPath client = {hash(base::ClientHost(peer_->address)), 0, hash(peer_->address)};
+  arriving_ = std::make_shared<Reservation>(*budget, client, method_, reader_.expected(), [this] {
+    if (session_ == nullptr) return;
+    RenewWindow(std::exchange(unrenewed_, 0));
+    GrowWindowForMessage();
+  });
+  return true;
+}
+
+void StreamCore::GrowWindowForMessage() {
+  if (reader_.expected() <= window_) return;
+  const SessionLimits& limits = session_->limits();
+  GrowWindow(reader_.expected() > limits.stream_window_bytes ? limits.max_stream_window_bytes
+                                                             : limits.stream_window_bytes);
 }
 
 void StreamCore::GrowWindow(std::uint32_t bytes) {

@@ -17,6 +17,7 @@
 
 namespace grapevine::rpc {
 
+class Reservation;
 class Session;
 class WindowGrowth;
 
@@ -99,6 +100,10 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   // Counts what the reader has got since the last call. False: there is no room for it, and the stream is over.
   bool CountReceived(bool is_complete);
   void GiveBack(std::size_t bytes);
+  // Makes room for the rest of a message that has begun to arrive, or waits for the server's budget. Returns false if
+  // the message can never fit, which ends the stream.
+  bool AcceptRest();
+  void GrowWindowForMessage();
   void GrowWindow(std::uint32_t bytes);
   void ResizeWindow();
   // Lets the remote send `bytes` more, less what a smaller window has yet to take back.
@@ -144,6 +149,10 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::size_t first_bytes_ = 0;                     // the request, which the user works on until it lets go
   std::size_t unfinished_bytes_ = 0;                // in the reader
   base::Handle message_timeout_;
+  bool is_timing_message_ = false;
+  std::shared_ptr<Reservation> arriving_;  // for the message in the reader; null if that needs none
+  std::shared_ptr<Reservation> request_;   // for the first message, until it is answered
+  std::size_t unrenewed_ = 0;              // window that is kept back while `arriving_` waits
 
   bool ended_ = false;
   std::unique_ptr<CallMeter> meter_;  // null: not counted

@@ -40,6 +40,7 @@ class CallGate::GatedCall final : public Call, public base::UnaryCall {
   const base::Bytes& request() const override { return call_->request(); }
   const base::Metadata& metadata() const override { return call_->metadata(); }
   const base::PeerInfo& peer() const override { return call_->peer(); }
+  bool is_cancelled() const override { return call_->is_cancelled(); }
   void Respond(base::UnaryResult result) override {
     if (std::exchange(is_answered_, true)) return;
     call_->Respond(std::move(result));

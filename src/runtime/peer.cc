@@ -10,9 +10,11 @@
 #include <set>
 #include <utility>
 
+#include "endorsement/admission.h"
 #include "msp/pem.h"
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
+#include "runtime/memory_budget.h"
 #include "runtime/operations/log_spec.h"
 #include "runtime/operations/logged_calls.h"
 #include "runtime/peer_channels.h"
@@ -116,8 +118,15 @@ Peer::Peer(PeerHost host, PeerOptions options)
       random_(options.seed ? *options.seed : SystemSeed()),
       log_(base::Logger(&host.log, std::move(options.log_name)).Renamed("peer")),
       opens_in_background_(options.opens_in_background),
+      admission_(std::make_shared<endorsement::Admission>(
+          host.loop, metrics_,
+          endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(configuration_).calls(),
+                                       .processors = ProcessorsToUse(configuration_)})),
       workers_(host.workers),
-      token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_.Renamed("bccsp_p11")) : nullptr) {}
+      token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_.Renamed("bccsp_p11")) : nullptr) {
+  // Proposals and commit statuses wait for the newest block, so its validation must not wait for them.
+  workers_.HurryValidation([admission = admission_] { return admission->is_in_use(); });
+}
 
 Peer::~Peer() {
   stop_.request_stop();
@@ -249,6 +258,7 @@ Result<void> Peer::Listen() {
     window_budget_ = std::make_shared<rpc::WindowBudget>(rpc::WindowBudget{StorageMemory::window_bytes()});
   }
   options.limits.window_budget = window_budget_;
+  MemoryBudget(configuration_).Fit(options);
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
   options.handshake_timeout = configuration_.connection_timeout;
@@ -323,6 +333,7 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   config.channel = node::ToChannelPeerConfig(configuration_);
   ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
   config.channel.orderer_overrides = files_.overrides;
+  MemoryBudget(configuration_).Fit(config);
   if (hooks_.node_config) hooks_.node_config(config);
   return config;
 }
@@ -339,7 +350,8 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                                       .endorsement_timeout = configuration_.gateway_endorsement_timeout,
                                       .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp,
                                       .long_dial_timeout = configuration_.gateway_dial_timeout,
-                                      .broadcast_timeout = configuration_.gateway_broadcast_timeout},
+                                      .broadcast_timeout = configuration_.gateway_broadcast_timeout,
+                                      .admission = admission_.get()},
                           .discovery = {.enabled = configuration_.discovery.enabled,
                                         .members_see_peers = configuration_.discovery.org_members_allowed,
                                         .mutual_tls = mutual_tls},
@@ -352,6 +364,11 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                           .snapshots = &snapshots_,
                           .opens_ledgers = [this] { return !OpeningChannels().empty(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(ProcessorsToUse(configuration_));
+  const MemoryBudget memory(configuration_);
+  more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
+  delivery::DeliverServiceConfig events{
+      .time_window = window, .mutual_tls = mutual_tls, .max_streams = LimitOf(configuration_.limits.deliver)};
+  memory.Fit(events);
   if (hooks_.services_config) hooks_.services_config(more);
   return std::make_unique<node::ApplicationServices>(
       MakeEnvironment(), application_server_ ? *application_server_ : *gate_,
@@ -360,21 +377,21 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                                  .crypto = *crypto_,
                                  .sign = msp::SignerOf(*local_),
                                  .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
-      delivery::DeliverServiceConfig{
-          .time_window = window, .mutual_tls = mutual_tls, .max_streams = LimitOf(configuration_.limits.deliver)},
+      events,
       services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration_),
                                .max_calls = LimitOf(configuration_.limits.endorser),
-                               .mutual_tls = mutual_tls},
+                               .mutual_tls = mutual_tls,
+                               .admission = admission_.get()},
       std::move(more));
 }
 
 std::unique_ptr<node::OrdererServices> Peer::MakeRelay() {
   const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
-  return std::make_unique<node::OrdererServices>(
-      MakeEnvironment(), *logged_server_, *orderers_,
-      node::OrdererServicesConfig{
-          .blocks = {.time_window = configuration_.authentication_time_window, .mutual_tls = mutual_tls},
-          .envelopes = {.mutual_tls = mutual_tls}});
+  node::OrdererServicesConfig config{
+      .blocks = {.time_window = configuration_.authentication_time_window, .mutual_tls = mutual_tls},
+      .envelopes = {.mutual_tls = mutual_tls}};
+  MemoryBudget(configuration_).Fit(config.blocks);
+  return std::make_unique<node::OrdererServices>(MakeEnvironment(), *logged_server_, *orderers_, config);
 }
 
 Result<void> Peer::StartNode() {

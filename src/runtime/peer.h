@@ -264,6 +264,7 @@ class Peer {
   base::Random random_;
   base::Logger log_;
   const bool opens_in_background_;
+  std::shared_ptr<endorsement::Admission> admission_;  // outlives services that are built anew
   PeerTls tls_;
   std::optional<msp::LocalMsp> local_;
   std::optional<base::WallTime> next_identity_from_;

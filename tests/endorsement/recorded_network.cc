@@ -108,14 +108,23 @@ std::unique_ptr<RecordedNetwork::Attempt> RecordedNetwork::Begin(const RecordedC
     peer.players.Add(attempt->transaction_id, attempt->conversation);
   }
   const auto keep = [&result = attempt->result](base::UnaryResult answer) { result = std::move(answer); };
-  attempt->running.push_back(only_evaluates_ ? service.Evaluate(base::Bytes(recorded.proposal), keep)
-                                             : service.Answer(base::Bytes(recorded.proposal), keep));
+  std::shared_ptr<AdmittedCall> call;
+  if (admission_) {
+    call = std::make_shared<AdmittedCall>(*admission_, base::ClientPath{0, 0, attempts_++ % 2},
+                                          AdmittedCall::Kind::kNew, recorded.proposal.size());
+    attempt->running.emplace_back([call] {});
+  }
+  attempt->running.push_back(service.Ask(base::Bytes(recorded.proposal), only_evaluates_, call, keep));
   return attempt;
 }
 
 std::string RecordedNetwork::End(Attempt& attempt) {
-  const bool is_answered =
-      world_.scheduler.RunUntil([&] { return attempt.result.has_value(); }, std::chrono::minutes(10));
+  const base::Gauge& waiting = world_.metrics.GetGauge("admission_waiting_calls", "", {{"resource", "turn"}});
+  const auto has_result = [&] {
+    most_waiting_ = std::max(most_waiting_, waiting.value());
+    return attempt.result.has_value();
+  };
+  const bool is_answered = world_.scheduler.RunUntil(has_result, std::chrono::minutes(10));
   attempt.peer.players.Remove(attempt.transaction_id);
   std::string difference = attempt.conversation.Difference();
   if (difference.empty()) difference = is_answered ? Compare(attempt) : "there is no answer";

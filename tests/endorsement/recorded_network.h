@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "endorsement/admission.h"
 #include "endorsement/recorded_channel.h"
 #include "endorsement/recorded_family.h"
 #include "endorsement/recorded_peer.h"
@@ -29,6 +30,11 @@ class RecordedNetwork {
   // From now on proposals are only evaluated: the response must be the recorded one, and nothing may be signed.
   void OnlyEvaluate() { only_evaluates_ = true; }
 
+  // From now on proposals come from two clients in turns, which share the chaincodes.
+  void ShareChaincodes() { admission_.emplace(world_.executor, world_.metrics, AdmissionConfig()); }
+  // Returns the most calls that have waited for a turn at the same time.
+  std::int64_t most_waiting() const { return most_waiting_; }
+
   SimulatedWorld& world() { return world_; }
 
  private:
@@ -44,6 +50,9 @@ class RecordedNetwork {
   const RecordedFamily& family_;
   bool only_evaluates_ = false;
   SimulatedWorld world_;
+  std::optional<Admission> admission_;
+  std::uint64_t attempts_ = 0;
+  std::int64_t most_waiting_ = 0;
   std::map<std::string, std::unique_ptr<RecordedChannel>> channels_;
   std::map<std::string, std::unique_ptr<RecordedPeer>> peers_;  // by organisation
 };

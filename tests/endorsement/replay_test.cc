@@ -66,20 +66,36 @@ INSTANTIATE_TEST_SUITE_P(Families, ReplayTest,
 
 class InterleavedTest : public ::testing::TestWithParam<const char*> {};
 
+void ReplayInterleaved(const RecordedFamily& family, RecordedNetwork& network, base::Random& random) {
+  std::map<std::uint64_t, std::vector<const RecordedCase*>> by_state;
+  for (const RecordedCase& recorded : family.cases) {
+    if (recorded.can_run_beside_others()) by_state[recorded.after_block()].push_back(&recorded);
+  }
+  for (auto& [block, cases] : by_state) {
+    random.Shuffle(cases);
+    ASSERT_EQ(network.ReplayTogether(cases), "");
+  }
+}
+
+TEST_P(InterleavedTest, ClientsThatWaitForTurnsGetTheRecordedAnswers) {
+  const RecordedFamily& family = Family(GetParam());
+  for (const std::uint64_t seed : grapevine::testing::Seeds(1)) {
+    SCOPED_TRACE("GRAPEVINE_SEED=" + std::to_string(seed));
+    base::Random random(seed);
+    RecordedNetwork network(family, &random);
+    network.ShareChaincodes();
+    ReplayInterleaved(family, network, random);
+    EXPECT_GT(network.most_waiting(), 0);
+  }
+}
+
 TEST_P(InterleavedTest, ChaincodesAtWorkAtOnceDoNotDisturbEachOther) {
   const RecordedFamily& family = Family(GetParam());
   for (const std::uint64_t seed : grapevine::testing::Seeds(3)) {
     SCOPED_TRACE("GRAPEVINE_SEED=" + std::to_string(seed));
     base::Random random(seed);
     RecordedNetwork network(family, &random);
-    std::map<std::uint64_t, std::vector<const RecordedCase*>> by_state;
-    for (const RecordedCase& recorded : family.cases) {
-      if (recorded.can_run_beside_others()) by_state[recorded.after_block()].push_back(&recorded);
-    }
-    for (auto& [block, cases] : by_state) {
-      random.Shuffle(cases);
-      ASSERT_EQ(network.ReplayTogether(cases), "");
-    }
+    ReplayInterleaved(family, network, random);
   }
 }
 

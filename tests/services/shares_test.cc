@@ -55,6 +55,27 @@ TEST(ClientOf, TheAddressesOfOneIpv6NetworkAreOneClient) {
   EXPECT_EQ(client("[fe80::1%eth0]:50000"), "fe80:0:0:0::/64");
 }
 
+TEST(SharedLimit, EachLargerGroupLeavesHalfOfTheRest) {
+  SharedLimit limit(800);
+  std::vector<base::Handle> places;
+  // The names from `level` on are the same in all calls, and the others differ.
+  const auto fill = [&](std::size_t level) {
+    for (bool is_refused = false; !is_refused;) {
+      SharedLimit::Names names = {"connection", "identity", "host", "organisation"};
+      for (std::size_t i = 0; i < level; ++i) names[i] += std::to_string(places.size());
+      auto place = limit.TakeNested(names);
+      is_refused = !place;
+      if (place) places.push_back(std::move(*place));
+    }
+    return places.size();
+  };
+  EXPECT_EQ(fill(0), 720U);
+  EXPECT_EQ(fill(1), 760U);
+  EXPECT_EQ(fill(2), 780U);
+  EXPECT_EQ(fill(3), 790U);
+  EXPECT_EQ(fill(4), 800U);
+}
+
 TEST(SharedLimit, PlacesThatAreGivenBackAreTakenAgain) {
   SharedLimit limit(100);
   for (int i = 0; i < 50; ++i) {

@@ -81,6 +81,7 @@ class LoggedUnaryCall final : public base::UnaryCall {
   const base::Bytes& request() const override { return call_->request(); }
   const base::Metadata& metadata() const override { return call_->metadata(); }
   const base::PeerInfo& peer() const override { return call_->peer(); }
+  bool is_cancelled() const override { return call_->is_cancelled(); }
   void Respond(base::UnaryResult result) override {
     line_.End(result.status);
     call_->Respond(std::move(result));

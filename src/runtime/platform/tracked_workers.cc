@@ -46,6 +46,7 @@ TrackedWorkers::~TrackedWorkers() { Wait(); }
 void TrackedWorkers::Wait() { count_->WaitForNone(); }
 
 base::Handle TrackedWorkers::Submit(base::WorkKind kind, base::Task job, base::Task done) {
+  if (kind == base::WorkKind::kJudge && is_urgent_ && is_urgent_()) kind = base::WorkKind::kCatchUp;
   // The job goes before its token.
   return workers_.Submit(
       kind,

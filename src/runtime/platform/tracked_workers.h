@@ -1,7 +1,9 @@
 // Workers whose jobs can be waited for.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <utility>
 
 #include "base/workers.h"
 
@@ -19,11 +21,14 @@ class TrackedWorkers final : public base::Workers {
   base::Handle Submit(base::WorkKind kind, base::Task job, base::Task done) override;
   // Blocks as the destructor does.
   void Wait();
+  // While `is_urgent` returns true, validation runs on threads that do not give way to others.
+  void HurryValidation(std::function<bool()> is_urgent) { is_urgent_ = std::move(is_urgent); }
 
  private:
   class Count;
   base::Workers& workers_;
   std::shared_ptr<Count> count_;
+  std::function<bool()> is_urgent_;
 };
 
 }  // namespace grapevine::runtime

@@ -225,7 +225,7 @@ void EndorseCall::Continue() {
 void EndorseCall::Ask(std::size_t endorser) {
   asked_[endorser] = std::make_unique<EndorserQuestion>(
       context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
-      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); });
+      [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted());
 }
 
 void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {

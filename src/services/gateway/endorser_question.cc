@@ -2,15 +2,17 @@
 
 #include <utility>
 
+#include "endorsement/admission.h"
+
 namespace grapevine::services {
 
 EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
-                                   const base::Bytes& signed_proposal, Need need, Done done)
-    : is_own_(endorser.is_self), done_(std::move(done)) {
+                                   const base::Bytes& signed_proposal, Need need, Done done,
+                                   std::weak_ptr<endorsement::AdmittedCall> call)
+    : is_own_(endorser.is_self), done_(std::move(done)), call_(std::move(call)) {
   if (is_own_) {  // its chaincodes have only their own limits, as in Fabric's gateways
-    const auto end = [this](base::UnaryResult answer) { End(std::move(answer)); };
-    own_ = need == Need::kResponse ? context.queries->Evaluate(signed_proposal, end)
-                                   : context.queries->Answer(signed_proposal, end);
+    own_ = context.queries->Ask(signed_proposal, need == Need::kResponse, call_,
+                                [this](base::UnaryResult answer) { End(std::move(answer)); });
     return;
   }
   base::Executor& executor = context.environment.executor;
@@ -28,6 +30,7 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
 
 // An answer may come just after the time is over.
 void EndorserQuestion::End(const base::Result<base::UnaryResult>& answer) {
+  if (const auto call = call_.lock(); call != nullptr && answer) call->AddMemory(answer->response.size());
   auto done = std::exchange(done_, nullptr);
   if (done != nullptr) done(Understand(answer, is_own_));
 }

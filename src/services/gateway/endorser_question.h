@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 
 #include "base/bytes.h"
@@ -22,7 +23,8 @@ class EndorserQuestion {
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise. Another peer
   // that has not answered in GatewayConfig::endorsement_timeout has failed.
   EndorserQuestion(GatewayContext& context, GatewayChannel& channel, const Member& endorser,
-                   const base::Bytes& signed_proposal, Need need, Done done);
+                   const base::Bytes& signed_proposal, Need need, Done done,
+                   std::weak_ptr<endorsement::AdmittedCall> call = {});
   EndorserQuestion(const EndorserQuestion&) = delete;
   EndorserQuestion& operator=(const EndorserQuestion&) = delete;
 
@@ -31,6 +33,7 @@ class EndorserQuestion {
 
   bool is_own_;
   Done done_;
+  std::weak_ptr<endorsement::AdmittedCall> call_;
   std::optional<PeerQuestion> other_;
   base::Handle own_;
   base::Handle timeout_;

@@ -6,6 +6,10 @@
 #include <vector>
 
 #include "delivery/client_name.h"
+#include "endorsement/admission.h"
+#include "endorsement/proposal.h"
+#include "ledger/varint.h"
+#include "services/client_path.h"
 #include "services/gateway/chaincode_events.h"
 #include "services/gateway/commit_status.h"
 #include "services/gateway/endorse_call.h"
@@ -13,11 +17,13 @@
 #include "services/gateway/gateway_context.h"
 #include "services/gateway/gateway_observer.h"
 #include "services/gateway/peer_trust.h"
+#include "services/gateway/refusal_pace.h"
 #include "services/gateway/relayed_call.h"
 
 namespace grapevine::services {
 
 using base::StatusCode;
+using endorsement::AdmittedCall;
 
 class Gateway::Impl {
  public:
@@ -43,15 +49,20 @@ class Gateway::Impl {
                                        OrdererLinksConfig{.answer_timeout = config.broadcast_timeout,
                                                           .long_dial_timeout = config.long_dial_timeout})},
         server_(parts.server) {
-    for (const RelayedMethod* method : {&kRelayedEvaluate, &kRelayedSubmit}) {
-      Serve(method->path, context_.running,
-            [this, method](GatewayCall& call) { call.Run(std::make_unique<RelayedCall>(context_, call, *method)); });
-    }
-    Serve(kRelayedEndorse.path, context_.running, [this](GatewayCall& call) { Endorse(call); });
-    Serve("/gateway.Gateway/CommitStatus", context_.waiting,
-          [this](GatewayCall& call) { call.Run(std::make_unique<CommitStatus>(context_, call)); });
-    Serve("/gateway.Gateway/ChaincodeEvents", context_.event_streams,
-          [this](GatewayCall& call) { call.Run(std::make_unique<ChaincodeEvents>(context_, call)); });
+    Serve(kRelayedEvaluate.path,
+          [this](GatewayCall& call) { AdmitProposal(call, [this, &call] { Relay(call, kRelayedEvaluate); }); });
+    Serve(kRelayedEndorse.path, [this](GatewayCall& call) { AdmitProposal(call, [this, &call] { Endorse(call); }); });
+    Serve(kRelayedSubmit.path, [this](GatewayCall& call) {
+      if (!Enter(call, context_.submissions)) return;
+      call.Admit(MakeAdmitted(call, PathOf(call.client(), {}, call.stream().peer()), AdmittedCall::Kind::kSubmit),
+                 [this, &call] { Relay(call, kRelayedSubmit); });
+    });
+    Serve("/gateway.Gateway/CommitStatus", [this](GatewayCall& call) {
+      if (Enter(call, context_.waiting)) call.Run(std::make_unique<CommitStatus>(context_, call));
+    });
+    Serve("/gateway.Gateway/ChaincodeEvents", [this](GatewayCall& call) {
+      if (Enter(call, context_.event_streams)) call.Run(std::make_unique<ChaincodeEvents>(context_, call));
+    });
   }
 
   void AddChannel(const std::string& name, JudgedChannel& channel, const Members* members, GatewaySources sources) {
@@ -76,18 +87,16 @@ class Gateway::Impl {
  private:
   using Begin = std::function<void(GatewayCall&)>;
 
-  void Serve(const char* path, SharedLimit& limit, Begin begin) {
+  void Serve(const char* path, Begin begin) {
     methods_.push_back(
-        server_.ServeStream(path, [this, path, &limit, begin = std::move(begin)](std::unique_ptr<base::Stream> stream) {
+        server_.ServeStream(path, [this, path, begin = std::move(begin)](std::unique_ptr<base::Stream> stream) {
           const std::uint64_t id = next_id_++;
           std::string caller = delivery::ClientOf(stream->peer(), context_.config.mutual_tls);
-          const auto start = [this, path, &limit, begin](GatewayCall& call) {
+          const auto start = [this, path, begin](GatewayCall& call) {
             if (GatewayObserver* observer = context_.config.observer)
               call.OnStatus(observer->Begin(path, call.request()));
             if (stopped_) return call.Fail(StatusCode::kUnavailable, "the peer stops");
-            if (call.Enter(limit)) return begin(call);
-            context_.environment.log.Warn(
-                "refused a call: too many at a time (peer.limits.concurrency.gatewayService, or too many that wait)");
+            begin(call);
           };
           calls_.emplace(id, std::make_unique<GatewayCall>(
                                  context_.environment.executor, std::move(stream), std::move(caller),
@@ -96,12 +105,46 @@ class Gateway::Impl {
         }));
   }
 
+  // Returns false if the call is refused for lack of a place.
+  bool Enter(GatewayCall& call, SharedLimit& limit) {
+    return Enter(call, limit.Take(call.client(), call.stream().peer().root_authority));
+  }
+  bool Enter(GatewayCall& call, std::optional<base::Handle> place) {
+    if (place) {
+      call.Keep(std::move(*place));
+      return true;
+    }
+    context_.environment.log.Warn(
+        "refused a call: too many at a time (peer.limits.concurrency.gatewayService, or too many that wait)");
+    call.RefuseForLoad(refusals_.NextDelay(context_.environment.executor.Now(), call.request().size()));
+    return false;
+  }
+
+  // Only evaluations and endorsements are refused when the peer is busy: the other methods finish what they began.
+  void AdmitProposal(GatewayCall& call, base::Task begin) {
+    constexpr std::uint32_t kProposalField = 3;
+    const base::ByteView creator = endorsement::CreatorOf(ledger::BytesField(call.request(), kProposalField));
+    const base::ClientPath client = PathOf(call.client(), creator, call.stream().peer());
+    if (!Enter(call, TakePlace(context_.running, client, call.stream().peer()))) return;
+    call.Admit(MakeAdmitted(call, client, AdmittedCall::Kind::kNew), std::move(begin));
+  }
+
+  std::shared_ptr<AdmittedCall> MakeAdmitted(const GatewayCall& call, const base::ClientPath& client,
+                                             AdmittedCall::Kind kind) const {
+    if (context_.config.admission == nullptr) return nullptr;
+    return std::make_shared<AdmittedCall>(*context_.config.admission, client, kind, call.request().size());
+  }
+
+  void Relay(GatewayCall& call, const RelayedMethod& method) {
+    call.Run(std::make_unique<RelayedCall>(context_, call, method));
+  }
+
   // RelayedCall refuses wrong requests, too.
   void Endorse(GatewayCall& call) {
     auto request = ReadProposalRequest(call.request());
     GatewayChannel* const channel = request ? context_.Find(request->channel) : nullptr;
     if (channel == nullptr || channel->members == nullptr || channel->state == nullptr || context_.queries == nullptr) {
-      return call.Run(std::make_unique<RelayedCall>(context_, call, kRelayedEndorse));
+      return Relay(call, kRelayedEndorse);
     }
     call.Run(std::make_unique<EndorseCall>(context_, call, *channel, std::move(*request)));
   }
@@ -125,6 +168,7 @@ class Gateway::Impl {
   GatewayContext context_;
   base::Server& server_;
   bool stopped_ = false;
+  RefusalPace refusals_;
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, std::unique_ptr<GatewayCall>> calls_;
   std::vector<base::Handle> methods_;

@@ -33,8 +33,8 @@ class GatewayObserver;
 struct GatewayConfig {
   // Clients are told apart by their certificates, else by their hosts. No client uses up what all share.
   bool mutual_tls = true;
-  std::size_t max_calls = 500;             // being answered; 0: any number
-  std::size_t max_waiting = 20000;         // until a transaction is committed
+  std::size_t max_calls = 500;             // evaluations and endorsements; 0: any number
+  std::size_t max_waiting = 20000;         // submissions, and as many waits for a commit
   std::size_t max_event_streams = 2500;    // streams of chaincode events
   std::size_t max_unsent = 8;              // messages on one event stream; then it waits for its client
   std::size_t max_unsent_bytes = 1 << 18;  // per event stream; one message is always sent
@@ -53,6 +53,7 @@ struct GatewayConfig {
   base::Duration long_dial_timeout = 0s;
   // peer.gateway.broadcastTimeout: for one orderer to answer; then the next one is asked.
   base::Duration broadcast_timeout = 10s;
+  endorsement::Admission* admission = nullptr;  // borrowed; null: calls begin at once
 };
 
 // What it is made from; borrowed, and must outlive it.

@@ -1,6 +1,9 @@
 #include "services/gateway/gateway_call.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "endorsement/admission.h"
 
 namespace grapevine::services {
 namespace {
@@ -21,14 +24,23 @@ GatewayCall::GatewayCall(base::Executor& executor, std::unique_ptr<base::Stream>
   stream_->Read(1);
 }
 
-bool GatewayCall::Enter(SharedLimit& limit) {
-  auto place = limit.Take(client_, stream_->peer().root_authority);
-  if (place) {
-    place_ = std::move(*place);
-    return true;
-  }
-  Fail(base::StatusCode::kResourceExhausted, "too many requests for /gateway.Gateway: try again later");
-  return false;
+void GatewayCall::Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin) {
+  admitted_ = std::move(admitted);
+  if (admitted_ == nullptr || admitted_->TakeMemory()) return begin();
+  admitted_->AwaitMemory([this, begin = std::move(begin)]() mutable {
+    const auto until = deadline();
+    if (until && *until <= executor_.Now()) return Fail(base::StatusCode::kDeadlineExceeded, "deadline exceeded");
+    begin();
+  });
+}
+
+void GatewayCall::RefuseForLoad(base::Duration delay) {
+  const auto refuse = [this] {
+    Fail(base::StatusCode::kResourceExhausted, "too many requests for /gateway.Gateway: try again later");
+  };
+  if (const auto until = deadline()) delay = std::min(delay, (*until - executor_.Now()) / 2);
+  if (delay <= base::Duration::zero()) return refuse();
+  cut_off_ = executor_.After(delay, refuse);
 }
 
 void GatewayCall::Run(std::unique_ptr<GatewayTask> task) {
@@ -40,6 +52,7 @@ void GatewayCall::Finish(base::UnaryResult result) {
   if (std::exchange(finished_, true)) return;
   if (auto observe = std::exchange(observe_, nullptr)) observe(result.status);
   const std::chrono::seconds transfer(result.response.size() / kSlowestClient);
+  if (admitted_ != nullptr) admitted_->Answered(result.response.size());
   if (result.status.ok()) stream_->Send(std::move(result.response));
   stream_->Finish(std::move(result.status));
   cut_off_ = executor_.After(finish_timeout_ + transfer, [this] { End(); });

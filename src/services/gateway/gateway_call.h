@@ -10,7 +10,10 @@
 
 #include "base/environment.h"
 #include "base/transport.h"
-#include "services/shared_limit.h"
+
+namespace grapevine::endorsement {
+class AdmittedCall;
+}  // namespace grapevine::endorsement
 
 namespace grapevine::services {
 
@@ -46,8 +49,13 @@ class GatewayCall final : public base::StreamHandler {
   base::Stream& stream() { return *stream_; }
   bool Concerns(const std::string& channel) const { return task_ != nullptr && task_->Concerns(channel); }
 
-  // Takes a place of `limit`, until it is over. False: there is none, and the call is over.
-  bool Enter(SharedLimit& limit);
+  // Keeps a place of a limit until the call is answered.
+  void Keep(base::Handle place) { place_ = std::move(place); }
+  // Runs `begin` when `admitted` has got its memory, at once if that is null. A call that has ended is not begun.
+  void Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin);
+  const std::shared_ptr<endorsement::AdmittedCall>& admitted() const { return admitted_; }
+  // Ends the call with RESOURCE_EXHAUSTED, after `delay` unless its deadline is nearer.
+  void RefuseForLoad(base::Duration delay);
   // `observe`, which may be null, gets the status with which the call ends, or CANCELLED if the client leaves.
   void OnStatus(std::move_only_function<void(const base::Status&)> observe) { observe_ = std::move(observe); }
   void Run(std::unique_ptr<GatewayTask> task);
@@ -74,7 +82,8 @@ class GatewayCall final : public base::StreamHandler {
   bool finished_ = false;
   std::move_only_function<void(const base::Status&)> observe_;
   base::Handle place_;
-  base::Handle cut_off_;
+  base::Handle cut_off_;  // also delays a refusal
+  std::shared_ptr<endorsement::AdmittedCall> admitted_;
   std::unique_ptr<GatewayTask> task_;
 };
 

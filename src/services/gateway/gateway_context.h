@@ -64,7 +64,8 @@ struct GatewayContext {
   std::unique_ptr<OrdererLinks> orderers;  // null: not reached from here
   std::map<std::string, std::unique_ptr<GatewayChannel>> channels{};
   base::SteadyTime started = environment.executor.Now();
-  SharedLimit running{config.max_calls};  // but for those that wait and event streams
+  SharedLimit running{config.max_calls};  // evaluations and endorsements
+  SharedLimit submissions{config.max_waiting};
   SharedLimit waiting{config.max_waiting};
   SharedLimit event_streams{config.max_event_streams};
   Turns checks{environment.executor, 100};  // access checks of clients that wait and listen

@@ -2,11 +2,16 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/handle.h"
 #include "base/transport.h"
+
+namespace grapevine::endorsement {
+class AdmittedCall;
+}  // namespace grapevine::endorsement
 
 namespace grapevine::services {
 
@@ -19,6 +24,13 @@ class LocalQueries {
   virtual base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) = 0;
   // Like Answer, for a caller that needs only the chaincode's response, and no endorsement.
   virtual base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) {
+    return Answer(std::move(signed_proposal), std::move(done));
+  }
+  // Does the same as Evaluate or Answer for a call that the peer's admission control knows. `call` may be empty.
+  virtual base::Handle Ask(base::Bytes signed_proposal, bool is_evaluation,
+                           const std::weak_ptr<endorsement::AdmittedCall>& /*call*/,
+                           std::move_only_function<void(base::UnaryResult)> done) {
+    if (is_evaluation) return Evaluate(std::move(signed_proposal), std::move(done));
     return Answer(std::move(signed_proposal), std::move(done));
   }
 };

@@ -170,7 +170,7 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
 void RelayedCall::AskEndorser(const Member& endorser) {
   endorser_ = std::make_unique<EndorserQuestion>(
       context_, *channel_, endorser, request_.signed_proposal, EndorserQuestion::Need::kResponse,
-      [this, &endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); });
+      [this, &endorser](EndorserAnswer answer) { TakeEvaluation(endorser, std::move(answer)); }, call_.admitted());
 }
 
 void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "delivery/client_name.h"
+#include "endorsement/admission.h"
 #include "endorsement/proposal.h"
 #include "endorsement/proposal_log.h"
+#include "services/client_path.h"
 #include "validation/chaincode_definitions.h"
 
 namespace grapevine::services {
@@ -51,7 +53,9 @@ void ProposalService::AddChannel(const std::string& name, JudgedChannel& channel
 }
 
 void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
-  auto place = places_.Take(delivery::ClientOf(call->peer(), config_.mutual_tls), call->peer().root_authority);
+  const base::ClientPath client = PathOf(delivery::ClientOf(call->peer(), config_.mutual_tls),
+                                         endorsement::CreatorOf(call->request()), call->peer());
+  auto place = TakePlace(places_, client, call->peer());
   if (!place) {
     endorsement::LogRefusal(log_, call->request(),
                             "too many proposals at a time (peer.limits.concurrency.endorserService)");
@@ -62,26 +66,44 @@ void ProposalService::Serve(std::unique_ptr<base::UnaryCall> call) {
                                 config_.max_calls)));
   }
   const std::uint64_t id = next_id_++;
-  const base::Bytes proposal = call->request();
   Running& running = calls_[id];
   running.place = std::move(*place);
-  running.answer = Answer(proposal, [this, id, answered = std::move(call)](base::UnaryResult result) {
-    answered->Respond(std::move(result));
+  running.call = std::move(call);
+  if (config_.admission != nullptr) {
+    running.admitted = std::make_shared<endorsement::AdmittedCall>(
+        *config_.admission, client, endorsement::AdmittedCall::Kind::kEndorsement, running.call->request().size());
+    if (!running.admitted->TakeMemory()) return running.admitted->AwaitMemory([this, id] { Begin(id); });
+  }
+  Begin(id);
+}
+
+// A proposal that has begun runs to its end without its client, as on Fabric's peers: installations rely on that.
+void ProposalService::Begin(std::uint64_t id) {
+  Running& running = calls_.at(id);
+  if (running.call->is_cancelled()) {
     calls_.erase(id);
-  });
+    return;
+  }
+  running.answer =
+      Ask(running.call->request(), /*is_evaluation=*/false, running.admitted, [this, id](base::UnaryResult result) {
+        const auto over = calls_.extract(id);
+        if (over.mapped().admitted != nullptr) over.mapped().admitted->Answered(0);
+        over.mapped().call->Respond(std::move(result));
+      });
 }
 
 base::Handle ProposalService::Answer(base::Bytes signed_proposal,
                                      std::move_only_function<void(base::UnaryResult)> done) {
-  return Ask(std::move(signed_proposal), /*is_evaluation=*/false, std::move(done));
+  return Ask(std::move(signed_proposal), /*is_evaluation=*/false, {}, std::move(done));
 }
 
 base::Handle ProposalService::Evaluate(base::Bytes signed_proposal,
                                        std::move_only_function<void(base::UnaryResult)> done) {
-  return Ask(std::move(signed_proposal), /*is_evaluation=*/true, std::move(done));
+  return Ask(std::move(signed_proposal), /*is_evaluation=*/true, {}, std::move(done));
 }
 
 base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluation,
+                                  const std::weak_ptr<endorsement::AdmittedCall>& call,
                                   std::move_only_function<void(base::UnaryResult)> done) {
   metrics_.Received();
   base::UnaryResult refusal;
@@ -89,10 +111,8 @@ base::Handle ProposalService::Ask(base::Bytes signed_proposal, bool is_evaluatio
     refusal = RefusalWith(base::StatusCode::kUnknown, "endorse requests are blocked while ledgers are being rebuilt");
   } else if (auto why = system_.DescribeUnready(std::string(endorsement::ChannelOf(signed_proposal)))) {
     refusal = RefusalWith(base::StatusCode::kUnavailable, std::move(*why));
-  } else if (is_evaluation) {
-    return endorser_.Evaluate(std::move(signed_proposal), std::move(done));
   } else {
-    return endorser_.Process(std::move(signed_proposal), std::move(done));
+    return endorser_.Start(std::move(signed_proposal), is_evaluation, call, std::move(done));
   }
   endorsement::LogRefusal(log_, signed_proposal, refusal.status.message);
   return executor_.After(

@@ -22,13 +22,18 @@
 #include "services/queries/system_chaincodes.h"
 #include "services/shared_limit.h"
 
+namespace grapevine::endorsement {
+class Admission;
+}  // namespace grapevine::endorsement
+
 namespace grapevine::services {
 
 struct EndorserConfig {
   base::Duration time_window = std::chrono::minutes(15);  // how far a proposal's time may be from now; zero: any
   // More are answered with gRPC's RESOURCE_EXHAUSTED, and no client uses up what all share.
   std::size_t max_calls = 2500;
-  bool mutual_tls = true;  // clients are told apart by their certificates, else by their hosts
+  bool mutual_tls = true;                       // clients are told apart by their certificates, else by their hosts
+  endorsement::Admission* admission = nullptr;  // borrowed; null: proposals begin at once
 };
 
 // The peer that answers.
@@ -63,16 +68,20 @@ class ProposalService final : public LocalQueries {
   // The caller has its own limit for its clients.
   base::Handle Answer(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override;
   base::Handle Evaluate(base::Bytes signed_proposal, std::move_only_function<void(base::UnaryResult)> done) override;
+  base::Handle Ask(base::Bytes signed_proposal, bool is_evaluation,
+                   const std::weak_ptr<endorsement::AdmittedCall>& call,
+                   std::move_only_function<void(base::UnaryResult)> done) override;
 
  private:
   struct Running {
     base::Handle place;
+    std::unique_ptr<base::UnaryCall> call;
+    std::shared_ptr<endorsement::AdmittedCall> admitted;  // null without admission control
     base::Handle answer;
   };
 
   void Serve(std::unique_ptr<base::UnaryCall> call);
-  base::Handle Ask(base::Bytes signed_proposal, bool is_evaluation,
-                   std::move_only_function<void(base::UnaryResult)> done);
+  void Begin(std::uint64_t id);
 
   base::Executor& executor_;
   const base::Logger log_;

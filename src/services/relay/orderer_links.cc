@@ -17,6 +17,8 @@ namespace {
 
 constexpr char kOrdererBroadcast[] = "/orderer.AtomicBroadcast/Broadcast";
 constexpr std::size_t kMaxAnswerBytes = 64UL << 10;
+// Further envelopes wait here, where their time does not run, instead of in the orderer's queue.
+constexpr std::size_t kMaxUnansweredBytes = 8UL << 20;
 
 Result<BroadcastAnswer> ParseAnswer(const base::Bytes& message) {
   orderer::BroadcastResponse response;
@@ -39,12 +41,25 @@ class OrdererLinks::Link {
  private:
   friend class OrdererLinks::Exchange;
 
+  struct Waiting {
+    base::Bytes envelope;
+    Done<BroadcastAnswer> done;
+    std::optional<base::Error> failure{};  // set when the orderer has failed while the envelope waited
+  };
+
   base::Executor& executor() const { return links_.environment_.executor; }
+  bool HasRoom() const { return unanswered_bytes_ < kMaxUnansweredBytes; }
+  void Begin(std::uint64_t id, Waiting waiting);
+  void ServeWaitingSoon();
+  void ServeWaiting();
 
   OrdererLinks& links_;
   std::optional<base::SteadyTime> failed_;
   base::ClientChannel channel_;
   std::uint64_t next_id_ = 0;
+  std::size_t unanswered_bytes_ = 0;
+  std::map<std::uint64_t, Waiting> waiting_;  // oldest first
+  base::Handle serving_;
   std::map<std::uint64_t, std::unique_ptr<Exchange>> exchanges_;
   base::Lifetime lifetime_;
 };
@@ -55,6 +70,11 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
  public:
   Exchange(Link& link, std::uint64_t id, base::Bytes envelope, Done<BroadcastAnswer> done)
       : link_(link), id_(id), done_(std::move(done)), stream_(link.channel_.OpenStream(kOrdererBroadcast, {})) {
+    link.unanswered_bytes_ += envelope.size();
+    unanswered_ = base::Handle(link.lifetime_.Guard([&link, bytes = envelope.size()] {
+      link.unanswered_bytes_ -= bytes;
+      link.ServeWaitingSoon();
+    }));
     stream_->SetHandler(*this);
     stream_->SetReceiveLimit(kMaxAnswerBytes);
     stream_->Send(std::move(envelope));
@@ -68,6 +88,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
 
   void OnMessage(base::Bytes message) override {
     link_.failed_.reset();
+    unanswered_.Reset();
     if (auto done = std::exchange(done_, nullptr)) done(ParseAnswer(message));
   }
   // The orderer's time begins anew when the envelope has left, however long the connection has taken.
@@ -80,6 +101,9 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
     base::Error reason = stream_->failure().value_or(base::Error{
         ErrorCode::kUnavailable,
         fmt::format("it ended the stream without an answer: {} {}", ToString(status.code), status.message)});
+    if (stream_->failure()) {
+      for (auto& [id, waiting] : link_.waiting_) waiting.failure = reason;
+    }
     Forget();
     done(std::unexpected(std::move(reason)));
   }
@@ -102,6 +126,7 @@ class OrdererLinks::Exchange final : public base::StreamHandler {
   Done<BroadcastAnswer> done_;  // null: has run
   std::unique_ptr<base::ChannelStream> stream_;
   base::Handle deadline_;
+  base::Handle unanswered_;
 };
 
 OrdererLinks::Link::Link(OrdererLinks& links, const delivery::OrdererAddress& address)
@@ -117,8 +142,13 @@ OrdererLinks::Link::Link(OrdererLinks& links, const delivery::OrdererAddress& ad
 
 OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, Done<BroadcastAnswer> done) {
   const std::uint64_t id = next_id_++;
-  exchanges_.emplace(id, std::make_unique<Exchange>(*this, id, std::move(envelope), std::move(done)));
+  if (waiting_.empty() && HasRoom()) {
+    Begin(id, {std::move(envelope), std::move(done)});
+  } else {
+    waiting_.emplace(id, Waiting{std::move(envelope), std::move(done)});
+  }
   base::Handle handle(lifetime_.Guard([this, id] {
+    const auto cancelled = waiting_.extract(id);
     const auto found = exchanges_.find(id);
     if (found != exchanges_.end() && !found->second->is_answered()) exchanges_.erase(found);
   }));
@@ -127,6 +157,26 @@ OrdererLinks::Upload OrdererLinks::Link::Send(base::Bytes envelope, Done<Broadca
     return found != exchanges_.end() ? found->second->sent() : 0;
   };
   return {.handle = std::move(handle), .sent = sent};
+}
+
+void OrdererLinks::Link::Begin(std::uint64_t id, Waiting waiting) {
+  exchanges_.emplace(id, std::make_unique<Exchange>(*this, id, std::move(waiting.envelope), std::move(waiting.done)));
+}
+
+void OrdererLinks::Link::ServeWaitingSoon() {
+  if (!waiting_.empty()) serving_ = executor().After({}, [this] { ServeWaiting(); });
+}
+
+// Envelopes that waited for an orderer that has failed were never sent, so their callers may try the next orderer.
+void OrdererLinks::Link::ServeWaiting() {
+  while (!waiting_.empty() && (HasRoom() || waiting_.begin()->second.failure)) {
+    auto next = waiting_.extract(waiting_.begin());
+    if (next.mapped().failure) {
+      next.mapped().done(std::unexpected(*next.mapped().failure));
+    } else {
+      Begin(next.key(), std::move(next.mapped()));
+    }
+  }
 }
 
 OrdererLinks::OrdererLinks(const base::Environment& environment, delivery::Dialer& dialer, OrdererLinksConfig config)

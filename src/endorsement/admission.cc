@@ -1,0 +1,160 @@
+#include "endorsement/admission.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace grapevine::endorsement {
+
+namespace {
+
+using QueueKind = base::FairQueue::Kind;
+
+// A gateway's calls wait for other peers' endorsements. They leave memory free for those, or two peers could wait for
+// each other.
+base::FairQueue::Limits CallMemoryLimits(std::size_t bytes) {
+  return {.new_work = bytes / 2, .continuing_work = bytes / 4 * 3, .idle_client = bytes / 8 * 7, .idle_host = bytes};
+}
+
+base::FairQueue::Limits TurnLimits(std::size_t processors) {
+  constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
+  const std::size_t cost = StepCost::kTurnsPerProcessor * std::max<std::size_t>(processors, 2);
+  return {.new_work = cost, .continuing_work = cost, .idle_client = kNoLimit, .idle_host = kNoLimit};
+}
+
+base::Gauge& WaitingGauge(base::Metrics& metrics, const char* resource) {
+  return metrics.GetGauge("admission_waiting_calls", "Calls of applications that wait for memory or for a turn",
+                          {{"resource", resource}});
+}
+
+// Endorsements for others get four times the turns of a gateway's client. They have no absolute priority, because the
+// applications of older SDKs call that service too.
+std::uint32_t TurnWeight(AdmittedCall::Kind kind) { return kind == AdmittedCall::Kind::kNew ? 4 : 1; }
+
+}  // namespace
+
+Admission::Admission(base::Executor& executor, base::Metrics& metrics, const AdmissionConfig& config)
+    : executor_(executor),
+      most_for_one_call_(config.memory_bytes / 4),
+      memory_(executor, CallMemoryLimits(config.memory_bytes)),
+      turns_(executor, TurnLimits(config.processors)),
+      memory_held_(metrics.GetGauge("admission_memory_bytes", "Memory that is set aside for the calls in progress")),
+      waiting_for_memory_(WaitingGauge(metrics, "memory")),
+      waiting_for_turn_(WaitingGauge(metrics, "turn")) {}
+
+void Admission::UpdateMetrics() {
+  memory_held_.Set(static_cast<std::int64_t>(memory_.held()));
+  waiting_for_memory_.Set(static_cast<std::int64_t>(memory_.waiting()));
+  waiting_for_turn_.Set(static_cast<std::int64_t>(turns_.waiting()));
+}
+
+AdmittedCall::AdmittedCall(Admission& admission, const base::ClientPath& client, Kind kind, std::size_t request_bytes)
+    : admission_(admission),
+      kind_(kind),
+      memory_(admission.memory_, client, kind == Kind::kNew ? QueueKind::kNew : QueueKind::kContinuing),
+      needed_(request_bytes * (kind == Kind::kSubmit ? kEnvelopeCopies : kProposalCopies)) {
+  if (kind != Kind::kSubmit) turn_.emplace(admission.turns_, client, QueueKind::kNew, TurnWeight(kind));
+  ++admission_.calls_;
+  admission_.in_use_until_ = admission.executor_.Now() + base::FairQueue::kClientMemory;
+}
+
+AdmittedCall::~AdmittedCall() {
+  memory_.CancelRequest();
+  memory_.Hold(0);
+  turn_.reset();
+  --admission_.calls_;
+  admission_.UpdateMetrics();
+}
+
+std::size_t AdmittedCall::Guess() {
+  const std::size_t usual = memory_.note() == 0 ? kFirstGuess : memory_.note();
+  return std::min(std::max(needed_, usual), admission_.most_for_one_call_);
+}
+
+// One call never counts as more than a part of the memory, so that a very large one does not stop all others.
+void AdmittedCall::HoldMemory(std::size_t bytes) {
+  memory_.Hold(std::min(bytes, admission_.most_for_one_call_));
+  admission_.UpdateMetrics();
+}
+
+bool AdmittedCall::TakeMemory() {
+  if (kind_ == Kind::kSubmit) {
+    HoldMemory(needed_);
+    return true;
+  }
+  if (!memory_.Request([this] { return Guess(); })) return false;
+  Begin();
+  return true;
+}
+
+void AdmittedCall::AwaitMemory(base::Task begin) {
+  memory_.OnGranted([this, begin = std::move(begin)]() mutable {
+    Begin();
+    begin();
+  });
+  admission_.UpdateMetrics();
+}
+
+void AdmittedCall::Begin() {
+  has_begun_ = true;
+  guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] { HoldMemory(needed_); });
+  admission_.UpdateMetrics();
+}
+
+void AdmittedCall::AddMemory(std::size_t bytes) {
+  if (!has_begun_) return;
+  needed_ += bytes;
+  if (needed_ <= memory_.held()) return;
+  HoldMemory(needed_);
+  memory_.note() = Guess();
+}
+
+// The guess follows a larger call at once, and smaller ones by a quarter of the difference.
+void AdmittedCall::Answered(std::size_t response_bytes) {
+  if (std::exchange(has_begun_, false)) {
+    const std::size_t guess = Guess();
+    memory_.note() = std::max(kLeastGuess, guess - (guess - std::min(needed_, guess)) / 4);
+  }
+  guess_timeout_.Reset();
+  memory_.CancelRequest();
+  EndTurn();
+  HoldMemory(response_bytes);
+}
+
+bool AdmittedCall::TakeTurn(std::size_t cost) {
+  EndTurn();
+  if (!turn_ || !turn_->has_rivals()) return true;
+  if (!turn_->Request([cost] { return cost; })) return false;
+  BeginTurn();
+  return true;
+}
+
+base::Handle AdmittedCall::AwaitTurn(base::Task step) {
+  turn_->OnGranted([this, step = std::move(step)]() mutable {
+    BeginTurn();
+    step();
+  });
+  admission_.UpdateMetrics();
+  return base::Handle(lifetime_.Guard([this, number = turn_number_] {
+    if (number == turn_number_ && turn_->is_waiting()) EndTurn();
+  }));
+}
+
+void AdmittedCall::BeginTurn() {
+  turn_timeout_ = admission_.executor_.After(kLongestTurn, [this] { turn_->Hold(0); });
+  admission_.UpdateMetrics();
+}
+
+void AdmittedCall::EndTurn() {
+  if (!turn_) return;
+  ++turn_number_;
+  turn_timeout_.Reset();
+  turn_->CancelRequest();
+  turn_->Hold(0);
+}
+
+void AdmittedCall::Charge(std::size_t cost) {
+  if (turn_ && turn_->has_rivals()) turn_->Charge(cost);
+}
+
+}  // namespace grapevine::endorsement

@@ -1,0 +1,122 @@
+// Decides when the calls of applications may use the peer's memory and its chaincodes
+// (docs/internals.md#how-do-clients-share-a-peer).
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "base/executor.h"
+#include "base/fair_queue.h"
+#include "base/handle.h"
+#include "base/metrics.h"
+
+namespace grapevine::endorsement {
+
+struct AdmissionConfig {
+  std::size_t memory_bytes = std::size_t{256} << 20;  // for the calls in progress
+  std::size_t processors = 2;
+};
+
+// Owns the two queues that all calls of a peer share: one for memory, and one for turns at the chaincodes. One
+// executor. It must outlive its calls, and `executor` and `metrics` must outlive it.
+class Admission {
+ public:
+  Admission(base::Executor& executor, base::Metrics& metrics, const AdmissionConfig& config);
+
+  // Whether a call is in progress, or one began less than FairQueue::kClientMemory ago.
+  bool is_in_use() const { return calls_ > 0 || executor_.Now() < in_use_until_; }
+
+ private:
+  friend class AdmittedCall;
+
+  void UpdateMetrics();
+
+  base::Executor& executor_;
+  const std::size_t most_for_one_call_;
+  base::FairQueue memory_;
+  base::FairQueue turns_;
+  std::size_t calls_ = 0;
+  base::SteadyTime in_use_until_ = base::SteadyTime::min();
+  base::Gauge& memory_held_;
+  base::Gauge& waiting_for_memory_;
+  base::Gauge& waiting_for_turn_;
+};
+
+// The estimated costs of a call's steps, in microseconds of the peer's and the chaincode's processors. Only their
+// proportions to each other and to kTurnsPerProcessor matter.
+struct StepCost {
+  static constexpr std::size_t kProposal = 250;
+  static constexpr std::size_t kRequest = 40;  // a chaincode reads or writes a key
+  static constexpr std::size_t kQuery = 500;   // a chaincode asks for rows, or one more job looks for them
+  static constexpr std::size_t kBytesPerMicrosecond = 100;
+  // While clients compete, the turns in progress cost at most this for each processor.
+  static constexpr std::size_t kTurnsPerProcessor = 1000;
+
+  static std::size_t Of(std::size_t step, std::size_t bytes) { return step + bytes / kBytesPerMicrosecond; }
+};
+
+// One call, from its request until its response has left. Call TakeMemory first, and TakeTurn before each step.
+// Destroying it gives everything back and cancels what it waits for. One executor.
+class AdmittedCall {
+ public:
+  enum class Kind : std::uint8_t {
+    kNew,          // an evaluation or endorsement through this peer's gateway
+    kEndorsement,  // a proposal to the Endorser service, which is how other peers collect endorsements
+    kSubmit,       // never waits; its envelope makes new calls wait
+  };
+
+  // A turn ends by itself after this time, so that chaincodes which wait for something else do not block others.
+  static constexpr base::Duration kLongestTurn = std::chrono::milliseconds(10);
+  // How much memory a call needs is known only when its chaincode has written. Until then, but no longer than
+  // kLongestGuess, it holds what the last calls of its client have needed.
+  static constexpr std::size_t kFirstGuess = std::size_t{2} << 20;
+  static constexpr std::size_t kLeastGuess = std::size_t{64} << 10;
+  static constexpr base::Duration kLongestGuess = std::chrono::seconds(1);
+  // The peer holds so many copies of a proposal, of what its chaincode sends, and of an envelope at the same time.
+  static constexpr std::size_t kProposalCopies = 6;
+  static constexpr std::size_t kResultCopies = 4;
+  static constexpr std::size_t kEnvelopeCopies = 2;
+
+  AdmittedCall(Admission& admission, const base::ClientPath& client, Kind kind, std::size_t request_bytes);
+  ~AdmittedCall();
+  AdmittedCall(const AdmittedCall&) = delete;
+  AdmittedCall& operator=(const AdmittedCall&) = delete;
+
+  // Asks for the memory with which the call may begin. If that returns false, call AwaitMemory.
+  bool TakeMemory();
+  // `begin` runs in a later event, when the call has its memory, and may destroy this object.
+  void AwaitMemory(base::Task begin);
+  // Counts memory that the call has come to need.
+  void AddMemory(std::size_t bytes);
+  // From now on the call holds only its response.
+  void Answered(std::size_t response_bytes);
+
+  // Ends the present turn, and asks for one that costs `cost`. If that returns false, call AwaitTurn.
+  bool TakeTurn(std::size_t cost);
+  // `step` runs in a later event, when the turn has come. Destroying the handle cancels it.
+  base::Handle AwaitTurn(base::Task step);
+  void EndTurn();
+  // Charges the client for work that a turn has caused beyond its cost.
+  void Charge(std::size_t cost);
+
+ private:
+  std::size_t Guess();
+  void Begin();
+  void BeginTurn();
+  void HoldMemory(std::size_t bytes);
+
+  Admission& admission_;
+  const Kind kind_;
+  base::FairQueue::Share memory_;
+  std::optional<base::FairQueue::Share> turn_;  // a submission has none
+  std::size_t needed_;
+  bool has_begun_ = false;
+  std::uint64_t turn_number_ = 0;
+  base::Handle guess_timeout_;
+  base::Handle turn_timeout_;
+  base::Lifetime lifetime_;
+};
+
+}  // namespace grapevine::endorsement

@@ -1,0 +1,42 @@
+// Divides a peer's memory limit among the things that grow with its load (docs/sizing.md#memory).
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "config/configuration.h"
+#include "delivery/deliver_method.h"
+#include "node/node.h"
+#include "rpc/options.h"
+
+namespace grapevine::runtime {
+
+// A value; any thread.
+class MemoryBudget {
+ public:
+  // The budget of a peer that has at least so much, unless grapevine.memoryMegabytes says otherwise.
+  static constexpr std::size_t kUsualBytes = std::size_t{1} << 30;
+
+  explicit MemoryBudget(const config::Configuration& configuration);
+
+  std::size_t total() const { return total_; }
+  // Returns the memory for large requests, which is also the size of the largest one.
+  std::size_t requests() const { return total_ / 8; }
+  // Returns the memory for the copies, results and responses of the calls in progress.
+  std::size_t calls() const { return total_ / 4; }
+  // Returns the bound on a queue or cache that has `usual` bytes in a budget of kUsualBytes or more.
+  std::size_t Fit(std::size_t usual) const { return total_ < kUsualBytes ? std::min(usual, total_ / 16) : usual; }
+  // These set the bounds on requests, and on the queues of blocks and private data.
+  void Fit(rpc::ServerOptions& options) const;
+  void Fit(node::NodeConfig& config) const;
+  void Fit(delivery::DeliverServiceConfig& config) const;
+  // Returns the memory for the databases. Only the default is reduced.
+  std::uint64_t storage_megabytes() const { return storage_megabytes_; }
+
+ private:
+  std::size_t total_;
+  std::uint64_t storage_megabytes_;
+};
+
+}  // namespace grapevine::runtime

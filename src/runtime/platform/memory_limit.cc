@@ -1,0 +1,24 @@
+#include "runtime/platform/memory_limit.h"
+
+#include <algorithm>
+#include <fstream>
+
+namespace grapevine::runtime {
+
+std::optional<std::uint64_t> ReadMemoryLimit(const ControlGroupFiles& files) {
+  // A group without a limit has "max" in version 2, and a number near the largest one in version 1.
+  constexpr std::uint64_t kUnlimited = std::uint64_t{1} << 60;
+  std::optional<std::uint64_t> least;
+  for (const std::string& folder : FindControlGroups("memory", files)) {
+    // The kernel slows a group down beyond memory.high, and kills it beyond the other two.
+    for (const char* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      std::uint64_t bytes = 0;
+      if (std::ifstream(folder + name) >> bytes && bytes > 0 && bytes < kUnlimited) {
+        least = std::min(bytes, least.value_or(bytes));
+      }
+    }
+  }
+  return least;
+}
+
+}  // namespace grapevine::runtime

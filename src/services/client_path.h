@@ -1,0 +1,32 @@
+// Tells the clients of the gateway and of the Endorser service apart.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/fair_queue.h"
+#include "base/transport.h"
+#include "services/shared_limit.h"
+
+namespace grapevine::services {
+
+// `host` is what delivery::ClientOf returns. `creator` is the identity that the proposal claims: it is not verified
+// yet, so it can only divide the part that its host has.
+inline base::ClientPath PathOf(std::string_view host, std::string_view creator, const base::PeerInfo& peer) {
+  const std::hash<std::string_view> hash;
+  return {hash(host), hash(creator), hash(peer.address)};
+}
+
+// Takes a place of `limit` for a connection, which also counts for its identity, its host and its organisation.
+inline std::optional<base::Handle> TakePlace(SharedLimit& limit, const base::ClientPath& path,
+                                             const base::PeerInfo& peer) {
+  const auto first = [&](std::size_t hashes) {
+    return std::string(reinterpret_cast<const char*>(path.data()), hashes * sizeof(path[0]));
+  };
+  return limit.TakeNested({first(3), first(2), first(1), peer.root_authority});
+}
+
+}  // namespace grapevine::services

@@ -1,0 +1,165 @@
+// How calls share a chaincode that works on one step at a time, and how much memory they may hold.
+#include "endorsement/admission.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <list>
+#include <memory>
+
+#include "endorsement/recorded_channel.h"
+
+namespace grapevine::endorsement::testing {
+namespace {
+
+class AdmissionTest : public ::testing::Test {
+ protected:
+  // Its callers make one call after the other. Each call has `steps` steps, and writes `bytes` in the first one.
+  struct Client {
+    base::ClientPath path;
+    std::size_t steps = 1;
+    std::size_t cost = StepCost::kProposal;
+    std::size_t bytes = 0;
+    base::Duration pause{};  // If set, each step waits so long for something outside, and needs no processor.
+    AdmittedCall::Kind kind = AdmittedCall::Kind::kNew;
+
+    std::size_t calls = 0;
+    std::size_t running = 0;
+    std::size_t most_running = 0;
+    std::size_t most_ahead = 0;  // steps at the chaincode that one of its own had to wait for
+  };
+
+  void Start(Client& client, int callers) {
+    for (int i = 0; i < callers; ++i) Call(callers_.emplace_back(client));
+  }
+  void RunFor(std::chrono::milliseconds time) { world_.scheduler.RunFor(time); }
+
+  static constexpr std::size_t kMemory = std::size_t{64} << 20;
+  SimulatedWorld world_;
+  Admission admission_{world_.executor, world_.metrics, {.memory_bytes = kMemory, .processors = 2}};
+
+ private:
+  struct Caller {
+    Client& client;
+    std::unique_ptr<AdmittedCall> call{};
+    std::size_t step = 0;
+    base::Handle pending{};
+  };
+
+  void Call(Caller& caller) {
+    caller.call = std::make_unique<AdmittedCall>(admission_, caller.client.path, caller.client.kind, 1000);
+    caller.step = 0;
+    const auto begin = [this, &caller] {
+      caller.client.most_running = std::max(caller.client.most_running, ++caller.client.running);
+      Step(caller);
+    };
+    caller.call->TakeMemory() ? begin() : caller.call->AwaitMemory(begin);
+  }
+
+  void Step(Caller& caller) {
+    Client& client = caller.client;
+    if (caller.step == 1) caller.call->AddMemory(client.bytes);
+    if (caller.step++ == client.steps) {
+      ++client.calls;
+      --client.running;
+      caller.call->Answered(0);
+      return Call(caller);
+    }
+    if (caller.call->TakeTurn(client.cost)) return Work(caller);
+    auto turn = caller.call->AwaitTurn([this, &caller] { Work(caller); });
+    caller.pending = std::move(turn);
+  }
+
+  void Work(Caller& caller) {
+    const base::SteadyTime now = world_.executor.Now();
+    base::Duration time = caller.client.pause;
+    if (time == base::Duration::zero()) {
+      while (!busy_until_.empty() && busy_until_.front() <= now) busy_until_.pop_front();
+      caller.client.most_ahead = std::max(caller.client.most_ahead, busy_until_.size());
+      busy_until_.push_back((busy_until_.empty() ? now : busy_until_.back()) +
+                            std::chrono::microseconds(caller.client.cost));
+      time = busy_until_.back() - now;
+    }
+    caller.pending = world_.executor.After(time, [this, &caller] { Step(caller); });
+  }
+
+  std::deque<base::SteadyTime> busy_until_;
+  std::list<Caller> callers_;
+};
+
+TEST_F(AdmissionTest, ALightClientWaitsForFewStepsOfAHeavyOne) {
+  Client heavy{.path = {1, 1, 1}, .steps = 5, .cost = StepCost::kQuery};
+  Client light{.path = {1, 1, 2}, .steps = 2, .cost = StepCost::kRequest};
+  Start(heavy, 50);
+  RunFor(std::chrono::milliseconds(500));
+  EXPECT_EQ(heavy.most_ahead, 49U) << "a client that is alone is not held back";
+  Start(light, 1);
+  RunFor(std::chrono::milliseconds(100));
+  light.most_ahead = 0;
+  heavy.calls = 0;
+  RunFor(std::chrono::milliseconds(1000));
+  EXPECT_LE(light.most_ahead, 4U);
+  EXPECT_GT(light.calls, 200U);
+  EXPECT_GT(heavy.calls, 350U) << "alone it would make 400";
+}
+
+TEST_F(AdmissionTest, EndorsementsForOthersGetFourTimesTheTurns) {
+  Client own{.path = {1, 1, 1}};
+  Client other_peer{.path = {2, 2, 2}, .kind = AdmittedCall::Kind::kEndorsement};
+  Start(own, 100);
+  Start(other_peer, 100);
+  RunFor(std::chrono::milliseconds(200));
+  own.calls = other_peer.calls = 0;
+  RunFor(std::chrono::milliseconds(1000));
+  EXPECT_NEAR(static_cast<double>(own.calls), 800, 40);
+  EXPECT_NEAR(static_cast<double>(other_peer.calls), 3200, 40);
+}
+
+TEST_F(AdmissionTest, ChaincodesThatWaitForSomethingElseRunSideBySide) {
+  Client first{.path = {1, 1, 1}, .pause = std::chrono::milliseconds(500)};
+  Client second{.path = {2, 2, 2}, .pause = std::chrono::milliseconds(500)};
+  Start(first, 100);
+  Start(second, 100);
+  RunFor(std::chrono::milliseconds(2000));
+  first.calls = 0;
+  RunFor(std::chrono::milliseconds(2000));
+  EXPECT_EQ(first.calls, 400U);
+}
+
+TEST_F(AdmissionTest, ABurstOfLargeResultsRunsAFewAtATime) {
+  Client client{.path = {1, 1, 1}, .steps = 2, .cost = 5000, .bytes = std::size_t{6} << 20};
+  Start(client, 400);
+  EXPECT_EQ(client.running, kMemory / 2 / AdmittedCall::kFirstGuess);
+  RunFor(std::chrono::milliseconds(500));
+  client.most_running = 0;
+  RunFor(std::chrono::milliseconds(5000));
+  EXPECT_EQ(client.most_running, 5U);
+  EXPECT_GT(client.calls, 500U);
+}
+
+TEST_F(AdmissionTest, CallsThatHangDoNotKeepWhatWasGuessed) {
+  Client client{.path = {1, 1, 1}, .pause = std::chrono::hours(1)};
+  Start(client, 100);
+  RunFor(std::chrono::milliseconds(7000));
+  EXPECT_EQ(client.running, 100U);
+}
+
+TEST_F(AdmissionTest, SubmissionsNeverWaitAndHoldBackNewCalls) {
+  std::list<AdmittedCall> submissions;
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_TRUE(submissions.emplace_back(admission_, base::ClientPath{1, 0, 1}, AdmittedCall::Kind::kSubmit, 1U << 20)
+                    .TakeMemory());
+  }
+  Client client{.path = {1, 1, 1}};
+  Start(client, 10);
+  RunFor(std::chrono::milliseconds(100));
+  EXPECT_EQ(client.most_running, 1U);
+  submissions.clear();
+  RunFor(std::chrono::milliseconds(100));
+  EXPECT_EQ(client.most_running, 10U);
+}
+
+}  // namespace
+}  // namespace grapevine::endorsement::testing

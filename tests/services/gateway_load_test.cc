@@ -1,0 +1,134 @@
+// Which calls a gateway refuses, delays and finishes when it has too many.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "endorsement/admission.h"
+#include "services/endorse_world.h"
+#include "services/gateway/refusal_pace.h"
+
+namespace grapevine::services {
+namespace {
+
+using base::StatusCode;
+using LoadCalls = std::vector<std::unique_ptr<ClientCall>>;
+
+// Its gateway has admission control, with memory for four calls of unknown size.
+struct LoadedWorld : EndorseWorld {
+  explicit LoadedWorld(GatewayConfig config) {
+    config.admission = &admission;
+    gateway.reset();
+    gateway = std::make_unique<Gateway>(
+        peer.environment(),
+        GatewayParts{.server = peer.server(), .transport = peer.transport(), .queries = &own, .orderers = &dialer},
+        EndorserIdentity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto}, config);
+    gateway->AddChannel("mychannel", chain, &members,
+                        {.state = &chain, .orderers = [this] { return ordering_service; }});
+  }
+  ~LoadedWorld() { gateway.reset(); }
+
+  LoadCalls CallMany(std::size_t count, const std::string& method, const std::string& request) {
+    LoadCalls calls;
+    while (calls.size() < count) calls.push_back(Call(method, request));
+    return calls;
+  }
+  void RunFor(base::Duration time) { world.scheduler().RunFor(time); }
+
+  endorsement::Admission admission{
+      peer.executor(), peer.metrics(), {.memory_bytes = 8 * endorsement::AdmittedCall::kFirstGuess}};
+};
+
+std::string SubmissionOfSize(std::size_t bytes) {
+  ::gateway::SubmitRequest request;
+  request.set_channel_id("mychannel");
+  request.mutable_prepared_transaction()->set_payload(std::string(bytes, 'x'));
+  request.mutable_prepared_transaction()->set_signature("signature");
+  return request.SerializeAsString();
+}
+
+std::ptrdiff_t CountEnded(const LoadCalls& calls, StatusCode code) {
+  return std::ranges::count_if(calls, [&](const auto& call) { return call->end() && call->code() == code; });
+}
+
+TEST(GatewayLoad, OnlyNewWorkIsRefused) {
+  LoadedWorld world({.max_calls = 10});
+  world.AddOrderer();
+  world.own.answers.is_silent = true;
+  const LoadCalls evaluations = world.CallMany(20, "Evaluate", world.ProposalRequest());
+  const LoadCalls submissions = world.CallMany(50, "Submit", SubmissionOfSize(100));
+  world.RunFor(500ms);
+  EXPECT_EQ(CountEnded(evaluations, StatusCode::kResourceExhausted), 11);
+  EXPECT_EQ(CountEnded(submissions, StatusCode::kOk), 50);
+  EXPECT_EQ(world.own.running, 4) << "the others wait for memory";
+}
+
+TEST(GatewayLoad, ACallIsNotBegunAfterItsDeadline) {
+  LoadedWorld world({});
+  world.own.answers.is_silent = true;
+  LoadCalls first = world.CallMany(4, "Evaluate", world.ProposalRequest());
+  const ClientCall late(world.connection->Open("/gateway.Gateway/Evaluate", {.metadata = {}, .timeout = 100ms}),
+                        base::Bytes(world.ProposalRequest()), 1);
+  const LoadCalls patient = world.CallMany(1, "Evaluate", world.ProposalRequest());
+  world.RunFor(200ms);
+  EXPECT_EQ(late.code(), StatusCode::kDeadlineExceeded);
+  world.own.answers.is_silent = false;
+  first.clear();
+  world.RunFor(200ms);
+  EXPECT_EQ(CountEnded(patient, StatusCode::kOk), 1);
+  EXPECT_EQ(world.own.answers.asked.size(), 5U);
+  EXPECT_EQ(world.peer.metrics().Snapshot().at("admission_memory_bytes"), 0);
+}
+
+TEST(GatewayLoad, CallsThatWaitHearThatThePeerStops) {
+  LoadedWorld world({});
+  world.own.answers.is_silent = true;
+  const LoadCalls calls = world.CallMany(10, "Evaluate", world.ProposalRequest());
+  world.RunFor(100ms);
+  world.gateway->Stop();
+  world.RunFor(5s);
+  EXPECT_EQ(CountEnded(calls, StatusCode::kUnavailable), 10);
+  EXPECT_EQ(world.own.answers.asked.size(), 4U);
+}
+
+TEST(GatewayLoad, EnvelopesWaitForABusyOrdererWithoutUsingUpItsTime) {
+  LoadedWorld world({});
+  GivenOrderer& orderer = world.AddOrderer();
+  orderer.delay = 8s;
+  const LoadCalls calls = world.CallMany(10, "Submit", SubmissionOfSize(std::size_t{2} << 20));
+  world.RunFor(7s);
+  EXPECT_EQ(orderer.envelopes.size(), 4U);
+  world.RunFor(30s);
+  EXPECT_EQ(CountEnded(calls, StatusCode::kOk), 10);
+  EXPECT_EQ(orderer.envelopes.size(), 10U);
+}
+
+TEST(GatewayLoad, EnvelopesThatWaitForASilentOrdererFailWithTheFirst) {
+  LoadedWorld world({});
+  GivenOrderer& orderer = world.AddOrderer();
+  orderer.is_silent = true;
+  const LoadCalls calls = world.CallMany(10, "Submit", SubmissionOfSize(std::size_t{2} << 20));
+  world.RunFor(15s);
+  EXPECT_EQ(CountEnded(calls, StatusCode::kUnavailable), 10);
+  EXPECT_EQ(orderer.envelopes.size(), 4U);
+  orderer.is_silent = false;
+  EXPECT_EQ(world.Ask("Submit", SubmissionOfSize(100))->code(), StatusCode::kOk);
+}
+
+TEST(GatewayLoad, RefusalsAreSpreadOutOnlyInAStorm) {
+  RefusalPace pace;
+  base::SteadyTime now{1h};
+  for (int i = 0; i < RefusalPace::kBurst; ++i) ASSERT_EQ(pace.NextDelay(now, 100), 0s);
+  EXPECT_EQ(pace.NextDelay(now, RefusalPace::kLargestRequest + 1), 0s);
+  for (base::Duration delay = 1ms; delay <= RefusalPace::kLongestDelay; delay += 1ms) {
+    ASSERT_EQ(pace.NextDelay(now, 100), delay);
+  }
+  EXPECT_EQ(pace.NextDelay(now, 100), 0s) << "no more calls are kept";
+  now += 6s;
+  EXPECT_EQ(pace.NextDelay(now, 100), 0s);
+}
+
+}  // namespace
+}  // namespace grapevine::services
