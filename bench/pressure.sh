@@ -102,7 +102,7 @@ part_disk() { # Every sync of both peers takes 10 ms longer, as on a network dis
 
 part_quota() { # The gateway's peer gets a quarter of a core, so that it is the bottleneck.
   make_cpu_group "${CPU_PERCENT:-25}" || fail "no control group with a CPU quota can be made"
-  restart $peer "${IN_GROUP[@]}"
+  restart $peer "${IN_GROUP[@]}" "$GROUP"
   await_commit
   for callers in 50 400 4000; do row "quarter core: evaluate, $callers callers" -f read "${reads[@]}" -c $callers; done
   for callers in 20 100 400 3000; do row "quarter core: submit, $callers callers" -submit -f create -c $callers; done
@@ -133,7 +133,7 @@ part_large() {
 
 part_memory() { # The kernel kills the gateway's peer if it exceeds the limit.
   make_memory_group "${MEMORY_MB:-256}" || fail "no control group with a memory limit can be made"
-  restart $peer "${IN_GROUP[@]}"
+  restart $peer "${IN_GROUP[@]}" "$GROUP"
   await_commit
   row "limit of ${MEMORY_MB:-256} MB: 400 callers, submit of 1 MB" -submit -f create -size 1000000 -c 400 -n 800
   restart $peer

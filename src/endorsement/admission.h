@@ -90,7 +90,7 @@ class AdmittedCall {
   void AwaitMemory(base::Task begin);
   // Counts memory that the call has come to need.
   void AddMemory(std::size_t bytes);
-  // From now on the call holds only its response.
+  // Gives back all but the memory of the response, and improves the guess for the client's next call.
   void Answered(std::size_t response_bytes);
 
   // Ends the present turn, and asks for one that costs `cost`. If that returns false, call AwaitTurn.

@@ -148,16 +148,43 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
   if (IsSystemChaincode(chaincode) && chaincode != validation::kLifecycleNamespace && judged_->has_state()) {
     return LookUpId(found, std::move(check));
   }
-  pending_ = judged_->OpenState(
-      [found, check = std::move(check)](Result<std::shared_ptr<const StateSnapshot>> state) mutable {
-        if (!state) {
-          found->readable = std::unexpected(state.error());
-          return;
-        }
-        found->proposal = check();
-        if (found->proposal) LookUpIn(std::move(*state), *found);
-      },
-      [this, found] { LookedUp(std::move(*found)); });
+  UseState use = [found, check = std::move(check)](Result<std::shared_ptr<const StateSnapshot>> state) mutable {
+    if (!state) {
+      found->readable = std::unexpected(state.error());
+      return;
+    }
+    found->proposal = check();
+    if (found->proposal) LookUpIn(std::move(*state), *found);
+  };
+  const bool is_impatient =
+      is_evaluation_ && !IsSystemChaincode(chaincode) && context_.config.evaluation_patience > base::Duration::zero();
+  const auto wanted = is_impatient ? judged_->current_height() : std::nullopt;
+  if (wanted && *wanted > judged_->height()) return OpenStateSoon(*wanted, std::move(use), found);
+  pending_ = judged_->OpenState(std::move(use), [this, found] { LookedUp(std::move(*found)); });
+}
+
+// Other clients' large blocks must not delay a read. This peer has told nobody of the blocks that it leaves out, unless
+// the state is being rebuilt.
+void ProposalRun::OpenStateSoon(std::uint64_t wanted, UseState use, const std::shared_ptr<LookUp>& found) {
+  const auto open = [this, wanted, found, use = std::make_shared<UseState>(std::move(use))] {
+    const auto looked_up = [this, found](auto...) { LookedUp(std::move(*found)); };
+    const bool is_usable = judged_->height() >= wanted || (judged_->is_config_validated() && !judged_->is_rebuilding());
+    if (!is_usable || !judged_->current_height()) {
+      pending_ = judged_->OpenState(std::move(*use), looked_up);
+      return;
+    }
+    pending_ = judged_->ReadState(
+        [use](const follower::JudgedState& state) {
+          (*use)(state.Freeze());
+          return true;
+        },
+        looked_up);
+  };
+  pending_ = base::Handle([timer = context_.environment.executor.After(context_.config.evaluation_patience, open),
+                           growth = judged_->AwaitHeight(wanted, [open](const Result<void>&) { open(); })]() mutable {
+    timer.Reset();
+    growth.reset();
+  });
 }
 
 // What is not simulated neither waits for the newest block nor freezes the state.

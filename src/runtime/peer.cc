@@ -36,6 +36,9 @@ constexpr base::Duration kDrain = std::chrono::seconds(2);
 // A peer that is up to date has discovered the other organisations this long after its start.
 constexpr base::Duration kWarmUp = std::chrono::seconds(20);
 
+// Ordinary blocks are validated within this time after they are stored, so evaluations wait for them.
+constexpr base::Duration kEvaluationPatience = std::chrono::milliseconds(20);
+
 // The rate limit for log lines about clients that TLS refuses.
 constexpr std::uint32_t kRefusalLines = 10;
 constexpr base::Duration kRefusalPeriod = std::chrono::seconds(10);
@@ -364,6 +367,7 @@ std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
                           .snapshots = &snapshots_,
                           .opens_ledgers = [this] { return !OpeningChannels().empty(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(ProcessorsToUse(configuration_));
+  more.chaincode_support.endorsing.evaluation_patience = kEvaluationPatience;
   const MemoryBudget memory(configuration_);
   more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
   delivery::DeliverServiceConfig events{

@@ -30,7 +30,7 @@ class RecordedNetwork {
   // From now on proposals are only evaluated: the response must be the recorded one, and nothing may be signed.
   void OnlyEvaluate() { only_evaluates_ = true; }
 
-  // From now on proposals come from two clients in turns, which share the chaincodes.
+  // Later proposals come from two clients in turns, which share the chaincodes.
   void ShareChaincodes() { admission_.emplace(world_.executor, world_.metrics, AdmissionConfig()); }
   // Returns the most calls that have waited for a turn at the same time.
   std::int64_t most_waiting() const { return most_waiting_; }

@@ -2,16 +2,17 @@
 # Control groups that limit a peer as a container would. They need root. With version 1 they are children of the
 # caller's own groups; with version 2, of $CGROUP_PARENT, whose children must be allowed to use the controller.
 MADE_GROUPS=()
+# This command takes the folder of a group, and runs its further arguments in that group.
+# shellcheck disable=SC2016,SC2034  # The inner shell expands these, and other scripts use the array.
+IN_GROUP=(bash -c 'echo $$ > "$0/cgroup.procs" && exec "$@"')
 
-# Makes a group, and sets GROUP to its folder and IN_GROUP to a command that runs its arguments in it.
+# Makes a group, and sets GROUP to its folder.
 make_group() { # make_group CONTROLLER
   local own
   own=$(awk -F: -v name="$1" '("," $2 ",") ~ ("," name ",") {print $3}' /proc/self/cgroup)
   GROUP=${CGROUP_PARENT:-/sys/fs/cgroup${own:+/$1$own}}/grapevine-$$-${#MADE_GROUPS[@]}
   mkdir "$GROUP" || return
   MADE_GROUPS+=("$GROUP")
-  # shellcheck disable=SC2016,SC2034  # The inner shell expands these, and the caller uses the array.
-  IN_GROUP=(bash -c 'echo $$ > "$0/cgroup.procs" && exec "$@"' "$GROUP")
 }
 
 make_cpu_group() { # make_cpu_group PERCENT_OF_A_CORE

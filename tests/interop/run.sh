@@ -66,10 +66,13 @@ export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=6 FA
 . "$ROOM/checks.sh"
 for name in $CASES; do . "$ROOM/cases/$name.sh" || exit 2; done
 
+# shellcheck source=tests/interop/control_groups.sh
+. "$ROOM/control_groups.sh"
 finish() {
   local status=0
   [ ! -s "$WORK/failed" ] || status=1
   "$ROOM/network/down.sh" > /dev/null
+  remove_groups
   mountpoint -q "$WORK/small" && umount "$WORK/small"
   if [ $status = 0 ] && [ -z "$KEEP" ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
   exit $status

@@ -292,5 +292,35 @@ TEST(AnswersWhileBehind, TheGatewayChoosesNoEndorsersAndPackagesDoNotLookUnused)
   EXPECT_EQ(list_packages(), "");
 }
 
+TEST(EvaluationWhileBehind, WaitsOnlyBrieflyUnlessTheStateIsRebuilt) {
+  ServingNode node(60s, /*evaluation_patience=*/1s);
+  const auto call = [&](const std::string& method) {
+    const std::string proposal = node.Proposal(testing::kChaincode, {"get"}, node.own.users[1]);
+    return node.Stream("/gateway.Gateway/" + method,
+                       wire::FieldWriter().Bytes(2, kChannel).Bytes(3, proposal).Bytes(4, "Org1MSP").Take());
+  };
+  node.RunFor(5s);
+  node.HoldValidation();
+  node.Store(node.blocks.Invoke({ServingNode::PublicWrite()}));
+  const auto evaluation = call("Evaluate");
+  const auto endorsement = call("Endorse");
+  node.RunFor(900ms);
+  EXPECT_FALSE(evaluation().status.has_value());
+  node.RunFor(1s);
+  EXPECT_EQ(evaluation().messages.size(), 1U);
+  EXPECT_FALSE(endorsement().status.has_value());
+  const auto later = call("Evaluate");
+  node.RunFor(100ms);
+  node.ReleaseValidation();
+  node.RunFor(100ms);
+  EXPECT_EQ(later().messages.size(), 1U) << "it goes on as soon as the block is validated";
+  EXPECT_EQ(endorsement().messages.size(), 1U);
+
+  node.Rejoin(node.height() - 1);
+  const auto during_rebuild = call("Evaluate");
+  node.RunFor(10s);
+  EXPECT_EQ(during_rebuild().status.value().code, base::StatusCode::kUnavailable);
+}
+
 }  // namespace
 }  // namespace grapevine::node

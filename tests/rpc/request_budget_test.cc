@@ -45,7 +45,7 @@ class RequestBudgetTest : public RpcFixture {
   std::unique_ptr<GrpcServer> server_;
   std::unique_ptr<TestService> service_;
   std::deque<std::unique_ptr<base::UnaryCall>> held_;
-  const std::unique_ptr<GrpcTransport> transport_ = Transport(PlainClient());
+  const std::unique_ptr<base::Transport> transport_ = Transport(PlainClient());
   std::unique_ptr<base::Connection> connection_;
   std::vector<base::Handle> pending_;
   std::size_t answered_ = 0;

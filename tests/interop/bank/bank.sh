@@ -23,9 +23,13 @@ bank_settings() {
   set_up "$@" "${supply[@]}" CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=1s
 }
 
+declare -gA GROUP_OF=() # The control groups of those Grapevine peers that have one.
+
 # Usage: start_as PEER PROGRAM. Both programs take the same environment and the same commands.
 start_as() {
-  start_peer "$1" "$2" node start
+  local limited=()
+  [ "$2" != "$GRAPEVINE" ] || [ -z "${GROUP_OF[$1]:-}" ] || limited=("${IN_GROUP[@]}" "${GROUP_OF[$1]}")
+  start_peer "$1" "${limited[@]}" "$2" node start
   until_true 120 as_admin "$1" channel list > /dev/null || { tail -n 3 "$LOGS/$1.log"; return 1; }
 }
 

@@ -10,6 +10,7 @@ readonly FAULTS=(kill kill kill_fabric slow_line cut_line full_disk orderer conf
 case_soak() {
   local seed=${SEED:-$RANDOM} end round=() index
   bank_network || { echo network >> "$WORK/failed"; return; }
+  [ -z "${MEMORY_MB:-}" ] || limit_memory || { echo "control groups" >> "$WORK/failed"; return; }
   report soak "seed $seed: five Grapevine peers join, and the chaincode is deployed" prepare_soak
   [ ! -s "$WORK/failed" ] || return
   start_application "$SOAKED" -seed "$seed" -steady $STEADY -latecomer $LATECOMER
@@ -23,7 +24,24 @@ case_soak() {
     all_run > /dev/null || break
   done
   report soak "no process has ended by itself" all_run
+  [ -z "${MEMORY_MB:-}" ] || report soak "the kernel has killed no peer at its limit of $MEMORY_MB MB" none_was_killed
   finish_application
+}
+
+limit_memory() {
+  local name
+  # The peer with the small disk has no limit: its files are in memory, and would count.
+  for name in $STEADY $LATECOMER $REMOTE $SHARING; do
+    make_memory_group "$MEMORY_MB" || return
+    GROUP_OF[$name]=$GROUP
+  done
+}
+
+none_was_killed() {
+  local name
+  for name in "${!GROUP_OF[@]}"; do
+    grep -sqx 'oom_kill 0' "${GROUP_OF[$name]}"/memory.{events,oom_control} || { echo "$name was killed"; return 1; }
+  done
 }
 
 prepare_soak() {
