@@ -106,6 +106,9 @@ part_quota() { # The gateway's peer gets a quarter of a core, so that it is the 
   await_commit
   for callers in 50 400 4000; do row "quarter core: evaluate, $callers callers" -f read "${reads[@]}" -c $callers; done
   for callers in 20 100 400 3000; do row "quarter core: submit, $callers callers" -submit -f create -c $callers; done
+  cut_blocks 5
+  row "quarter core: blocks of 5, 3000 callers" -submit -f create -c 3000
+  cut_blocks 100
   for callers in 20 100; do
     row_beside -f read "${reads[@]}" -c 300 -- "quarter core: submit, $callers callers beside 300 readers" -submit -f create -c $callers
   done

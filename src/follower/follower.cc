@@ -259,6 +259,13 @@ void Follower::Close() {
 
 bool Follower::is_near() const { return ledger_.height() - chain_.height <= config_.near_blocks; }
 
+bool Follower::fell_behind_within(base::Duration time) const {
+  // A peer that returns from an outage is further behind, and should send its clients to others at once.
+  constexpr std::uint64_t kLargestBurst = 500;
+  return state_of_work_ == FollowerState::kBuilding && !is_rebuilding() && behind_from_ > 0 &&
+         ledger_.height() - chain_.height <= kLargestBurst && environment_.executor.Now() - behind_since_ < time;
+}
+
 // Switches between kCurrent and kBuilding according to the distance from the ledger's height.
 void Follower::Measure() {
   if (state_of_work_ == FollowerState::kCurrent && !is_near()) {

@@ -122,6 +122,9 @@ class Follower {
   std::uint64_t known_height() const {
     return std::max(ledger_.height(), config_.ordered_height ? config_.ordered_height(channel_) : 0);
   }
+  // Returns whether a burst of blocks has put validation behind less than `time` ago, so that it may soon be up to
+  // date.
+  bool fell_behind_within(base::Duration time) const;
   const ledger::Ledger& ledger() const { return ledger_; }
   const base::Environment& environment() const { return environment_; }
 

@@ -68,7 +68,8 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
   bool is_rebuilt() const { return follower_.height() < JudgedChannel::height(); }
   std::optional<std::uint64_t> CurrentHeight() const {
     const std::uint64_t known = follower_.known_height();
-    const bool is_near = follower_.height() >= known || follower_.status().state == follower::FollowerState::kCurrent;
+    const bool is_near = follower_.height() >= known || follower_.status().state == follower::FollowerState::kCurrent ||
+                         follower_.fell_behind_within(kMaxWait);
     return is_near && !is_rebuilt() ? std::optional(known) : std::nullopt;
   }
 

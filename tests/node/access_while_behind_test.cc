@@ -282,6 +282,7 @@ TEST(AnswersWhileBehind, TheGatewayChoosesNoEndorsersAndPackagesDoNotLookUnused)
   for (std::uint64_t i = 0; i <= follower::FollowerConfig().near_blocks; ++i) {
     node.Store(node.blocks.Next({.value_bytes = 1}));
   }
+  node.RunFor(follower::JudgedChannel::kMaxWait);
   const base::Status status = endorse();
   EXPECT_EQ(status.code, base::StatusCode::kUnavailable);
   EXPECT_THAT(status.message, ::testing::HasSubstr("the endorsers are not known"));
@@ -290,6 +291,21 @@ TEST(AnswersWhileBehind, TheGatewayChoosesNoEndorsersAndPackagesDoNotLookUnused)
   EXPECT_THAT(list_packages(), ::testing::HasSubstr("the chaincodes of channel mychannel are not known"));
   node.ReleaseValidation();
   EXPECT_EQ(list_packages(), "");
+}
+
+TEST(AnswersWhileBehind, AnEndorsementOutlastsABurstOfBlocks) {
+  ServingNode node;
+  node.RunFor(5s);
+  node.HoldValidation();
+  for (std::uint64_t i = 0; i <= follower::FollowerConfig().near_blocks; ++i) {
+    node.Store(node.blocks.Next({.value_bytes = 1}));
+  }
+  const auto call = node.Propose(testing::kChaincode, {"get"}, node.own.users[1]);
+  node.RunFor(1s);
+  EXPECT_FALSE(call().status.has_value());
+  node.ReleaseValidation();
+  node.RunFor(1s);
+  EXPECT_EQ(call().messages.size(), 1U);
 }
 
 TEST(EvaluationWhileBehind, WaitsOnlyBrieflyUnlessTheStateIsRebuilt) {
