@@ -59,7 +59,7 @@ namespace {
 
 constexpr const char* kServiceUser = "grapevine";
 constexpr const char* kNodeLogger = "nodeCmd";
-// With two jobs at a time, a short one need not wait for a long one even on a single processor.
+// A short job then need not wait for a long one, even on a single processor.
 constexpr std::size_t kMinCores = 2;
 constexpr base::Duration kPrinterExitWait = std::chrono::seconds(1);
 constexpr base::Duration kLogSummaryInterval = std::chrono::seconds(10);

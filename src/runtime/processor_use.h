@@ -1,4 +1,4 @@
-// How many processors a peer uses, and the limits that follow from that (docs/sizing.md). Any thread.
+// How many processors a peer uses, and the limits that follow from that (docs/operate/sizing.md). Any thread.
 #pragma once
 
 #include <algorithm>

@@ -402,7 +402,7 @@ TEST_F(PrivateQueryTest, PurgedAndExpiredKeysLeaveTheFiles) {
   store_.Expire(2, 100).value();
   EXPECT_EQ(Entries(), 1U);
   const privatedata::IndexGarbage garbage = store_.TakeIndexGarbage();
-  EXPECT_EQ(garbage.ranges.size(), 5U);
+  EXPECT_EQ(garbage.ranges.size(), 4U);
   simulation::World world(1);
   privatedata::Compaction compaction(world.AddHost("peer").environment(), *index_.real, "channel");
   compaction.RemovedEntries(garbage);

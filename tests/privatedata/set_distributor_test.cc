@@ -318,5 +318,21 @@ TEST_F(SetDistributorTest, VerifiesOnlyAsManyMembersAsItNeeds) {
   EXPECT_EQ(count_jobs("all", 10), 7U);
 }
 
+// One peer of each organisation is chosen first, and the channel loses the second organisation meanwhile.
+TEST_F(SetDistributorTest, VerifiesTheOtherMembersIfAChosenOneHasGone) {
+  Build({3, 2});
+  const auto& workers = network_->peer(0).host().workers();
+  network_->RunFor(10s);
+  const std::uint64_t before = workers.submitted();
+  const base::Handle distribution = Begin("tx", {SetFor({.members = {kOrg1, kOrg2}, .required = 2, .max = 2})});
+  ASSERT_TRUE(network_->world().scheduler().RunUntil([&] { return workers.submitted() == before + 2; }, 1s));
+  channel::JoinMessage join = network_->configuration().join;
+  ++join.sequence;
+  join.organizations = {kOrg1};
+  network_->peer(0).gossip().JoinChannel(kChannel, join);
+  EXPECT_EQ(Kept(), (std::vector<std::uint64_t>{1, 1, 1, 0, 0}));
+  EXPECT_TRUE(outcome_ && *outcome_);
+}
+
 }  // namespace
 }  // namespace grapevine::privatedata

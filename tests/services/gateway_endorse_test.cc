@@ -417,14 +417,19 @@ TEST(GatewayEndorse, CallsShareOneListOfALargeChannelUntilItIsOld) {
         {.organization = "Org2MSP", .identity = {}, .endpoint = endpoint, .external_endpoint = endpoint});
   }
   world.members.listings = 0;
+  const auto endorse = [&](const std::vector<std::string>& organizations) {
+    const auto call = world.Call("Endorse", world.EndorseRequest(organizations));
+    EXPECT_TRUE(world.world.scheduler().RunUntil([&] { return call->end().has_value(); }, 1s));
+    return EndorseWorld::EndorsersOf(*call);
+  };
   for (int i = 0; i < 2; ++i) {
-    EXPECT_THAT(world.Endorse(), UnorderedElementsAre("own", "peer0.org2"));
-    EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org1MSP"})), ElementsAre("own"));
+    EXPECT_THAT(endorse({}), UnorderedElementsAre("own", "peer0.org2"));
+    EXPECT_THAT(endorse({"Org1MSP"}), ElementsAre("own"));
   }
   EXPECT_EQ(world.members.listings, 1);
   world.members.members.resize(1);
   world.world.scheduler().RunFor(200ms);
-  EXPECT_THAT(world.Endorse(), IsEmpty());
+  EXPECT_THAT(endorse({}), IsEmpty());
 }
 
 }  // namespace

@@ -6,7 +6,9 @@
 #include <leveldb/write_batch.h>
 
 #include <algorithm>
+#include <chrono>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "runtime/platform/empty_ranges.h"
@@ -40,6 +42,14 @@ int MaxOpenTables() {
 
 // An entry of a write buffer takes so much beside what it takes in a batch.
 constexpr std::size_t kBufferBytesPerEntry = 32;
+
+// When this thread's write to a database began; nothing outside a write.
+thread_local std::optional<std::chrono::steady_clock::time_point> leveldb_write_began;
+
+// A write that finds its buffer full waits until the previous one is on the disk, and then begins a new one.
+void NoteWaitForNewBuffer() {
+  if (leveldb_write_began) LevelDbWriteBuffer::NoteWait(std::chrono::steady_clock::now() - *leveldb_write_began);
+}
 
 leveldb::Slice ToSlice(base::ByteView bytes) { return {bytes.data(), bytes.size()}; }
 base::ByteView ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
@@ -83,7 +93,10 @@ LevelDbIndex::LevelDbIndex(std::string folder, Damage damage)
     : folder_(std::move(folder)),
       damage_(damage),
       empty_ranges_(std::make_unique<EmptyRanges>()),
-      environment_(std::make_unique<LevelDbEnvironment>([this] { write_buffer_->Clear(); })),
+      environment_(std::make_unique<LevelDbEnvironment>([this] {
+        NoteWaitForNewBuffer();
+        write_buffer_->Clear();
+      })),
       write_buffer_(std::make_unique<LevelDbWriteBuffer>([this] { return FlushWriteBuffer(); })) {}
 
 LevelDbIndex::~LevelDbIndex() {
@@ -186,7 +199,9 @@ Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
     if (database_ == nullptr) return Closed(folder_);
   }
   empty_ranges_->BeginWrite(batch);
+  leveldb_write_began = std::chrono::steady_clock::now();
   const leveldb::Status status = database_->Write(options, &writes);
+  leveldb_write_began.reset();
   empty_ranges_->EndWrite();
   write_buffer_->Add(writes.ApproximateSize() + kBufferBytesPerEntry * batch.changes.size());
   lock.unlock();
