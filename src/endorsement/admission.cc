@@ -23,8 +23,8 @@ base::FairQueue::Limits TurnLimits(std::size_t processors) {
 }
 
 base::Gauge& WaitingGauge(base::Metrics& metrics, const char* resource) {
-  return metrics.GetGauge("admission_waiting_calls", "Calls of applications that wait for memory or for a turn",
-                          {{"resource", resource}});
+  return metrics.GetGauge("grapevine_admission_waiting_calls",
+                          "Calls of applications that wait for memory or for a turn", {{"resource", resource}});
 }
 
 // Endorsements for others get four times the turns of a gateway's client. They have no absolute priority, because the
@@ -38,7 +38,8 @@ Admission::Admission(base::Executor& executor, base::Metrics& metrics, const Adm
       most_for_one_call_(config.memory_bytes / 4),
       memory_(executor, CallMemoryLimits(config.memory_bytes)),
       turns_(executor, TurnLimits(config.processors)),
-      memory_held_(metrics.GetGauge("admission_memory_bytes", "Memory that is set aside for the calls in progress")),
+      memory_held_(
+          metrics.GetGauge("grapevine_admission_memory_bytes", "Memory that is set aside for the calls in progress")),
       waiting_for_memory_(WaitingGauge(metrics, "memory")),
       waiting_for_turn_(WaitingGauge(metrics, "turn")) {}
 

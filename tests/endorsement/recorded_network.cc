@@ -119,7 +119,7 @@ std::unique_ptr<RecordedNetwork::Attempt> RecordedNetwork::Begin(const RecordedC
 }
 
 std::string RecordedNetwork::End(Attempt& attempt) {
-  const base::Gauge& waiting = world_.metrics.GetGauge("admission_waiting_calls", "", {{"resource", "turn"}});
+  const base::Gauge& waiting = world_.metrics.GetGauge("grapevine_admission_waiting_calls", "", {{"resource", "turn"}});
   const auto has_result = [&] {
     most_waiting_ = std::max(most_waiting_, waiting.value());
     return attempt.result.has_value();

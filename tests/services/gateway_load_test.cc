@@ -79,7 +79,7 @@ TEST(GatewayLoad, ACallIsNotBegunAfterItsDeadline) {
   world.RunFor(200ms);
   EXPECT_EQ(CountEnded(patient, StatusCode::kOk), 1);
   EXPECT_EQ(world.own.answers.asked.size(), 5U);
-  EXPECT_EQ(world.peer.metrics().Snapshot().at("admission_memory_bytes"), 0);
+  EXPECT_EQ(world.peer.metrics().Snapshot().at("grapevine_admission_memory_bytes"), 0);
 }
 
 TEST(GatewayLoad, CallsThatWaitHearThatThePeerStops) {
