@@ -18,7 +18,9 @@
 #include "runtime/peer_check.h"
 #include "runtime/platform/event_loop.h"
 #include "runtime/platform/folder_owner.h"
+#include "runtime/platform/posix_files.h"
 #include "runtime/platform/worker_pool.h"
+#include "runtime/takeover/take_over_check.h"
 
 namespace grapevine::app {
 namespace {
@@ -126,6 +128,8 @@ int RunNodeCheck(const CheckOptions& options, std::ostream& out, std::ostream& e
   std::ranges::move(config::Advise(configuration), std::back_inserter(findings));
   std::ranges::move(runtime::CheckKeyExchange(configuration), std::back_inserter(findings));
   std::ranges::move(CheckBootstrapNames(configuration, loop), std::back_inserter(findings));
+  runtime::PosixFileSystem files;
+  std::ranges::move(runtime::CheckTakeOver(files, configuration), std::back_inserter(findings));
   runtime::SortBySeverity(findings);
   (options.json ? PrintJson : PrintText)(loaded->path, findings, out);
   return config::HasError(findings) ? 1 : 0;

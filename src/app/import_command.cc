@@ -10,6 +10,7 @@
 #include "runtime/platform/folder_owner.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/takeover/fabric_import.h"
+#include "runtime/takeover/preparation_lock.h"
 
 namespace grapevine::app {
 namespace {
@@ -33,7 +34,7 @@ void PrintImport(const runtime::FabricImport& done, const std::string& to, std::
     }
   }
   for (const std::string& package : done.packages) out << fmt::format("chaincode package {}\n", package);
-  out << fmt::format("{} is ready for `grapevine node start`, which validates the blocks first\n", to);
+  out << fmt::format("{} is ready for `grapevine node start`\n", to);
 }
 
 void PrintImportJson(const runtime::FabricImport& done, const std::string& to, std::ostream& out) {
@@ -66,8 +67,11 @@ base::Result<void> Import(const ImportOptions& options, std::ostream& out) {
   }
   runtime::PosixFileSystem files;
   runtime::LogOutput progress;  // on standard error
+  const runtime::ImportControl control{.log = {&progress, "import"},
+                                       .snapshots_folder = configuration.snapshots_folder};
+  const auto claim = runtime::ClaimDataFolder(configuration.data_folder, control.log);
   const auto done = runtime::ImportFabricFolder(files, options.folder, configuration.data_folder,
-                                                configuration.organization, {.log = {&progress, "import"}});
+                                                configuration.organization, control);
   if (!done) return std::unexpected(done.error());
   (options.json ? PrintImportJson : PrintImport)(*done, configuration.data_folder, out);
   return {};

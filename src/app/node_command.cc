@@ -230,6 +230,7 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
   AddStart(*node, context);
   AddCheck(*node, context);
   AddOfflineCommands(*node, context);
+  AddPrepareCommand(*node, context);
   AddImportCommand(*node, context);
   CLI::App* status = node->add_subcommand("status", "Show the identity, membership and channels of a running peer");
   AddTargetOptions(*status, context.OnRun(*status, Status));

@@ -44,6 +44,7 @@
 #include "runtime/platform/worker_pool.h"
 #include "runtime/processor_use.h"
 #include "runtime/takeover/linked_blocks.h"
+#include "runtime/takeover/preparation_lock.h"
 #include "runtime/takeover/restored_blocks.h"
 #include "runtime/takeover/shared_folder.h"
 #include "runtime/tls_check.h"
@@ -159,6 +160,7 @@ class NodeProcess {
     LogResources();
     if (auto changed = LeaveRoot(); !changed) return changed;
     AnswerProbes(/*may_use_token=*/false);
+    claim_ = runtime::ClaimDataFolder(configuration_.data_folder, log_);
     if (UsesToken(configuration_)) token_ = runtime::Token::Of(configuration_);
     config::ConfigFindings findings = std::move(loaded->reading.findings);
     std::ranges::move(config::Advise(configuration_), std::back_inserter(findings));
@@ -227,6 +229,8 @@ class NodeProcess {
   // Takes as long as copying a Fabric peer's data. Fails with kCancelled after SIGTERM or SIGINT.
   Result<void> PrepareDataFolder() {
     AnswerProbes(/*may_use_token=*/true);
+    const std::string& own = configuration_.data_folder;
+    if (!claim_ && file_system_.MakeFolder(own)) claim_ = runtime::ClaimDataFolder(own, log_);
     const std::string& shared = configuration_.shared_folder;
     auto done =
         runtime::CopyLinkedBlocks(file_system_, configuration_.data_folder, {.log = log_, .stop_asked = IsStopPending});
@@ -247,8 +251,9 @@ class NodeProcess {
 
   Result<void> TakeOver() {
     if (configuration_.shared_folder.empty()) return {};
-    auto shared = runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder,
-                                                  configuration_.organization, log_, IsStopPending);
+    auto shared =
+        runtime::SharedFolder::TakeOver(file_system_, configuration_.shared_folder, configuration_.organization, log_,
+                                        IsStopPending, configuration_.snapshots_folder);
     if (!shared) return std::unexpected(shared.error());
     (*shared)->Attach(hooks_);
     giving_back_ = base::Handle([this, folder = std::move(*shared)] { given_back_ = folder->GiveBack(); });
@@ -425,6 +430,7 @@ class NodeProcess {
   runtime::LogOutput sink_;
   base::Logger log_{&sink_, kNodeLogger};
   runtime::PosixFileSystem file_system_;
+  std::optional<base::Handle> claim_;  // keeps `node prepare` out of the data folder
   runtime::PeerHooks hooks_;
   base::Handle giving_back_;  // runs when all below has let go of the data folder, also after a failed start
   runtime::EventLoop loop_;

@@ -30,6 +30,7 @@ void AddDevControlCommands(CLI::App& dev, CommandContext& context);
 CLI::Option* AddDevFolderOption(CLI::App& command, std::string& folder);
 void AddTailCommand(CLI::App& channel, CommandContext& context);
 void AddImportCommand(CLI::App& node, CommandContext& context);
+void AddPrepareCommand(CLI::App& node, CommandContext& context);
 void AddOfflineCommands(CLI::App& node, CommandContext& context);
 
 }  // namespace grapevine::app

@@ -62,7 +62,12 @@ void Follower::Opened(Result<std::shared_ptr<StateBuilder>> builder) {
   read_ahead_ =
       std::make_unique<ReadAhead>(environment_, ledger_.reader(), config_, chain_.height, chain_.config,
                                   ReadAhead::Observers{.ready = [this] { JudgeNext(); },
-                                                       .failed = [this](const base::Error& error) { Retry(error); }});
+                                                       .failed = [this](const base::Error& error) { Retry(error); }},
+                                  builder_->trusted_height());
+  if (chain_.height < builder_->trusted_height()) {
+    environment_.log.Info("channel {}: the blocks below {} are applied with the Fabric peer's validation codes",
+                          channel_, builder_->trusted_height());
+  }
   read_ahead_->SetEnd(ledger_.height());
   has_index_work_ = wanted_indexes_ != nullptr;
   IndexNext();

@@ -12,13 +12,15 @@ using base::Result;
 using validation::PreparedBlock;
 
 ReadAhead::ReadAhead(base::Environment environment, ledger::BlockReader blocks, const FollowerConfig& config,
-                     std::uint64_t next, msp::ChannelConfigPtr configuration, Observers observers)
+                     std::uint64_t next, msp::ChannelConfigPtr configuration, Observers observers,
+                     std::uint64_t trusted_height)
     : environment_(std::move(environment)),
       blocks_(std::move(blocks)),
       config_(config),
       observers_(std::move(observers)),
       configuration_(std::move(configuration)),
-      first_(next) {}
+      first_(next),
+      trusted_height_(trusted_height) {}
 
 void ReadAhead::SetEnd(std::uint64_t end) {
   end_ = end;
@@ -118,10 +120,11 @@ void ReadAhead::Parse(std::uint64_t number, Item& item) {
   const std::uint64_t job = next_job_++;
   jobs_[job] = environment_.workers.Run(
       kind(),
-      [block = item.block, configuration = configuration_, checkers = checkers_, part = config_.max_job_transactions] {
-        auto prepared = PreparedBlock::Parse(block, configuration);
+      [block = item.block, configuration = configuration_, checkers = checkers_, part = config_.max_job_transactions,
+       is_trusted = number < trusted_height_] {
+        auto prepared = is_trusted ? PreparedBlock::ParseValidated(block) : PreparedBlock::Parse(block, configuration);
         if (!prepared) return std::shared_ptr<PreparedBlock>();  // the judge reports the reason
-        checkers->Check(*prepared, 0, std::min(part, prepared->signers.size()));
+        if (!is_trusted) checkers->Check(*prepared, 0, std::min(part, prepared->signers.size()));
         return std::make_shared<PreparedBlock>(std::move(*prepared));
       },
       [this, job, number](std::shared_ptr<PreparedBlock> prepared) {

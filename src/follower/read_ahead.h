@@ -36,9 +36,10 @@ class ReadAhead {
     std::function<void(const base::Error& error)> failed;
   };
 
-  // Reads from block `next` on. `configuration` is the one in force at that block; null before block 0.
+  // Reads from block `next` on. `configuration` is the one in force at that block; null before block 0. The
+  // signatures of blocks below `trusted_height` are not checked.
   ReadAhead(base::Environment environment, ledger::BlockReader blocks, const FollowerConfig& config, std::uint64_t next,
-            msp::ChannelConfigPtr configuration, Observers observers);
+            msp::ChannelConfigPtr configuration, Observers observers, std::uint64_t trusted_height = 0);
 
   // The ledger has the blocks below `end`.
   void SetEnd(std::uint64_t end);
@@ -75,6 +76,7 @@ class ReadAhead {
   Observers observers_;
   msp::ChannelConfigPtr configuration_;  // null: not known yet
   std::uint64_t first_;                  // number of items_.front()
+  std::uint64_t trusted_height_;
   std::uint64_t end_ = 0;
   std::deque<Item> items_;
   std::size_t bytes_ = 0;  // their total size

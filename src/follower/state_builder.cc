@@ -7,6 +7,7 @@
 #include "follower/index_writer.h"
 #include "follower/snapshot_import.h"
 #include "follower/snapshot_reader.h"
+#include "follower/trusted_blocks.h"
 #include "ledger/block.h"
 #include "ledger/transaction_id.h"
 
@@ -160,12 +161,16 @@ Result<std::unique_ptr<StateBuilder>> StateBuilder::Open(StateFolder& folder, co
     return false;
   });
   if (!scanned) return std::unexpected(scanned.error());
+  const auto trusted_height = ReadTrustedHeight(blocks);
+  if (!trusted_height) return std::unexpected(trusted_height.error());
   return std::unique_ptr<StateBuilder>(new StateBuilder(state, blocks, database, std::move(chain),
-                                                        *savepoint ? (*savepoint)->commit_hash : std::string()));
+                                                        *savepoint ? (*savepoint)->commit_hash : std::string(),
+                                                        *trusted_height));
 }
 
 StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::BlockReader& blocks,
-                           state::StateDatabase database, JudgedChain chain, std::string commit_hash)
+                           state::StateDatabase database, JudgedChain chain, std::string commit_hash,
+                           std::uint64_t trusted_height)
     : state_(std::move(state)),
       blocks_(blocks),
       written_(state_->store),
@@ -173,6 +178,7 @@ StateBuilder::StateBuilder(std::shared_ptr<OpenState> state, const ledger::Block
       judge_(pending_, database, [this](base::ByteView id, std::uint64_t height) { return HasTransaction(id, height); },
              {.height = chain.height, .commit_hash = std::move(commit_hash), .config = chain.config}),
       chain_(std::move(chain)),
+      trusted_height_(trusted_height),
       has_indexes_(database == state::StateDatabase::kCouchDb) {
   state_->public_from = chain_.height;
 }
@@ -185,11 +191,29 @@ Result<bool> StateBuilder::HasTransaction(base::ByteView id, std::uint64_t heigh
   return state_->may_have_snapshot_ids ? state_->store.HasSnapshotId(id) : false;
 }
 
+Result<state::BlockChanges> StateBuilder::JudgeOne(const NextBlock& block) {
+  if (block.number >= trusted_height_ || block.number == 0) {
+    return block.prepared == nullptr ? judge_.Judge(block.bytes) : judge_.Judge(*block.prepared);
+  }
+  std::optional<validation::ParsedBlock> parsed;
+  if (block.prepared == nullptr) {
+    auto own = validation::ParsedBlock::Parse(block.bytes);
+    if (!own) return std::unexpected(own.error());
+    parsed = std::move(*own);
+  }
+  auto changes = judge_.Replay(parsed ? *parsed : block.prepared->block);
+  if (changes || changes.error().code != ErrorCode::kInvalid) return changes;
+  return Fail(ErrorCode::kInvalid,
+              "{}; the block comes from a Fabric peer, whose files `grapevine ledger audit` checks; to validate it "
+              "here instead, remove the file `{}` beside this peer's blocks and restart",
+              changes.error().message, kTrustedBlocksNote);
+}
+
 StateBuilder::Outcome StateBuilder::Judge(const std::vector<NextBlock>& blocks, base::Task judged_all) {
   Outcome outcome{.chain = chain_, .transactions = {}, .error = {}};
   std::vector<state::BlockChanges> changes;
   for (const NextBlock& block : blocks) {
-    auto judged = block.prepared == nullptr ? judge_.Judge(block.bytes) : judge_.Judge(*block.prepared);
+    auto judged = JudgeOne(block);
     if (!judged) {
       outcome.error = judged.error();
       break;

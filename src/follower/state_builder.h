@@ -67,11 +67,14 @@ class StateBuilder {
   Outcome Judge(const std::vector<NextBlock>& blocks, base::Task judged = [] {});
 
   const JudgedChain& chain() const { return chain_; }
+  // The blocks below this height are applied with the codes that a Fabric peer has recorded in them.
+  std::uint64_t trusted_height() const { return trusted_height_; }
   std::shared_ptr<const OpenState> state() const { return state_; }
 
  private:
   StateBuilder(std::shared_ptr<OpenState> state, const ledger::BlockReader& blocks, state::StateDatabase database,
-               JudgedChain chain, std::string commit_hash);
+               JudgedChain chain, std::string commit_hash, std::uint64_t trusted_height);
+  base::Result<state::BlockChanges> JudgeOne(const NextBlock& block);
   base::Result<bool> HasTransaction(base::ByteView id, std::uint64_t height) const;
 
   std::shared_ptr<OpenState> state_;
@@ -80,8 +83,10 @@ class StateBuilder {
   state::MemoryState pending_;  // what is not written yet, over what is
   validation::ChainJudge judge_;
   JudgedChain chain_;
-  TransactionIdFilter ids_{chain_.height == 0};  // only a builder that begins with block 0 sees all ids
-  bool has_indexes_ = false;                     // only a peer that answers rich queries updates their indexes
+  std::uint64_t trusted_height_;
+  // Only a builder that validates from block 0 on sees all ids.
+  TransactionIdFilter ids_{chain_.height == 0 && trusted_height_ <= 1};
+  bool has_indexes_ = false;  // only a peer that answers rich queries updates their indexes
 };
 
 }  // namespace grapevine::follower

@@ -31,6 +31,7 @@
 #include "runtime/launching/chaincode_host.h"
 #include "runtime/peer_files.h"
 #include "runtime/storage/data_folder_check.h"
+#include "runtime/takeover/take_over_check.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
 
@@ -226,6 +227,11 @@ class Checker {
       is_running_ = true;
       Warn(kKey, folder, "a peer runs with this folder, so no second one can start, and its ports are not checked",
            "if it is not this one, stop it or choose another folder");
+    } else if (const std::string& shared = configuration_.shared_folder;
+               !shared.empty() && IsFabricPeerRunning(shared)) {
+      is_running_ = true;
+      Warn(kKey, shared, "a Fabric peer runs with this folder, so the ports are not checked",
+           "stop it before this peer starts");
     }
   }
 

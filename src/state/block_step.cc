@@ -28,17 +28,20 @@ void AddHistory(const ReadWriteSet& set, std::uint64_t transaction, BlockChanges
   }
 }
 
-Result<void> JudgeTransaction(const CheckedTransaction& transaction, const Version& version, const StateReader& state,
+Result<std::uint8_t> CheckAgainstState(const ReadWriteSet& set, const StateReader& state, StateDatabase database,
+                                       const UpdateBatch& updates) {
+  if (database == StateDatabase::kCouchDb && !SuitsCouchDb(set)) return kInvalidWriteSet;
+  return CheckReads(set, state, updates);
+}
+
+Result<void> JudgeTransaction(const CheckedBlock& block, const Version& version, const StateReader& state,
                               StateDatabase database, BlockChanges& changes) {
+  const CheckedTransaction& transaction = block.transactions[version.transaction];
   auto& code = changes.codes[version.transaction];
   const bool is_configuration = transaction.results == nullptr;
   const ReadWriteSet configuration = is_configuration ? ConfigurationSet(transaction.configuration) : ReadWriteSet();
   const ReadWriteSet& set = is_configuration ? configuration : *transaction.results;
-  if (database == StateDatabase::kCouchDb && !SuitsCouchDb(set)) {
-    code = static_cast<char>(kInvalidWriteSet);
-    return {};
-  }
-  const auto checked = CheckReads(set, state, changes.updates);
+  const auto checked = block.has_final_codes ? kValid : CheckAgainstState(set, state, database, changes.updates);
   if (!checked) return std::unexpected(checked.error());
   code = static_cast<char>(*checked);
   if (*checked != kValid) return {};
@@ -87,7 +90,7 @@ Result<BlockChanges> ApplyBlock(const CheckedBlock& block, const StateReader& st
   }
   for (std::size_t i = 0; i < block.transactions.size(); ++i) {
     if (block.transactions[i].code != kValid) continue;
-    const auto judged = JudgeTransaction(block.transactions[i], {block.number, i}, state, database, changes);
+    const auto judged = JudgeTransaction(block, {block.number, i}, state, database, changes);
     if (!judged) return base::Wrap(judged.error(), "block {}, transaction {}", block.number, i);
   }
   // Block 1 begins the chain of hashes.

@@ -28,6 +28,7 @@ struct CheckedBlock {
   base::ByteView hash;  // the header hash
   std::vector<CheckedTransaction> transactions;
   base::ByteView previous_commit_hash;  // empty if it is not known: then this block has none either
+  bool has_final_codes = false;         // Valid transactions are applied without a check of their reads and writes.
 };
 
 // What all peers of a channel must have in common.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/common.pb.h"
+#include "ledger/transaction_codes.h"
 #include "msp/idemix.h"
 #include "validation/endorsement_judge.h"
 #include "validation/legacy_judge.h"
@@ -34,6 +35,16 @@ void MarkDuplicates(const ParsedBlock& block, std::vector<Code>& codes) {
     if (codes[i] != Code::kValid || transaction.type != ::common::ENDORSER_TRANSACTION) continue;
     if (!ids.insert(transaction.id).second) codes[i] = Code::kDuplicateId;
   }
+}
+
+// A peer that joined before Fabric 1.4.2 records no commit hashes, and none can be computed after its snapshot.
+Result<void> CheckRecordedHash(const ParsedBlock& block, const std::string& computed) {
+  constexpr std::size_t kRecordedHashSlot = 4;
+  if (computed.empty() || block.view.metadata.size() <= kRecordedHashSlot) return {};
+  const auto slot = msp::ParseBlockMetadata(block.view.metadata[kRecordedHashSlot]);
+  if (slot && (slot->value.empty() || slot->value == computed)) return {};
+  return Fail(ErrorCode::kInvalid, "block {} has the commit hash {}, but its valid transactions give {}",
+              block.number(), slot ? base::ToHex(slot->value) : "(damaged)", base::ToHex(computed));
 }
 
 }  // namespace
@@ -242,17 +253,59 @@ Result<state::BlockChanges> ChainJudge::Apply(const ParsedBlock& block, const st
                                     !is_config && transaction.results ? &*transaction.results : nullptr,
                                     is_config ? transaction.data : ByteView()});
   }
+  auto changes = ChangesOf(checked);
+  if (changes) Advance(*changes);
+  return changes;
+}
+
+Result<state::BlockChanges> ChainJudge::Replay(const ParsedBlock& block) {
+  const auto codes = ledger::TransactionCodes(block.view);
+  if (position_.height == 0 || block.number() != position_.height || !codes || codes->contains(ledger::kNotValidated)) {
+    return Judge(block.bytes);
+  }
+  const std::string hash = block.view.header.Hash().ToString();
+  state::CheckedBlock checked{block.number(), hash, {}, position_.commit_hash, /*has_final_codes=*/true};
+  const state::ReadWriteSet no_writes;  // Fabric ignores valid transactions of the types that it has retired.
+  msp::ChannelConfigPtr next_config;
+  for (std::size_t i = 0; i < codes->size(); ++i) {
+    const Transaction& transaction = block.transactions[i];
+    auto& applied = checked.transactions.emplace_back(
+        state::CheckedTransaction{static_cast<std::uint8_t>((*codes)[i]), &no_writes, {}});
+    if (applied.code != state::kValid) continue;
+    if (transaction.type == ::common::CONFIG) {
+      auto config = NextConfiguration(transaction);
+      if (!config) return base::Wrap(config.error(), "block {}, transaction {}", block.number(), i);
+      next_config = std::move(*config);
+      applied = {state::kValid, nullptr, transaction.data};
+    } else if (transaction.type == ::common::ENDORSER_TRANSACTION) {
+      if (!transaction.results) {
+        return Fail(ErrorCode::kInvalid, "block {}, transaction {} is recorded as valid, but its results do not decode",
+                    block.number(), i);
+      }
+      applied.results = &*transaction.results;
+    }
+  }
+  auto changes = ChangesOf(checked);
+  if (!changes) return changes;
+  if (auto same = CheckRecordedHash(block, changes->commit_hash); !same) return std::unexpected(same.error());
+  Advance(*changes);
+  if (next_config != nullptr) Use(std::move(next_config));
+  return changes;
+}
+
+Result<state::BlockChanges> ChainJudge::ChangesOf(const state::CheckedBlock& block) {
   ChaincodeDefinitions of_ledger(state_, database_, false);
   ChaincodeDefinitions& definitions = rules_ < Rules::kV2_0 ? of_ledger : *definitions_;
   const auto block_to_live = [&](ByteView chaincode, ByteView collection) {
     return definitions.BlockToLive(chaincode, collection);
   };
-  auto changes = state::ApplyBlock(checked, state_, database_, block_to_live);
-  if (!changes) return changes;
-  definitions_->Forget(changes->updates);
+  return state::ApplyBlock(block, state_, database_, block_to_live);
+}
+
+void ChainJudge::Advance(const state::BlockChanges& changes) {
+  definitions_->Forget(changes.updates);
   ++position_.height;
-  position_.commit_hash = changes->commit_hash;
-  return changes;
+  position_.commit_hash = changes.commit_hash;
 }
 
 }  // namespace grapevine::validation

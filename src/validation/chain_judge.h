@@ -56,6 +56,10 @@ class ChainJudge {
   // Validates a block that was parsed, and whose signatures were checked, in advance. That work is repeated if the
   // configuration has changed since.
   base::Result<state::BlockChanges> Judge(const PreparedBlock& block);
+  // Applies the next block with the validation codes in its metadata, which the caller trusts, as Fabric does when it
+  // rebuilds its databases. A block without codes is validated. The errors are those of Judge; kInvalid also says that
+  // the block has another commit hash than its transactions give.
+  base::Result<state::BlockChanges> Replay(const ParsedBlock& block);
 
   const ChainPosition& position() const { return position_; }
 
@@ -69,6 +73,8 @@ class ChainJudge {
   base::Result<Code> ValidateNamespace(Step& step, std::size_t index, base::ByteView name_space);
   base::Result<void> CheckCollections(const ParsedBlock& block);
   base::Result<state::BlockChanges> Apply(const ParsedBlock& block, const std::vector<Code>& codes);
+  base::Result<state::BlockChanges> ChangesOf(const state::CheckedBlock& block);
+  void Advance(const state::BlockChanges& changes);
   void Use(msp::ChannelConfigPtr config);
 
   const state::StateReader& state_;

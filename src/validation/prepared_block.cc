@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "validation/transaction_outline.h"
+
 namespace grapevine::validation {
 
 Rules RulesOf(const msp::ChannelConfig& config) {
@@ -22,6 +24,16 @@ base::Result<PreparedBlock> PreparedBlock::Parse(const msp::Block& block, msp::C
   PreparedBlock prepared{std::move(*parsed), std::move(config), {}};
   prepared.signers.resize(prepared.block.transactions.size());
   return prepared;
+}
+
+base::Result<PreparedBlock> PreparedBlock::ParseValidated(const msp::Block& block) {
+  if (!block.view()) return std::unexpected(block.view().error());
+  ParsedBlock parsed{block.bytes(), *block.view(), {}};
+  parsed.transactions.reserve(parsed.view.transactions.size());
+  for (const base::ByteView envelope : parsed.view.transactions) {
+    parsed.transactions.push_back(ParseValidatedTransaction(envelope));
+  }
+  return PreparedBlock{std::move(parsed), nullptr, {}};
 }
 
 void PreparedBlock::CheckSignatures(SignatureChecker& checker, std::size_t begin, std::size_t end) {

@@ -156,14 +156,14 @@ class TransactionParser {
  public:
   explicit TransactionParser(Rules rules) : rules_(rules) {}
 
+  Transaction ParseUnchecked(ByteView envelope) {
+    Decode(envelope);
+    return std::move(parsed_);
+  }
+
   Transaction Parse(ByteView envelope) {
     using Stage = Transaction::Stage;
-    if (const Code code = ReadHeaders(envelope); code != Code::kValid) Break(code, Stage::kHeaders);
-    // Others of the block depend on what it writes, whatever else is wrong with it.
-    if (parsed_.type != ::common::CONFIG) parsed_.action = ReadAction();
-    if (parsed_.action == ActionState::kComplete) {
-      if (auto set = state::ParseReadWriteSet(results_)) parsed_.results = std::move(*set);
-    }
+    Decode(envelope);
     if (parsed_.form != Code::kValid) return std::move(parsed_);
     if (parsed_.type == ::common::CONFIG) {
       if (parsed_.data.empty()) Break(Code::kInvalidConfigTransaction, Stage::kId);
@@ -184,6 +184,15 @@ class TransactionParser {
   }
 
  private:
+  void Decode(ByteView envelope) {
+    if (const Code code = ReadHeaders(envelope); code != Code::kValid) Break(code, Transaction::Stage::kHeaders);
+    // Others of the block depend on what it writes, whatever else is wrong with it.
+    if (parsed_.type != ::common::CONFIG) parsed_.action = ReadAction();
+    if (parsed_.action == ActionState::kComplete) {
+      if (auto set = state::ParseReadWriteSet(results_)) parsed_.results = std::move(*set);
+    }
+  }
+
   void Break(Code code, Transaction::Stage stage) {
     parsed_.form = code;
     parsed_.stage = stage;
@@ -288,6 +297,10 @@ std::optional<ChaincodeEvent> ParseEvent(ByteView message) {
 }
 
 Transaction ParseTransaction(ByteView envelope, Rules rules) { return TransactionParser(rules).Parse(envelope); }
+
+Transaction ParseValidatedTransaction(ByteView envelope) {
+  return TransactionParser(Rules::kV2_0).ParseUnchecked(envelope);
+}
 
 TransactionOutline ReadOutline(ByteView envelope) { return TransactionParser(Rules::kV2_0).Outline(envelope); }
 

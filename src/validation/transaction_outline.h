@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "validation/transaction.h"
 
 namespace grapevine::validation {
 
@@ -14,5 +15,7 @@ struct TransactionOutline {
 
 // Decodes as ParseTransaction does, but hashes nothing and does not look into the results.
 TransactionOutline ReadOutline(base::ByteView envelope);
+// Decodes as ParseTransaction does, but hashes nothing: `form` covers only the headers.
+Transaction ParseValidatedTransaction(base::ByteView envelope);
 
 }  // namespace grapevine::validation

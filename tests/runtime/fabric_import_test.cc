@@ -10,7 +10,6 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,6 +17,7 @@
 
 #include "ledger/block_files.h"
 #include "privatedata/imported_sets.h"
+#include "runtime/fabric_import_world.h"
 #include "runtime/operations/operations_peer.h"
 #include "runtime/peer_world.h"
 #include "runtime/platform/leveldb_index.h"
@@ -25,7 +25,6 @@
 #include "runtime/storage/data_folder.h"
 #include "runtime/takeover/linked_blocks.h"
 #include "runtime/takeover/restored_blocks.h"
-#include "support/kept_log.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {
@@ -34,126 +33,9 @@ namespace {
 namespace fs = std::filesystem;
 using ::testing::HasSubstr;
 
-constexpr std::uint64_t kHeight = 8;
-constexpr std::uint64_t kImportedSets = 14;
 constexpr const char* kPackage = "labcc_1.ba3c2e660f9536ff861d4a1377a5cd5ef4d474e5aac04e344351bd9275534cc0.tar.gz";
 
-// The real files, with a record of the use of block files, and a disk that can be full.
-class WatchedImportFiles final : public base::FileSystem {
- public:
-  using Opened = base::Result<std::unique_ptr<base::File>>;
-
-  Opened OpenForAppend(const std::string& path) override {
-    auto file = real_.OpenForAppend(path);
-    if (!file || full_at.empty() || !path.contains(full_at)) return file;
-    return std::make_unique<FullFile>();
-  }
-  Opened OpenForRead(const std::string& path) override {
-    if (path.contains("blockfile_")) read.insert(fs::path(path).filename());
-    return real_.OpenForRead(path);
-  }
-  base::Result<void> Rename(const std::string& from, const std::string& to) override {
-    if (to.contains("blockfile_")) ++copied;
-    return real_.Rename(from, to);
-  }
-  base::Result<void> Remove(const std::string& path) override { return real_.Remove(path); }
-  base::Result<std::vector<std::string>> List(const std::string& folder) override { return real_.List(folder); }
-  base::Result<void> MakeFolder(const std::string& folder) override { return real_.MakeFolder(folder); }
-  base::Result<void> SyncFolder(const std::string& folder) override { return real_.SyncFolder(folder); }
-  base::Result<std::unique_ptr<base::FolderLock>> LockFolder(const std::string& folder) override {
-    return real_.LockFolder(folder);
-  }
-
-  std::set<std::string> read;  // the names of block files
-  std::size_t copied = 0;      // how many block files were put in place
-  std::string full_at;         // writes fail for paths that contain this
-
- private:
-  struct FullFile final : base::File {
-    base::Result<std::uint64_t> Size() const override { return 0; }
-    base::Result<std::string> ReadAt(std::uint64_t, std::size_t) const override { return ""; }
-    base::Result<void> Append(base::ByteView) override { return Sync(); }
-    base::Result<void> Truncate(std::uint64_t) override { return {}; }
-    base::Result<void> Sync() override { return base::Fail(base::ErrorCode::kIo, "No space left on device"); }
-  };
-
-  PosixFileSystem real_;
-};
-
-class FabricImportTest : public ::testing::Test {
- protected:
-  FabricImportTest() { fs::copy(testing::TestData() / "fabric-folder", from_, fs::copy_options::recursive); }
-
-  base::Result<FabricImport> Import(std::function<bool()> stop_asked = {}) {
-    return ImportFabricFolder(files_, from_.string(), to_.string(), "Org1MSP",
-                              {.log = log_.logger(), .stop_asked = std::move(stop_asked), .progress_interval = {}});
-  }
-  std::string ErrorOfImport() {
-    const auto done = Import();
-    return done ? "" : done.error().message;
-  }
-  // All files of the Fabric peer, with their content.
-  std::map<std::string, std::string> Original() const {
-    std::map<std::string, std::string> files;
-    for (const auto& entry : fs::recursive_directory_iterator(from_)) {
-      std::ifstream file(entry.path(), std::ios::binary);
-      files[entry.path().string()] = entry.is_directory() ? "" : std::string(std::istreambuf_iterator<char>(file), {});
-    }
-    return files;
-  }
-
-  static std::string BlockFile(const fs::path& folder, std::uint64_t number) {
-    return ledger::BlockFilePath(ChainsFolder(folder) + "/mychannel", number);
-  }
-  // Returns the records of the Fabric peer's only block file.
-  std::vector<std::string> Records() {
-    ledger::RecordReader reader(world_.files.OpenForRead(BlockFile(from_, 0)).value(), 0, 1U << 20);
-    std::vector<std::string> records;
-    while (records.size() < kHeight) records.emplace_back(reader.Next().value().record);
-    return records;
-  }
-  // Spreads the Fabric peer's blocks over four files.
-  void SplitBlocks() {
-    const std::vector<std::string> records = Records();
-    for (std::size_t i = 0; i < kHeight; i += 2) std::ofstream(BlockFile(from_, i / 2)) << records[i] << records[i + 1];
-  }
-  // Puts a value into a database of the Fabric peer, or deletes it.
-  void Change(const char* database, const std::string& key, std::optional<std::string> value) {
-    ASSERT_TRUE(LevelDbIndex::Open(from_ / "ledgersData" / database).value()->Write({{{key, std::move(value)}}}, true));
-  }
-  // Runs the node and gives it these blocks. Returns whether it comes to hold so many private sets, and miss the
-  // others.
-  bool NodeHolds(std::uint64_t sets, const std::vector<std::string>& blocks = {}) {
-    auto peer = world_.Start(world_.Options(0, 0, "data"));
-    for (std::size_t i = 0; i < blocks.size(); ++i) world_.Offer(*peer, kHeight - blocks.size() + i, blocks[i]);
-    const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
-    const auto is_complete = [&] {
-      std::uint64_t held = 0;
-      for (const auto& [collection, use] : data.collections()) held += use.held;
-      return data.gathered_to() == kHeight && held == sets && data.health().missing() == kImportedSets - sets;
-    };
-    const bool holds = world_.loop.RunUntil(is_complete, test::kDeadline);
-    peer.reset();
-    return world_.loop.RunUntil([&] { return world_.workers.in_flight() == 0; }, test::kDeadline) && holds;
-  }
-  // Leaves the node's folder as earlier releases did, with links to the Fabric peer's complete block files.
-  void ImportWithLinks() {
-    SplitBlocks();
-    ASSERT_EQ(ErrorOfImport(), "");
-    for (std::uint64_t file = 0; file < 3; ++file) {
-      fs::remove(BlockFile(to_, file));
-      fs::create_hard_link(BlockFile(from_, file), BlockFile(to_, file));
-    }
-    ASSERT_TRUE(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel"));
-  }
-  base::Result<void> CopyLinks() { return CopyLinkedBlocks(files_, to_, {.log = log_.logger()}); }
-
-  test::PeerWorld world_;
-  WatchedImportFiles files_;
-  testing::KeptLog log_;
-  const fs::path from_ = world_.folder / "fabric";
-  const fs::path to_ = world_.folder / "data";
-};
+using FabricImportTest = FabricImportWorld;
 
 TEST_F(FabricImportTest, TheNodeHasBlocksPrivateDataAndPackagesOfThePeer) {
   const auto original = Original();
@@ -187,13 +69,12 @@ TEST_F(FabricImportTest, AChannelThatIsHereStaysAsItIs) {
   EXPECT_TRUE(again->packages.empty());
 }
 
-TEST_F(FabricImportTest, AChannelThatBeginsWithASnapshotIsLeftOut) {
+TEST_F(FabricImportTest, AChannelThatBeginsWithASnapshotIsLeftOutWithoutOne) {
   std::ofstream(from_ / "ledgersData/chains/chains/mychannel/bootstrappingSnapshot.info") << "x";
   for (const char* block : {"5", "12"}) fs::create_directories(from_ / "snapshots/completed/mychannel" / block);
   const auto done = Import();
   ASSERT_TRUE(done);
-  EXPECT_THAT(done->ledgers[0].left_out,
-              HasSubstr("channel join --snapshot " + (from_ / "snapshots/completed/mychannel/12").string()));
+  EXPECT_THAT(done->ledgers[0].left_out, HasSubstr("peer snapshot submitrequest -c mychannel -b 0"));
   EXPECT_FALSE(fs::exists(to_ / "ledgersData/chains/chains/mychannel"));
 }
 
@@ -268,16 +149,16 @@ TEST_F(FabricImportTest, SetsAheadOfTheBlocksAreUsedWhenTheirBlocksCome) {
 
 TEST_F(FabricImportTest, AnImportThatIsStoppedAfterEveryStepDoesNothingTwice) {
   SplitBlocks();
-  // Each call reaches one step further. The block files that are there count as steps again.
+  // Each call reaches one step further. The last block file that is there counts as a step again.
   std::size_t calls = 0;
   base::Result<FabricImport> done = base::Fail(base::ErrorCode::kCancelled, "not begun");
   for (; !done; ++calls) {
     ASSERT_EQ(done.error().code, base::ErrorCode::kCancelled) << done.error().message;
     ASSERT_LT(calls, 4 + kHeight + 1);
     EXPECT_FALSE(fs::exists(BlockFile(to_, 0)));
-    done = Import([steps = std::min<std::size_t>(calls, 5)]() mutable { return steps-- == 0; });
+    done = Import([steps = std::min<std::size_t>(calls, 3)]() mutable { return steps-- == 0; });
   }
-  EXPECT_GT(calls, 6U);
+  EXPECT_GT(calls, 4U);
   EXPECT_EQ(files_.copied, 4U);
   EXPECT_FALSE(log_.With("channel mychannel: copying block file 4 of 4").empty());
   EXPECT_FALSE(log_.With("channel mychannel: importing the private data of block 7 of 7").empty());
@@ -352,7 +233,7 @@ TEST_F(FabricImportTest, ChangesOfSnapshotRequestsAreTakenOverOnce) {
 TEST_F(FabricImportTest, AFullDiskIsNamedAndGetsItsSpaceBack) {
   SplitBlocks();
   files_.full_at = "blockfile_000002";
-  EXPECT_THAT(ErrorOfImport(), HasSubstr("No space left"));
+  EXPECT_THAT(ErrorOfImport(), HasSubstr("No space left on device; the channel needs about 1 MB"));
   for (const auto& entry : fs::recursive_directory_iterator(ChainsFolder(to_)))
     EXPECT_TRUE(entry.is_directory()) << entry;
   files_.full_at.clear();

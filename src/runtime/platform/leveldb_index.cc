@@ -167,7 +167,15 @@ Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
   options.snapshot = snapshot;
   const LevelDbEnvironment::Reading reading(*environment_);
   const std::unique_ptr<leveldb::Iterator> iterator(database_->NewIterator(options));
-  empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, visit);
+  if (damage_ == Damage::kAsFabric) {
+    // An iterator skips a table that it cannot read, such as one that a running Fabric peer has removed.
+    const auto without_gap = [&](base::ByteView key, base::ByteView value) {
+      return iterator->status().ok() && visit(key, value);
+    };
+    empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, without_gap);
+  } else {
+    empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, visit);
+  }
   if (!iterator->status().ok()) return Refused("scan", iterator->status());
   return {};
 }

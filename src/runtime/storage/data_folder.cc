@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "follower/trusted_blocks.h"
 #include "membership/stored_members.h"
 #include "ordering/names.h"
 #include "runtime/platform/leveldb_index.h"
@@ -160,11 +161,44 @@ Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, 
     return base::Wrap(removed.error(), "the channel was unjoined, but is not deleted yet");
   }
   if (!HasLedger(channel)) {
-    if (auto forgotten = ForgetIndex(channel); !forgotten) return std::unexpected(forgotten.error());
+    if (auto cleared = ClearPlace(channel); !cleared) return std::unexpected(cleared.error());
   }
-  return ledger::OpenLedger(
+  auto opened = ledger::OpenLedger(
       files_, *index_, {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = std::move(start)},
       stop_asked);
+  if (!opened) return opened;
+  if (auto checked = DistrustReplacedBlocks(*opened->store); !checked) return std::unexpected(checked.error());
+  return opened;
+}
+
+// The blocks that take the place of lost ones come from the network, with any codes in them.
+Result<void> DataFolder::DistrustReplacedBlocks(const ledger::BlockStore& store) {
+  const auto height = follower::ReadTrustedHeight(store.reader());
+  if (!height) return std::unexpected(height.error());
+  const std::string folder = LedgerFolder(store.channel());
+  if (*height > 0 || !files_.OpenForRead(folder + "/" + follower::kTrustedBlocksNote)) return {};
+  return RemoveIfThere(folder, follower::kTrustedBlocksNote);
+}
+
+// Makes way for a new ledger. An unfinished take-over cannot go on without its part of the index.
+Result<void> DataFolder::ClearPlace(const std::string& channel) {
+  if (auto removed = RemoveFolder(ImportFolder(channel)); !removed) return removed;
+  return ForgetIndex(channel);
+}
+
+Result<void> DataFolder::BeginImport(const std::string& channel) {
+  auto done = FinishRemoval(channel);
+  if (done) done = ClearPlace(channel);
+  return done ? files_.MakeFolder(ImportFolder(channel)) : done;
+}
+
+Result<ledger::OpenedLedger> DataFolder::OpenImport(const std::string& channel, const ledger::StopAsked& stop_asked) {
+  return ledger::OpenLedger(
+      files_, *index_, {.folder = ImportFolder(channel), .channel = channel, .limits = {}, .start = {}}, stop_asked);
+}
+
+LevelDbStateFolder DataFolder::ImportState(const std::string& channel) {
+  return {files_, states_folder(), channel, SnapshotFolderOf(ImportFolder(channel))};
 }
 
 std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::string& channel) const {
@@ -173,7 +207,7 @@ std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::stri
 
 Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
   if (auto removed = FinishRemoval(channel); !removed) return removed;
-  if (auto forgotten = ForgetIndex(channel); !forgotten) return forgotten;
+  if (auto cleared = ClearPlace(channel); !cleared) return cleared;
   return folder.Finish(LedgerFolder(channel));
 }
 

@@ -32,6 +32,9 @@ inline std::string SnapshotRequestsFolder(const std::string& data_folder) {
 // Returns the subfolder that has a folder of block files for each channel.
 inline std::string ChainsFolder(const std::string& data_folder) { return data_folder + "/ledgersData/chains/chains"; }
 
+// A take-over collects a channel's blocks in a folder whose name has this end. Unlike a draft, it survives the process.
+inline constexpr std::string_view kImportFolderEnd = "_importing";
+
 // Owns the folder against other processes. All methods but state() block on the disk: call them at start or as jobs, on
 // any thread, for each channel one at a time. `files` must outlive it; it must outlive its ledgers and their jobs on
 // the workers.
@@ -60,6 +63,7 @@ class DataFolder {
   base::Result<ledger::OpenedLedger> OpenLedger(const std::string& channel, ledger::ChainStart start = {},
                                                 const ledger::StopAsked& stop_asked = {});
 
+  const std::string& folder() const { return folder_; }
   // The folder of all ledgers.
   std::string chains_folder() const { return ChainsFolder(folder_); }
   // The snapshot with which the ledger of a channel begins; nothing if it begins with a block.
@@ -68,6 +72,16 @@ class DataFolder {
   base::Result<void> BeginLedger(const std::string& channel, FolderDraft& folder);
   // Moves a folder with durable block files, on the same file system, into the place of a channel that has no ledger.
   base::Result<void> AdoptLedger(const std::string& channel, const std::string& folder, bool is_paused = false);
+  // These are for a channel without a ledger, whose blocks are being taken over. They have the channel's part of the
+  // index and its world state already. Joining the channel removes them.
+  std::string ImportFolder(const std::string& channel) const {
+    return LedgerFolder(channel) + std::string(kImportFolderEnd);
+  }
+  base::Result<void> BeginImport(const std::string& channel);
+  base::Result<ledger::OpenedLedger> OpenImport(const std::string& channel, const ledger::StopAsked& stop_asked);
+  LevelDbStateFolder ImportState(const std::string& channel);
+  base::Result<void> FinishImport(const std::string& channel, bool is_paused);
+
   // Returns the channel's part of the index of blocks.
   ledger::BlockIndex block_index(const std::string& channel) { return {*index_, channel}; }
   // Deletes that part. The ledger must not be open; opening it builds the index again.
@@ -102,6 +116,7 @@ class DataFolder {
   base::Result<void> Reset();
   // Everything of a channel, its private data too.
   base::Result<void> Remove(const std::string& channel);
+  base::Result<void> RemovePrivateData(const std::string& channel);
   // World states and the index of blocks, which the next start makes anew from the blocks.
   base::Result<void> RemoveDatabases();
 
@@ -129,7 +144,9 @@ class DataFolder {
   base::Result<void> RemoveIfThere(const std::string& folder, const std::string& name);
   base::Result<std::vector<std::string>> Ledgers() const;
   base::Result<void> CutBlocks(const std::string& channel, std::uint64_t last_block);
-  base::Result<void> RemovePrivateData(const std::string& channel);
+  base::Result<void> MoveLedger(const std::string& channel, const std::string& folder, bool is_paused);
+  base::Result<void> ClearPlace(const std::string& channel);
+  base::Result<void> DistrustReplacedBlocks(const ledger::BlockStore& store);
   base::Result<void> FinishRemovals();
   base::Result<void> FinishRemoval(const std::string& channel);
   base::Result<void> RemoveState(const std::string& channel);

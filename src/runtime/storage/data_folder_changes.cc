@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "base/ascii.h"
+#include "follower/trusted_blocks.h"
 #include "ledger/block_files.h"
 #include "ledger/block_index.h"
 #include "runtime/platform/copy_file.h"
@@ -46,12 +47,32 @@ Result<Extent> MeasureLedger(DataFolder& data, const std::string& channel) {
   return Extent{.first = opened->store->first_block(), .end = opened->store->height()};
 }
 
+// The blocks that stay after a rollback are still the Fabric peer's.
+Result<void> TrustOnlyUpTo(const ledger::BlockReader& blocks, std::uint64_t last_block) {
+  const auto height = follower::ReadTrustedHeight(blocks);
+  if (!height) return std::unexpected(height.error());
+  if (*height <= last_block + 1) return {};
+  const auto last = blocks.Read(last_block);
+  const auto view = last ? ledger::ParseBlock(*last) : std::unexpected(last.error());
+  if (!view) return std::unexpected(view.error());
+  return blocks.WriteNote(follower::kTrustedBlocksNote, follower::DescribeTrustedBlocks(*view));
+}
+
 }  // namespace
 
 Result<void> DataFolder::AdoptLedger(const std::string& channel, const std::string& folder, bool is_paused) {
+  auto done = FinishRemoval(channel);
+  if (done) done = folder == ImportFolder(channel) ? ForgetIndex(channel) : ClearPlace(channel);
+  return done ? MoveLedger(channel, folder, is_paused) : done;
+}
+
+Result<void> DataFolder::FinishImport(const std::string& channel, bool is_paused) {
+  auto done = RemoveIfThere(ImportFolder(channel), kPausedMark);  // An interrupted call may have written it.
+  return done ? MoveLedger(channel, ImportFolder(channel), is_paused) : done;
+}
+
+Result<void> DataFolder::MoveLedger(const std::string& channel, const std::string& folder, bool is_paused) {
   auto done = is_paused ? ledger::WriteFileOnce(files_, folder, kPausedMark, kPausedText) : Result<void>();
-  if (done) done = FinishRemoval(channel);
-  if (done) done = ForgetIndex(channel);
   if (done) done = files_.Rename(folder, LedgerFolder(channel));
   return done ? files_.SyncFolder(chains_folder()) : done;
 }
@@ -121,6 +142,9 @@ Result<void> DataFolder::RollBack(const std::string& channel, std::uint64_t last
   if (!before) return std::unexpected(before.error());
   auto done = ledger::WriteFileOnce(files_, LedgerFolder(channel), kResetHeightFile,
                                     fmt::format("{}", std::max(blocks->end, *before)));
+  const ledger::BlockReader reader(files_, *index_,
+                                   {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = {}});
+  if (done) done = TrustOnlyUpTo(reader, last_block);
   if (done) done = state(channel).Remove();
   return done ? CutBlocks(channel, last_block) : done;
 }

@@ -42,6 +42,12 @@ Result<void> LeftOutRecords::Dismiss(const std::string& channel) {
   return ledger::WriteFileOnce(files_, folder_, LeftOutFileOf(channel), {});
 }
 
+Result<bool> LeftOutRecords::IsDismissed(const std::string& channel) const {
+  const auto channels = ReadAll();
+  if (!channels) return std::unexpected(channels.error());
+  return channels->contains(channel) && channels->at(channel).empty();
+}
+
 Result<LeftOutRecords::Reasons> LeftOutRecords::ReadAll() const {
   const auto names = files_.List(folder_);
   if (!names && names.error().code == base::ErrorCode::kNotFound) return Reasons();

@@ -25,6 +25,7 @@ class LeftOutRecords {
   // Returns the channels that are not dismissed.
   base::Result<Reasons> Read() const;
   base::Result<void> Dismiss(const std::string& channel);
+  base::Result<bool> IsDismissed(const std::string& channel) const;
 
  private:
   base::Result<Reasons> ReadAll() const;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "ledger/chain_start.h"
 #include "runtime/platform/copy_file.h"
 #include "runtime/platform/leveldb_index.h"
+#include "runtime/platform/remove_folder.h"
 #include "runtime/takeover/fabric_missing_data.h"
 #include "runtime/takeover/mirror_batch.h"
 #include "wire/field_reader.h"
@@ -75,6 +77,17 @@ Result<void> CopyUnlessCurrent(base::FileSystem& files, const std::string& from,
   auto copied = CopyFile(files, from, to);
   if (copied) fs::last_write_time(to, modified, error);
   return copied;
+}
+
+// Returns the sizes of a database's manifests and of the files that name the current one.
+std::map<std::string, std::uintmax_t> ManifestsOf(base::FileSystem& files, const std::string& database) {
+  std::map<std::string, std::uintmax_t> sizes;
+  for (const std::string& name : files.List(database).value_or(std::vector<std::string>())) {
+    std::error_code error;
+    if (name.starts_with("MANIFEST") || name.starts_with("CURRENT"))
+      sizes[name] = fs::file_size(database + "/" + name, error);
+  }
+  return sizes;
 }
 
 // Reads only the last file that has a complete block.
@@ -141,12 +154,46 @@ Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files
   return opened;
 }
 
-FabricFolder::~FabricFolder() { close(lock_); }
+Result<std::unique_ptr<FabricFolder>> FabricFolder::OpenRunning(base::FileSystem& files, std::string folder,
+                                                                const std::string& scratch) {
+  if (const auto listed = files.List(folder + kLedgersPath); !listed) {
+    return Fail(ErrorCode::kInvalid, "'{}' is not the data folder of a Fabric peer, or cannot be read: {}", folder,
+                listed.error().message);
+  }
+  std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), -1));
+  for (auto [path, database] :
+       {std::pair(kLedgersPath, &opened->ledgers_), std::pair(kPrivateDataPath, &opened->private_data_)}) {
+    auto copy = opened->OpenCopy(path, scratch);
+    if (!copy) return std::unexpected(copy.error());
+    *database = std::move(*copy);
+  }
+  return opened;
+}
 
+FabricFolder::~FabricFolder() {
+  if (lock_ >= 0) close(lock_);
+}
+
+// A database removes a log or table only after it has extended its manifest. So the copy is whole if that has not
+// grown.
 Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::string& name,
                                                                     const std::string& scratch) const {
+  constexpr int kMaxAttempts = 100;
   const std::string from = folder_ + name;
   const std::string to = scratch + name;
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    const auto before = ManifestsOf(files_, from);
+    auto copied = CopyDatabase(from, to);
+    if (ManifestsOf(files_, from) == before) {
+      if (!copied) return std::unexpected(copied.error());
+      return LevelDbIndex::Open(to, LevelDbIndex::Damage::kAsFabric);
+    }
+    if (auto removed = RemoveFolder(to); !removed) return std::unexpected(removed.error());
+  }
+  return Fail(ErrorCode::kUnavailable, "'{}' changes too fast to be read: try again under less load", from);
+}
+
+Result<void> FabricFolder::CopyDatabase(const std::string& from, const std::string& to) const {
   const auto names = files_.List(from);
   if (!names) return std::unexpected(names.error());
   if (auto made = files_.MakeFolder(to); !made) return std::unexpected(made.error());
@@ -159,7 +206,17 @@ Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::s
     if (auto copied = CopyFile(files_, from + "/" + file, to + "/" + file); !copied)
       return std::unexpected(copied.error());
   }
-  return LevelDbIndex::Open(to, LevelDbIndex::Damage::kAsFabric);
+  return {};
+}
+
+Result<std::vector<std::string>> FabricFolder::Channels() const {
+  std::vector<std::string> channels;
+  const auto scanned = ledgers_->Scan(ByteView(&kLedgerKind, 1), [&](ByteView key, ByteView metadata) {
+    if (FirstNumberIn(metadata) < kLedgerJoining) channels.emplace_back(key.substr(1));
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return channels;
 }
 
 Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
@@ -198,19 +255,7 @@ std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metada
   if (status != kLedgerActive && status != kLedgerPaused) return "the peer was joining or leaving it: join it";
   std::error_code error;
   if (!fs::exists(BlocksOf(channel) + "/" + kSnapshotMark, error)) return {};
-  return "it begins with a snapshot, of which the Fabric peer has kept no files: once this peer runs, `grapevine "
-         "channel join --snapshot " +
-         NewestSnapshotOf(channel) + "`";
-}
-
-// One that the peer has made, or a word in its place.
-std::string FabricFolder::NewestSnapshotOf(const std::string& channel) const {
-  const std::string folder = folder_ + "/snapshots/completed/" + channel;
-  const auto names = files_.List(folder);
-  if (!names || names->empty()) return "FOLDER";
-  // The folders' names are block numbers.
-  const auto by_number = [](const std::string& name) { return std::pair(name.size(), name); };
-  return folder + "/" + *std::ranges::max_element(*names, {}, by_number);
+  return "it begins with a snapshot, of which the Fabric peer has kept no files";
 }
 
 // A hard link would not do even for a complete file: the peer's reset and rollback truncate it in place.

@@ -46,10 +46,17 @@ class FabricFolder {
   // must outlive this. kInvalid if `folder` is no Fabric peer's, kUnavailable while its peer runs.
   static base::Result<std::unique_ptr<FabricFolder>> Open(base::FileSystem& files, std::string folder,
                                                           const std::string& scratch);
+  // Opens the folder without the lock and without uncommitted private data, while its peer may be running. The copies
+  // are of one moment. Reads fail with kIo once the peer has removed a table that they need: open the folder again.
+  static base::Result<std::unique_ptr<FabricFolder>> OpenRunning(base::FileSystem& files, std::string folder,
+                                                                 const std::string& scratch);
   ~FabricFolder();
   FabricFolder(const FabricFolder&) = delete;
   FabricFolder& operator=(const FabricFolder&) = delete;
 
+  const std::string& folder() const { return folder_; }
+  // Returns the names of the channels that the peer is neither joining nor leaving, sorted.
+  base::Result<std::vector<std::string>> Channels() const;
   // Returns the ledgers of the channels that the peer has joined, sorted.
   base::Result<std::vector<FabricLedger>> Ledgers() const;
   // Is called before each file is copied. Its error ends the copying.
@@ -80,12 +87,12 @@ class FabricFolder {
       : files_(files), folder_(std::move(folder)), lock_(lock) {}
   base::Result<std::unique_ptr<base::KeyValueIndex>> OpenCopy(const std::string& name,
                                                               const std::string& scratch) const;
+  base::Result<void> CopyDatabase(const std::string& from, const std::string& to) const;
   std::string ObstacleOf(const std::string& channel, base::ByteView metadata) const;
-  std::string NewestSnapshotOf(const std::string& channel) const;
 
   base::FileSystem& files_;
   const std::string folder_;
-  const int lock_;  // descriptor of the file that a running peer locks
+  const int lock_;  // descriptor of the file that a running peer locks; negative after OpenRunning
   std::unique_ptr<base::KeyValueIndex> ledgers_;
   std::unique_ptr<base::KeyValueIndex> private_data_;
   std::unique_ptr<base::KeyValueIndex> uncommitted_;  // null: the peer has no transient store

@@ -1,22 +1,19 @@
 #include "runtime/takeover/fabric_import.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <set>
-#include <string_view>
 #include <utility>
 
-#include "privatedata/imported_sets.h"
 #include "runtime/platform/folder_draft.h"
-#include "runtime/platform/remove_folder.h"
 #include "runtime/storage/block_numbers_file.h"
 #include "runtime/storage/data_folder.h"
 #include "runtime/storage/left_out_channels.h"
+#include "runtime/takeover/channel_copy.h"
 #include "runtime/takeover/fabric_folder.h"
 #include "runtime/takeover/fabric_sets_import.h"
-#include "runtime/takeover/import_step.h"
 #include "runtime/takeover/shared_folder.h"
+#include "runtime/takeover/take_over_check.h"
 
 namespace grapevine::runtime {
 
@@ -26,16 +23,13 @@ using base::Result;
 
 namespace {
 
-// A channel's blocks are collected in a folder whose name has this end. Unlike a draft, it survives the process.
-constexpr std::string_view kImportingEnd = "_importing";
 // This file lies beside a channel's blocks, and lists the Fabric peer's snapshot requests as of the last import.
 constexpr const char* kImportedRequestsFile = "grapevine_fabric_requests";
 
 class Importer {
  public:
-  Importer(base::FileSystem& files, const FabricFolder& from, DataFolder& to, std::string requests_folder,
-           const ImportControl& control)
-      : files_(files), from_(from), to_(to), requests_folder_(std::move(requests_folder)), control_(control) {}
+  Importer(base::FileSystem& files, const FabricFolder& from, DataFolder& to, const ImportControl& control)
+      : files_(files), from_(from), to_(to), requests_folder_(SnapshotRequestsFolder(to.folder())), control_(control) {}
 
   Result<ImportedLedger> Import(const FabricLedger& ledger) {
     const bool was_here = to_.HasLedger(ledger.channel);
@@ -48,28 +42,19 @@ class Importer {
                             .private_height = ledger.private_height,
                             .is_paused = ledger.is_paused,
                             .missing_sets = ledger.missing_sets};
-    if (ledger.is_leaving || (!was_here && !ledger.obstacle.empty())) return imported;
-    // The node fetches the newer blocks of a channel that it has, as it always does.
-    const auto sets = was_here ? ImportPrivateSets(from_, ledger, to_.private_data(), control_) : AddChannel(ledger);
-    if (!sets) return std::unexpected(sets.error());
-    imported.private_sets = *sets;
+    if (ledger.is_leaving) return imported;
+    if (was_here) {
+      // The node fetches the newer blocks of a channel that it has, as it always does.
+      const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
+      if (!sets) return std::unexpected(sets.error());
+      imported.private_sets = *sets;
+    } else if (auto added = AddChannel(ledger, imported); !added) {
+      return std::unexpected(IsFullDisk(added.error()) ? FreeDisk(ledger.channel, added.error()) : added.error());
+    } else if (!imported.left_out.empty()) {
+      return imported;
+    }
     if (auto merged = MergeSnapshotRequests(ledger.channel); !merged) return std::unexpected(merged.error());
     return imported;
-  }
-
-  // Removes what stopped imports have left of channels that the Fabric peer no longer has, or the node has joined.
-  Result<void> RemoveAbandonedImports() {
-    const auto names = files_.List(to_.chains_folder());
-    if (!names) return std::unexpected(names.error());
-    for (const std::string& name : *names) {
-      if (!name.ends_with(kImportingEnd)) continue;
-      const std::string channel = name.substr(0, name.size() - kImportingEnd.size());
-      Result<void> removed;
-      if (!to_.HasLedger(channel)) removed = privatedata::ImportedSets(to_.private_data(), channel).Clear();
-      if (removed) removed = RemoveFolder(to_.LedgerFolder(name));
-      if (!removed) return removed;
-    }
-    return {};
   }
 
   // A backup of blocks may have been restored into the Fabric peer's part of a shared folder.
@@ -85,35 +70,27 @@ class Importer {
   }
 
  private:
-  // Returns the number of private sets.
-  Result<std::uint64_t> AddChannel(const FabricLedger& ledger) {
-    const std::string folder = to_.LedgerFolder(ledger.channel) + std::string(kImportingEnd);
-    auto added = AddChannelFrom(folder, ledger);
-    if (added || added.error().code == ErrorCode::kCancelled) return added;
-    // The copies must not keep a full disk full. The empty folder stays for RemoveAbandonedImports.
-    for (const std::string& name : files_.List(folder).value_or(std::vector<std::string>())) {
-      static_cast<void>(files_.Remove(folder + "/" + name));
-    }
-    return added;
+  // The copy must not keep a full disk full.
+  base::Error FreeDisk(const std::string& channel, const base::Error& error) {
+    static_cast<void>(DiscardChannelCopy(files_, to_, channel));
+    const DiskNeed need = EstimateDiskNeed(files_, from_.folder(), to_.folder(), {channel});
+    return {error.code, error.message + "; the channel needs " + need.ToString()};
   }
 
-  Result<std::uint64_t> AddChannelFrom(const std::string& folder, const FabricLedger& ledger) {
-    ImportStep step(control_, ledger.channel, "copying block file");
-    auto done = files_.MakeFolder(folder);
-    if (done) done = from_.CopyBlocks(ledger.channel, folder, std::bind_front(&ImportStep::Reach, &step));
-    if (!done) return std::unexpected(done.error());
-    if (ledger.height == 0) {
-      return Fail(ErrorCode::kCorrupt, "'{}' has no complete block", from_.BlocksOf(ledger.channel));
-    }
-    auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
-    if (!sets) return sets;
-    done = to_.AdoptLedger(ledger.channel, folder, ledger.is_paused);
-    if (!done) return std::unexpected(done.error());
+  Result<void> AddChannel(const FabricLedger& ledger, ImportedLedger& imported) {
+    auto copied = UpdateChannelCopy(files_, from_.folder(), to_, ledger.channel, control_);
+    if (!copied) return std::unexpected(copied.error());
+    imported.left_out = std::move(copied->left_out);
+    if (!imported.left_out.empty()) return {};
+    const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
+    if (!sets) return std::unexpected(sets.error());
+    imported.private_sets = *sets;
+    if (auto adopted = AdoptChannelCopy(files_, to_, ledger.channel, ledger.is_paused); !adopted) return adopted;
     if (ledger.is_paused) {
       control_.log.Info("channel {0}: paused, as it is at the Fabric peer; `grapevine node resume -c {0}` opens it",
                         ledger.channel);
     }
-    return sets;
+    return {};
   }
 
   // Applies only what the Fabric peer has changed since the last import. Otherwise a request that the node has
@@ -158,13 +135,14 @@ Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::stri
   const auto ledgers = (*folder)->Ledgers();
   if (!ledgers) return std::unexpected(ledgers.error());
   FabricImport done;
-  Importer importer(files, **folder, **data, SnapshotRequestsFolder(to), control);
+  Importer importer(files, **folder, **data, control);
   for (const FabricLedger& ledger : *ledgers) {
     auto imported = importer.Import(ledger);
     if (!imported) return base::Wrap(imported.error(), "channel {}", ledger.channel);
     done.ledgers.push_back(std::move(*imported));
   }
-  if (auto removed = importer.RemoveAbandonedImports(); !removed) return std::unexpected(removed.error());
+  // The Fabric peer no longer has the channels of the remaining copies, or the node has joined them.
+  if (auto removed = DiscardOtherCopies(files, **data, {}); !removed) return std::unexpected(removed.error());
   importer.WarnOfUnlistedBlocks(*ledgers);
   std::map<std::string, std::string> left_out;
   for (const ImportedLedger& ledger : done.ledgers) {

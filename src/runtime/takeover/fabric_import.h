@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,9 @@ struct ImportControl {
   // Is called between steps. Once it returns true the import fails with kCancelled, and the next one continues it.
   std::function<bool()> stop_asked{};
   base::Duration progress_interval = std::chrono::seconds(5);  // the time between two lines about one step
+  base::Duration first_progress{};                             // the time before the first line about a step
+  std::stop_token stop{};          // It ends the copying of a snapshot, during which `stop_asked` is not called.
+  std::string snapshots_folder{};  // ledger.snapshots.rootDir of the Fabric peer, if it is not the default
 };
 
 struct FabricImport {
@@ -44,8 +48,8 @@ struct FabricImport {
 
 // `from` stays as it was, and shares no file with `to` afterwards. `to` is the peer.fileSystemPath of a node that does
 // not run, and may have other channels. The node checks the private data against the blocks when it validates them. A
-// channel is there with its private data or not at all. A second call continues a stopped one, and adds the private
-// data and snapshot requests that are new since the first. The time is that of copying what is new.
+// channel is there with its private data or not at all. A call continues a stopped one or a preparation, and adds the
+// private data and snapshot requests that are new since the last. The time is that of copying what is new.
 base::Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
                                               const std::string& organization, const ImportControl& control = {});
 

@@ -18,7 +18,7 @@ class ImportStep {
   ImportStep(const ImportControl& control, std::string channel, const char* activity)
       : control_(control), channel_(std::move(channel)), activity_(activity) {}
 
-  // Call it before each part of the work; the first call is always logged. A total of 0 is not known. Fails with
+  // Call it before each part of the work. A total of 0 is not known. Fails with
   // kCancelled if the work is to end.
   base::Result<void> Reach(std::uint64_t number, std::uint64_t total = 0) {
     if (const auto now = std::chrono::steady_clock::now(); now >= next_line_) {
@@ -34,7 +34,7 @@ class ImportStep {
   const ImportControl& control_;
   std::string channel_;
   const char* activity_;
-  std::chrono::steady_clock::time_point next_line_;
+  std::chrono::steady_clock::time_point next_line_ = std::chrono::steady_clock::now() + control_.first_progress;
 };
 
 }  // namespace grapevine::runtime

@@ -31,11 +31,13 @@ std::string ChaincodeFolder(const std::string& data_folder, const std::string& s
 
 Result<std::unique_ptr<SharedFolder>> SharedFolder::TakeOver(base::FileSystem& files, const std::string& folder,
                                                              const std::string& organization, base::Logger log,
-                                                             const std::function<bool()>& stop_asked) {
+                                                             const std::function<bool()>& stop_asked,
+                                                             const std::string& snapshots_folder) {
+  const ImportControl control{.log = log, .stop_asked = stop_asked, .snapshots_folder = snapshots_folder};
   std::unique_ptr<SharedFolder> shared(new SharedFolder(files, folder, std::move(log)));
   Result<void> done = shared->Lock();
   if (done) done = shared->ShareChaincodes();
-  if (done) done = shared->Import(organization, stop_asked);
+  if (done) done = shared->Import(organization, control);
   if (done) done = shared->PrepareWayBack(stop_asked);
   if (!done) return base::Wrap(done.error(), "cannot take over '{}'", folder);
   return shared;
@@ -93,11 +95,10 @@ Result<void> SharedFolder::ShareChaincodes() {
   return {};
 }
 
-Result<void> SharedFolder::Import(const std::string& organization, const std::function<bool()>& stop_asked) {
+Result<void> SharedFolder::Import(const std::string& organization, const ImportControl& control) {
   std::vector<ImportedLedger> ledgers;
   if (std::error_code error; fs::exists(folder_ + "/ledgersData/ledgerProvider", error)) {
-    auto done =
-        ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, {.log = log_, .stop_asked = stop_asked});
+    auto done = ImportFabricFolder(files_, folder_, OwnPartOf(folder_), organization, control);
     if (!done) return std::unexpected(done.error());
     ledgers = std::move(done->ledgers);
   }

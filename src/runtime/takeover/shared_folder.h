@@ -32,10 +32,11 @@ class SharedFolder {
   // Brings into the node's part what the Fabric peer has and the node lacks: channels with their blocks, and private
   // data. Gives the Fabric peer what it lacks in turn. Packages and what builders made of them are common. `files` and
   // the log's sink must outlive it. kUnavailable while the Fabric peer or another node runs there, kCancelled once
-  // `stop_asked` returns true.
+  // `stop_asked` returns true. ImportControl explains `snapshots_folder`.
   static base::Result<std::unique_ptr<SharedFolder>> TakeOver(base::FileSystem& files, const std::string& folder,
                                                               const std::string& organization, base::Logger log,
-                                                              const std::function<bool()>& stop_asked = {});
+                                                              const std::function<bool()>& stop_asked = {},
+                                                              const std::string& snapshots_folder = {});
   // Has the Fabric peer delete a channel when it starts, and removes the copy of its private data. Returns whether that
   // peer had the channel. kUnavailable while either program runs there.
   static base::Result<bool> Unjoin(base::FileSystem& files, const std::string& folder, const std::string& channel);
@@ -55,7 +56,7 @@ class SharedFolder {
   SharedFolder(base::FileSystem& files, std::string folder, base::Logger log);
   base::Result<void> Lock();
   base::Result<void> ShareChaincodes();
-  base::Result<void> Import(const std::string& organization, const std::function<bool()>& stop_asked);
+  base::Result<void> Import(const std::string& organization, const ImportControl& control);
   base::Result<void> PrepareWayBack(const std::function<bool()>& stop_asked);
 
   base::FileSystem& files_;

@@ -1,0 +1,26 @@
+// Says which blocks of a ledger were copied from the operator's own Fabric peer. Only their validation codes are
+// trusted: those of all other stored blocks are a remote peer's claim (docs/migration.md#what-is-trusted).
+//
+// Any thread; reads block on the disk.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/result.h"
+#include "ledger/block.h"
+#include "ledger/block_store.h"
+
+namespace grapevine::follower {
+
+// The name of the file beside the blocks.
+inline constexpr const char* kTrustedBlocksNote = "grapevine_trusted_blocks";
+
+// Returns the content of that file for the blocks up to `last`: their height, and a hash of `last` with its metadata.
+std::string DescribeTrustedBlocks(const ledger::BlockView& last);
+
+// Returns the height below which the blocks are trusted. It is 0 without the file, and if the ledger no longer has the
+// last block that the file describes. Fails only with kIo.
+base::Result<std::uint64_t> ReadTrustedHeight(const ledger::BlockReader& blocks);
+
+}  // namespace grapevine::follower

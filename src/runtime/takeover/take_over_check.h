@@ -1,0 +1,39 @@
+// Says beforehand what a take-over will leave out, and whether the disk has enough space. All functions only read, also
+// while the Fabric peer runs, and block on the disk.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/files.h"
+#include "base/result.h"
+#include "config/configuration.h"
+#include "config/finding.h"
+
+namespace grapevine::runtime {
+
+// The sizes are estimated from the Fabric peer's files.
+struct DiskNeed {
+  std::uint64_t bytes = 0;
+  std::uint64_t least_bytes = 0;  // It is smaller if the file system may copy blocks by reflinks.
+  std::uint64_t free_bytes = 0;
+
+  // Returns "about 12 MB of disk space, and 10 MB are free".
+  std::string ToString() const;
+};
+
+// Estimates what is left to write for these channels of the Fabric peer's data folder `from`, in the data folder `to`.
+DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, const std::string& to,
+                          const std::vector<std::string>& channels);
+// Returns the free space for a folder that need not exist yet, or the greatest number if the system does not tell.
+std::uint64_t FreeBytesFor(const std::string& folder);
+// Returns whether the error is that of a full disk or quota.
+bool IsFullDisk(const base::Error& error);
+
+// Returns nothing unless the data folder is shared with a Fabric peer that has channels which are not taken over yet.
+config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Configuration& configuration);
+// Returns whether a Fabric peer holds the lock of this data folder. Otherwise it takes that lock for a moment.
+bool IsFabricPeerRunning(const std::string& folder);
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,324 @@
+// The long part of a take-over is done beside a running Fabric peer, and only that peer's blocks are trusted.
+#include "runtime/takeover/preparation.h"
+
+#include <fcntl.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "follower/snapshot_writer.h"
+#include "follower/state_builder.h"
+#include "follower/trusted_blocks.h"
+#include "privatedata/committed_store.h"
+#include "runtime/fabric_import_world.h"
+#include "runtime/storage/left_out_channels.h"
+#include "runtime/takeover/shared_folder.h"
+#include "runtime/takeover/take_over_check.h"
+#include "support/scratch_folder.h"
+
+namespace grapevine::runtime {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::HasSubstr;
+
+class PreparationTest : public FabricImportWorld {
+ protected:
+  // Returns the height of the only channel, or why it is not prepared.
+  std::string Prepare(std::function<bool()> stop_asked = {}) {
+    const auto done = PrepareTakeOver(files_, options_, {.log = log_.logger(), .stop_asked = std::move(stop_asked)});
+    if (!done) return done.error().message;
+    const PreparedChannel& one = done->at(0);
+    return one.error ? one.error->message : one.skipped.empty() ? std::to_string(one.height) : one.skipped;
+  }
+  // Gives the Fabric peer these of its blocks, three in each file, and then `torn` bytes of the next one.
+  void SetFabricBlocks(std::size_t first, std::size_t end, std::size_t torn = 0) {
+    for (std::uint64_t file = 0; file < 3; ++file) fs::remove(BlockFile(from_, file));
+    const auto file_of = [&](std::size_t i) { return std::ofstream(BlockFile(from_, (i - first) / 3), std::ios::app); };
+    for (std::size_t i = first; i < end; ++i) file_of(i) << records_[i];
+    if (torn > 0) file_of(end) << records_[end].substr(0, torn);
+  }
+  ledger::BlockView View(std::size_t number) const {
+    base::ByteView record = records_[number];
+    while (static_cast<unsigned char>(record.front()) >= 0x80) record.remove_prefix(1);
+    return ledger::DecodeBody(record.substr(1)).block;
+  }
+  void SetSlot(std::size_t number, std::size_t slot, const std::string& content) {
+    ledger::BlockView block = View(number);
+    block.metadata.at(slot) = content;
+    std::string record;
+    ledger::AppendRecord(record, block);
+    records_[number] = record;
+  }
+  // Makes the Fabric peer one that has joined after block 2, and has made a snapshot of `last_block`.
+  void JoinFabricBySnapshot(std::size_t last_block) {
+    SetFabricBlocks(0, last_block + 1);
+    PreparationOptions other = options_;
+    other.to = world_.folder / "other";
+    ASSERT_TRUE(PrepareTakeOver(files_, other, {}));
+    const auto data = DataFolder::Open(files_, other.to).value();
+    const auto blocks = data->OpenImport("mychannel", {}).value().store;
+    LevelDbStateFolder state = data->ImportState("mychannel");
+    const auto builder =
+        follower::StateBuilder::Open(state, blocks->reader(), blocks->height(), "mychannel", {}).value();
+    const fs::path snapshot = from_ / "snapshots/completed/mychannel" / std::to_string(last_block);
+    fs::create_directories(snapshot);
+    ASSERT_TRUE(follower::WriteSnapshot(files_, snapshot, "mychannel", {},
+                                        {blocks->reader(), builder->state(), blocks->height()}));
+    SetFabricBlocks(3, kHeight);
+    ASSERT_TRUE(ledger::WriteChainStart(files_, ChainsFolder(from_) + "/mychannel",
+                                        {.first_block = 3, .previous_hash = View(2).header.Hash().ToString()}));
+  }
+  std::uint64_t TrustedHeight() {
+    const auto data = DataFolder::Open(files_, to_).value();
+    return follower::ReadTrustedHeight(data->OpenLedger("mychannel").value().store->reader()).value();
+  }
+  // Returns how many blocks a start would have to index, and to apply.
+  std::pair<std::uint64_t, std::uint64_t> WorkOfTheStart() {
+    const auto data = DataFolder::Open(files_, to_).value();
+    EXPECT_TRUE(data->UseRules("goleveldb"));
+    const auto blocks = data->OpenLedger("mychannel").value().store;
+    const auto builder =
+        follower::StateBuilder::Open(data->state("mychannel"), blocks->reader(), blocks->height(), "mychannel", {});
+    return {blocks->recovery().indexed_blocks, blocks->height() - builder.value()->chain().height};
+  }
+  std::uint64_t HeldSets() {
+    const auto data = DataFolder::Open(files_, to_).value();
+    privatedata::CommittedStore store(data->private_data(), "mychannel");
+    EXPECT_TRUE(store.Load());
+    std::uint64_t held = 0;
+    for (const auto& [collection, use] : store.uses()) held += use.held;
+    return held;
+  }
+
+  std::vector<std::string> records_ = Records();
+  PreparationOptions options_{
+      .from = from_, .to = to_, .organization = "Org1MSP", .state_database = "goleveldb", .min_free_bytes = 0};
+};
+
+TEST_F(PreparationTest, LeavesNothingToTheStartAndChangesNothingOfTheRunningPeer) {
+  const auto original = Original();
+  const int lock = open((from_ / "ledgersData/fileLock/LOCK").c_str(), O_RDWR | O_CLOEXEC);
+  ASSERT_EQ(flock(lock, LOCK_EX | LOCK_NB), 0);
+  EXPECT_TRUE(IsFabricPeerRunning(from_));
+  EXPECT_EQ(Prepare(), "8");
+  close(lock);
+  EXPECT_EQ(HeldSets(), kImportedSets);
+  EXPECT_THAT(LeftOutRecords(files_, to_).Read().value()["mychannel"], HasSubstr("grapevine node import"));
+  EXPECT_FALSE(fs::exists(BlockFile(to_, 0))) << "a node must not run with the copy";
+
+  EXPECT_EQ(Import().value().ledgers.at(0).private_sets, 0U);
+  EXPECT_EQ(files_.copied, 1U);
+  EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
+  EXPECT_TRUE(LeftOutRecords(files_, to_).Read().value().empty());
+  EXPECT_THAT(Prepare(), HasSubstr("it was taken over before"));
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+  EXPECT_EQ(Original(), original);
+}
+
+TEST_F(PreparationTest, FollowsFilesThatAreBeingWritten) {
+  for (const auto& [height, torn] : {std::pair(2UL, 1UL), std::pair(3UL, 100UL), std::pair(5UL, 2000UL)}) {
+    SetFabricBlocks(0, height, torn);
+    EXPECT_EQ(Prepare(), std::to_string(height));
+  }
+  SetFabricBlocks(0, kHeight);
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_TRUE(log_.With("begins again").empty());
+  EXPECT_EQ(WorkOfTheStart(), std::pair(3UL, 3UL));
+  EXPECT_EQ(TrustedHeight(), kHeight);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(PreparationTest, BeginsAgainAfterARollbackAndForAnotherChain) {
+  ASSERT_EQ(Prepare(), "8");
+  SetFabricBlocks(0, 6);
+  EXPECT_EQ(Prepare(), "6");
+  EXPECT_GT(HeldSets(), 0U);
+
+  SetFabricBlocks(0, 0);
+  ledger::BlockView genesis = ledger::ParseBlock(world_.blocks.genesis()).value();
+  std::string codes;
+  ledger::FillTransactionsFilter(genesis, codes);
+  std::string record;
+  ledger::AppendRecord(record, genesis);
+  std::ofstream(BlockFile(from_, 0)) << record;
+  EXPECT_EQ(Import().value().ledgers.at(0).height, 1U);
+  EXPECT_EQ(log_.With("the Fabric peer was rolled back or has another chain").size(), 2U);
+  EXPECT_EQ(HeldSets(), 0U);
+  EXPECT_EQ(WorkOfTheStart(), std::pair(1UL, 1UL));
+}
+
+TEST_F(PreparationTest, KeepsThePrivateDataOfAnEarlierLedger) {
+  ASSERT_EQ(ErrorOfImport(), "");
+  ASSERT_TRUE(NodeHolds(kImportedSets));
+  fs::remove_all(ChainsFolder(to_) + "/mychannel");
+  ASSERT_EQ(Prepare(), "8");
+  SetFabricBlocks(0, 2);
+  ASSERT_EQ(Prepare(), "2");
+  EXPECT_EQ(HeldSets(), kImportedSets);
+}
+
+TEST_F(PreparationTest, ContinuesAfterEachStopAndKill) {
+  SetFabricBlocks(0, 5, 100);
+  const auto original = Original();
+  std::size_t calls = 0;
+  for (; Prepare([steps = calls]() mutable { return steps-- == 0; }) != "5"; ++calls) ASSERT_LT(calls, 20U);
+  EXPECT_GT(calls, 3U);
+  EXPECT_EQ(Original(), original);
+
+  SetFabricBlocks(0, kHeight);
+  for (calls = 0; (files_.changes_left = calls, Prepare()) != "8"; ++calls) ASSERT_LT(calls, 60U);
+  EXPECT_GT(calls, 10U);
+  for (calls = 0; (files_.changes_left = calls, !Import()); calls += 2) ASSERT_LT(calls, 60U);
+  files_.changes_left.reset();
+  EXPECT_TRUE(log_.With("begins again").empty());
+  EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
+  EXPECT_EQ(TrustedHeight(), kHeight);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(PreparationTest, GivesTheDiskBackToTheFabricPeer) {
+  SetFabricBlocks(0, 5);
+  ASSERT_EQ(Prepare(), "5");
+  SetFabricBlocks(0, kHeight);
+  files_.full_at = "blockfile_000002";
+  EXPECT_THAT(Prepare(), HasSubstr("so the copy is removed: enlarge the volume; it needs about 1 MB"));
+  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+  EXPECT_FALSE(fs::exists(to_ / "ledgersData/stateLeveldb/mychannel"));
+  files_.full_at.clear();
+  ASSERT_EQ(Prepare(), "8");
+  options_.min_free_bytes = std::numeric_limits<std::uint64_t>::max();
+  EXPECT_THAT(Prepare(), HasSubstr("so the copy is removed"));
+  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+  EXPECT_EQ(HeldSets(), 0U);
+}
+
+TEST_F(PreparationTest, NamesTheBlockWithAWrongCommitHash) {
+  SetSlot(5, 4, "\x0a\x02no");
+  SetFabricBlocks(0, kHeight);
+  EXPECT_THAT(Prepare(), HasSubstr("block 5 has the commit hash 6e6f, but its valid transactions give"));
+}
+
+TEST_F(PreparationTest, TakesOverAChannelThatWasJoinedFromASnapshot) {
+  JoinFabricBySnapshot(6);
+  EXPECT_EQ(Prepare(), "8");
+  ASSERT_EQ(Import().value().ledgers.at(0).left_out, "");
+  EXPECT_EQ(WorkOfTheStart(), std::pair(0UL, 0UL));
+  EXPECT_EQ(DataFolder::Open(files_, to_).value()->OpenLedger("mychannel").value().store->first_block(), 7U);
+  EXPECT_GT(HeldSets(), 0U);
+  const auto peer = world_.Start(world_.Options(0, 0, "data"));
+  const auto& data = *peer->node()->FindChannel("mychannel")->private_data();
+  ASSERT_TRUE(world_.loop.RunUntil([&] { return data.gathered_to() == kHeight; }, test::kDeadline));
+  EXPECT_EQ(data.health().missing(), 0U);
+}
+
+TEST_F(PreparationTest, TakesASnapshotOfTheLastBlockAndTheBlocksThatFollow) {
+  JoinFabricBySnapshot(5);
+  SetFabricBlocks(3, 6);
+  EXPECT_EQ(Prepare(), "6");
+  SetFabricBlocks(3, kHeight);
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(WorkOfTheStart(), std::pair(2UL, 2UL));
+  EXPECT_EQ(TrustedHeight(), kHeight);
+}
+
+TEST_F(PreparationTest, LeavesOutAChannelWhoseSnapshotIsDamagedOrWhichWasDismissed) {
+  JoinFabricBySnapshot(2);
+  std::ofstream(from_ / "snapshots/completed/mychannel/2/public_state.data", std::ios::app) << "x";
+  EXPECT_THAT(Import().value().ledgers.at(0).left_out, HasSubstr("its snapshot is damaged"));
+  ASSERT_TRUE(LeftOutRecords(files_, to_).Dismiss("mychannel"));
+  EXPECT_THAT(Import().value().ledgers.at(0).left_out, HasSubstr("was dismissed"));
+  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+}
+
+TEST_F(PreparationTest, TheCheckNamesWhatIsLeftOutAndTheDiskSpace) {
+  config::Configuration configuration;
+  configuration.shared_folder = from_;
+  configuration.data_folder = OwnPartOf(from_);
+  const auto findings = [&] {
+    std::string text;
+    for (const auto& one : CheckTakeOver(files_, configuration))
+      text += ToString(one.severity) + (" " + one.rule + "\n");
+    return text;
+  };
+  EXPECT_THAT(findings(), ::testing::StartsWith("note taking over mychannel needs about 1 MB of disk space"));
+  JoinFabricBySnapshot(4);
+  EXPECT_THAT(findings(), HasSubstr("without the blocks up to 4"));
+  fs::resize_file(BlockFile(from_, 1), FreeBytesFor(from_) * 2);  // The file is sparse.
+  EXPECT_THAT(findings(), ::testing::ContainsRegex("(error|warning) taking over mychannel needs"))
+      << "reflinks may help";
+  fs::remove_all(from_ / "snapshots");
+  EXPECT_EQ(findings(), "warning channel mychannel will be left out\n");
+  EXPECT_FALSE(fs::exists(OwnPartOf(from_)));
+}
+
+TEST_F(PreparationTest, BlocksThatAreFetchedAgainAreNotTrusted) {
+  ASSERT_EQ(ErrorOfImport(), "");
+  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->RollBack("mychannel", 5));
+  const auto fetch = [&](std::size_t number) {
+    const base::Bytes block(ledger::SerializeBlock(View(number)));
+    const auto data = DataFolder::Open(files_, to_).value();
+    EXPECT_EQ(data->OpenLedger("mychannel").value().store->Append({&block, 1}).appended, 1U);
+  };
+  fetch(6);
+  EXPECT_EQ(TrustedHeight(), 6U);
+
+  // An earlier release, or an operator, cuts the files without a look at the record of trusted blocks.
+  std::ofstream(BlockFile(to_, 0)) << records_[0] << records_[1] << records_[2] << records_[3] << records_[4];
+  ASSERT_TRUE(DataFolder::Open(files_, to_).value()->RemoveDatabases());
+  fetch(5);
+  EXPECT_EQ(TrustedHeight(), 0U);
+}
+
+TEST_F(PreparationTest, BlocksThatGrapevineOnceStoredAreNotTrusted) {
+  std::ofstream(ChainsFolder(from_) + "/mychannel/" + ledger::kUnvalidatedMark) << "x";
+  SetSlot(5, 4, "\x0a\x02no");
+  SetFabricBlocks(0, kHeight);
+  EXPECT_EQ(Prepare(), "8");
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(TrustedHeight(), 0U);
+}
+
+TEST_F(PreparationTest, ReplacesTheUnfinishedCopyOfAnEarlierRelease) {
+  const std::string folder = ChainsFolder(to_) + "/mychannel_importing";
+  fs::create_directories(folder);
+  for (const std::uint64_t file : {0U, 1U}) std::ofstream(ledger::BlockFilePath(folder, file)) << records_[file];
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(TrustedHeight(), kHeight);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+// A running Fabric peer writes new tables, and removes old ones, under the links of a copy.
+TEST(LinkedTablesTest, AreNeverWrittenAndNeverSkipped) {
+  const test::ScratchFolder scratch;
+  const fs::path folder = scratch.path() / "database";
+  const fs::path theirs = scratch.path() / "theirs";
+  const auto open_database = [&] { return LevelDbIndex::Open(folder, LevelDbIndex::Damage::kAsFabric).value(); };
+  ASSERT_TRUE(open_database()->Write({{{"a", "1"}}}, true));
+  std::ofstream(theirs) << "table";
+  for (int number = 1; number < 10; ++number) fs::create_symlink(theirs, folder / fmt::format("{:06}.ldb", number));
+  ASSERT_TRUE(open_database()->Write({{{"b", "2"}}}, true));
+  EXPECT_EQ(fs::file_size(theirs), 5U);
+
+  std::vector<fs::path> tables;
+  for (const auto& entry : fs::directory_iterator(folder)) {
+    if (entry.path().extension() == ".ldb" && !entry.is_symlink()) tables.push_back(entry.path());
+  }
+  ASSERT_EQ(tables.size(), 1U);
+  const auto database = open_database();
+  fs::remove(tables[0]);
+  EXPECT_FALSE(database->Scan({}, [](auto key, auto) {
+    ADD_FAILURE() << key << " follows a gap";
+    return true;
+  }));
+}
+
+}  // namespace
+}  // namespace grapevine::runtime
