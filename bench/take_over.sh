@@ -1,10 +1,15 @@
 #!/usr/bin/env bash
-# Measures how long a node takes from its start on a Fabric peer's folder to its first endorsement, which reads the newest private key.
-# The Fabric peer commits each number of keys, of 100 bytes each, to a collection that no other peer has.
-#   bench/take_over.sh GRAPEVINE [KEYS...]        (100000 1000000; $KEYS_PER_TRANSACTION is 100)
+# Measures a take-over with and without `node prepare`: the gap between a Fabric peer's last endorsement and Grapevine's
+# first, which reads the newest key, and the CPU time until then.
+#   bench/take_over.sh GRAPEVINE [TRANSACTIONS...]        (100000 1000000)
+# take_over_bench writes the transactions into the Fabric peer's files; each has two endorsements and 200 bytes.
+#   GRAPEVINE_PREVIOUS  an earlier release, which is measured too
+#   TAKE_OVER_BENCH     that program (bench/take_over_bench in the build folder of GRAPEVINE)
+#   PRIVATE_KEYS        instead the Fabric peer commits real transactions, each with so many private keys of 100 bytes
 # Needs what tests/interop/network/README.md says in $FABRIC_BIN and $FABRIC_CFG, labcc and labload included.
 set -uo pipefail
-GRAPEVINE=$(realpath "$1") PER=${KEYS_PER_TRANSACTION:-100}
+GRAPEVINE=$(realpath "$1") PRIVATE=${PRIVATE_KEYS:-}
+MAKER=${TAKE_OVER_BENCH:-$(dirname "$GRAPEVINE")/../bench/take_over_bench}
 shift
 [ $# -gt 0 ] || set -- 100000 1000000
 ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
@@ -14,7 +19,6 @@ export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1 FA
 . "$ROOM/network/common.sh"
 # shellcheck source=tests/interop/checks.sh
 . "$ROOM/checks.sh"
-have_cc || { echo "FABRIC_BIN (${FABRIC_BIN:-unset}) has no labcc and labload" >&2; exit 2; }
 finish() {
   local status=$?
   "$ROOM/network/down.sh" > /dev/null
@@ -22,63 +26,83 @@ finish() {
 }
 trap finish EXIT
 fail() { echo "$*" >&2; exit 1; }
+have_cc || fail "FABRIC_BIN (${FABRIC_BIN:-unset}) has no labcc and labload"
+[ -n "$PRIVATE" ] || [ -x "$MAKER" ] || fail "build $MAKER, or name it in TAKE_OVER_BENCH"
 
 peer=peer0.org1 timeout_seconds=3600
-has_key() { as_admin $peer chaincode query -C "$CHANNEL" -n "$CC" -c "{\"Args\":[\"getpvt\",\"colorg1\",\"$1\"]}" 2> /dev/null | grep -q .; }
-is_healthy() { http_get "$(ops $peer)" /healthz | grep -q ' 200 '; }
-is_taken_over() { (exec 3<> "/dev/tcp/127.0.0.1/$(port_of $peer)") 2> /dev/null; }
-megabytes() { du -sm "$1" | cut -f1; }
-
-commit() { # commit PREFIX TRANSACTIONS KEYS_IN_EACH: sets $newest to a key of the last transaction
-  local load=("$ROOM/network/invoke.sh") flags=(-peers "127.0.0.1:$(port_of $peer)" -coll colorg1 -keys "$3" -limit 2h)
-  [ "$2" = 1 ] || "${load[@]}" $(($2 - 1)) "${flags[@]}" -prefix "$1" >> "$LOGS/load.log" 2>&1 || fail "the load failed"
-  "${load[@]}" 1 "${flags[@]}" -prefix "$1-last" >> "$LOGS/load.log" 2>&1 || fail "the load failed"
-  newest=$1-last-0
-  [ "$3" = 1 ] || newest+=-0
+now() { echo "${EPOCHREALTIME/[.,]/}"; }
+has_newest() {
+  local call="\"get\""
+  [ -z "$PRIVATE" ] || call="\"getpvt\",\"colorg1\""
+  as_admin $peer chaincode query -C "$CHANNEL" -n "$CC" -c "{\"Args\":[$call,\"$newest\"]}" 2> /dev/null | grep -q .
+}
+answers_or_ends() { port_is_open "127.0.0.1:$(port_of $peer)" && has_newest || ! alive $peer; }
+await_newest() { # await_newest SECONDS_BETWEEN_QUERIES
+  POLL_INTERVAL=$1 poll $timeout_seconds answers_or_ends || fail "the peer does not answer"
+  alive $peer || fail "the peer has ended"
 }
 
 turn_of_fabric() {
   stop_one $peer
   start_peer $peer
-  until_true 600 has_key "$newest" > /dev/null || fail "the Fabric peer does not answer"
+  await_newest 0.5
 }
 
-turn_of_node() { # turn_of_node KEYS TURN: prints a row
-  local began pid condition heap=0 sample times=()
+commit() { # commit TRANSACTIONS: sets $newest to a key of the last one
+  if [ -z "$PRIVATE" ]; then
+    stop_one $peer
+    newest=$("$MAKER" "$DATA/$peer" "$CHANNEL" "$CC" "$1" Org1MSP "$(user_dir User1 org1)/msp" \
+      Org1MSP "$(peer_dir $peer)/msp" Org2MSP "$(peer_dir peer0.org2)/msp") || fail "no transactions were made"
+    turn_of_fabric
+    return
+  fi
+  local prefix load=("$ROOM/network/invoke.sh") flags=(-peers "127.0.0.1:$(port_of $peer)" -coll colorg1 -keys "$PRIVATE" -limit 2h)
+  prefix=k$(now)
+  "${load[@]}" $(($1 - 1)) "${flags[@]}" -prefix "$prefix" >> "$LOGS/load.log" 2>&1 || fail "the load failed"
+  "${load[@]}" 1 "${flags[@]}" -prefix "$prefix-last" >> "$LOGS/load.log" 2>&1 || fail "the load failed"
+  newest=$prefix-last-0
+  [ "$PRIVATE" = 1 ] || newest+=-0
+}
+
+prepare() ( # prepare TRANSACTIONS: prints a row; the Fabric peer serves meanwhile
+  # shellcheck disable=SC2317 # start_peer calls it.
+  launch() { "${@:2}" >> "$LOGS/prepare.log" 2>&1; }
+  TIMEFORMAT='%R %U %S'
+  { time start_peer $peer env CORE_GRAPEVINE_SHAREDDATAFOLDER=true "$GRAPEVINE" node prepare; } 2> "$WORK/time" || fail "the preparation failed"
+  awk -v n="$1" '{printf "| %s | the preparation | %.1f | %.1f | |\n", n, $1, $2 + $3}' "$WORK/time"
+)
+
+switch() { # switch TRANSACTIONS WHAT PROGRAM: prints a row, and goes back to the Fabric peer
+  local began pid _
+  has_newest || fail "the Fabric peer does not answer"
+  began=$(now)
   stop_one $peer
-  began=${EPOCHREALTIME/[.,]/}
-  start_peer $peer env CORE_GRAPEVINE_SHAREDDATAFOLDER=true "$GRAPEVINE" node start
-  pid=$(pid_of $peer)
-  for condition in is_healthy is_taken_over has_key; do
-    until $condition "$newest"; do
-      alive $peer || fail "the node has ended"
-      [ $((${EPOCHREALTIME/[.,]/} - began)) -lt $((timeout_seconds * 1000000)) ] || fail "the node does not come to $condition"
-      sample=$(awk '/RssAnon/ {print $2}' "/proc/$pid/status")
-      heap=$((sample > heap ? sample : heap))
-      if [ $condition = has_key ]; then observe_for 0.25; else observe_for 0.02; fi
-    done
-    times+=($((${EPOCHREALTIME/[.,]/} - began)))
-  done
-  awk -v row="$1 | $2 | $(megabytes "$DATA/$peer/ledgersData")" -v times="${times[*]}" -v ticks="$(cpu_of "$pid")" -v hz="$(getconf CLK_TCK)" -v heap="$heap" '
-    /VmHWM/ {most = $2}
-    /RssAnon/ && $2 > heap {heap = $2}
-    END {split(times, t, " "); printf "| %s | %.2f | %.2f | %.1f | %.1f | %.0f, %.0f |\n", row, t[1] / 1e6, t[2] / 1e6, t[3] / 1e6, ticks / hz, heap / 1024, most / 1024}' "/proc/$pid/status"
+  start_peer $peer env CORE_GRAPEVINE_SHAREDDATAFOLDER=true "$3" node start
+  read -r pid _ < "$PIDS/$peer"
+  await_newest 0.2
+  awk -v row="$1 | $2" -v gap=$(($(now) - began)) -v ticks="$(cpu_of "$pid")" -v hz="$(getconf CLK_TCK)" '
+    /VmHWM/ {printf "| %s | %.1f | %.1f | %.0f |\n", row, gap / 1e6, ticks / hz, $2 / 1024}' "/proc/$pid/status"
+  turn_of_fabric
+  rm -rf "${DATA:?}/$peer/grapevine-node"
 }
 
 fresh_network || exit 1
 stop_one peer0.org2
-echo "Fabric $("$FABRIC_BIN/peer" version | sed -n 's/^ *Version: //p'), $("$GRAPEVINE" version | head -1); $PER keys in a transaction"
+# The Fabric peer takes in the long chain sooner without its history database, which Grapevine does not read.
+set_up $peer CORE_LEDGER_HISTORY_ENABLEHISTORYDATABASE=false
+echo "Fabric $("$FABRIC_BIN/peer" version | sed -n 's/^ *Version: //p'), $("$GRAPEVINE" version | head -1)${PRIVATE:+; $PRIVATE private keys in a transaction}"
 echo
-echo "| Keys | Turn | Fabric's ledgers, MB | /healthz, s | Taken over, s | First endorsement, s | CPU, s | Heap, resident at most, MB |"
-echo "|---|---|---|---|---|---|---|---|"
+echo "| Transactions | What | Gap or duration, s | CPU, s | Peak resident, MB |"
+echo "|---|---|---|---|---|"
 committed=0
-for keys in "$@"; do
-  commit "to$keys" $(((keys - committed) / PER)) "$PER"
-  committed=$keys
-  turn_of_node "$keys" first
-  turn_of_fabric
-  commit "after$keys" 1 1
-  turn_of_node "$keys" "later, with one new set"
-  turn_of_fabric
-  rm -rf "${DATA:?}/$peer/grapevine-node"
+for transactions in "$@"; do
+  # The start finds this many that the preparation has not seen.
+  rest=$((transactions / 10 < 1000 ? transactions / 10 : 1000))
+  commit $((transactions - committed - rest))
+  prepare "$transactions" || exit 1
+  commit $rest
+  committed=$transactions
+  switch "$transactions" "the start after it" "$GRAPEVINE"
+  switch "$transactions" "a start without it" "$GRAPEVINE"
+  [ -z "${GRAPEVINE_PREVIOUS:-}" ] || switch "$transactions" "a start of the earlier release" "$GRAPEVINE_PREVIOUS"
 done

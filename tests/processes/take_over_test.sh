@@ -5,9 +5,9 @@
 set -euo pipefail
 grapevine=$1 source=$2
 work=$(mktemp -d)
-node_pid='' orderer_pid=''
+node_pid='' orderer_pid='' prepare_pid=''
 finish() {
-  for pid in $node_pid $orderer_pid; do kill -KILL "$pid" 2> /dev/null || true; done
+  for pid in $node_pid $orderer_pid $prepare_pid; do kill -KILL "$pid" 2> /dev/null || true; done
   wait 2> /dev/null || true
   rm -rf "$work"
 }
@@ -60,8 +60,24 @@ exec 4<&- 5<&-
 grep -q 'channel mychannel: copying block file 1 of 1' "$work/log" || fail "the log shows no progress"
 [ ! -e "$data/grapevine-node/ledgersData/chains/chains/mychannel" ] || fail "the take-over went on after SIGTERM"
 rm "$gate"
+
+# --- A sidecar prepares it, and does not keep the node from starting.
+
+mkfifo "$work/prepared"
+"$grapevine" node prepare --follow > "$work/prepared" 2> "$work/log" &
+prepare_pid=$!
+exec 4< "$work/prepared"
+read -r -t 60 line <&4
+[ "$line" = 'mychannel: prepared to height 8' ] || fail "the preparation says: $line"
 start_node
 grep -q 'channels mychannel' "$work/out" || fail "the next start does not finish the take-over"
+if grep -q "the Fabric peer's validation codes" "$work/log"; then fail "the start does not use the prepared state"; fi
+if "$grapevine" node prepare 2> "$work/refusal"; then fail "a preparation runs beside the node"; fi
+grep -q 'a Grapevine peer uses' "$work/refusal" || fail "the preparation says: $(cat "$work/refusal")"
+kill "$prepare_pid"
+wait "$prepare_pid" || fail "the sidecar ends with status $?"
+prepare_pid=''
+exec 4<&-
 
 # --- Backup
 

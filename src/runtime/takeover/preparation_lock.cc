@@ -14,9 +14,12 @@ std::string PreparationLockOf(const std::string& data_folder) { return data_fold
 
 int OpenFolderToLock(const std::string& folder) { return open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }
 
-void WaitForSharedLock(int descriptor) {
-  while (flock(descriptor, LOCK_SH) != 0 && errno == EINTR) {
-  }
+// A claim is a lock of fcntl, because only those can be tested without being taken.
+struct flock WholeFolder(short type) {
+  struct flock range{};
+  range.l_type = type;
+  range.l_whence = SEEK_SET;
+  return range;
 }
 
 }  // namespace
@@ -24,11 +27,12 @@ void WaitForSharedLock(int descriptor) {
 std::optional<base::Handle> ClaimDataFolder(const std::string& data_folder, const base::Logger& log) {
   const int claim = OpenFolderToLock(data_folder);
   if (claim < 0) return std::nullopt;
-  WaitForSharedLock(claim);
+  struct flock range = WholeFolder(F_RDLCK);
+  fcntl(claim, F_OFD_SETLK, &range);  // If it fails, the data folder's own lock still keeps the two apart.
   if (const int preparation = OpenFolderToLock(PreparationLockOf(data_folder)); preparation >= 0) {
     if (flock(preparation, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
       log.Info("waiting for `grapevine node prepare` to give way");
-      WaitForSharedLock(preparation);
+      while (flock(preparation, LOCK_SH) != 0 && errno == EINTR) continue;
     }
     close(preparation);
   }
@@ -38,7 +42,8 @@ std::optional<base::Handle> ClaimDataFolder(const std::string& data_folder, cons
 bool IsDataFolderClaimed(const std::string& data_folder) {
   const int claim = OpenFolderToLock(data_folder);
   if (claim < 0) return false;
-  const bool is_claimed = flock(claim, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  struct flock range = WholeFolder(F_WRLCK);
+  const bool is_claimed = fcntl(claim, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
   close(claim);
   return is_claimed;
 }

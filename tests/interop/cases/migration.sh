@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Follows docs/migration.md under load: one Fabric peer moves to Grapevine on its own folder, one on a separate folder,
-# and both go back. Unlike the page, it takes no backup, and leaves the short pullRetryThreshold set throughout.
+# and both go back. Each is prepared while it serves.
+# Unlike the page, it takes no backup, and leaves the short pullRetryThreshold set throughout.
 # shellcheck source=tests/interop/bank/bank.sh
 . "$ROOM/bank/bank.sh"
 
@@ -10,6 +11,7 @@ case_migration() {
   report migration "four Fabric peers form a network" form_network "$BIN/peer" true $shared $separate
   start_application "$PEERS $shared $separate" -item migration
   report migration "load before the move" advances 150 $shared $separate
+  report migration "$shared is prepared while it serves, despite a kill" prepare_in_place $shared
   under_load migration "$shared moves to Grapevine" move_in_place $shared
   under_load migration "$separate moves to a separate folder" move_by_import $separate
   report migration "load on Grapevine" advances 150 $shared $separate
@@ -30,6 +32,19 @@ with_variables_of() (
 
 operator() { quietly with_variables_of "$1" "$GRAPEVINE" "${@:2}"; }
 
+prepare_in_place() (
+  export CORE_GRAPEVINE_SHAREDDATAFOLDER=true
+  local follower
+  operator "$1" node check || return
+  # shellcheck disable=SC2016
+  exec 4< <(with_variables_of "$1" bash -c 'echo $$; exec "$0" node prepare --follow 2>&1' "$GRAPEVINE")
+  read -r follower <&4
+  timeout 120 grep -q 'applying block' <&4
+  kill -KILL "$follower"
+  cat <&4 > /dev/null
+  advances 40 "$1" && with_variables_of "$1" "$GRAPEVINE" node prepare 2>> "$LOGS/cli.log" | grep 'prepared to height'
+)
+
 move_in_place() {
   if alive "$1"; then stop_peer "$1" -TERM; fi
   bank_settings "$1" CORE_GRAPEVINE_SHAREDDATAFOLDER=true
@@ -37,8 +52,9 @@ move_in_place() {
 }
 
 move_by_import() {
-  stop_peer "$1" -TERM
   bank_settings "$1" "CORE_PEER_FILESYSTEMPATH=$DATA/$1.grapevine"
+  operator "$1" node prepare "$DATA/$1" || return
+  stop_peer "$1" -TERM
   operator "$1" node import "$DATA/$1" && start_grapevine "$1"
 }
 
