@@ -1,14 +1,16 @@
 # A Grapevine peer of Org1 for Compose: docker compose -f packaging/compose.yaml up
 # msp/ and tls/ beside this file are as for any peer; user 705 reads them: chown -R 705 msp tls
-# Then: docker compose exec -T grapevine grapevine channel join -b /dev/stdin < mychannel.block
+# Then: docker compose -f packaging/compose.yaml exec -T grapevine grapevine channel join -b /dev/stdin < mychannel.block
 services:
   grapevine:
     image: grapevine
+    pull_policy: never  # built here if it is missing
     build:
       context: ..
       dockerfile: packaging/Containerfile
     hostname: grapevine0.org1.example.com
     restart: unless-stopped
+    stop_grace_period: 30s
     environment:
       CORE_PEER_ID: grapevine0.org1.example.com
       CORE_PEER_LOCALMSPID: Org1MSP
@@ -22,7 +24,7 @@ services:
     ports:
       - "7051:7051"
     healthcheck:
-      test: [CMD, grapevine, node, status]
+      test: [CMD, grapevine, node, status]  # add --ready for services that wait until it has joined and caught up
 
 volumes:
   ledgers:

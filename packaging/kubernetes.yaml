@@ -1,9 +1,10 @@
 # A Grapevine peer of Org1 for Kubernetes: kubectl apply -f packaging/kubernetes.yaml
+# It uses the image of packaging/Containerfile, which the node must have. For several peers see docs/kubernetes.md.
 # Its keys are a secret, from the peer's MSP folder and TLS files:
 #   kubectl create secret generic grapevine \
 #     --from-file=cert.pem=$(ls msp/signcerts/*) --from-file=key.pem=$(ls msp/keystore/*) --from-file=ca.pem=$(ls msp/cacerts/*) \
 #     --from-file=tls/server.crt --from-file=tls/server.key --from-file=tls/ca.crt
-# A renewed secret is loaded while the peer runs. To join a channel:
+# A renewed secret is loaded while the peer runs. The peer is ready once it has joined a channel:
 #   kubectl exec -i grapevine-0 -- grapevine channel join -b /dev/stdin < mychannel.block
 apiVersion: v1
 kind: ConfigMap
@@ -42,6 +43,18 @@ spec:
     - {name: peer, port: 7051}
     - {name: operations, port: 9443}
 ---
+# Other organisations and applications reach the peer here: let the name of its external endpoint lead to it.
+apiVersion: v1
+kind: Service
+metadata:
+  name: grapevine-external
+spec:
+  type: LoadBalancer
+  publishNotReadyAddresses: true
+  selector: {app: grapevine}
+  ports:
+    - {name: peer, port: 7051}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -49,6 +62,7 @@ metadata:
 spec:
   serviceName: grapevine
   replicas: 1  # one peer for each identity
+  podManagementPolicy: Parallel  # lets an update replace a pod that is not ready
   selector:
     matchLabels: {app: grapevine}
   template:
@@ -65,19 +79,25 @@ spec:
       containers:
         - name: grapevine
           image: grapevine
+          imagePullPolicy: IfNotPresent
           envFrom:
             - configMapRef: {name: grapevine}
           ports:
             - {name: peer, containerPort: 7051}
             - {name: operations, containerPort: 9443}
+          resources:
+            requests: {cpu: 500m, memory: 512Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          readinessProbe:  # /healthz answers from the start, before the peer listens
-            tcpSocket: {port: peer}
+          readinessProbe:
+            httpGet: {path: /readyz, port: operations}
+            periodSeconds: 2
+            timeoutSeconds: 5
           livenessProbe:  # problems that a restart does not fix are at /troubles and in the metric grapevine_troubles
             httpGet: {path: /healthz, port: operations}
+            timeoutSeconds: 5
             failureThreshold: 6
           volumeMounts:
             - {name: msp, mountPath: /etc/grapevine/msp, readOnly: true}

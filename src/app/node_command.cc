@@ -151,6 +151,14 @@ void PrintMembers(const json& status, std::ostream& out) {
   fmt::print(out, "\n");
 }
 
+// Returns "ready for applications", or why the peer is not.
+std::string DescribeReadiness(const json& status) {
+  if (status.value("ready", false)) return "ready for applications";
+  const std::vector<std::string> unknown = {"the running peer is of an earlier release, which does not tell"};
+  return Printable(
+      fmt::format("not ready for applications: {}", fmt::join(status.value("notReadyBecause", unknown), "; ")));
+}
+
 void PrintStatus(const json& status, std::ostream& out) {
   fmt::print(out, "{} of {}, grapevine {}, process {}\n", status.value("id", ""), status.value("mspId", ""),
              status.value("version", ""), status.value("pid", 0));
@@ -167,6 +175,7 @@ void PrintStatus(const json& status, std::ostream& out) {
   if (const std::string failure = status.value("renewalFailure", ""); !failure.empty()) {
     fmt::print(out, "renewed certificates and keys are not in use, the old ones are: {}\n", Printable(failure));
   }
+  if (status.contains("ready")) fmt::print(out, "{}\n", DescribeReadiness(status));
   PrintMembers(status, out);
   for (const json& warning : status.value("warnings", json::array())) {
     fmt::print(out, "{}\n", Printable(warning.get<std::string>()));
@@ -179,9 +188,19 @@ void PrintStatus(const json& status, std::ostream& out) {
   }
 }
 
-Result<void> Status(const NodeTarget& target, std::ostream& out) {
-  return PrintAnswer(target, CallNode(target, kAdminStatus, "{}"), out,
-                     [&](const json& status) { PrintStatus(status, out); });
+struct NodeStatusOptions {
+  NodeTarget target;
+  bool ready = false;  // --ready
+};
+
+Result<void> Status(const NodeStatusOptions& options, std::ostream& out) {
+  const Result<json> status = CallNode(options.target, kAdminStatus, "{}");
+  auto printed = PrintAnswer(options.target, status, out, [&](const json& answer) {
+    if (!options.ready) return PrintStatus(answer, out);
+    if (answer.value("ready", false)) fmt::print(out, "{}\n", DescribeReadiness(answer));
+  });
+  if (!printed || !options.ready || status->value("ready", false)) return printed;
+  return base::Fail(base::ErrorCode::kUnavailable, "{}", DescribeReadiness(*status));
 }
 
 void AddStart(CLI::App& node, CommandContext& context) {
@@ -233,7 +252,9 @@ void AddNodeCommand(CLI::App& app, CommandContext& context) {
   AddPrepareCommand(*node, context);
   AddImportCommand(*node, context);
   CLI::App* status = node->add_subcommand("status", "Show the identity, membership and channels of a running peer");
-  AddTargetOptions(*status, context.OnRun(*status, Status));
+  NodeStatusOptions& options = context.OnRun(*status, Status);
+  AddTargetOptions(*status, options.target);
+  status->add_flag("--ready", options.ready, "Say only whether the peer can serve applications, and fail if it cannot");
   status->footer(
       "Examples:\n"
       "  grapevine node status --config core.yaml\n"

@@ -419,8 +419,10 @@ class NodeProcess {
     file_watch_.reset();
     reload_.Reset();
     if (peer_ == nullptr) return loop_.Stop();
-    hosted_->StopListening();
-    peer_->Stop([this] { loop_.Stop(); });
+    peer_->BeginDrain([this] {
+      hosted_->StopListening();
+      peer_->Stop([this] { loop_.Stop(); });
+    });
   }
 
   const NodeStartOptions& options_;

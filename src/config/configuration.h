@@ -141,6 +141,8 @@ struct Configuration {
   std::uint64_t processors = 0;                   // grapevine.processors; 0: as many as the process can use
   std::uint64_t memory_megabytes = 0;             // grapevine.memoryMegabytes; 0: see runtime::MemoryBudget
   std::uint64_t container_memory_bytes = 0;       // no key: `node start` sets it to the control groups' limit
+  base::Duration drain_delay = 0s;                // grapevine.drain.delay
+  base::Duration drain_timeout = 5s;              // grapevine.drain.timeout
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

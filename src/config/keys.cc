@@ -120,6 +120,10 @@ constexpr ConfigKey kKeys[] = {
                 [](C& c) {
                   if (!c.data_folder.empty()) c.admin_socket = c.data_folder + "/grapevine/admin.sock";
                 }),
+    {"grapevine.drain.delay", kRaw, "node", &At<&C::drain_delay>,
+     "how long a stopping peer is unready but accepts connections, so that load balancers notice"},
+    {"grapevine.drain.timeout", kWhenAbsent, "node", &At<&C::drain_timeout>,
+     "how long a stopping peer then waits for running calls"},
     OneOf({"grapevine.emptyVariablesClear",
            kIgnored,
            "node",

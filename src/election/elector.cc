@@ -15,6 +15,7 @@ constexpr base::Duration kMinProposalGap = 1s;
 // A declaration may wait so long behind large messages: 50 MB at 0.5 Mbit/s.
 constexpr base::Duration kLongestHoldUp = 15min;
 constexpr base::Duration kHoldUpInterval = 1s;
+constexpr base::Duration kOfferWatchInterval = 100ms;
 // A peer that has offered or conceded its leadership lets others stand first for so long.
 constexpr base::Duration kReluctance = 10min;
 
@@ -80,6 +81,15 @@ void Elector::DeclarationIsOverdue() {
 bool Elector::IsDeclarationHeldUp() const {
   return host_.IsArriving(leader_) && !proposals_.contains(leader_) &&
          environment_.executor.Now() - silent_since_ < kLongestHoldUp;
+}
+
+// A leader that stops offers the leadership, and leaves the channel when its calls have ended.
+void Elector::WatchOfferingLeader() {
+  offer_ = environment_.executor.After(kOfferWatchInterval, [this] {
+    if (state_ != State::kFollowing || !proposals_.contains(leader_)) return;
+    if (!host_.IsInView(leader_)) return LeaderIsGone();
+    WatchOfferingLeader();
+  });
 }
 
 void Elector::LeaderIsGone() {
@@ -256,6 +266,7 @@ void Elector::HandleProposal(const wire::PkiId& from) {
   proposals_.insert_or_assign(from, now);
   // An offer is a declaration and a proposal in a row. A leader that has restarted takes longer between the two.
   if (from == leader_ && now - silent_since_ < kAnswerTime) predecessor_ = from;
+  if (from == leader_) WatchOfferingLeader();
   if (state_ != State::kElecting) return;
   if (from < self_) {  // it may have come after the proposal, and waits for it (DecideEarly)
     if (now - proposed_ < kMinProposalGap) return;

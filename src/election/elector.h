@@ -85,6 +85,7 @@ class Elector {
   void DeclarationIsLate();
   void DeclarationIsOverdue();
   bool IsDeclarationHeldUp() const;
+  void WatchOfferingLeader();
   void LeaderIsGone();
   void Stand();
   void StandAside(base::Duration left);
@@ -145,6 +146,7 @@ class Elector {
   base::Handle timer_;   // what the state waits for
   base::Handle answer_;  // electing: nobody has objected at once
   base::Handle late_;    // following: looks whether the leader is still there
+  base::Handle offer_;   // following: looks whether a leader that has offered the leadership has left
   base::Handle reach_;
   base::Handle yield_timer_;
 };

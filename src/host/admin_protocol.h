@@ -15,6 +15,7 @@ namespace grapevine::app {
 //        "dataFolder", "alive", "dead", "channels": [as GetInfo, {"channel", "stopped": why}, or
 //        {"channel", "opening": true} while its ledger is being opened, or {"channel", "paused": true}],
 //        "bootstrap": [endpoints], "hiddenBecause": why other organisations do not see it; absent if they do,
+//        "ready": whether it can serve applications, "notReadyBecause": [reasons]; absent if it can,
 //        "warnings": [what could not be deleted at the start]; absent if there are none,
 //        "renewalFailure": why renewed certificates and keys are not in use; absent if they are}
 inline constexpr const char* kAdminStatus = "/grapevine.Admin/Status";

@@ -10,6 +10,7 @@
 
 #include "base/base64.h"
 #include "base/utc_time.h"
+#include "runtime/operations/operations_peer.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {
@@ -213,6 +214,8 @@ json DescribePeer(runtime::Peer& peer) {
         "peer.gossip.externalEndpoint is not set, so it sees no other organisation and cannot collect their "
         "endorsements";
   }
+  for (const auto& failed : runtime::CheckReadiness(peer)) status["notReadyBecause"].push_back(failed.reason);
+  status["ready"] = !status.contains("notReadyBecause");
   status["bootstrap"] = configuration.gossip.bootstrap;
   if (!peer.leftovers().empty()) status["warnings"] = peer.leftovers();
   for (const auto& [name, reason] : peer.LeftOutChannels()) {

@@ -166,6 +166,8 @@ class ChannelPeer {
   // Sets whether other peers are told the validated height instead of the stored height. Precondition for true:
   // follower() is not null.
   void AdvertiseJudged(bool judged);
+  // Lets another peer be elected, and pulls blocks until then. Returns false unless that has begun with this call.
+  bool Resign() { return election_->Resign(); }
   // Returns the component that validates the blocks and keeps the world state, or null if validation is off.
   follower::Follower* follower() { return follower_.get(); }
   // Reads like Ledger::ReadBlocks. The blocks carry this node's validation results, never another peer's.

@@ -18,6 +18,8 @@ constexpr base::Duration kFarewell = 1s;         // a client's time to close aft
 // The time for which an answer waits to go out with other data. gRPC's libraries ping with every message that they
 // receive, to measure the connection, and need no answer to each.
 constexpr base::Duration kAnswerDelay = 10ms;
+// A client gets two round trips and this time to react to the first GOAWAY, and kFarewell at most.
+constexpr base::Duration kGoAwayReaction = 100ms;
 
 Socket WithTcpOptions(Socket socket, const Keepalive& keepalive) {
   SetKeepalive(socket, keepalive.timeout);
@@ -48,6 +50,16 @@ std::shared_ptr<StreamCore> HttpConnection::Open(std::string_view method, const 
 
 void HttpConnection::GoAway() {
   if (session_ && !closed_) session_->GoAway();
+}
+
+void HttpConnection::Retire() {
+  if (!session_ || closed_) return;
+  session_->AnnounceGoAway();
+  is_retiring_ = true;
+  retirement_ = loop_.After(std::min(kGoAwayReaction + 2 * session_->round_trip(), kFarewell), [this] {
+    is_retiring_ = false;
+    GoAway();
+  });
 }
 
 void HttpConnection::Close() {

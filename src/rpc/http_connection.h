@@ -47,6 +47,11 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   void OnClosed(std::function<void(const base::Error&)> closed) { callbacks_.closed = std::move(closed); }
   // No new streams; closes itself when the last stream has ended.
   void GoAway();
+  // Server: announces GoAway, and calls it when the requests that the client has sent meanwhile have arrived.
+  void Retire();
+  bool is_retiring() const { return is_retiring_; }
+  // Returns null before `secured`.
+  const Session* session() const { return session_.get(); }
   // Ends it; no callback, and no handler of its streams, runs any more.
   void Close();
 
@@ -89,6 +94,8 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   base::Handle alive_timer_;
   bool is_paused_ = false;  // nothing is read
   base::Handle pause_;
+  bool is_retiring_ = false;  // until retirement_ has run
+  base::Handle retirement_;
 };
 
 }  // namespace grapevine::rpc

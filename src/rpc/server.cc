@@ -32,6 +32,7 @@ constexpr Duration kAcceptPause = 100ms;  // when the process has no file descri
 constexpr Duration kRoomPause = 10ms;     // when too many handshakes are in progress, or workers are behind
 // While workers are behind, a handshake's timeout is restarted until the connection is this old.
 constexpr Duration kMaxBacklogWait = 30s;
+constexpr Duration kRetiredHandshakeWait = 1s;  // A retired server expects calls of unfinished handshakes for so long.
 
 // Returns a host that clients on this machine can dial, also if the server listens on all interfaces.
 std::string DialableHost(const std::string& host) {
@@ -128,6 +129,31 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     loop_.Post([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->CheckDrained();
     });
+  }
+
+  void Retire() {
+    StopListening();
+    for (const auto& [id, entry] : connections_) {
+      if (!unauthenticated_.contains(id)) entry.connection->Retire();
+    }
+    is_retired_ = true;
+    retired_at_ = loop_.Now();
+  }
+  // A client that is in its handshake has calls waiting, too.
+  bool TakesCalls() const {
+    if (!unauthenticated_.empty() && loop_.Now() - retired_at_ < kRetiredHandshakeWait) return true;
+    return std::ranges::any_of(connections_, [](const auto& entry) { return entry.second.connection->is_retiring(); });
+  }
+  std::vector<std::shared_ptr<StreamCore>> FindStreams(const MethodFilter& filter, std::size_t limit) const {
+    std::vector<std::shared_ptr<StreamCore>> found;
+    for (const auto& [id, entry] : connections_) {
+      if (entry.connection->session() == nullptr) continue;
+      for (const auto& [number, stream] : entry.connection->session()->streams()) {
+        if (!stream->ended() && filter(stream->method())) found.push_back(stream);
+        if (found.size() == limit) return found;
+      }
+    }
+    return found;
   }
 
   MethodTable& methods() { return methods_; }
@@ -256,6 +282,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     metrics_->ConnectionOpened();
     found->second.open = Handle([metrics = metrics_] { metrics->ConnectionClosed(); });
     unauthenticated_.erase(id);
+    if (is_retired_) found->second.connection->Retire();
   }
   // Many connections may be accepted before their first messages arrive. If their handshakes then wait for workers,
   // that is not the clients' fault, so the timeout is restarted.
@@ -316,6 +343,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   std::map<std::uint64_t, Entry> connections_;
   std::set<std::uint64_t> unauthenticated_;  // connections whose handshake is not over
   Handle accept_pause_;
+  bool is_retired_ = false;
+  base::SteadyTime retired_at_{};
   base::Task drained_;
   Handle drain_;
 };
@@ -340,6 +369,12 @@ Handle GrpcServer::ServeUnary(std::string method, std::function<void(std::unique
 }
 void GrpcServer::ExpectMethods(std::function<bool()> may_come) { impl_->methods().ExpectMethods(std::move(may_come)); }
 const Endpoint& GrpcServer::address() const { return impl_->address(); }
+void GrpcServer::Retire() { impl_->Retire(); }
+bool GrpcServer::takes_calls() const { return impl_->TakesCalls(); }
+bool GrpcServer::HasStream(const MethodFilter& filter) const { return !impl_->FindStreams(filter, 1).empty(); }
+void GrpcServer::FinishStreams(const MethodFilter& filter, const base::Status& status) {
+  for (const auto& stream : impl_->FindStreams(filter, SIZE_MAX)) stream->Finish(status);
+}
 void GrpcServer::Shutdown(Duration drain, base::Task done) { impl_->Shutdown(drain, std::move(done)); }
 std::size_t GrpcServer::connections() const { return impl_->connections(); }
 std::size_t GrpcServer::unauthenticated() const { return impl_->unauthenticated(); }

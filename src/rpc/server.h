@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/io_loop.h"
 #include "base/metrics.h"
@@ -35,6 +36,17 @@ class GrpcServer final : public base::Server {
   // returns true, and after Shutdown, a call of such a method gets kUnavailable, which clients retry, instead of
   // kUnimplemented.
   void ExpectMethods(std::function<bool()> may_come);
+
+  // Stops listening, and tells every client to go elsewhere by two GOAWAYs. Calls that are on their way are still
+  // accepted, and all streams go on. Call it once, before Shutdown.
+  void Retire();
+  // Returns whether new calls may still come after Retire.
+  bool takes_calls() const;
+  using MethodFilter = std::function<bool(std::string_view method)>;
+  // Returns whether a call or stream of such a method is open; it is from its first header to its last byte.
+  bool HasStream(const MethodFilter& filter) const;
+  // Ends those streams with `status` after what they have queued, as if their handlers had called Finish.
+  void FinishStreams(const MethodFilter& filter, const base::Status& status);
 
   // Stops accepting connections and sends GOAWAY to every client. `done` runs when the last stream has ended and the
   // clients have closed their connections, for which they get one second. After `drain`, the remaining connections are

@@ -226,6 +226,12 @@ void Session::Ping() {
   events_.OnOutput();
 }
 
+void Session::AnnounceGoAway() {
+  if (broken_ || going_away_) return;
+  nghttp2_submit_shutdown_notice(native_->session);
+  events_.OnOutput();
+}
+
 void Session::GoAway() {
   if (broken_ || going_away_) return;
   going_away_ = true;

@@ -86,6 +86,10 @@ class Session {
   void Ping();
   // No new streams; those that exist go on.
   void GoAway();
+  // Server: asks the client to open no more streams, but accepts those that come until GoAway.
+  void AnnounceGoAway();
+  // Returns the streams that are open, by number.
+  const std::map<std::int32_t, std::shared_ptr<StreamCore>>& streams() const { return streams_; }
   // The connection is over: every stream ends with `status`, in the order of their numbers.
   void Break(const base::Status& status);
   // Ends every stream like Break, but calls no handler.

@@ -14,10 +14,12 @@
 #include "msp/pem.h"
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
+#include "runtime/drain.h"
 #include "runtime/memory_budget.h"
 #include "runtime/operations/log_spec.h"
 #include "runtime/operations/logged_calls.h"
 #include "runtime/peer_channels.h"
+#include "runtime/peer_readiness.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/processor_use.h"
 #include "runtime/token/token_work.h"
@@ -32,6 +34,8 @@ namespace {
 
 // Clients get this long to close their connections when the peer stops.
 constexpr base::Duration kDrain = std::chrono::seconds(2);
+// The message that the peer leaves its channels gets this long to be signed and sent.
+constexpr base::Duration kLeavingTime = std::chrono::milliseconds(200);
 
 // A peer that is up to date has discovered the other organisations this long after its start.
 constexpr base::Duration kWarmUp = std::chrono::seconds(20);
@@ -284,6 +288,7 @@ Result<void> Peer::Listen() {
       std::make_unique<CallGate>(host_.loop, *logged_server_, std::set<std::string>{"/gateway.Gateway/Endorse"});
   gate_ = std::make_unique<CallGate>(host_.loop, *endorse_gate_, std::move(gated));
   if (hooks_.application_server) application_server_ = hooks_.application_server(*gate_);
+  readiness_ = std::make_unique<PeerReadiness>(MakeEnvironment(), *this, *logged_server_);
   server_->ExpectMethods(
       [this] { return !running() || !OpeningChannels().empty() || (services_ && services_->is_starting()); });
   listening_ = server_->address();
@@ -467,6 +472,9 @@ void Peer::StopNode() {
 }
 
 void Peer::Kill() {
+  leaving_.Reset();
+  drain_.reset();
+  readiness_.reset();
   StopNode();
   EndRenewal();
   chaincodes_.reset();
@@ -486,6 +494,10 @@ void Peer::Stop(base::Task done) {
   EndRenewal();
   membership_changes_.Reset();
   channels_->SetNode(nullptr, nullptr, nullptr);
+  if (AnnounceLeaving()) {
+    leaving_ = host_.loop.After(kLeavingTime, [this, done = std::move(done)]() mutable { Stop(std::move(done)); });
+    return;
+  }
   node_.reset();
   if (server_ == nullptr) return host_.loop.Post(std::move(done));
   server_->Shutdown(kDrain, lifetime_.Guard([this, done = std::move(done)]() mutable {

@@ -40,7 +40,9 @@
 
 namespace grapevine::runtime {
 
+class Drain;
 class PeerChannels;
+class PeerReadiness;
 class TokenWork;
 
 // What the peers of one process share. It is borrowed and must outlive them.
@@ -115,6 +117,10 @@ class Peer {
 
   // Starts gossip and all channels. After Stop or Kill, it starts the peer again at the same address.
   base::Result<void> Start();
+  // Makes the peer unready, hands over its leadership, sends its clients elsewhere and lets their calls finish. `done`
+  // runs once, as an event of its own, unless Kill comes first. Call it once, and call Stop after `done`.
+  void BeginDrain(base::Task done);
+  bool is_draining() const { return drain_ != nullptr; }
   // Closes streams and connections gracefully, then calls `done`. The ledgers stay open.
   void Stop(base::Task done);
   // Stops the peer as if its process had died.
@@ -215,6 +221,8 @@ class Peer {
   // Returns null unless the peer is running and executes chaincodes.
   const node::ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
   base::Metrics& metrics() { return metrics_; }
+  // Returns null while the peer does not listen. CheckReadiness in operations_peer.h uses it.
+  PeerReadiness* readiness() { return readiness_.get(); }
 
  private:
   // The state of a Renew, from closing the two call gates until both are open again.
@@ -250,6 +258,8 @@ class Peer {
   std::unique_ptr<node::ApplicationServices> MakeServices();
   std::unique_ptr<node::OrdererServices> MakeRelay();
   void StopNode();
+  // Returns whether it has given other peers a message that needs time to leave.
+  bool AnnounceLeaving();
   void PersistIncarnation();
   void UseStoredMembers(membership::MembershipConfig& config);
   void ReserveIncarnation(Done done);
@@ -289,6 +299,9 @@ class Peer {
   std::unique_ptr<CallGate> endorse_gate_;
   std::unique_ptr<CallGate> gate_;
   std::unique_ptr<base::Server> application_server_;  // null without its hook
+  std::unique_ptr<PeerReadiness> readiness_;
+  std::unique_ptr<Drain> drain_;
+  base::Handle leaving_;  // continues Stop
   std::optional<Renewal> renewal_;
   base::Handle held_chaincodes_;  // keeps them running while calls are held
   std::unique_ptr<rpc::GrpcTransport> transport_;

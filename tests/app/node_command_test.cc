@@ -187,6 +187,10 @@ TEST_F(NodeCommandTest, RunsFromItsStartToATermination) {
   EXPECT_EQ(parsed["version"], "1.2.3");
   EXPECT_EQ(parsed["certificateExpires"], "2044-12-27T00:00:00Z");
   EXPECT_TRUE(parsed["channels"].empty());
+  EXPECT_EQ(parsed["ready"], false);
+  const auto ready = RunCommand({"node", "status", "--ready", "--socket", socket.string()});
+  EXPECT_EQ(ready.status, 1);
+  EXPECT_THAT(ready.err, HasSubstr("not ready for applications: no channel is joined"));
 
   EXPECT_EQ(node.Stop(SIGTERM), 0) << ContentOf(Log("node"));
   EXPECT_FALSE(fs::exists(socket));

@@ -114,6 +114,17 @@ TEST_F(ElectorTest, ALeaderThatHasOfferedIsNotWaitedFor) {
   EXPECT_TRUE(elector_->is_leader());
 }
 
+TEST_F(ElectorTest, ALeaderThatHasOfferedAndLeftIsReplacedAtOnce) {
+  Add(3);
+  StartFollowing(3);
+  Proposal(3);
+  RunTo(2s);
+  EXPECT_FALSE(elector_->is_leader());
+  view_.erase(3);
+  RunTo(2100ms);
+  EXPECT_TRUE(elector_->is_leader());
+}
+
 TEST_F(ElectorTest, AnOfferThatNoPeerTakesLeavesNoGap) {
   StartLeading({7});
   ASSERT_TRUE(elector_->OfferLeadership());

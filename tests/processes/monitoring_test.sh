@@ -22,6 +22,21 @@ node -e '
 promtool check rules "$alerts" "$work/dashboard.yaml"
 promtool test rules "$cases"
 
+# The quantile of a chaincode that nobody calls is NaN, which the panel must leave out.
+query=$(grep -o 'histogram_quantile(0.99, .*endorser_proposal_duration_bucket.*", "legend' "$source/packaging/monitoring/dashboard.json" |
+  sed -e 's/{job[^}]*}//' -e 's/[$]__rate_interval/5m/' -e 's/", "legend$//')
+cat > "$work/idle.yaml" <<YAML
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'endorser_proposal_duration_bucket{chaincode="idle", le="1"}', values: 3x5}
+      - {series: 'endorser_proposal_duration_bucket{chaincode="idle", le="+Inf"}', values: 3x5}
+      - {series: 'endorser_proposal_duration_bucket{chaincode="slow", le="1"}', values: 0x5}
+      - {series: 'endorser_proposal_duration_bucket{chaincode="slow", le="+Inf"}', values: 0+1x5}
+    promql_expr_test: [{expr: '$query', eval_time: 5m, exp_samples: [{labels: '{chaincode="slow"}', value: 1}]}]
+YAML
+promtool test rules "$work/idle.yaml"
+
 while read -r alert; do
   grep -qw "$alert" "$cases" || fail "the alert $alert has no case in $cases"
 done < <(sed -n 's/^ *- alert: //p' "$alerts")

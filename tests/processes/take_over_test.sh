@@ -51,6 +51,7 @@ address=''
 while [ -z "$address" ] && read -r -t 60 line <&4; do address=$(sed -n 's|.*/healthz answers at ||p' <<< "$line"); done
 status_of() { curl -s --noproxy '*' --max-time 60 -o "$work/log" -w '%{http_code}' "http://$address$1"; }
 [ "$(status_of /healthz)" = 200 ] || fail "/healthz fails during the take-over"
+[ "$(status_of /readyz)" = 503 ] || fail "/readyz succeeds during the take-over"
 [ "$(status_of /troubles)" = 503 ] || fail "/troubles does not say that the node is starting"
 kill "$node_pid"
 exec 5<> "$gate"

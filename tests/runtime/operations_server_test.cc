@@ -84,7 +84,8 @@ class OperationsServerTest : public ::testing::Test {
             .commit = "abcdef0",
             .network = network_,
             .find_troubles = [] { return std::vector<FailedCheck>{{.component = "delivery", .reason = "no orderer"}}; },
-            .transactions = [](std::string_view) { return "[]"; }};
+            .transactions = [](std::string_view) { return "[]"; },
+            .check_readiness = [] { return std::vector<FailedCheck>{{.component = "catchup", .reason = "slow"}}; }};
   }
   bool Until(const std::function<bool()>& done) { return loop_.RunUntil(done, kPatience); }
   // The whole answer to one request.
@@ -352,6 +353,7 @@ TEST_F(OperationsServerTest, WithoutTlsOtherHostsGetNeitherLogLevelsNorThePage) 
     for (const char* path : {"/healthz", "/version", "/metrics"})
       EXPECT_THAT(Get(path), StartsWith("HTTP/1.1 200")) << path;
     EXPECT_THAT(Get("/troubles"), HasSubstr("no orderer"));
+    EXPECT_THAT(Get("/readyz"), HasSubstr(R"("reason":"slow")"));
   }
   EXPECT_THAT(PutSpec(R"({"spec":"fatal"})"), HasSubstr("grapevine.operations.trustAllHosts"));
   EXPECT_EQ(log_.spec().ToString(), "info");
@@ -407,6 +409,7 @@ TEST_F(OperationsServerTest, TlsProtectsMetricsLogLevelsAndTheNetwork) {
   failed_ = {{.component = "gossip", .reason = "a secret"}};
   EXPECT_THAT(Curl(CurlTls(), "/healthz"), EndsWith(R"("reason":"failed"}]} 503)"));
   EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/healthz"), HasSubstr("a secret"));
+  EXPECT_THAT(Curl(CurlTls(), "/readyz"), EndsWith(R"("catchup","reason":"failed"}]} 503)"));
   EXPECT_THAT(Curl(CurlTls(), "/troubles"), EndsWith(" 401"));
   EXPECT_THAT(Curl(CurlTls(kTlsFolder), "/troubles"), HasSubstr("no orderer"));
   EXPECT_THAT(Curl(CurlTls(), "/metrics"), EndsWith(" 401"));

@@ -80,16 +80,18 @@ OperationsResponse OperationsHandler::Handle(const OperationsRequest& request) {
                 "grapevine.operations.trustAllHosts (CORE_GRAPEVINE_OPERATIONS_TRUSTALLHOSTS=true)\n");
   }
   if (request.path == "/logspec") return LogSpec(request);
-  const bool known = protects || request.path == "/healthz" || request.path == "/version";
+  const bool known = protects || request.path == "/healthz" || request.path == "/readyz" || request.path == "/version";
   if (!known) {
     CountRefused("unknown_path");
-    return Text(404, "404 page not found; there are /, /metrics, /healthz, /troubles, /version and /logspec\n");
+    return Text(404,
+                "404 page not found; there are /, /metrics, /healthz, /readyz, /troubles, /version and /logspec\n");
   }
   if (!IsRead(request.method)) return WrongMethod("GET, HEAD");
   if (request.path == "/metrics") return Metrics();
   if (is_page) return Network(request);
   if (request.path == "/version") return Version();
-  return Health(request.path == "/healthz" ? sources_.check_health : sources_.find_troubles, request.trusted);
+  if (request.path == "/readyz" && sources_.check_readiness) return Health(sources_.check_readiness, request.trusted);
+  return Health(request.path == "/troubles" ? sources_.find_troubles : sources_.check_health, request.trusted);
 }
 
 OperationsResponse OperationsHandler::WrongMethod(std::string allow) {

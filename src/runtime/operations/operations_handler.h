@@ -51,6 +51,8 @@ struct OperationsSources {
   std::map<std::string, Route> routes = {};
   // If set, /version and fabric_version give this release of Fabric, and /version has `version` beside it.
   std::string fabric_release = {};
+  // Lists why applications cannot be served, for /readyz. If it is empty, `check_health` answers there. Must not block.
+  std::function<std::vector<FailedCheck>()> check_readiness = {};
 };
 
 struct OperationsRequest {
@@ -75,7 +77,8 @@ struct OperationsResponse {
   std::vector<std::pair<std::string, std::string>> headers = {};  // further ones
 };
 
-// /metrics, /healthz, /troubles, /version and /logspec; the page of the network at /, and its data at /network.json.
+// Serves /metrics, /healthz, /readyz, /troubles, /version and /logspec; the page of the network at /, and its data at
+// /network.json.
 class OperationsHandler {
  public:
   OperationsHandler(const base::Executor& executor, OperationsSources sources);

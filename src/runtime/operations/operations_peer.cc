@@ -6,12 +6,17 @@
 #include <utility>
 
 #include "runtime/operations/network_watch.h"
+#include "runtime/peer_readiness.h"
 
 namespace grapevine::runtime {
 
 std::vector<FailedCheck> CheckLiveness(const Peer& peer) {
   if (peer.running()) return {};
   return {{.component = "gossip", .reason = "the peer is not running"}};
+}
+
+std::vector<FailedCheck> CheckReadiness(Peer& peer) {
+  return peer.readiness() != nullptr ? peer.readiness()->Check() : CheckLiveness(peer);
 }
 
 std::vector<FailedCheck> CheckHealth(Peer& peer) {
@@ -94,7 +99,8 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .network = [network](std::string_view since) { return network->Answer(since); },
           .find_troubles = [&peer] { return CheckHealth(peer); },
           .update_metrics = [&peer] { ShowTroubles(peer); },
-          .fabric_release = std::move(program.fabric_release)};
+          .fabric_release = std::move(program.fabric_release),
+          .check_readiness = [&peer] { return CheckReadiness(peer); }};
 }
 
 OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {

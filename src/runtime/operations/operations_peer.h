@@ -19,6 +19,8 @@ namespace grapevine::runtime {
 std::vector<FailedCheck> CheckHealth(Peer& peer);
 // Lists only what a restart of the process cures, for /healthz: Kubernetes kills a peer that fails there.
 std::vector<FailedCheck> CheckLiveness(const Peer& peer);
+// Lists why the peer cannot serve applications, for /readyz.
+std::vector<FailedCheck> CheckReadiness(Peer& peer);
 // Sets the gauge grapevine_troubles to what CheckHealth finds now.
 void ShowTroubles(Peer& peer);
 

@@ -21,7 +21,8 @@ base::Result<std::unique_ptr<StartupEndpoint>> StartupEndpoint::Listen(const con
                                           .version = std::move(program.version),
                                           .commit = std::move(program.commit),
                                           .find_troubles = find_troubles,
-                                          .fabric_release = std::move(program.fabric_release)});
+                                          .fabric_release = std::move(program.fabric_release),
+                                          .check_readiness = find_troubles});
   if (!server) return std::unexpected(server.error());
   endpoint->server_ = std::move(*server);
   endpoint->thread_ = std::jthread([&loop = endpoint->loop_] { loop.Run(); });

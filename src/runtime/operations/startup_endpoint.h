@@ -12,8 +12,8 @@
 
 namespace grapevine::runtime {
 
-// Answers on a thread of its own, so the caller may block: /healthz succeeds, and /troubles says that the peer is
-// starting. Destroying it frees the address.
+// Answers on a thread of its own, so the caller may block: /healthz succeeds, and /readyz and /troubles say that
+// the peer is starting. Destroying it frees the address.
 class StartupEndpoint {
  public:
   // `log` must outlive it. The errors are those of OperationsServer::Listen.

@@ -1,0 +1,42 @@
+# Applications reach only the peers that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-gateway
+  labels: {{- include "grapevine.labels" . | nindent 4 }}
+  annotations: {{ toJson .Values.gateway.annotations }}
+spec:
+  type: {{ .Values.gateway.type }}
+  selector: {{- include "grapevine.labels" . | nindent 4 }}
+  ports:
+    - {name: peer, port: 7051}
+---
+# The StatefulSet and Prometheus use this one.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-peers
+  labels: {{- include "grapevine.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "grapevine.labels" . | nindent 4 }}
+  ports:
+    - {name: operations, port: 9443}
+{{- range $index, $peer := .Values.peers }}
+---
+# Other peers and administrators reach this peer also while it is not ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-{{ $index }}
+  labels: {{- include "grapevine.labels" $ | nindent 4 }}
+  annotations: {{ $peer.annotations | default dict | toJson }}
+spec:
+  type: {{ $.Values.peerServiceType }}
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $index }}
+  ports:
+    - {name: peer, port: 7051}
+{{- end }}

@@ -1,0 +1,98 @@
+// load.js CRYPTO COUNT: submits transactions through both organisations' gateway Services with Fabric's client library,
+// and listens at Org1's. It goes on until a line has come on its input and COUNT transactions are committed. No call is
+// repeated, and a listener resumes from its checkpoint only after UNAVAILABLE.
+'use strict';
+const assert = require('node:assert/strict');
+const { createPrivateKey } = require('node:crypto');
+const { EventEmitter, once } = require('node:events');
+const fs = require('node:fs');
+const grpc = require('@grpc/grpc-js');
+const { checkpointers, connect, signers } = require('@hyperledger/fabric-gateway');
+
+const [crypto, count] = process.argv.slice(2);
+const committed = [];
+const failures = [];
+const progress = new EventEmitter();
+let mayStop = false;
+
+function openNetwork(organisation) {
+  const user = `User1@org${organisation}.example.com`;
+  const read = (file) => fs.readFileSync(`${crypto}/peerOrganizations/org${organisation}.example.com/users/${user}/${file}`);
+  return connect({
+    client: new grpc.Client(`org${organisation}-gateway:7051`, grpc.credentials.createSsl(read('tls/ca.crt'))),
+    identity: { mspId: `Org${organisation}MSP`, credentials: read(`msp/signcerts/${user}-cert.pem`) },
+    signer: signers.newPrivateKeySigner(createPrivateKey(read('msp/keystore/priv_sk'))),
+  }).getNetwork('mychannel');
+}
+
+async function submit(network, name) {
+  for (let number = 0; failures.length === 0 && !(mayStop && committed.length >= Number(count)); ++number) {
+    const proposal = network.getContract('events').newProposal('Write', { arguments: [`${name}-${number}`] });
+    try {
+      const status = await (await (await proposal.endorse()).submit()).getStatus();
+      assert.ok(status.successful, `the transaction has the code ${status.code}`);
+      if (committed.push(proposal.getTransactionId()) === 1) console.log('running');
+    } catch (error) {
+      failures.push(error);
+      console.log(`FAIL: ${new Date().toISOString()} ${name}-${number}: ${error} ${JSON.stringify(error.details)}`);
+    }
+  }
+}
+
+// `take` checkpoints an event, and returns the ids of its transactions.
+function listen(open, take) {
+  const listener = { heard: [], resumed: 0 };
+  const checkpoint = checkpointers.inMemory();
+  const follow = async () => {
+    try {
+      for await (const event of await open({ checkpoint, startBlock: 0n })) {
+        listener.heard.push(...(await take(event, checkpoint)));
+        progress.emit('event');
+      }
+    } catch (error) {
+      if (error.code !== grpc.status.UNAVAILABLE || !error.message.includes('the peer stops')) throw error;
+      ++listener.resumed;
+      return follow();
+    }
+    assert.fail('a stream of events has ended without an error');
+  };
+  follow().catch(end);
+  return listener;
+}
+
+function end(error) {
+  if (error) console.log(`FAIL: ${new Date().toISOString()} ${error.stack}`);
+  process.exit(error ? 1 : 0);
+}
+
+async function main() {
+  process.stdin.once('data', () => (mayStop = true));
+  const [own, other] = [openNetwork(1), openNetwork(2)];
+  const listeners = [
+    listen(
+      (options) => own.getChaincodeEvents('events', options),
+      async (event, checkpoint) => {
+        await checkpoint.checkpointChaincodeEvent(event);
+        return [event.transactionId];
+      },
+    ),
+    listen(
+      (options) => own.getFilteredBlockEvents(options),
+      async (block, checkpoint) => {
+        await checkpoint.checkpointBlock(BigInt(block.getNumber()));
+        const hasEvent = (transaction) => transaction.getTransactionActions()?.getChaincodeActionsList().length > 0;
+        return block.getFilteredTransactionsList().filter(hasEvent).map((transaction) => transaction.getTxid());
+      },
+    ),
+  ];
+  await Promise.all([own, own, own, own, own, other, other].map((network, index) => submit(network, `client${index}`)));
+  assert.equal(failures.length, 0, `calls have failed after ${committed.length} transactions`);
+  for (const listener of listeners) {
+    while (listener.heard.length < committed.length) await once(progress, 'event', { signal: AbortSignal.timeout(60_000) });
+    assert.deepEqual([...listener.heard].sort(), [...committed].sort());
+    assert.ok(listener.resumed >= 2, 'a listener has missed a restart');
+  }
+  console.log(`pass: none of ${committed.length} transactions failed, and two listeners heard each once, in ${listeners[0].resumed + 1} streams`);
+}
+
+main().then(() => end(), end);
