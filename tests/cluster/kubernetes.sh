@@ -8,8 +8,10 @@ daemon() { "${@:2}" >"$work/logs/$1.log" 2>&1 </dev/null & }
 
 # await_line NAME PATTERN: waits for that line in a daemon's log.
 await_line() {
-  grep -q -m 1 -E "$2" < <(exec timeout 300 tail -n +1 -F "$work/logs/$1.log" 2>/dev/null) || fail "$1 has not said '$2'"
-  kill $! 2>/dev/null || true
+  local lines
+  exec {lines}< <(exec timeout 300 tail -n +1 -F "$work/logs/$1.log" 2>/dev/null)
+  grep -q -m 1 -E "$2" <&"$lines" || fail "$1 has not said '$2'"
+  exec {lines}<&-
 }
 
 # add_program ROOT PROGRAM NAME: copies a program and its libraries into an image's folder.

@@ -13,7 +13,7 @@ const [crypto, count] = process.argv.slice(2);
 const committed = [];
 const failures = [];
 const progress = new EventEmitter();
-let mayStop = false;
+let duringRestarts;  // the number of transactions when the line has come
 
 function openNetwork(organisation) {
   const user = `User1@org${organisation}.example.com`;
@@ -26,7 +26,7 @@ function openNetwork(organisation) {
 }
 
 async function submit(network, name) {
-  for (let number = 0; failures.length === 0 && !(mayStop && committed.length >= Number(count)); ++number) {
+  for (let number = 0; failures.length === 0 && !(duringRestarts && committed.length >= Number(count)); ++number) {
     const proposal = network.getContract('events').newProposal('Write', { arguments: [`${name}-${number}`] });
     try {
       const status = await (await (await proposal.endorse()).submit()).getStatus();
@@ -66,7 +66,7 @@ function end(error) {
 }
 
 async function main() {
-  process.stdin.once('data', () => (mayStop = true));
+  process.stdin.once('data', () => (duringRestarts = committed.length));
   const [own, other] = [openNetwork(1), openNetwork(2)];
   const listeners = [
     listen(
@@ -85,14 +85,16 @@ async function main() {
       },
     ),
   ];
-  await Promise.all([own, own, own, own, own, other, other].map((network, index) => submit(network, `client${index}`)));
+  // Fewer clients than fill a block, so that the orderer's block time paces them.
+  const clients = [...Array(6).fill(own), ...Array(3).fill(other)];
+  await Promise.all(clients.map((network, index) => submit(network, `client${index}`)));
   assert.equal(failures.length, 0, `calls have failed after ${committed.length} transactions`);
   for (const listener of listeners) {
     while (listener.heard.length < committed.length) await once(progress, 'event', { signal: AbortSignal.timeout(60_000) });
     assert.deepEqual([...listener.heard].sort(), [...committed].sort());
     assert.ok(listener.resumed >= 2, 'a listener has missed a restart');
   }
-  console.log(`pass: none of ${committed.length} transactions failed, and two listeners heard each once, in ${listeners[0].resumed + 1} streams`);
+  console.log(`pass: none of ${committed.length} transactions failed (${duringRestarts} during the restarts), and two listeners heard each once`);
 }
 
 main().then(() => end(), end);

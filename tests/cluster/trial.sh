@@ -11,6 +11,7 @@ orderer=$crypto/ordererOrganizations/example.com/orderers/orderer.example.com
 
 describe_failure() {
   local pod
+  [ -e "$KUBECONFIG" ] || { tail -n 15 "$work/logs/containerd.log"; return; }
   kubectl get pods -o wide
   kubectl get events --field-selector type=Warning | tail -n 15
   for pod in $(kubectl get pods -o name); do echo "--- $pod" && kubectl logs "$pod" | tee "$work/logs/${pod#*/}.log" | tail -n 15; done
@@ -34,7 +35,7 @@ start_orderer() {
   "$grapevine" testnet --out "$work/net" --orgs 2 --peers 3 >/dev/null
   node "$work/app/genesis.js" "$work/net/mychannel.block"
   daemon orderer "$grapevine" orderer start --msp-id OrdererMSP --msp "$orderer/msp" --data "$work/orderer" --host 10.244.0.1 \
-    --tls --tls-cert "$orderer/tls/server.crt" --tls-key "$orderer/tls/server.key" --admin 127.0.0.1:7053 --block-time 500ms
+    --tls --tls-cert "$orderer/tls/server.crt" --tls-key "$orderer/tls/server.key" --admin 127.0.0.1:7053 --block-time 200ms
   await_line orderer 127.0.0.1:7053
   curl -sSf -o /dev/null -F "config-block=@$work/net/mychannel.block" http://127.0.0.1:7053/participation/v1/channels
 }
