@@ -488,7 +488,7 @@ constexpr ConfigKey kKeys[] = {
      "BFT: cluster or simple; since 3.0"},
     // Operations.
     {"operations.listenAddress", kRaw, "operations", &At<&C::operations, &O::listen_address>,
-     "where /metrics, /healthz, /troubles, /logspec and /version are served; none: nowhere"},
+     "where /metrics, /healthz, /readyz, /troubles, /logspec and /version are served; none: nowhere"},
     {"operations.tls.enabled", kRaw, "operations", &At<&C::operations, &O::tls, &T::enabled>,
      "TLS on the operations endpoint"},
     {"operations.tls.clientAuthRequired", kRaw, "operations", &At<&C::operations, &O::tls, &T::client_auth_required>,

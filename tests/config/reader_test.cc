@@ -90,6 +90,8 @@ const std::vector<Row> kRows = {
     {'b', 'S', "grapevine.validation.enabled", "true"},
     {'d', 'Z', "grapevine.token.connectTimeout", "1m"},
     {'d', 'Z', "grapevine.token.timeout", "5s"},
+    {'d', 'R', "grapevine.drain.delay", "0s"},
+    {'d', 'S', "grapevine.drain.timeout", "5s"},
     {'b', 'R', "peer.gossip.useLeaderElection", "false"},
     {'b', 'R', "peer.gossip.orgLeader", "false"},
     {'d', 'Z', "peer.gossip.election.startupGracePeriod", "15s"},

@@ -39,7 +39,7 @@ class DrainTest : public ::testing::Test {
   base::Result<std::unique_ptr<base::Connection>> Dial() {
     std::optional<base::Result<std::unique_ptr<base::Connection>>> result;
     const base::Handle dial =
-        transport_.Dial(server_->address(), test::kDeadline, [&](auto dialled) { result = std::move(dialled); });
+        transport_.DialOnce(server_->address(), test::kDeadline, [&](auto dialled) { result = std::move(dialled); });
     EXPECT_TRUE(Until([&] { return result.has_value(); }));
     return std::move(result).value();
   }
