@@ -1,0 +1,46 @@
+# Runs .ci/run for each pull request. It has no secrets, and may only read the repository.
+name: CI
+
+on:
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      # The tests make namespaces and mount small file systems. The init process reaps the peers that they kill.
+      options: --privileged --init
+    timeout-minutes: 300
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - name: Install Git
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0  # The linter compares with earlier commits.
+          persist-credentials: false
+      # Debian 12's Go is too old for the examples and for the reference of certificates, and CI does not let their tests skip.
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          check-latest: true
+          cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
+      - name: Run the checks
+        env:
+          BASE: ${{ github.event.pull_request.base.sha }}
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          .ci/run
