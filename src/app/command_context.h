@@ -28,6 +28,7 @@ struct CommandContext {
   int status = 0;                   // exit status
   bool checks_its_output = false;   // The command itself reports output that cannot be written.
   std::string fabric_release = {};  // as in ProgramInfo
+  bool is_optimised = true;         // as in ProgramInfo
 
   // Says why the command failed.
   void Fail(const base::Error& error);

@@ -36,7 +36,8 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
                          .commit = program.commit,
                          .out = out,
                          .err = err,
-                         .fabric_release = program.fabric_release};
+                         .fabric_release = program.fabric_release,
+                         .is_optimised = program.is_optimised};
   AddDevCommand(app, context);
   AddChaincodeCommand(app, context);
   AddNodeCommand(app, context);

@@ -220,6 +220,7 @@ void AddStart(CLI::App& node, CommandContext& context) {
     options->version = context.version;
     options->commit = context.commit;
     options->fabric_release = context.fabric_release;
+    options->is_optimised = context.is_optimised;
     context.checks_its_output = true;
     context.status = RunNodeStart(*options, context.out, context.err);
   });

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/command_line.h"
 #include "client/printable.h"
 #include "config/check.h"
 #include "host/admin_report.h"
@@ -131,6 +132,7 @@ class NodeProcess {
 
   Result<void> Run() {
     if (auto read = ReadConfiguration(); !read) return read;
+    if (!options_.is_optimised) log_.Warn("{}", kNotOptimised);
     if (auto prepared = PrepareDataFolder(); !prepared) {
       return IsStopPending() ? StopDuringStart(prepared.error()) : prepared;
     }

@@ -13,6 +13,7 @@ struct NodeStartOptions {
   std::string version;
   std::string commit;          // the commit of the program's sources
   std::string fabric_release;  // as in ProgramInfo
+  bool is_optimised = true;    // as in ProgramInfo
 };
 
 // Returns the exit status after SIGTERM or SIGINT, or after printing why the node cannot start. A second such signal

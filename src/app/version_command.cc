@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "app/command_line.h"
 #include "app/subcommands.h"
 
 namespace grapevine::app {
@@ -19,6 +20,8 @@ void AddVersionCommand(CLI::App& app, CommandContext& context) {
       fmt::print(context.out, "grapevine {}{}\n", context.version,
                  context.commit.empty() ? "" : " (commit " + context.commit + ")");
     }
+    // Scripts read standard output, so it is the same in every build.
+    if (!context.is_optimised) fmt::print(context.err, "Warning: {}\n", kNotOptimised);
   });
   version->footer("Example:\n  grapevine version --json");
 }

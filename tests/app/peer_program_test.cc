@@ -34,6 +34,18 @@ TEST(PeerProgram, ShowsBothVersions) {
               ::testing::AllOf(HasSubstr("0:peer:\n Version: v3."), HasSubstr("Grapevine 7.8.9")));
 }
 
+TEST(PeerProgram, AnUnoptimisedBuildWarnsWithoutChangingWhatScriptsRead) {
+  using Words = std::vector<std::string>;
+  for (const Words& words : {Words{"version"}, Words{"version", "--json"}, Words{"peer", "version"}}) {
+    std::ostringstream fast_out, fast_err, slow_out, slow_err;
+    EXPECT_EQ(RunCommandLine({.version = "7.8.9", .commit = ""}, words, fast_out, fast_err), 0);
+    EXPECT_EQ(RunCommandLine({.version = "7.8.9", .commit = "", .is_optimised = false}, words, slow_out, slow_err), 0);
+    EXPECT_EQ(slow_out.str(), fast_out.str());
+    EXPECT_EQ(fast_err.str(), "");
+    EXPECT_THAT(slow_err.str(), ::testing::AllOf(HasSubstr("not optimised"), HasSubstr("scripts/package.sh")));
+  }
+}
+
 TEST(PeerProgram, RefusesTheOldLifecycleWhateverItsFlags) {
   EXPECT_THAT(OutcomeOfPeer({"chaincode", "instantiate", "-P", "OR('A.peer')", "--escc", "x"}),
               HasSubstr("1:Error: `peer chaincode instantiate` belongs to the lifecycle of Fabric 1"));

@@ -88,6 +88,8 @@ node_pid=''
 has '"name":"kvledger","msg":".mychannel. Committed block .3.*"channel":"mychannel"' "$work/log"
 has '"name":"endorser".*absent.*"channel":"mychannel","txID":"[0-9a-f]{64}"' "$work/log"
 has '"unary call completed".*"grpc.method":"ProcessProposal","grpc.peer_address":"127.*"grpc.peer_subject":"CN=peer0' "$work/log"
+[ "$(grep -c 'not optimised' "$work/log")" = "$("$grapevine" version 2>&1 | grep -c 'not optimised')" ] ||
+  fail "the peer and the command 'version' disagree on whether the program is optimised"
 if grep '"name":"gossip' "$work/log" | grep -v '"level":"error"'; then fail "gossip is not quiet"; fi
 if FABRIC_LOGGING_FORMAT=json "$work/peer" node start --config "$work/absent.yaml" >> "$work/log" 2>&1; then fail "it starts"; fi
 has '"level":"error".*absent.yaml' "$work/log"

@@ -28,6 +28,12 @@ extern "C" {
     "background_thread:true,max_background_threads:1,dirty_decay_ms:2000,narenas:2";
 }
 
+#ifdef __OPTIMIZE__
+constexpr bool kIsOptimised = true;
+#else
+constexpr bool kIsOptimised = false;
+#endif
+
 int main(int argc, char** argv) {
   grapevine::runtime::SuperviseIfFirstProcess(argv);
   // A thread that waits for a token is left behind at the end, and may still use OpenSSL while the process exits.
@@ -45,6 +51,7 @@ int main(int argc, char** argv) {
   }
   std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   if (argc > 0 && std::filesystem::path(argv[0]).filename() == "peer") arguments.insert(arguments.begin(), "peer");
-  return grapevine::app::RunCommandLine({.version = GRAPEVINE_VERSION, .commit = GRAPEVINE_COMMIT},
-                                        std::move(arguments), std::cout, std::cerr);
+  return grapevine::app::RunCommandLine(
+      {.version = GRAPEVINE_VERSION, .commit = GRAPEVINE_COMMIT, .is_optimised = kIsOptimised}, std::move(arguments),
+      std::cout, std::cerr);
 }

@@ -28,6 +28,7 @@ base::Result<void> RunPeerVersion(PeerSession& session) {
       "  Base Docker Label: org.hyperledger.fabric\n  Docker Namespace: hyperledger\n\n",
       kFabricRelease, program.commit.empty() ? "development build" : program.commit, program.version,
       machine == "x86_64" ? "amd64" : (machine == "aarch64" ? "arm64" : machine));
+  if (!program.is_optimised) session.log().Write(base::LogLevel::kWarn, "main", "version", kNotOptimised);
   return {};
 }
 
@@ -96,8 +97,9 @@ int RunPeerProgram(const ProgramInfo& program, std::vector<std::string> words, s
   if (parsed && parsed->command().name == "node") {
     std::vector<std::string> arguments = parsed->arguments();
     arguments.insert(arguments.begin(), "node");
-    return RunCommandLine({.version = program.version, .commit = program.commit, .fabric_release = kFabricRelease},
-                          std::move(arguments), out, err);
+    ProgramInfo as_peer = program;
+    as_peer.fabric_release = kFabricRelease;
+    return RunCommandLine(as_peer, std::move(arguments), out, err);
   }
   if (parsed && (parsed->command().run == nullptr || parsed->Bool("help"))) {
     return ShowPeerHelp(*parsed, &parsed->command() == &root, out, err);
