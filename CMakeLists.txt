@@ -9,7 +9,7 @@ option(GRAPEVINE_STATIC_LIBRARIES "Link the large libraries of which little is u
 option(GRAPEVINE_JOIN_ROOMS "Compile several rooms in one unit: half the work, but layers are not checked" OFF)
 option(GRAPEVINE_JOIN_TESTS "Compile the tests in a few units of one program, all_tests" OFF)
 option(GRAPEVINE_PRECOMPILE "Precompile common headers in the preset separate (clang only)" OFF)
-option(GRAPEVINE_EXTENDED_TESTS "Also run the slow tests, and those that need a browser, PostgreSQL, SoftHSM, Go or npm" OFF)
+option(GRAPEVINE_EXTENDED_TESTS "Also build and run the slow tests, and those that need a browser, PostgreSQL, SoftHSM, Go or npm" OFF)
 set(GRAPEVINE_TEST_FOLDERS "" CACHE STRING "The folders of tests/ whose GoogleTest cases are built; empty means all")
 set(GRAPEVINE_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds and runs the tests.
-#   scripts/test.sh                 the basic tests, in the quickest build; it reuses what scripts/demo.sh has compiled
-#   scripts/test.sh --extended      also the slow process tests, and those that need a browser, PostgreSQL, SoftHSM or Go
-#   scripts/test.sh --only-extended only these
+#   scripts/test.sh                 the basic tests: gossip, the ledger, validation and real peers; it reuses what scripts/demo.sh has compiled
+#   scripts/test.sh --extended      all tests; some need a browser, PostgreSQL, SoftHSM or Go
+#   scripts/test.sh --only-extended all but the basic tests
 #   scripts/test.sh --preset NAME   both kinds in another build: optimised, asan (address + undefined), tsan, release, debug
 #   scripts/test.sh --all           the builds test, optimised, asan and tsan
 #   scripts/test.sh --repeat N      simulated and real-time tests N times, shuffled, each time with other seeds (release, or --preset)
@@ -77,4 +77,4 @@ for preset in "${presets[@]}"; do
   fi
   scripts/skips.sh "$GRAPEVINE_SKIPS" "$builds/$preset/results.xml"
 done
-[ $extended = ON ] || say "passed; scripts/test.sh --extended adds the slow tests and those that need a browser, PostgreSQL, SoftHSM or Go"
+[ $extended = ON ] || say "passed; scripts/test.sh --extended adds the other tests, which take several times as long"

@@ -79,8 +79,9 @@ if(PROJECT_IS_TOP_LEVEL)
     target_include_directories(grapevine_base PRIVATE . compat)
     target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto ${BEAST_INCLUDE_DIR})
     target_link_libraries(grapevine_base PRIVATE $<BUILD_INTERFACE:CLI11::CLI11>)
-    # Simulated tests spend most of their time in this unit. ThreadSanitizer does not run them.
-    if(GRAPEVINE_BUILD_TESTS AND NOT GRAPEVINE_SANITIZE STREQUAL "thread")
+    # The long simulations spend most of their time in this unit. The basic tests use the demo's, and ThreadSanitizer
+    # runs no simulations.
+    if(GRAPEVINE_BUILD_TESTS AND GRAPEVINE_EXTENDED_TESTS AND NOT GRAPEVINE_SANITIZE STREQUAL "thread")
       set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/joined/gossip.cc PROPERTIES COMPILE_OPTIONS -O1)
     endif()
   endif()

@@ -16,6 +16,11 @@ target_link_libraries(grapevine_test_support PUBLIC grapevine_paths grapevine_ba
 
 include(GrapevineTest)
 
+# Compiling takes most of the time of the basic tests, so they leave out these two units.
+set(runtime_folders "runtime|rpc|token|app|msp")
+set(service_folders "services|endorsement|follower|couchdb|compat|ordering|ca|testnet")
+set(GRAPEVINE_EXTENDED_FOLDERS "${runtime_folders}|${service_folders}")
+
 # Tests and the golden programs read large recordings, so this one file is optimised.
 add_library(grapevine_golden_folder OBJECT validation/golden_folder.cc)
 target_compile_options(grapevine_golden_folder PRIVATE -O1)
@@ -30,6 +35,7 @@ if(TARGET crypto_test)
   add_test(NAME crypto-without-ifma COMMAND $<IF:$<TARGET_EXISTS:all_tests>,${CMAKE_CURRENT_BINARY_DIR}/all_tests,$<TARGET_FILE:crypto_test>>
            --folder=crypto --gtest_brief=1)
   set_tests_properties(crypto-without-ifma PROPERTIES LABELS unit ENVIRONMENT GRAPEVINE_IFMA=0)
+  grapevine_extended(crypto-without-ifma)
   add_subdirectory(crypto/emulated)
 endif()
 if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that a sanitizer could watch.
@@ -39,9 +45,11 @@ if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that
     file(GLOB crypto_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/crypto/*.cc)
     add_library(crypto_alone STATIC ${crypto_sources})
     target_link_libraries(crypto_alone PRIVATE grapevine_crypto)
+    grapevine_extended(TARGETS crypto_alone)
   endif()
   add_test(NAME crypto-symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crypto/symbols_test.sh $<TARGET_FILE:${crypto_library}>)
   set_tests_properties(crypto-symbols PROPERTIES LABELS static SKIP_RETURN_CODE 77)
+  grapevine_extended(crypto-symbols)
 endif()
 grapevine_test(msp DEPENDS msp simulation testnet LIBRARIES OpenSSL::Crypto LABELS unit EXTENDED "GoX509Oracle.*")
 grapevine_test(comm DEPENDS comm simulation LABELS unit)
@@ -66,7 +74,7 @@ grapevine_test(config DEPENDS config LABELS unit)
 grapevine_test(node DEPENDS node simulation testnet golden_folder LIBRARIES PkgConfig::ARCHIVE LABELS unit)
 grapevine_test(simulation DEPENDS simulation LABELS unit)
 grapevine_test(scenario DEPENDS scenario LABELS unit SHARDS 2)
-grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 2)
+grapevine_test(scenarios DEPENDS simulation LABELS unit SHARDS 2 BASIC "CitizenScenario.*:Promises.*:StalledWorkTest.*")
 grapevine_test(transcripts DEPENDS simulation SOURCES msp/fixture_network.cc LABELS unit)
 grapevine_test(testnet DEPENDS testnet validation LIBRARIES OpenSSL::Crypto LABELS unit)
 grapevine_test(rpc DEPENDS rpc runtime simulation testnet SOURCES msp/certificate_maker.cc LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto LABELS loopback EXTENDED "Grpc/*")
@@ -94,11 +102,14 @@ target_link_libraries(grapevine_couchdb_answers PUBLIC grapevine_simulation grap
 target_include_directories(grapevine_couchdb_answers PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 add_executable(couchdb_answers couchdb/program/couchdb_answers.cc endorsement/recorded_channel.cc)
 target_link_libraries(couchdb_answers PRIVATE grapevine_couchdb_answers)
-grapevine_test(couchdb DEPENDS couchdb_answers SOURCES endorsement/recorded_channel.cc LABELS unit)
+if(GRAPEVINE_EXTENDED_TESTS)  # Otherwise all_tests would need that library.
+  grapevine_test(couchdb DEPENDS couchdb_answers SOURCES endorsement/recorded_channel.cc LABELS unit)
+endif()
 if(TARGET couchdb_test)
   # The numbers are fixed, so that no rule begins to exclude more unnoticed.
   add_test(NAME couchdb_answers COMMAND couchdb_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/couchdb)
   set_tests_properties(couchdb_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 686 as recorded, 57 excluded, 0 different")
+  grapevine_extended(couchdb_answers)
 endif()
 grapevine_test(ca DEPENDS ca simulation LIBRARIES OpenSSL::Crypto LABELS unit)
 if(TARGET ca_test)
@@ -107,21 +118,26 @@ if(TARGET ca_test)
   target_include_directories(ca_answers PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   add_test(NAME ca_answers COMMAND ca_answers ${CMAKE_CURRENT_SOURCE_DIR}/data/ca)
   set_tests_properties(ca_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 129 as recorded, 0 without Fabric's flaw, 0 different")
+  grapevine_extended(ca_answers)
 endif()
 if(GRAPEVINE_JOIN_ROOMS AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata)  # These are slow without optimisation; `optimised` tries all seeds.
   set_property(TEST scenario-1 scenario-2 privatedata APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
 endif()
 if(GRAPEVINE_JOIN_TESTS)
   grapevine_join_tests(gossip "comm|gossip|membership|channel|statetransfer|election|transcripts|node|delivery|privatedata|scenarios|scenario|simulation")
-  grapevine_join_tests(runtime "runtime|rpc|token|app|msp")
+  grapevine_join_tests(runtime "${runtime_folders}")
+  if(NOT GRAPEVINE_SANITIZE AND NOT GRAPEVINE_TEST_FOLDERS)  # Those builds never leave it out, and fewer units cost less.
+    grapevine_join_tests(services "${service_folders}")
+  endif()
   grapevine_join_tests(rest "[a-z]+")
 endif()
-grapevine_extended(token)
+grapevine_extended(node privatedata scenario-1 scenario-2)  # These are slow until gossip is optimised.
 if(GRAPEVINE_EXTENDED_TESTS AND TEST rpc)
   add_subdirectory(oracles)
 endif()
 add_subdirectory(interop)
-if(GRAPEVINE_SANITIZE OR GRAPEVINE_TEST_FOLDERS OR NOT GRAPEVINE_EXTENDED_TESTS)  # No test runs these programs.
+# No test runs these programs. The phase `programs` of .ci/run builds them.
+if(GRAPEVINE_JOIN_TESTS OR GRAPEVINE_SANITIZE OR GRAPEVINE_TEST_FOLDERS OR NOT GRAPEVINE_EXTENDED_TESTS)
   set_target_properties(golden_chains golden_endorsements fabric_comm event_listeners PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 if(NOT TARGET couchdb_test)  # These have one thread.

@@ -4,8 +4,8 @@ target_link_libraries(store_chaincode PRIVATE grapevine_runtime)
 add_test(NAME peer COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/peer_test.sh $<TARGET_FILE:grapevine> $<TARGET_FILE:store_chaincode>)
 set_tests_properties(peer PROPERTIES LABELS loopback TIMEOUT 600 COST 10)
 foreach(program app_test all_tests)  # Their development networks run this chaincode.
-  if(TARGET ${program})
+  if(TARGET app_test AND TARGET ${program})
     add_dependencies(${program} store_chaincode)
   endif()
 endforeach()
-grapevine_extended(peer)  # It packages Go chaincodes.
+grapevine_extended(peer TARGETS store_chaincode)  # It packages Go chaincodes.

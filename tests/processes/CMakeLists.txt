@@ -33,7 +33,7 @@ if(GRAPEVINE_JOIN_ROOMS AND MOLD)  # The other builds check the order of the lib
   set_tests_properties(install PROPERTIES ENVIRONMENT LDFLAGS=-fuse-ld=mold)
 endif()
 set_tests_properties(first_process strict_token off_chain PROPERTIES SKIP_RETURN_CODE 77)
-grapevine_extended(install package off_chain image strict_token)
+grapevine_extended(install package off_chain image files take_over strict_token TARGETS strict_token)
 
 add_test(NAME monitoring COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.sh ${PROJECT_SOURCE_DIR})
 set_tests_properties(monitoring PROPERTIES LABELS static SKIP_RETURN_CODE 77)
