@@ -6,12 +6,15 @@ option(GRAPEVINE_BUILD_TESTS "Build the test suite" ${PROJECT_IS_TOP_LEVEL})
 option(GRAPEVINE_BUILD_BENCH "Build the benchmarks" OFF)
 option(GRAPEVINE_BUILD_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(GRAPEVINE_STATIC_LIBRARIES "Link the large libraries of which little is used statically, for a small image" OFF)
-option(GRAPEVINE_JOIN_ROOMS "Compile several rooms in one unit: half the work, but layers are not checked" OFF)
+option(GRAPEVINE_JOIN_LIBRARIES "Compile several libraries in one unit: half the work, but layers are not checked" OFF)
 option(GRAPEVINE_JOIN_TESTS "Compile the tests in a few units of one program, all_tests" OFF)
 option(GRAPEVINE_PRECOMPILE "Precompile common headers in the preset separate (clang only)" OFF)
 option(GRAPEVINE_EXTENDED_TESTS "Also build and run the slow tests, and those that need a browser, PostgreSQL, SoftHSM, Go or npm" OFF)
 set(GRAPEVINE_TEST_FOLDERS "" CACHE STRING "The folders of tests/ whose GoogleTest cases are built; empty means all")
 set(GRAPEVINE_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
+if(GRAPEVINE_JOIN_ROOMS)  # Earlier releases had this name for the option.
+  set(GRAPEVINE_JOIN_LIBRARIES ON)
+endif()
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 set(CMAKE_CXX_STANDARD 23)
@@ -32,7 +35,7 @@ include(GrapevineComponent)
 include(GrapevineInstall)
 include(GrapevineJoin)
 
-# The rooms of the house, each linking only what stands above it (ARCHITECTURE.md, "Libraries").
+# The libraries and the program (ARCHITECTURE.md).
 add_subdirectory(src)
 
 # Where tests and benchmarks find their data.

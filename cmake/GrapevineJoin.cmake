@@ -16,13 +16,13 @@ function(grapevine_unit target name)
   set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
 endfunction()
 
-# grapevine_join(NAME ROOM...): moves the sources of these rooms into one unit of grapevine_base, which every program
-# links. The rooms keep their targets, with empty libraries, so that programs are linked as in any other build.
+# grapevine_join(NAME LIBRARY...): moves the sources of these libraries into one unit of grapevine_base, which every program
+# links. The libraries keep their targets, with empty archives, so that programs are linked as in any other build.
 function(grapevine_join name)
   set(joined "")
-  foreach(room ${ARGN})
-    set(library grapevine_${room})
-    grapevine_sources(${room} sources)
+  foreach(component ${ARGN})
+    set(library grapevine_${component})
+    grapevine_sources(${component} sources)
     list(APPEND joined ${sources})
     get_target_property(generated ${library} SOURCES)
     list(REMOVE_ITEM generated ${sources})

@@ -1,5 +1,5 @@
-# C++ for Fabric's messages from our own .proto files, kept inside the wire room: `#include "gossip/message.pb.h"`
-# is for the rooms that link grapevine_wire.
+# C++ for Fabric's messages from our own .proto files, kept inside the wire library: `#include "gossip/message.pb.h"`
+# is for the libraries that link grapevine_wire.
 set(proto_root ${PROJECT_SOURCE_DIR}/src/wire/proto)
 set(proto_out ${PROJECT_BINARY_DIR}/proto)
 file(GLOB_RECURSE proto_files CONFIGURE_DEPENDS RELATIVE ${proto_root} ${proto_root}/*.proto)
@@ -26,9 +26,9 @@ add_custom_target(grapevine_proto DEPENDS ${proto_headers})  # for tools that re
 file(CONFIGURE OUTPUT ${proto_out}/messages.cc CONTENT "${proto_unit}" @ONLY)
 target_sources(grapevine_wire PRIVATE ${proto_out}/messages.cc ${proto_generated})
 set_source_files_properties(${proto_generated} PROPERTIES HEADER_FILE_ONLY ON)
-# More than -O1 makes them no faster; in joined rooms the time to compile counts more.
+# More than -O1 makes them no faster; in joined libraries the time to compile counts more.
 set(proto_optimisation -O1)
-if(GRAPEVINE_JOIN_ROOMS)
+if(GRAPEVINE_JOIN_LIBRARIES)
   set(proto_optimisation -O0)
 endif()
 set_source_files_properties(${proto_out}/messages.cc PROPERTIES COMPILE_OPTIONS "-w;${proto_optimisation}" SKIP_UNITY_BUILD_INCLUSION ON)

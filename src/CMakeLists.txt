@@ -1,4 +1,4 @@
-# The rooms (ARCHITECTURE.md) and which ones each may use.
+# The libraries (ARCHITECTURE.md) and which ones each may use.
 grapevine_component(base LIBRARIES fmt::fmt PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
 grapevine_component(view DEPENDS base PRIVATE_LIBRARIES nlohmann_json::nlohmann_json)
 include(${PROJECT_SOURCE_DIR}/cmake/GrapevinePage.cmake)
@@ -70,7 +70,7 @@ if(PROJECT_IS_TOP_LEVEL)
     target_link_libraries(grapevine PRIVATE ${JEMALLOC_LIBRARY})
   endif()
   target_link_options(grapevine PRIVATE -Wl,-z,relro,-z,now)
-  if(GRAPEVINE_JOIN_ROOMS)
+  if(GRAPEVINE_JOIN_LIBRARIES)
     grapevine_join(gossip base wire crypto msp comm gossip membership channel ledger statetransfer election delivery
                    config simulation)
     grapevine_join(app ca ordering view testnet scenario client host project dev app)

@@ -1,10 +1,10 @@
 # The parts of the simulated world that only tests and benchmarks use: ready-made networks, models of Fabric's peers and
-# transcripts. Their headers are "simulation/NAME.h". No room can include them; other projects get them with
+# transcripts. Their headers are "simulation/NAME.h". No library can include them; other projects get them with
 # Grapevine::simulation.
 file(GLOB sources CONFIGURE_DEPENDS simulation/*.cc)
 add_library(grapevine_testing STATIC ${sources})
 add_library(Grapevine::testing ALIAS grapevine_testing)
-set(include_root ${PROJECT_BINARY_DIR}/include/testing-room)
+set(include_root ${PROJECT_BINARY_DIR}/include/testing-library)
 file(MAKE_DIRECTORY ${include_root})
 file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/simulation ${include_root}/simulation SYMBOLIC)
 target_include_directories(grapevine_testing PUBLIC $<BUILD_INTERFACE:${include_root}>)

@@ -1,7 +1,7 @@
 # The tests of each folder, and what they need. tests/support is shared by all of them.
 find_package(GTest REQUIRED)
 
-# Tests spend their time in the rooms, so their own code is compiled in the quickest way (docs/internals.md).
+# Tests spend their time in the libraries, so their own code is compiled in the quickest way (docs/internals.md).
 add_compile_options(-O0)
 if(GRAPEVINE_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # These checks of every member access take most of the time that sanitizers add to compiling. The libraries keep them.
@@ -40,7 +40,7 @@ if(TARGET crypto_test)
 endif()
 if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that a sanitizer could watch.
   set(crypto_library grapevine_crypto)
-  if(GRAPEVINE_JOIN_ROOMS)  # The joined library would take minutes to disassemble.
+  if(GRAPEVINE_JOIN_LIBRARIES)  # The joined library would take minutes to disassemble.
     set(crypto_library crypto_alone)
     file(GLOB crypto_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/crypto/*.cc)
     add_library(crypto_alone STATIC ${crypto_sources})
@@ -120,7 +120,7 @@ if(TARGET ca_test)
   set_tests_properties(ca_answers PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION ": 129 as recorded, 0 without Fabric's flaw, 0 different")
   grapevine_extended(ca_answers)
 endif()
-if(GRAPEVINE_JOIN_ROOMS AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata)  # These are slow without optimisation; `optimised` tries all seeds.
+if(GRAPEVINE_JOIN_LIBRARIES AND NOT GRAPEVINE_SANITIZE AND TEST scenario-1 AND TEST privatedata)  # These are slow without optimisation; `optimised` tries all seeds.
   set_property(TEST scenario-1 scenario-2 privatedata APPEND PROPERTY ENVIRONMENT GRAPEVINE_MAX_SEEDS=20)
 endif()
 if(GRAPEVINE_JOIN_TESTS)
