@@ -41,7 +41,7 @@ add_subdirectory(src)
 # Where tests and benchmarks find their data.
 if(GRAPEVINE_BUILD_TESTS OR GRAPEVINE_BUILD_BENCH)
   add_library(grapevine_paths STATIC tests/support/paths.cc)
-  target_include_directories(grapevine_paths PUBLIC tests)
+  target_include_directories(grapevine_paths PUBLIC ${GRAPEVINE_TEST_ROOTS})
   target_compile_definitions(grapevine_paths PRIVATE GRAPEVINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
     GRAPEVINE_BUILD_DIR="${PROJECT_BINARY_DIR}")
 endif()

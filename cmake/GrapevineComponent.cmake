@@ -1,24 +1,45 @@
-# grapevine_sources(NAME VARIABLE): the sources of a component: its folder, its subfolders and its adapters.
+# The libraries of src, and their tests, lie in one folder for each group (ARCHITECTURE.md). An include does not name the
+# group, so each of these folders is a root for includes.
+set(GRAPEVINE_GROUPS common chain gossip execution peer simulator tools)
+list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE GRAPEVINE_SOURCE_ROOTS)
+list(APPEND GRAPEVINE_SOURCE_ROOTS ${PROJECT_SOURCE_DIR}/src/compat)
+list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/tests/ OUTPUT_VARIABLE GRAPEVINE_TEST_ROOTS)
+list(APPEND GRAPEVINE_TEST_ROOTS ${PROJECT_SOURCE_DIR}/tests)
+
+# grapevine_locate(VARIABLE NAME ROOT...): the path of a file or folder, below the first of the roots that has it.
+function(grapevine_locate variable name)
+  foreach(root ${ARGN})
+    if(EXISTS ${root}/${name})
+      set(${variable} ${root}/${name} PARENT_SCOPE)
+      return()
+    endif()
+  endforeach()
+  message(FATAL_ERROR "${name} is in none of these folders: ${ARGN}")
+endfunction()
+
+# grapevine_sources(NAME VARIABLE): the sources of a component: its adapters, its folder and its subfolders.
 function(grapevine_sources name variable)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc
-       ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name}/*.cc)
+  grapevine_locate(folder ${name} ${GRAPEVINE_SOURCE_ROOTS})
+  file(GLOB_RECURSE adapters CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/compat/${name}/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/app/main/[^/]+$")
-  set(${variable} ${sources} PARENT_SCOPE)
+  set(${variable} ${adapters} ${sources} PARENT_SCOPE)
 endfunction()
 
 # grapevine_component(NAME DEPENDS ... LIBRARIES ... PRIVATE_LIBRARIES ...)
 #
-# One folder below src/ = one static library grapevine_NAME. DEPENDS names other components: a component can only
+# One folder src/GROUP/NAME = one static library grapevine_NAME. DEPENDS names other components: a component can only
 # include what it links, so an include that the architecture forbids does not build.
 # Programs link it as Grapevine::NAME, whether they contain this project or find it installed.
-# The public include root is generated per component: build/include/NAME -> src/NAME.
+# The public include root is generated per component: build/include/NAME-library/NAME -> src/GROUP/NAME.
 # The adapters in src/compat/NAME are part of the library, and their headers are included as "NAME/header.h".
 function(grapevine_component name)
   cmake_parse_arguments(ARG "" "" "DEPENDS;LIBRARIES;PRIVATE_LIBRARIES" ${ARGN})
   grapevine_sources(${name} sources)
   set(include_root ${PROJECT_BINARY_DIR}/include/${name}-library)
   file(MAKE_DIRECTORY ${include_root})
-  file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${name} ${include_root}/${name} SYMBOLIC)
+  grapevine_locate(folder ${name} ${GRAPEVINE_SOURCE_ROOTS})
+  file(CREATE_LINK ${folder} ${include_root}/${name} SYMBOLIC)
 
   set(kind PUBLIC)
   if(sources OR name STREQUAL "wire")

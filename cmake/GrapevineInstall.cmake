@@ -19,11 +19,9 @@ endfunction()
 
 # grapevine_install_headers(SHORT_NAMES): installs the listed headers, and their short names from that folder.
 function(grapevine_install_headers short_names)
-  set(roots ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/src/compat ${PROJECT_SOURCE_DIR}/testing ${short_names})
   string(REPLACE " " ";" headers "${GRAPEVINE_LISTED_HEADERS}")
   foreach(header ${headers})
-    unset(source)
-    find_file(source ${header} PATHS ${roots} NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH NO_CACHE REQUIRED)
+    grapevine_locate(source ${header} ${GRAPEVINE_SOURCE_ROOTS} ${PROJECT_SOURCE_DIR}/testing ${short_names})
     get_filename_component(folder ${header} DIRECTORY)
     install(FILES ${source} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/grapevine/${folder} COMPONENT development)
   endforeach()

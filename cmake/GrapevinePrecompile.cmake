@@ -13,6 +13,8 @@ function(grapevine_precompile)
     endforeach()
   endforeach()
 
+  list(JOIN GRAPEVINE_GROUPS "|" groups)
+  list(TRANSFORM GRAPEVINE_SOURCE_ROOTS PREPEND -I OUTPUT_VARIABLE include_flags)
   string(TOUPPER ${CMAKE_BUILD_TYPE} type)
   separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
   foreach(header ${ARGN})
@@ -21,15 +23,17 @@ function(grapevine_precompile)
     # The header is not compiled directly, because "#pragma once" has no effect in a main file.
     file(CONFIGURE OUTPUT ${output}.h CONTENT "#include \"${header}\"\n")
     add_custom_command(OUTPUT ${output} DEPFILE ${output}.d DEPENDS grapevine_proto VERBATIM
-      COMMAND ${CMAKE_CXX_COMPILER} ${flags} -std=c++23 -I${CMAKE_CURRENT_SOURCE_DIR} -I${CMAKE_CURRENT_SOURCE_DIR}/compat
+      COMMAND ${CMAKE_CXX_COMPILER} ${flags} -std=c++23 ${include_flags}
               -isystem ${PROJECT_BINARY_DIR}/proto -fpch-instantiate-templates -MD -MF ${output}.d
               -x c++-header ${output}.h -o ${output})
-    set(waiting ${header})
+    grapevine_locate(path ${header} ${GRAPEVINE_SOURCE_ROOTS})
+    file(RELATIVE_PATH waiting ${CMAKE_CURRENT_SOURCE_DIR} ${path})
     while(waiting)
       list(POP_BACK waiting file)
       if(NOT is_assigned_${file})
         set(is_assigned_${file} ON)
-        list(APPEND waiting ${users_of_${file}})
+        string(REGEX REPLACE "^(${groups})/(.*)" "\\2" included ${file})
+        list(APPEND waiting ${users_of_${included}})
         set_property(SOURCE ${file} APPEND PROPERTY COMPILE_OPTIONS -include-pch ${output})
         set_property(SOURCE ${file} APPEND PROPERTY OBJECT_DEPENDS ${output})
       endif()

@@ -28,8 +28,8 @@ endfunction()
 
 # grapevine_test(NAME DEPENDS ... SOURCES ... LIBRARIES ... LABELS ... SHARDS N EXTENDED FILTER BASIC FILTER THREADED FILE)
 #
-# Makes the program NAME_test of tests/NAME/*.cc, and the test NAME, or N tests NAME-1 ... that run side by side. SOURCES
-# are files of other folders. With GRAPEVINE_JOIN_TESTS, ctest runs all_tests, and NAME_test is built only on request.
+# Makes the program NAME_test of tests/GROUP/NAME/*.cc, and the test NAME, or N tests NAME-1 ... that run side by side. SOURCES
+# are files of other folders, without the group. With GRAPEVINE_JOIN_TESTS, ctest runs all_tests, and NAME_test is built only on request.
 # The cases that match EXTENDED form the extended test NAME-extended. Those that match BASIC form the basic test NAME-basic,
 # and all others are extended. FILE is the folder's only test with threads.
 # A folder that matches GRAPEVINE_EXTENDED_FOLDERS is extended as a whole, and is not compiled for the basic tests.
@@ -42,13 +42,17 @@ function(grapevine_test name)
   if(GRAPEVINE_SANITIZE STREQUAL "thread" AND NOT "loopback" IN_LIST ARG_LABELS)
     return()
   endif()
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cc)
+  grapevine_locate(folder ${name} ${GRAPEVINE_TEST_ROOTS})
+  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/golden_folder.cc$")
   if(GRAPEVINE_SANITIZE STREQUAL "thread" AND ARG_THREADED)
     list(FILTER sources EXCLUDE REGEX "_test.cc$")
     list(APPEND ARG_SOURCES ${name}/${ARG_THREADED})
   endif()
-  list(TRANSFORM ARG_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  foreach(source ${ARG_SOURCES})
+    grapevine_locate(path ${source} ${GRAPEVINE_TEST_ROOTS})
+    list(APPEND sources ${path})
+  endforeach()
   list(TRANSFORM ARG_DEPENDS REPLACE "^simulation$" testing)  # which brings simulation along
   list(TRANSFORM ARG_DEPENDS PREPEND grapevine_)
   if(GRAPEVINE_JOIN_TESTS)  # Folders that are left out count too, so that adding them changes no other unit's flags.
@@ -57,12 +61,12 @@ function(grapevine_test name)
   if(NOT GRAPEVINE_EXTENDED_TESTS AND name MATCHES "^(${GRAPEVINE_EXTENDED_FOLDERS})$")
     return()
   endif()
-  add_executable(${name}_test ${sources} ${ARG_SOURCES})
+  add_executable(${name}_test ${sources})
   target_link_libraries(${name}_test PRIVATE ${ARG_DEPENDS} grapevine_test_support ${ARG_LIBRARIES})
   set(command ${name}_test --gtest_brief=1)
   if(GRAPEVINE_JOIN_TESTS)
     set_target_properties(${name}_test PROPERTIES EXCLUDE_FROM_ALL ON)
-    set_property(DIRECTORY APPEND PROPERTY GRAPEVINE_TEST_SOURCES ${sources} ${ARG_SOURCES})
+    set_property(DIRECTORY APPEND PROPERTY GRAPEVINE_TEST_SOURCES ${sources})
     set(command all_tests --folder=${name} --gtest_brief=1)
   endif()
   if(ARG_EXTENDED)

@@ -43,13 +43,13 @@ if [ "${1:-}" = --changed ]; then
   base=${BASE:-$(default_base)}
   changed=$(git diff --name-only --diff-filter=d "$base")
   mapfile -t files <<<"$changed"
-  while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M -l0 --diff-filter=R "$base")
+  while IFS=$'\t' read -r _ former now; do former_name[$now]=$former; done < <(git diff --name-status -M20% -l0 --diff-filter=R "$base")
   say "${#files[@]} files have changed since $base"
 elif [ $# -eq 0 ]; then
   mapfile -t files < <(git ls-files)
 fi
 if [ $# -eq 0 ] || [ -n "$base" ]; then
-  added=$(git diff --name-only -M --diff-filter=A "$(available "$first_linted")")
+  added=$(git diff --name-only -M -l0 --diff-filter=A "$(available "$first_linted")")
   mapfile -t scripts < <(printf '%s\n' "$added" .ci/run scripts/{common,test,lint}.sh src/dev/builder.sh)
 fi
 
@@ -87,11 +87,17 @@ mapfile -t files < <(printf '%s\n' "${files[@]}" | check '\.(cc|h)$' printf '%s\
 build lint -- grapevine_proto  # the compiler's commands as clang understands them, and the generated headers
 # These are the settings of malloc that the build gives the compiler.
 export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=60000:glibc.malloc.top_pad=0x4000000
+source_includes=(src/*/ testing)
+include_name() { # include_name HEADER: its path without the top folder, and without the group if it is in one
+  local name=${1#*/}
+  if [[ $1 != tests/compat/* && -d src/${name%%/*} ]]; then name=${name#*/}; fi
+  echo "$name"
+}
 compile=(xargs -r -d '\n' -P "$(nproc)" -n 1 scripts/remembered.sh clang++-19 -std=c++23 -fsyntax-only -Wno-pragma-once-outside-header
-  -Isrc -Isrc/compat -Itesting -isystem build/lint/proto)
+  "${source_includes[@]/#/-I}" -isystem build/lint/proto)
 for file in "${files[@]}"; do
   [[ $file == @(src|testing)/*.h && $file != *_impl.h ]] || continue  # those come with the headers that they implement
-  [ -z "$base" ] || grep -qE "^${file##@(src/compat|src|testing)/}( |$)" cmake/installed_headers.txt || continue
+  [ -z "$base" ] || grep -qE "^$(include_name "$file")( |$)" cmake/installed_headers.txt || continue
   if has_new_code "$file"; then printf '%s\n' "$file"; fi
 done | "${compile[@]}" -x c++
 # No test builds the benchmarks. clang-tidy compiles those that have new code.
@@ -107,7 +113,7 @@ units=()
 for file in "${files[@]}"; do
   has_new_code "$file" || continue
   if [[ $file == *.h ]]; then # A header is checked through its own source, or through another that includes it.
-    header=${file##@(src/compat|src|testing|tests)/} file=${file%.h}.cc
+    header=$(include_name "$file") file=${file%.h}.cc
     [ -f "$file" ] || file=$(git grep -lF "#include \"$header\"" -- '*.cc' | sed -n 1p) || continue
   fi
   if unit=$(grep -lF "\"$file\"" "${joined[@]}"); then

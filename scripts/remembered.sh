@@ -5,8 +5,10 @@
 set -euo pipefail
 file=${!#}
 memory=${XDG_CACHE_HOME:-$HOME/.cache}/grapevine/lint
+groups=(src/*/)
+roots=(. "${groups[@]}" "${groups[@]/#src/tests}" tests testing bench)
 # A unit of a unity build only names its sources, by paths that differ from checkout to checkout.
-mapfile -t inputs < <(clang++-19 -std=c++23 -M -MG -w -I. -Isrc -Isrc/compat -Itests -Itesting -Ibench -isystem build/lint/proto -x c++ "$file" |
+mapfile -t inputs < <(clang++-19 -std=c++23 -M -MG -w "${roots[@]/#/-I}" -isystem build/lint/proto -x c++ "$file" |
   sed -E '1s/^[^:]*://; s/ \\$//; s/([^\\]) +/\1\n/g; s/\\ / /g' | sed -E 's/^ +//; /^$/d; /_cxx\.cxx$/d')
 [ ${#inputs[@]} -gt 0 ] || exec "$@"
 key=$({ echo "$@" && "$1" --version | grep version && cat .clang-tidy cmake/GrapevineDevelopment.cmake "${inputs[@]}"; } 2>/dev/null | sha256sum) ||

@@ -37,7 +37,7 @@ def copy_headers(root: Path, folder: Path) -> None:
         if not line or line.startswith("#"):
             continue
         name, *short_names = line.split()
-        sources = [root / base / name for base in HEADER_ROOTS if (root / base / name).exists()]
+        sources = [path for base in HEADER_ROOTS for path in root.glob(f"{base}/{name}")]
         if len(sources) != 1:
             raise SystemExit(f"error: {HEADER_LIST} lists {name}, which exists {len(sources)} times instead of once")
         (folder / name).parent.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-// Whole development networks in this process, with the chaincode of tests/peer.
+// Whole development networks in this process, with the chaincode of tests/peer_command.
 #include "dev/dev_network.h"
 
 #include <gmock/gmock.h>

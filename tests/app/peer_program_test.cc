@@ -1,4 +1,4 @@
-// What tests/peer cannot compare with Fabric's `peer`: where this one differs, and odd values.
+// What tests/peer_command cannot compare with Fabric's `peer`: where this one differs, and odd values.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

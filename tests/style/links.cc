@@ -85,7 +85,11 @@ Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, cons
   static const std::regex kPath(R"(`(([\w-]+)/[\w./-]*[\w-])[/ `])");
   static const std::regex kSource(R"(.*\.(h|cc))");
   const std::string beside = std::filesystem::path(path).remove_filename().string();
-  const std::vector<std::string> roots = {"", "src/", std::string(kAdapters), "testing/", beside};
+  std::set<std::string> roots = {"", "testing/", beside};
+  for (auto page = pages.lower_bound("src/"); page != pages.end() && page->first.starts_with("src/"); ++page) {
+    roots.insert(
+        page->first.substr(0, page->first.find('/', 4) + 1));  // This is a group's folder, or that of adapters.
+  }
   Findings findings;
   ForEachLine(markdown, [&](std::string_view line, int number) {
     using Matches = std::regex_iterator<std::string_view::const_iterator>;

@@ -62,7 +62,7 @@ std::string Report(Findings (*check)(std::string_view, std::string_view), std::s
   for (const SourceFile& file : AllSources()) {
     // The rules for src/simulation hold for testing/simulation, too.
     const bool is_testing = file.path.starts_with("testing/");
-    const std::string path = is_testing ? "src" + file.path.substr(file.path.find('/')) : file.path;
+    const std::string path = is_testing ? "src/simulator" + file.path.substr(file.path.find('/')) : file.path;
     if (!path.starts_with(below) || (below == "src/" && path.ends_with(".js"))) continue;
     for (const std::string& finding : check(path, file.text)) report += finding + "\n";
   }

@@ -1,4 +1,4 @@
-// main() of every test program. `--folder=NAME` runs only the tests of tests/NAME.
+// main() of every test program. `--folder=NAME` runs only the tests in the folder of that name, in any group.
 #include <gtest/gtest.h>
 #include <openssl/crypto.h>
 
