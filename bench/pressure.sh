@@ -11,7 +11,7 @@ set -uo pipefail
 GRAPEVINE=$(realpath "$1") FABRIC=$(realpath "${FABRIC_BIN:?}")
 shift
 [ $# -gt 0 ] || set -- disk quota flood neighbour large memory
-ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
+INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
 WORK=$(mktemp -d)
 export FABRIC_BIN=$WORK/bin FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1
 export FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static LOGSPEC=warn
@@ -19,14 +19,14 @@ mkdir "$FABRIC_BIN"
 ln -s "$FABRIC"/* "$FABRIC_BIN"
 ln -sf "$FABRIC/workcc" "$FABRIC_BIN/labcc"
 # shellcheck source=tests/interop/network/common.sh
-. "$ROOM/network/common.sh"
+. "$INTEROP/network/common.sh"
 # shellcheck source=tests/interop/checks.sh
-. "$ROOM/checks.sh"
+. "$INTEROP/checks.sh"
 # shellcheck source=tests/interop/control_groups.sh
-. "$ROOM/control_groups.sh"
+. "$INTEROP/control_groups.sh"
 finish() {
   local status=$?
-  "$ROOM/network/down.sh" > /dev/null
+  "$INTEROP/network/down.sh" > /dev/null
   remove_groups
   if [ $status = 0 ] && [ -z "${KEEP:-}" ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
 }
@@ -40,7 +40,7 @@ calls() { FABRIC_LOGGING_SPEC=warn "$FABRIC/workload" -peer "127.0.0.1:$(port_of
 commits() { calls -submit -n 1 | grep -q 'VALID:1'; }
 await_commit() { until_true 180 commits > /dev/null || fail "$kind: the network commits nothing"; }
 cut_blocks() { # cut_blocks TRANSACTIONS
-  "$ROOM/network/config-update.sh" orderer \
+  "$INTEROP/network/config-update.sh" orderer \
     ".channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = $1 | .BatchTimeout.value.timeout = \"100ms\")" \
     > "$WORK/update.log" 2>&1 || fail "the configuration update has failed"
 }

@@ -12,16 +12,16 @@ GRAPEVINE=$(realpath "$1") PRIVATE=${PRIVATE_KEYS:-}
 MAKER=${TAKE_OVER_BENCH:-$(dirname "$GRAPEVINE")/../bench/take_over_bench}
 shift
 [ $# -gt 0 ] || set -- 100000 1000000
-ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
+INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1 FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static
 # shellcheck source=tests/interop/network/common.sh
-. "$ROOM/network/common.sh"
+. "$INTEROP/network/common.sh"
 # shellcheck source=tests/interop/checks.sh
-. "$ROOM/checks.sh"
+. "$INTEROP/checks.sh"
 finish() {
   local status=$?
-  "$ROOM/network/down.sh" > /dev/null
+  "$INTEROP/network/down.sh" > /dev/null
   if [ $status = 0 ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
 }
 trap finish EXIT
@@ -56,7 +56,7 @@ commit() { # commit TRANSACTIONS: sets $newest to a key of the last one
     turn_of_fabric
     return
   fi
-  local prefix load=("$ROOM/network/invoke.sh") flags=(-peers "127.0.0.1:$(port_of $peer)" -coll colorg1 -keys "$PRIVATE" -limit 2h)
+  local prefix load=("$INTEROP/network/invoke.sh") flags=(-peers "127.0.0.1:$(port_of $peer)" -coll colorg1 -keys "$PRIVATE" -limit 2h)
   prefix=k$(now)
   "${load[@]}" $(($1 - 1)) "${flags[@]}" -prefix "$prefix" >> "$LOGS/load.log" 2>&1 || fail "the load failed"
   "${load[@]}" 1 "${flags[@]}" -prefix "$prefix-last" >> "$LOGS/load.log" 2>&1 || fail "the load failed"

@@ -14,7 +14,7 @@ set -uo pipefail
 GRAPEVINE=$(realpath "$1") FABRIC=$(realpath "${FABRIC_BIN:?}")
 shift
 [ $# -gt 0 ] || set -- 100000 1000000
-ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
+INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../tests/interop" && pwd)
 WORK=$(mktemp -d)
 export FABRIC_BIN=$WORK/bin FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=1
 export FABRIC_NET_PEERS="peer0.org1 peer0.org2" LEADER=static LOGSPEC=warn
@@ -22,12 +22,12 @@ mkdir "$FABRIC_BIN"
 ln -s "$FABRIC"/* "$FABRIC_BIN"
 ln -sf "$FABRIC/workcc" "$FABRIC_BIN/labcc"
 # shellcheck source=tests/interop/network/common.sh
-. "$ROOM/network/common.sh"
+. "$INTEROP/network/common.sh"
 # shellcheck source=tests/interop/checks.sh
-. "$ROOM/checks.sh"
+. "$INTEROP/checks.sh"
 finish() {
   local status=$?
-  "$ROOM/network/down.sh" > /dev/null
+  "$INTEROP/network/down.sh" > /dev/null
   if [ $status = 0 ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
 }
 trap finish EXIT
@@ -182,11 +182,11 @@ for kind in ${PEER_KINDS:-fabric grapevine indexed}; do
   unset CORE_LEDGER_STATE_STATEDATABASE CC_META_INF
   [ "$kind" != indexed ] || export CORE_LEDGER_STATE_STATEDATABASE=CouchDB CC_META_INF=$WORK/META-INF
   fresh_network || exit 1
-  "$ROOM/network/config-update.sh" orderer \
+  "$INTEROP/network/config-update.sh" orderer \
     '.channel_group.groups.Orderer.values |= (.BatchSize.value.max_message_count = 100 | .BatchTimeout.value.timeout = "100ms")' > "$WORK/update.log" 2>&1 ||
     fail "the configuration update has failed"
   if [ "${ROWS:-}" = aged ]; then
-    "$ROOM/network/config-update.sh" org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}' > "$WORK/update.log" 2>&1 ||
+    "$INTEROP/network/config-update.sh" org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {V2_5: {}}' > "$WORK/update.log" 2>&1 ||
       fail "purges cannot be enabled"
   fi
   until_true 120 commits > /dev/null || fail "the network commits nothing"

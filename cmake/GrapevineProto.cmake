@@ -1,6 +1,6 @@
 # C++ for Fabric's messages from our own .proto files, kept inside the wire library: `#include "gossip/message.pb.h"`
 # is for the libraries that link grapevine_wire.
-set(proto_root ${PROJECT_SOURCE_DIR}/src/wire/proto)
+set(proto_root ${PROJECT_SOURCE_DIR}/src/common/wire/proto)
 set(proto_out ${PROJECT_BINARY_DIR}/proto)
 file(GLOB_RECURSE proto_files CONFIGURE_DEPENDS RELATIVE ${proto_root} ${proto_root}/*.proto)
 set(proto_generated)

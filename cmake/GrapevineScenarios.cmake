@@ -1,6 +1,6 @@
-# Puts src/scenario/library/*.yaml into the program: scenario/library.h. Without generated sources in the tree, and anew
+# Puts src/simulator/scenario/library/*.yaml into the program: scenario/library.h. Without generated sources in the tree, and anew
 # whenever one of the files changes.
-set(scenario_folder ${PROJECT_SOURCE_DIR}/src/scenario/library)
+set(scenario_folder ${PROJECT_SOURCE_DIR}/src/simulator/scenario/library)
 file(GLOB scenario_files CONFIGURE_DEPENDS ${scenario_folder}/*.yaml)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scenario_files})
 set(SCENARIOS "")

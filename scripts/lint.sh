@@ -50,7 +50,7 @@ elif [ $# -eq 0 ]; then
 fi
 if [ $# -eq 0 ] || [ -n "$base" ]; then
   added=$(git diff --name-only -M -l0 --diff-filter=A "$(available "$first_linted")")
-  mapfile -t scripts < <(printf '%s\n' "$added" .ci/run scripts/{common,test,lint}.sh src/dev/builder.sh)
+  mapfile -t scripts < <(printf '%s\n' "$added" .ci/run scripts/{common,test,lint}.sh src/tools/dev/builder.sh)
 fi
 
 # check PATTERN COMMAND...: runs the command with those lines of standard input that match, if there are any.

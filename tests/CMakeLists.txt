@@ -42,7 +42,7 @@ if(TARGET crypto_test AND NOT GRAPEVINE_SANITIZE)  # This test runs no code that
   set(crypto_library grapevine_crypto)
   if(GRAPEVINE_JOIN_LIBRARIES)  # The joined library would take minutes to disassemble.
     set(crypto_library crypto_alone)
-    file(GLOB crypto_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/crypto/*.cc)
+    file(GLOB crypto_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/common/crypto/*.cc)
     add_library(crypto_alone STATIC ${crypto_sources})
     target_link_libraries(crypto_alone PRIVATE grapevine_crypto)
     grapevine_extended(TARGETS crypto_alone)

@@ -12,7 +12,7 @@
 // A line holds the virtual time in milliseconds since the transcript began, then a message as it leaves its sender, or
 // what a node has decided: its log lines, what it refuses, and the blocks of its chain. Nodes go by the names of their
 // hosts, nonces are numbered as they appear, and wall clocks are milliseconds since the beginning: the same seed gives
-// the same text on every machine. tests/transcripts/README.md explains the notation.
+// the same text on every machine. tests/gossip/transcripts/README.md explains the notation.
 #pragma once
 
 #include <cstddef>

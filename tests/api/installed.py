@@ -11,7 +11,7 @@ from facts import PACKAGE, Fact
 COMPILER = "clang++-19"
 HEADER_LIST = "cmake/installed_headers.txt"
 # cmake/GrapevineInstall.cmake looks for a listed header in the same folders.
-HEADER_ROOTS = ("src", "src/compat", "testing")
+HEADER_ROOTS = ("src", "src/*", "testing")
 INTERNAL = re.compile(r"Internal(\s|//)+to(\s|//)+the(\s|//)+(library|room|model)|\. Internal\.")
 
 
@@ -45,14 +45,14 @@ def copy_headers(root: Path, folder: Path) -> None:
         for short_name in short_names:
             (folder / short_name).parent.mkdir(parents=True, exist_ok=True)
             (folder / short_name).write_text(f'#include "{name}"\n')
-    protos = root / "src/wire/proto"
+    protos = root / "src/common/wire/proto"
     if protos.exists():
         run("protoc", f"--cpp_out={folder}", f"-I{protos}", *protos.rglob("*.proto"))
 
 
 def message_facts(root: Path) -> Iterator[Fact]:
     """Lists the messages' fields and enumerators, from which protobuf derives their C++ names."""
-    protos = root / "src/wire/proto"
+    protos = root / "src/common/wire/proto"
     for path in sorted(protos.rglob("*.proto")):
         header = str(path.relative_to(protos).with_suffix(".pb.h"))
         scopes: list[str] = []

@@ -4,8 +4,8 @@ set -euo pipefail
 work=$(realpath "$(mktemp -d)")
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/builder/bin" "$work/tools"
-for program in compile build run; do install "$1/src/dev/builder.sh" "$work/builder/bin/$program"; done
-cp "$1/src/dev/sources/node_build.cjs" "$work/builder"
+for program in compile build run; do install "$1/src/tools/dev/builder.sh" "$work/builder/bin/$program"; done
+cp "$1/src/tools/dev/sources/node_build.cjs" "$work/builder"
 cd "$work"
 export GOPROXY=off GOTOOLCHAIN=local npm_config_offline=true PATH=$work/tools:$PATH
 echo '{"peer_address": "127.0.0.1:1"}' >chaincode.json

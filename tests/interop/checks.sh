@@ -29,7 +29,7 @@ both() { # both COMMAND... -- COMMAND... : evidence of both, the first failure c
 install_clients() { # install_clients ITEM: the official client libraries, from npm, to $WORK/clients
   if ! have_cc || ! command -v npm > /dev/null; then row "$1" "" "not checked" "needs chaincode and npm"; return 1; fi
   [ ! -d "$WORK/clients" ] || return 0
-  cp -r "$ROOM/clients" "$WORK/clients"
+  cp -r "$INTEROP/clients" "$WORK/clients"
   (cd "$WORK/clients" && npm ci --omit=optional --silent) > "$LOGS/npm.log" 2>&1 ||
     { row "$1" "" "not checked" "npm: $(tail -n 1 "$LOGS/npm.log")"; rm -r "$WORK/clients"; return 1; }
 }
@@ -38,8 +38,8 @@ install_clients() { # install_clients ITEM: the official client libraries, from 
 
 fresh_network() { # with new certificates; logs of an earlier one stay, in logs.N
   [ ! -d "$LOGS" ] || mv "$LOGS" "$LOGS.$(ls -d "$LOGS"* | wc -l)"
-  "$ROOM/network/down.sh" --clean-all > /dev/null
-  "$ROOM/network/up.sh" --fresh > "$WORK/up.log" 2>&1 || { cat "$WORK/up.log" >&2; echo up >> "$WORK/failed"; return 1; }
+  "$INTEROP/network/down.sh" --clean-all > /dev/null
+  "$INTEROP/network/up.sh" --fresh > "$WORK/up.log" 2>&1 || { cat "$WORK/up.log" >&2; echo up >> "$WORK/failed"; return 1; }
 }
 is_node() { grep -qsx "$1" "$WORK/nodes"; }
 gv() { # gv NAME ARGUMENTS... : a command to a running node
@@ -106,9 +106,9 @@ load() { # load COUNT [OPTIONS OF invoke.sh]: transactions, endorsed by peer0.or
   local count=$1
   shift
   if have_cc; then
-    "$ROOM/network/invoke.sh" "$count" -peers "127.0.0.1:$(port_of peer0.org2)" "$@"
+    "$INTEROP/network/invoke.sh" "$count" -peers "127.0.0.1:$(port_of peer0.org2)" "$@"
   else
-    "$ROOM/network/blocks.sh" $((count / 10 + 1))
+    "$INTEROP/network/blocks.sh" $((count / 10 + 1))
   fi >> "$LOGS/load.log" 2>&1 || { echo "load failed:"; tail -n 2 "$LOGS/load.log"; return 1; }
 }
 invoke() { # invoke ARGUMENTS [OPTIONS...]: endorsed by peer0.org1; does not wait
@@ -119,7 +119,7 @@ invoke() { # invoke ARGUMENTS [OPTIONS...]: endorsed by peer0.org1; does not wai
 define() { # define POLICY [COLLECTIONS]: of the chaincode anew, approved by both organisations and committed
   local sequence definition name
   sequence=$(($(as_admin peer0.org1 lifecycle chaincode querycommitted -C $CHANNEL -n $CC -O json 2>> "$LOGS/cli.log" | jq .sequence) + 1))
-  definition="--channelID $CHANNEL --name $CC --version $sequence --sequence $sequence --collections-config ${2:-$ROOM/network/collections/collections.json}"
+  definition="--channelID $CHANNEL --name $CC --version $sequence --sequence $sequence --collections-config ${2:-$INTEROP/network/collections/collections.json}"
   for name in peer0.org1 peer0.org2; do
     # shellcheck disable=SC2046,SC2086
     as_admin $name lifecycle chaincode approveformyorg $(ord_flags "${name##*.}") $definition --signature-policy "$1" \
@@ -130,7 +130,7 @@ define() { # define POLICY [COLLECTIONS]: of the chaincode anew, approved by bot
     as_admin peer0.org1 lifecycle chaincode commit $(ord_flags org1) $definition --signature-policy "$1" $(both_peers); } >> "$LOGS/cli.log" 2>&1 ||
     { echo "not committed: $(tail -n 1 "$LOGS/cli.log")"; return 1; }
 }
-update() { "$ROOM/network/config-update.sh" "$@" >> "$LOGS/cli.log" 2>&1 || { echo "config update failed"; tail -n 2 "$LOGS/cli.log"; return 1; }; }
+update() { "$INTEROP/network/config-update.sh" "$@" >> "$LOGS/cli.log" 2>&1 || { echo "config update failed"; tail -n 2 "$LOGS/cli.log"; return 1; }; }
 cut_blocks() { # cut_blocks TRANSACTIONS: in a block, from now on
   update orderer ".channel_group.groups.Orderer.values.BatchSize.value.max_message_count = $1"
 }

@@ -35,7 +35,7 @@
 set -uo pipefail
 # Fabric's peer refuses to start on a host that has only loopback addresses.
 [ "${OWN_NETWORK:-}" != 1 ] || OWN_NETWORK=entered exec unshare --net sh -c 'ip link set lo up && ip address add 192.0.2.1 dev lo && exec bash "$@"' - "$0" "$@"
-ROOM=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+INTEROP=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 ALL="join transfer election storage traps config judgement latecomers privatedata collections snapshots applications queries listeners gateway endorsing token replacement turns checkpoints discovery relay upgrade"
 GRAPEVINE='' CASES=$ALL SOAK='' KEEP=''
 while [ $# -gt 0 ]; do
@@ -53,7 +53,7 @@ for program in peer orderer osnadmin configtxgen configtxlator cryptogen discove
 done
 [ -f "${FABRIC_CFG:-}/core.yaml" ] && [ -f "$FABRIC_CFG/orderer.yaml" ] ||
   { echo "skipped: FABRIC_CFG (${FABRIC_CFG:-unset}) has no core.yaml and orderer.yaml"; exit 77; }
-for program in "$ROOM"/../../build/{optimised/,release/,}src/grapevine; do
+for program in "$INTEROP"/../../build/{optimised/,release/,}src/grapevine; do
   [ -n "$GRAPEVINE" ] || [ ! -x "$program" ] || GRAPEVINE=$(realpath "$program")
 done
 [ -x "$GRAPEVINE" ] || { echo "no program '$GRAPEVINE': build it, or name it as the first argument" >&2; exit 2; }
@@ -61,17 +61,17 @@ done
 
 WORK=$(mktemp -d)
 export FABRIC_NET_DIR=$WORK FABRIC_NET_PORTS=${PORTS:-21000} FABRIC_NET_IDS=6 FABRIC_NET_PEERS="peer0.org1 peer1.org1 peer0.org2"
-. "$ROOM/network/common.sh"
-. "$ROOM/network/line.sh"
-. "$ROOM/checks.sh"
-for name in $CASES; do . "$ROOM/cases/$name.sh" || exit 2; done
+. "$INTEROP/network/common.sh"
+. "$INTEROP/network/line.sh"
+. "$INTEROP/checks.sh"
+for name in $CASES; do . "$INTEROP/cases/$name.sh" || exit 2; done
 
 # shellcheck source=tests/interop/control_groups.sh
-. "$ROOM/control_groups.sh"
+. "$INTEROP/control_groups.sh"
 finish() {
   local status=0
   [ ! -s "$WORK/failed" ] || status=1
-  "$ROOM/network/down.sh" > /dev/null
+  "$INTEROP/network/down.sh" > /dev/null
   remove_groups
   mountpoint -q "$WORK/small" && umount "$WORK/small"
   if [ $status = 0 ] && [ -z "$KEEP" ]; then rm -rf "$WORK"; else echo "logs are in $WORK/logs" >&2; fi
@@ -93,5 +93,5 @@ for name in $CASES; do
   case_$name
   stop_nodes
 done
-[ "$CASES" != "$ALL" ] || cat "$ROOM/elsewhere.md"
+[ "$CASES" != "$ALL" ] || cat "$INTEROP/elsewhere.md"
 [ ! -s "$WORK/failed" ] || echo "failed: $(paste -sd ' ' "$WORK/failed")"

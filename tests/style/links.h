@@ -19,8 +19,9 @@ using Pages = std::map<std::string, Anchors, std::less<>>;
 
 // Relative links of a page, [text](page.md#anchor), that lead nowhere.
 Findings CheckPageLinks(std::string_view path, std::string_view markdown, const Pages& pages);
-// Paths in backticks, such as `src/node/node.h` or `node/node.h`, that name no file or folder. A word counts as a path
-// if it begins with a top folder of the source tree or names a C++ file; it may be relative to a group or to the page.
+// Paths in backticks, such as `src/peer/node/node.h` or `node/node.h`, that name no file or folder. A word counts as a
+// path if it begins with a top folder of the source tree or names a C++ file; it may be relative to a group or to the
+// page.
 Findings CheckQuotedPaths(std::string_view path, std::string_view markdown, const Pages& pages);
 // Finds includes of a header of src/compat in the rest of src.
 Findings CheckAdapterIncludes(std::string_view path, std::string_view source, const Pages& pages);

@@ -60,7 +60,7 @@ const std::vector<SourceFile>& AllSources() {
 std::string Report(Findings (*check)(std::string_view, std::string_view), std::string_view below) {
   std::string report;
   for (const SourceFile& file : AllSources()) {
-    // The rules for src/simulation hold for testing/simulation, too.
+    // The rules for src/simulator/simulation hold for testing/simulation, too.
     const bool is_testing = file.path.starts_with("testing/");
     const std::string path = is_testing ? "src/simulator" + file.path.substr(file.path.find('/')) : file.path;
     if (!path.starts_with(below) || (below == "src/" && path.ends_with(".js"))) continue;
@@ -97,10 +97,10 @@ TEST(SourceTree, TestsWaitForEvents) {
       {"tests/interop/crossing_dials.cc", "sleeps"},  // These delay on purpose: starts, answers and packets.
       {"tests/interop/network/chaincode/labcc/more.go", "sleeps"},
       {"tests/interop/network/line.py", "sleeps"},
-      {"tests/page/clicks.js", ""},              // The browser runs in virtual time.
-      {"tests/processes/kill_test.cc", ""},      // It kills the peer at random moments.
-      {"tests/runtime/event_loop_test.cc", ""},  // It tests the real clock and timers.
-      {"tests/style/", ""},                      // It has examples of what is forbidden.
+      {"tests/page/clicks.js", ""},                   // The browser runs in virtual time.
+      {"tests/processes/kill_test.cc", ""},           // It kills the peer at random moments.
+      {"tests/peer/runtime/event_loop_test.cc", ""},  // It tests the real clock and timers.
+      {"tests/style/", ""},                           // It has examples of what is forbidden.
   };
   std::set<Exemption> needed;
   std::string report;
@@ -215,17 +215,17 @@ TEST(Sleeping, IsFoundInEveryForm) {
   for (const char* bad : {"std::this_thread::sleep_for(1s);", "using std::this_thread::sleep_until;", "::usleep(10);",
                           "nanosleep(&t, nullptr);", "sleep(1);", "::sleep(1);", "return sleep(1);",
                           "poll(nullptr, 0, 100);", "::select(0, nullptr, nullptr, nullptr, &timeout);"}) {
-    EXPECT_THAT(CheckSleeping("tests/comm/x_test.cc", bad), SizeIs(1)) << bad;
+    EXPECT_THAT(CheckSleeping("tests/gossip/comm/x_test.cc", bad), SizeIs(1)) << bad;
   }
   EXPECT_THAT(CheckSleeping("tests/interop/x.sh", "run\nwhile true; do sleep 1; done\n"),
               ElementsAre("tests/interop/x.sh:2: sleeps"));
-  EXPECT_THAT(CheckSleeping("tests/rpc/x.go", "time.Sleep(time.Second)"), SizeIs(1));
+  EXPECT_THAT(CheckSleeping("tests/peer/rpc/x.go", "time.Sleep(time.Second)"), SizeIs(1));
 }
 
 TEST(Sleeping, IsNotFoundInWordsAboutIt) {
   for (const char* good : {"// sleep_for(1s)", "Log(\"sleep(1)\");", "loop.sleep(1);", "void sleep(int seconds);",
                            "int sleep = 1;", "poll(fds, 2, timeout);", "Executor::poll(0);"}) {
-    EXPECT_THAT(CheckSleeping("src/runtime/x.cc", good), IsEmpty()) << good;
+    EXPECT_THAT(CheckSleeping("src/peer/runtime/x.cc", good), IsEmpty()) << good;
   }
   EXPECT_THAT(CheckSleeping("scripts/x.sh", "# no sleep here\nasleep 1\nno-sleep\n"), IsEmpty());
 }
@@ -234,7 +234,7 @@ TEST(Timing, IsFoundInEveryLanguage) {
   const auto expect = [](const char* path, const char* problem, std::initializer_list<const char*> lines) {
     for (const char* bad : lines) EXPECT_THAT(CheckTiming(path, bad), ElementsAre(HasSubstr(problem))) << bad;
   };
-  const char* const cpp = "tests/runtime/x_test.cc";
+  const char* const cpp = "tests/peer/runtime/x_test.cc";
   expect(cpp, "sleeps", {"loop_.RunUntil([] { return false; }, 1ms);", "world_.loop.After(60ms, [&] { x = true; });"});
   expect(cpp, "real time",
          {"seen.wait_for(100ms);", "cv.wait_until(lock, end);", "std::chrono::steady_clock::now()",
@@ -271,9 +271,9 @@ TEST(Timing, IsNotFoundInSimulatedTimeDeadlinesOrComments) {
        {"scheduler.RunUntil([] { return false; }, 1s);", "manual_time.After(1s, task);", "loop_.After({}, task);",
         "loop_.RunUntil([&] { return done; }, 60s);", "Load(loop.WallNow());", "// cv.wait_for(1s)",
         "while (Read(line)) lines.push_back(line);", "for (int i = 0; i < 9 && !HasFailure(); ++i) {"}) {
-    EXPECT_THAT(CheckTiming("tests/runtime/x_test.cc", good), IsEmpty()) << good;
+    EXPECT_THAT(CheckTiming("tests/peer/runtime/x_test.cc", good), IsEmpty()) << good;
   }
-  EXPECT_THAT(CheckTiming("tests/comm/x_test.cc", "for (int trial = 0; trial < 20; ++trial) {"), IsEmpty());
+  EXPECT_THAT(CheckTiming("tests/gossip/comm/x_test.cc", "for (int trial = 0; trial < 20; ++trial) {"), IsEmpty());
   EXPECT_THAT(CheckTiming("tests/x.sh", "read -r -t 60 line < fifo\n# until then\nrun  # SECONDS\n"), IsEmpty());
   EXPECT_THAT(CheckTiming("tests/x.sh", "grapevine node pause \"$1\"\ninvoke -pause 10s\n"), IsEmpty());
   EXPECT_THAT(CheckTiming("tests/x.go", "\tcase <-time.After(timeout):\n// <-time.After(delay)\n"), IsEmpty());
@@ -314,15 +314,15 @@ TEST(Outside, IsFoundInPureLibraries) {
                           "rand()",
                           "std::clock()",
                           "std::uniform_int_distribution<int> d;"}) {
-    EXPECT_THAT(CheckOutside("src/comm/x.cc", bad), SizeIs(1)) << bad;
-    EXPECT_THAT(CheckOutside("src/runtime/x.cc", bad), IsEmpty()) << bad;
+    EXPECT_THAT(CheckOutside("src/gossip/comm/x.cc", bad), SizeIs(1)) << bad;
+    EXPECT_THAT(CheckOutside("src/peer/runtime/x.cc", bad), IsEmpty()) << bad;
   }
 }
 
 TEST(Outside, OfCryptoAndLedgerAreThreadsAndFilesOnly) {
-  EXPECT_THAT(CheckOutside("src/ledger/x.cc", "std::ofstream out(p);"), SizeIs(1));
-  EXPECT_THAT(CheckOutside("src/crypto/x.cc", "std::lock_guard lock(m);"), SizeIs(1));
-  EXPECT_THAT(CheckOutside("src/crypto/x.cc", "time(nullptr)"), IsEmpty());
+  EXPECT_THAT(CheckOutside("src/chain/ledger/x.cc", "std::ofstream out(p);"), SizeIs(1));
+  EXPECT_THAT(CheckOutside("src/common/crypto/x.cc", "std::lock_guard lock(m);"), SizeIs(1));
+  EXPECT_THAT(CheckOutside("src/common/crypto/x.cc", "time(nullptr)"), IsEmpty());
 }
 
 TEST(Outside, IsNotFoundInNamesOfOurOwn) {
@@ -330,7 +330,7 @@ TEST(Outside, IsNotFoundInNamesOfOurOwn) {
        {"transport.connect(peer);", "base::SteadyTime time() const;", "message.time(1);", "// std::thread",
         "Log(\"open(file)\");", "Store::open(name);", "std::optional<File> open(int);", "Connection& connect(int);",
         "time()", "Host::Host(int seed) : random(seed) {}"}) {
-    EXPECT_THAT(CheckOutside("src/comm/x.cc", good), IsEmpty()) << good;
+    EXPECT_THAT(CheckOutside("src/gossip/comm/x.cc", good), IsEmpty()) << good;
   }
 }
 
@@ -349,22 +349,23 @@ TEST(Links, LeadToHeadingsAndMarks) {
 }
 
 TEST(Links, PathsInBackticksExist) {
-  const Pages pages = {{"src", {}}, {"src/node", {}}, {"src/node/node.h", {}}, {"docs", {}}, {"docs/x/a.cc", {}}};
-  EXPECT_THAT(
-      CheckQuotedPaths("docs/a.md", "`src/node/` `node/node.h` `x/a.cc` `msp/signcerts` `src/*.cc` `build/x`", pages),
-      IsEmpty());
+  const Pages pages = {
+      {"src", {}}, {"src/peer/node", {}}, {"src/peer/node/node.h", {}}, {"docs", {}}, {"docs/x/a.cc", {}}};
+  EXPECT_THAT(CheckQuotedPaths("docs/a.md",
+                               "`src/peer/node/` `node/node.h` `x/a.cc` `msp/signcerts` `src/*.cc` `build/x`", pages),
+              IsEmpty());
   EXPECT_THAT(CheckQuotedPaths("docs/a.md", "`src/gone --all`\n`node/gone.cc`", pages),
               ElementsAre("docs/a.md:1: there is no src/gone", "docs/a.md:2: there is no node/gone.cc"));
 }
 
 TEST(Adapters, AreIncludedByNothingElseInSrc) {
-  const Pages pages = {{"src/compat/node/old.h", {}}, {"src/node/node.h", {}}};
+  const Pages pages = {{"src/compat/node/old.h", {}}, {"src/peer/node/node.h", {}}};
   for (const char* bad : {"#include \"node/old.h\"", "#include <node/old.h>", "#include \"compat/node/old.h\""}) {
-    EXPECT_THAT(CheckAdapterIncludes("src/runtime/x.h", bad, pages), SizeIs(1)) << bad;
+    EXPECT_THAT(CheckAdapterIncludes("src/peer/runtime/x.h", bad, pages), SizeIs(1)) << bad;
     EXPECT_THAT(CheckAdapterIncludes("src/compat/runtime/x.h", bad, pages), IsEmpty()) << bad;
-    EXPECT_THAT(CheckAdapterIncludes("tests/node/x_test.cc", bad, pages), IsEmpty()) << bad;
+    EXPECT_THAT(CheckAdapterIncludes("tests/peer/node/x_test.cc", bad, pages), IsEmpty()) << bad;
   }
-  EXPECT_THAT(CheckAdapterIncludes("src/node/x.cc", "#include \"node/node.h\"  // node/old.h", pages), IsEmpty());
+  EXPECT_THAT(CheckAdapterIncludes("src/peer/node/x.cc", "#include \"node/node.h\"  // node/old.h", pages), IsEmpty());
 }
 
 TEST(Adapters, BelongToTheirLibrary) {
@@ -390,22 +391,22 @@ std::string Lines(int count) {
 
 TEST(Lengths, OfFunctionsAreBounded) {
   const auto function = [](int lines) { return "namespace n {\nint F(int a) {\n" + Lines(lines - 2) + "}\n}\n"; };
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", function(kMaxFunctionLines)), IsEmpty());
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", function(kMaxFunctionLines + 1)),
-              ElementsAre("src/comm/x.cc:2: function of 71 lines, more than 70"));
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", "class A {\n void F() {\n" + Lines(70) + "}\n};\n"), SizeIs(1));
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", "A::A(int b) : b_{b}, c_(b) {\n" + Lines(70) + "}\n"), SizeIs(1));
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", function(kMaxFunctionLines)), IsEmpty());
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", function(kMaxFunctionLines + 1)),
+              ElementsAre("src/gossip/comm/x.cc:2: function of 71 lines, more than 70"));
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", "class A {\n void F() {\n" + Lines(70) + "}\n};\n"), SizeIs(1));
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", "A::A(int b) : b_{b}, c_(b) {\n" + Lines(70) + "}\n"), SizeIs(1));
 }
 
 TEST(Lengths, OfClassesNamespacesAndTablesAreNot) {
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", "namespace n {\nclass A {\n" + std::string(100, '\n') + "};\n}\n"),
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", "namespace n {\nclass A {\n" + std::string(100, '\n') + "};\n}\n"),
               IsEmpty());
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", "const T t = {\n" + std::string(100, '\n') + "};\n"), IsEmpty());
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", "const T t = {\n" + std::string(100, '\n') + "};\n"), IsEmpty());
 }
 
 TEST(Lengths, OfFilesAreBounded) {
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", std::string(kMaxFileLines, '\n')), IsEmpty());
-  EXPECT_THAT(CheckLengths("src/comm/x.cc", std::string(kMaxFileLines + 1, '\n')), SizeIs(1));
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", std::string(kMaxFileLines, '\n')), IsEmpty());
+  EXPECT_THAT(CheckLengths("src/gossip/comm/x.cc", std::string(kMaxFileLines + 1, '\n')), SizeIs(1));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The organisations, peers and channels of a running network, as src/dev/stored_plan.cc writes them, and the places
+// The organisations, peers and channels of a running network, as src/tools/dev/stored_plan.cc writes them, and the places
 // of their keys.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import * as path from 'node:path';

@@ -1,4 +1,4 @@
-// The files of src/view/page as the build puts them into the program (cmake/GrapevinePage.cmake).
+// The files of src/peer/view/page as the build puts them into the program (cmake/GrapevinePage.cmake).
 #pragma once
 
 #include <string_view>

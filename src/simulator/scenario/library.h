@@ -1,4 +1,4 @@
-// The scenarios that come with the program: src/scenario/library/*.yaml, compiled in.
+// The scenarios that come with the program: src/simulator/scenario/library/*.yaml, compiled in.
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// One request while the authority works on it, and the functions that answer the routes. It is private to src/ca.
+// One request while the authority works on it, and the functions that answer the routes. It is private to src/tools/ca.
 #pragma once
 
 #include <expected>

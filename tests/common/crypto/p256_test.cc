@@ -1,5 +1,5 @@
 // Every way to verify a P-256 signature gives OpenSSL's verdict. CTest runs these tests with the processor's lanes if
-// it has them, without lanes, and with emulated lanes (tests/crypto/emulated).
+// it has them, without lanes, and with emulated lanes (tests/common/crypto/emulated).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -381,7 +381,7 @@ std::string Try(const Case& tried) {
 }
 
 std::string Golden() {
-  std::ifstream file(testing::SourceFolder() / "tests/scenarios/bad_input.txt", std::ios::binary);
+  std::ifstream file(testing::SourceFolder() / "tests/gossip/scenarios/bad_input.txt", std::ios::binary);
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
 }
 
@@ -406,7 +406,7 @@ TEST(BadInput, EveryMessageIsRefusedForTheReasonInTheTable) {
     }
   }
   if (const char* update = std::getenv("GRAPEVINE_UPDATE_TABLES"); update != nullptr && *update == '1') {
-    std::ofstream(testing::SourceFolder() / "tests/scenarios/bad_input.txt", std::ios::binary) << table;
+    std::ofstream(testing::SourceFolder() / "tests/gossip/scenarios/bad_input.txt", std::ios::binary) << table;
     return;
   }
   EXPECT_THAT(LinesOf(table), ::testing::ElementsAreArray(LinesOf(Golden())));

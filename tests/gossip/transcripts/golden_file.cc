@@ -69,7 +69,7 @@ std::string Difference(const std::string& expected, const std::string& actual, s
 }
 
 ::testing::AssertionResult MatchesFile(const std::string& name, const std::string& text) {
-  const std::filesystem::path path = testing::SourceFolder() / "tests/transcripts" / (name + ".txt");
+  const std::filesystem::path path = testing::SourceFolder() / "tests/gossip/transcripts" / (name + ".txt");
   const char* update = std::getenv("GRAPEVINE_UPDATE_TRANSCRIPTS");
   if (update != nullptr && std::string_view(update) == "1") {
     std::ofstream file(path, std::ios::binary);

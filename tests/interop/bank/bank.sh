@@ -6,7 +6,7 @@
 bank_network() {
   local name
   BANK=${BANK:-$WORK/bank}
-  [ -x "$BANK" ] || go build -C "$ROOM/bank" -trimpath -buildvcs=false -o "$BANK" . || return
+  [ -x "$BANK" ] || go build -C "$INTEROP/bank" -trimpath -buildvcs=false -o "$BANK" . || return
   PEERS="peer0.org1 peer0.org2"
   for name in peer{0..3}.org{1,2}; do bank_settings "$name"; done
   FABRIC_NET_PEERS=$PEERS FABRIC_NET_CC=0 fresh_network || return
@@ -81,7 +81,7 @@ deploy_bank() {
   wait_port "$address" 30 || return
   for name in "$@"; do install_bank "$name" || return; done
   definition=(-C "$CHANNEL" -n bank -v "$sequence" --sequence "$sequence" --waitForEventTimeout 2m
-    --collections-config "$ROOM/bank/collections.json" --signature-policy "OR('Org1MSP.peer','Org2MSP.peer')")
+    --collections-config "$INTEROP/bank/collections.json" --signature-policy "OR('Org1MSP.peer','Org2MSP.peer')")
   for name in peer0.org2 peer0.org1; do
     read -rd "" -a orderer <<< "$(ord_flags "${name#*.}")"
     quietly as_admin $name lifecycle chaincode approveformyorg "${orderer[@]}" "${definition[@]}" --package-id "$id" || return

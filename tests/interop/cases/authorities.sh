@@ -1,6 +1,6 @@
 # The certificate authorities of `grapevine dev` with Fabric's own client, and a sample that needs `network.sh up -ca`.
 # shellcheck shell=bash source=/dev/null
-. "$ROOM/cases/development.sh"
+. "$INTEROP/cases/development.sh"
 
 ORG1=$DEV/organizations/peerOrganizations/org1.example.com
 
@@ -43,7 +43,7 @@ case_authorities() {
   command -v npm > /dev/null || { row CA1-CA4 "" "not checked" "needs npm"; return; }
   mkdir -p "$DEV"
   if CA_CLIENT=$(PATH=$BIN:$PATH command -v fabric-ca-client); then
-    cp -r "$ROOM/../../examples/assets" "$WORK/ca-assets"
+    cp -r "$INTEROP/../../examples/assets" "$WORK/ca-assets"
     report CA1 "fabric-ca-client registers and enrols a user, who submits and queries" \
       both dev_up --chaincode "assets=$WORK/ca-assets" -- enrolled_user_submits
     report CA2 "it enrols again and for TLS, and manages identities and affiliations" client_manages_the_registry

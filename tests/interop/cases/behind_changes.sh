@@ -1,6 +1,6 @@
 # Fabric peers that get their blocks from a node while the channel's orderer addresses change, and while their organisation elects
 # another leader.
-. "$ROOM/cases/behind_nodes.sh"
+. "$INTEROP/cases/behind_nodes.sh"
 
 case_behind_changes() {
   if [ "$BFT" = 1 ]; then row "20, 23" "changes behind a node" "not checked" "for the etcdraft orderer"; return; fi

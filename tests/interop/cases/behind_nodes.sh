@@ -52,7 +52,7 @@ behind() { # behind PEER NODE... : from its next start it has the nodes, in turn
 }
 under_load() { # under_load COMMAND... : transactions at $RATE before and during the command; its time goes to $WORK/load-time
   local loader begin=$EPOCHREALTIME status
-  "$ROOM/network/invoke.sh" 100000 -rate "${RATE:-20}" -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
+  "$INTEROP/network/invoke.sh" 100000 -rate "${RATE:-20}" -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
   grow_by 2 peer0.org2 && begin=$EPOCHREALTIME && "$@"
   status=$?
@@ -74,14 +74,14 @@ lose_both() { # lose_both FIRST SECOND: nodes
   start "$2" && until_true 30 has_source "$2" > /dev/null || { echo "$2 reads from no orderer"; return 1; }
   lost=$(source_of "$2")
   ORD=$leader under_load kill_both "$1" "$lost" || return 1
-  "$ROOM/network/orderer.sh" start "$lost"
+  "$INTEROP/network/orderer.sh" start "$lost"
   echo "$1, then $lost; $leader leads the others; $2 has sent $(sent_by "$2") blocks"
 }
 kill_both() { # kill_both NODE ORDERER
   observe_for 10
   kill_hard "$1"
   keep_fault 15
-  "$ROOM/network/orderer.sh" kill "$2"
+  "$INTEROP/network/orderer.sh" kill "$2"
   keep_fault 15
 }
 logged_at() { # logged_at NAME PATTERN: "TIME LINE" of each line of a Fabric program's log since the mark

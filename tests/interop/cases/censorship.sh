@@ -1,6 +1,6 @@
 # Fabric peers on a BFT channel have one address overridden, as relay check says, and watch over their source by the headers of the
 # others: to one of them the node is the source, to the other one it vouches.
-. "$ROOM/cases/behind_changes.sh"
+. "$INTEROP/cases/behind_changes.sh"
 
 case_censorship() {
   if [ "$BFT" != 1 ]; then row 21 "BFT, one override" "not checked" "BFT=1 starts SmartBFT orderers, with Fabric 3"; return; fi
@@ -18,7 +18,7 @@ case_censorship() {
     start $name && join $name
     report 21 "$name reads from $([ $name = $reader ] && echo the node || echo an orderer)" chooses $name $node "$([ $name = $reader ] && echo true || echo false)"
   done
-  report 21 "${WATCH:-3} minutes of load" "$ROOM/network/invoke.sh" $((${WATCH:-3} * 60 * ${RATE:-5})) -rate "${RATE:-5}" -limit $((${WATCH:-3} + 1))m
+  report 21 "${WATCH:-3} minutes of load" "$INTEROP/network/invoke.sh" $((${WATCH:-3} * 60 * ${RATE:-5})) -rate "${RATE:-5}" -limit $((${WATCH:-3} + 1))m
   report 21 "equal chains" same_chains 60 $reader $other $node $PEERS
   report 21 "$reader has stayed with the node, and nobody suspects it" both stayed $reader $node -- unsuspected $reader $other
   for name in $reader $other; do stop_one $name; rm -rf "${DATA:?}/$name"; done

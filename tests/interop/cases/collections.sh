@@ -39,7 +39,7 @@ case_collections() {
 written_privately() { # written_privately NODE...
   local collection share=$((${PRIVATE:-1000} / 4)) pids=() victims=("$@" peer1.org1) victim i=0 kills=0 again=0
   for collection in colpush colpull colorg1 _implicit_org_Org1MSP; do
-    "$ROOM/network/invoke.sh" $share -rate 12 -coll $collection -prefix "all-$collection" -peers "127.0.0.1:$(port_of peer0.org1)" \
+    "$INTEROP/network/invoke.sh" $share -rate 12 -coll $collection -prefix "all-$collection" -peers "127.0.0.1:$(port_of peer0.org1)" \
       > "$WORK/written.$collection" 2>&1 &
     pids+=($!)
   done
@@ -54,7 +54,7 @@ written_privately() { # written_privately NODE...
   for collection in colpush colpull colorg1 _implicit_org_Org1MSP; do  # an endorsement fails with the only keeper that it has chosen
     i=$(sed -n 's/.*ordered [0-9]*, failed \([0-9]*\),.*/\1/p' "$WORK/written.$collection")
     again=$((again + i))
-    [ "$i" = 0 ] || "$ROOM/network/invoke.sh" "$i" -coll $collection -prefix "again-$collection" -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
+    [ "$i" = 0 ] || "$INTEROP/network/invoke.sh" "$i" -coll $collection -prefix "again-$collection" -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
   done
   echo "$((share * 4)) valid, $again of them endorsed again, $kills kills"
   [ $again -le $kills ]
@@ -98,7 +98,7 @@ peers_have() { # peers_have "PEER..." COLLECTION...
 }
 admitted_later() { # admitted_later NODE
   jq "map(if .name == \"colorg1\" then .policy = \"OR('Org1MSP.member','Org2MSP.member')\" else . end)" \
-    "$ROOM/network/collections/collections.json" > "$WORK/collections.json"
+    "$INTEROP/network/collections/collections.json" > "$WORK/collections.json"
   define "OR('Org1MSP.peer','Org2MSP.peer')" "$WORK/collections.json" || return 1
   holds_all "$1" colorg1
 }
@@ -129,7 +129,7 @@ pulled() { # pulled NODE PEER
   local name
   for name in "$@"; do disturb; stop_one "$name"; start "$name" || return 1; done  # their histograms begin anew
   until_true 60 equal_chains "$@" peer0.org1 > /dev/null
-  "$ROOM/network/invoke.sh" 500 -rate 25 -size 10000 -coll colpull -prefix pulled -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
+  "$INTEROP/network/invoke.sh" 500 -rate 25 -size 10000 -coll colpull -prefix pulled -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
   until_true 60 equal_chains "$@" peer0.org1 > /dev/null
   for name in "$@"; do
     echo "$(kind "$name"): half within $(quantile "$(ops "$name")" gossip_privdata_fetch_duration 0.5) s, 99 % within $(quantile "$(ops "$name")" gossip_privdata_fetch_duration 0.99) s"
@@ -139,7 +139,7 @@ pulled() { # pulled NODE PEER
 missed() { # missed NAME
   local begin
   disturb; stop_one "$1"
-  "$ROOM/network/invoke.sh" "${MISSED:-1000}" -c 100 -limit 30m -coll colpull -prefix "missed-$1" -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
+  "$INTEROP/network/invoke.sh" "${MISSED:-1000}" -c 100 -limit 30m -coll colpull -prefix "missed-$1" -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
   begin=$(date +%s%N)
   start "$1" || return 1
   until_true 600 equal_chains "$1" peer0.org1 > /dev/null || return 1
@@ -162,7 +162,7 @@ costs() { # costs NODE PEER: both get the same pushes
     until_true 60 has_gathered "$1" > /dev/null
     before=("$(cpu_of "$(pid_of "$1")")" "$(cpu_of "$(pid_of "$2")")")
     # shellcheck disable=SC2086
-    "$ROOM/network/invoke.sh" "$count" -rate 100 -c 50 $options -prefix "cost${#options}" -peers "127.0.0.1:$(port_of peer0.org1)" > "$WORK/cost" 2>&1 || { cat "$WORK/cost"; return 1; }
+    "$INTEROP/network/invoke.sh" "$count" -rate 100 -c 50 $options -prefix "cost${#options}" -peers "127.0.0.1:$(port_of peer0.org1)" > "$WORK/cost" 2>&1 || { cat "$WORK/cost"; return 1; }
     until_true 60 has_gathered "$1" > /dev/null
     for name in "$@"; do
       awk -v n="$count" -v t=$(($(cpu_of "$(pid_of "$name")") - before[0])) -v hz="$(getconf CLK_TCK)" -v what="$(kind "$name"), ${options:-public}" \

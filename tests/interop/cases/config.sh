@@ -111,6 +111,6 @@ dropped() { # dropped NAME NODE: NAME's view of the channel loses the node
   until_true 60 not_discovered "$1" "127.0.0.1:$(port_of "$2")"
 }
 without_other_organisation() {
-  "$ROOM/network/invoke.sh" 5 -peers "127.0.0.1:$(port_of peer0.org1)" >> "$LOGS/load.log" 2>&1 || true
+  "$INTEROP/network/invoke.sh" 5 -peers "127.0.0.1:$(port_of peer0.org1)" >> "$LOGS/load.log" 2>&1 || true
   same_chains 60 "$1" peer0.org1 peer1.org1
 }

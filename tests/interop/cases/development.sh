@@ -21,7 +21,7 @@ dev_call() { "$GRAPEVINE" chaincode "$@" --folder "$DEV"; }
 deployed_by_fabrics_commands() {
   local organization id terms=(-o localhost:7050 --ordererTLSHostnameOverride orderer.example.com --tls -C mychannel -n assets -v 1 --sequence 1
     --cafile "$DEV/organizations/ordererOrganizations/example.com/tlsca/tlsca.example.com-cert.pem") endorsers=()
-  dev_admin Org1 lifecycle chaincode package "$WORK/assets.tgz" --path "$ROOM/../../examples/assets" --lang node --label assets_1 || return
+  dev_admin Org1 lifecycle chaincode package "$WORK/assets.tgz" --path "$INTEROP/../../examples/assets" --lang node --label assets_1 || return
   id=assets_1:$(sha256sum < "$WORK/assets.tgz" | cut -d ' ' -f 1)
   for organization in 1 2; do
     dev_admin Org$organization lifecycle chaincode install "$WORK/assets.tgz" || return
@@ -64,7 +64,7 @@ fabric_snapshot_begins_a_network() {
   at_fabric_peer "$BIN/peer" snapshot submitrequest -c mychannel -b 0 --peerAddress localhost:8051 \
     --tlsRootCertFile "$DEV/organizations/peerOrganizations/org1.example.com/tlsca/tlsca.org1.example.com-cert.pem" > /dev/null &&
     until_true 30 compgen -G "$WORK/dev-peer/snapshots/completed/mychannel/*" > /dev/null || return
-  cp -r "$ROOM/../../examples/assets" "$WORK/assets"
+  cp -r "$INTEROP/../../examples/assets" "$WORK/assets"
   "$GRAPEVINE" dev --port 0 --state "$WORK"/dev-peer/snapshots/completed/mychannel/* --chaincode "$WORK/assets" \
     --run "${GRAPEVINE@Q} chaincode invoke assets Transfer bicycle Eve" 2> "$LOGS/dev-state.log" | grep Ann
 }

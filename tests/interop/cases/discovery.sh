@@ -18,7 +18,7 @@ case_discovery() {
   report 48 "peers without a channel: the same for an administrator, denied to a client" both \
     same_answer_without_channel $node -- denied_without_channel $node
   if ! have_cc || ! command -v npm > /dev/null; then row 49 "" "not checked" "needs chaincode and npm"; return; fi
-  [ -d "$WORK/clients" ] || cp -r "$ROOM/clients" "$WORK/clients"
+  [ -d "$WORK/clients" ] || cp -r "$INTEROP/clients" "$WORK/clients"
   (cd "$WORK/clients" && npm ci --omit=optional --silent) > "$LOGS/npm.log" 2>&1 ||
     { row 49 "" "not checked" "npm: $(tail -n 1 "$LOGS/npm.log")"; return; }
   report 13 "an explorer finds MSPs, orderers and peers" client explorer.mjs "$endpoint" discovery

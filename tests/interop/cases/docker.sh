@@ -4,7 +4,7 @@
 
 SUBJECT=peer2.org1 PREFIX=lab-peer2.org1.example.com
 CHAINCODES="go1 js1 go2 js2 go3 go4 go5 go6 go7 go8"
-export CONTAINERS_CONF=${CONTAINERS_CONF:-$ROOM/docker/containers.conf}
+export CONTAINERS_CONF=${CONTAINERS_CONF:-$INTEROP/docker/containers.conf}
 
 case_docker() {
   if ! podman image exists hyperledger/fabric-ccenv:3.1 2> /dev/null || [ ! -d "${GO_CHAINCODE:-}" ]; then
@@ -49,7 +49,7 @@ make_package() { # make_package LABEL TYPE FOLDER
 make_packages() {
   local name
   mkdir -p "$WORK"/{go,js,broken/src,javaenv}
-  cp -r "$GO_CHAINCODE" "$WORK/go/src" && cp -r "$ROOM/docker/node" "$WORK/js/src" || return
+  cp -r "$GO_CHAINCODE" "$WORK/go/src" && cp -r "$INTEROP/docker/node" "$WORK/js/src" || return
   echo 'module example.com/values' > "$WORK/broken/src/go.mod"
   echo 'package main; func main() { 1 + }' > "$WORK/broken/src/main.go"
   for name in $CHAINCODES; do case $name in go*) make_package "$name" golang go ;; *) make_package "$name" node js ;; esac; done

@@ -1,7 +1,7 @@
 # A node endorses beside Fabric's peers: the same chaincode, a service of all, the same bytes, transactions that are valid everywhere.
 # PLAIN=1 in the environment: with a Fabric peer in the place of the node, which judges this case itself.
-. "$ROOM/cases/applications.sh"
-. "$ROOM/cases/queries.sh"
+. "$INTEROP/cases/applications.sh"
+. "$INTEROP/cases/queries.sh"
 
 case_endorsing() {
   if ! have_cc; then row endorsing "" "not checked" "no chaincode"; return; fi
@@ -102,7 +102,7 @@ knows() { # knows NAME PEER... : as members of the channel
 private_by() { # private_by NAME COLLECTION: pushed to all members at once where the collection says so, else they pull it
   local pulls peer took
   pulls=$(pulls_of $PEERS)
-  "$ROOM/network/invoke.sh" 20 -coll "$2" -prefix "alone-$2" -peers "127.0.0.1:$(port_of "$1")" 2>&1 || return 1
+  "$INTEROP/network/invoke.sh" 20 -coll "$2" -prefix "alone-$2" -peers "127.0.0.1:$(port_of "$1")" 2>&1 || return 1
   for peer in $PEERS; do
     took=$(until_true 60 answers "$peer" "{\"Args\":[\"getpvt\",\"$2\",\"alone-$2-19\"]}") || { echo "$peer: $took"; return 1; }
   done
@@ -117,7 +117,7 @@ rules_of_definitions() { # rules_of_definitions ANY|MAJORITY: of the organisatio
 }
 define_as() { # define_as SEQUENCE POLICY: what approvals and commits name, to DEFINITION
   DEFINITION=(--channelID $CHANNEL --name $CC --version "$1" --sequence "$1" --signature-policy "$2"
-    --collections-config "$ROOM/network/collections/collections.json")
+    --collections-config "$INTEROP/network/collections/collections.json")
 }
 sequence_of_definition() { as_admin $partner lifecycle chaincode querycommitted -C $CHANNEL -n $CC -O json 2>> "$LOGS/cli.log" | jq .sequence; }
 defined_by_partner() { # defined_by_partner POLICY
@@ -217,7 +217,7 @@ is_flooded() {
 flood() { # flood CONNECTIONS PROPOSALS: as many on each
   local i asked=() status=0
   for ((i = 0; i < $1; ++i)); do
-    "$ROOM/network/invoke.sh" "$2" -endorse -c "$2" -prefix "flood-$i" -peers "127.0.0.1:$(port_of $node)" > "$WORK/flood.$i" 2>&1 &
+    "$INTEROP/network/invoke.sh" "$2" -endorse -c "$2" -prefix "flood-$i" -peers "127.0.0.1:$(port_of $node)" > "$WORK/flood.$i" 2>&1 &
     asked+=($!)
   done
   for i in "${asked[@]}"; do wait "$i" || status=1; done
@@ -234,7 +234,7 @@ keeps_memory() {
 }
 sleepers() {
   local asked took
-  "$ROOM/network/invoke.sh" 3000 -endorse -pause 10s -c 3000 -peers "127.0.0.1:$(port_of $node)" > "$WORK/sleepers" 2>&1 &
+  "$INTEROP/network/invoke.sh" 3000 -endorse -pause 10s -c 3000 -peers "127.0.0.1:$(port_of $node)" > "$WORK/sleepers" 2>&1 &
   asked=$!
   until_true 9 grep -q "exceeding concurrency limit (2500)" "$WORK/sleepers" > /dev/null || { cat "$WORK/sleepers"; return 1; }
   took=$(load 100 -c 20 -peers "$(addresses peer0.org1 $partner)" && until_true 5 equal_chains $node $PEERS && answers $node) || { echo "meanwhile: $took"; return 1; }

@@ -28,8 +28,8 @@ mixed_load() { # mixed_load NODE
   wait $(jobs -p)
   define "AND('Org1MSP.peer','Org2MSP.peer')" || return 1
   load 10 > /dev/null && { echo "one endorser is enough"; return 1; }  # endorsed by peer0.org2 alone
-  "$ROOM/network/invoke.sh" 20 >> "$LOGS/load.log" 2>&1 || { echo "two endorsers are not enough"; return 1; }
-  "$ROOM/network/blocks.sh" 5 >> "$LOGS/load.log" 2>&1
+  "$INTEROP/network/invoke.sh" 20 >> "$LOGS/load.log" 2>&1 || { echo "two endorsers are not enough"; return 1; }
+  "$INTEROP/network/blocks.sh" 5 >> "$LOGS/load.log" 2>&1
   define "OR('Org1MSP.peer','Org2MSP.peer')" || return 1
   load 100 || return 1
   until_true 60 judged "$1" > /dev/null

@@ -7,7 +7,7 @@ case_latecomers() {
   local transactions=${TRANSACTIONS:-12000} height round
   cut_blocks 130
   report latecomers "$transactions transactions with two endorsements and values of 200 bytes, up to 130 in a block" \
-    "$ROOM/network/invoke.sh" "$transactions" -size 200 -c 200 -limit 30m
+    "$INTEROP/network/invoke.sh" "$transactions" -size 200 -c 200 -limit 30m
   cut_blocks 10
   until_true 60 equal_chains $PEERS > /dev/null
   height=$(height_of peer0.org1)

@@ -20,7 +20,7 @@ memory_of() { awk '/^VmRSS/ {print $2}' "/proc/$1/status"; } # memory_of PID: in
 loaded() { # loaded PID: CPU in ms per block while blocks come for SECONDS_OF_LOAD
   local before
   before=$(cpu_of "$1")
-  "$ROOM/network/invoke.sh" $((${RATE:-50} * 20)) -rate "${RATE:-50}" -c 50 -prefix "heard$SECONDS" > "$WORK/load" 2>&1 || { tail -n 2 "$WORK/load" >&2; return 1; }
+  "$INTEROP/network/invoke.sh" $((${RATE:-50} * 20)) -rate "${RATE:-50}" -c 50 -prefix "heard$SECONDS" > "$WORK/load" 2>&1 || { tail -n 2 "$WORK/load" >&2; return 1; }
   awk -v t=$(($(cpu_of "$1") - before)) -v hz="$(getconf CLK_TCK)" -v n=$((${RATE:-50} * 20)) 'BEGIN {printf "%.3f", t / hz * 1000 / n}'
 }
 requests_of() { total "$(ops "$1")" deliver_requests_received; }

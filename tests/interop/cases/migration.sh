@@ -3,7 +3,7 @@
 # and both go back. Each is prepared while it serves.
 # Unlike the page, it takes no backup, and leaves the short pullRetryThreshold set throughout.
 # shellcheck source=tests/interop/bank/bank.sh
-. "$ROOM/bank/bank.sh"
+. "$INTEROP/bank/bank.sh"
 
 case_migration() {
   local shared=peer1.org1 separate=peer1.org2

@@ -35,10 +35,10 @@ loses_source() {
   for other in $ORDERERS; do [ "$other" = "$lost" ] || break; done
   set_orderer "$other"
   export ORD
-  "$ROOM/network/orderer.sh" "$2" "$lost" || return 1
+  "$INTEROP/network/orderer.sh" "$2" "$lost" || return 1
   begin=$EPOCHREALTIME
   number=$(($(ordered) + 1))
-  "$ROOM/network/invoke.sh" 1000 -rate 5 -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
+  "$INTEROP/network/invoke.sh" 1000 -rate 5 -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
   POLL_INTERVAL=0.05 poll 90 metric_reaches "$ORDERER_OPS" consensus_BFT_committed_block_number $number || { echo "$other orders nothing"; status=1; }
   echo "$lost; the next block is ordered after $(seconds_since "$begin") s"
@@ -48,7 +48,7 @@ loses_source() {
   POLL_INTERVAL=0.2 poll 60 has_left "$node" "$lost" || { echo "$lost is not left within 60 s"; status=1; }
   echo "pulls from $(source_of "$node") after $(seconds_since "$begin") s"
   # The service can do without one of the four: the next one is lost when this one takes part again.
-  { "$ROOM/network/orderer.sh" "$3" "$lost" && until_true 60 takes_part "$lost" > /dev/null; } || { echo "$lost does not come back"; status=1; }
+  { "$INTEROP/network/orderer.sh" "$3" "$lost" && until_true 60 takes_part "$lost" > /dev/null; } || { echo "$lost does not come back"; status=1; }
   kill "$loader" 2> /dev/null
   wait "$loader" 2> /dev/null
   return $status

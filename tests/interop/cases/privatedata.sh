@@ -36,14 +36,14 @@ acknowledged() { local node sum=0; for node in "$@"; do sum=$((sum + $(total "$(
 endorsed_privately() { # endorsed_privately NODE...
   local before after
   before=$(acknowledged "$@")
-  "$ROOM/network/invoke.sh" 400 -rate 20 -coll colpush -prefix "held$#" -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
+  "$INTEROP/network/invoke.sh" 400 -rate 20 -coll colpush -prefix "held$#" -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
   after=$(acknowledged "$@")
   echo "acknowledged by nodes: $((after - before))"
   [ $((after - before)) -ge 400 ]
 }
 only_from_nodes() { # only_from_nodes NODE...
   local key="orphan$#" i value took start=$SECONDS
-  "$ROOM/network/invoke.sh" 10 -coll colpush -prefix "$key" -peers "127.0.0.1:$(port_of peer0.org1)" -wait=false 2>&1 || return 1
+  "$INTEROP/network/invoke.sh" 10 -coll colpush -prefix "$key" -peers "127.0.0.1:$(port_of peer0.org1)" -wait=false 2>&1 || return 1
   kill_hard peer0.org1
   set_up peer1.org1 CORE_PEER_GOSSIP_BOOTSTRAP="127.0.0.1:$(port_of "$1")"
   start peer1.org1

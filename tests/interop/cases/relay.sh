@@ -100,7 +100,7 @@ invoked_by() {
 gateway_submits() {
   if ! have_cc || ! command -v npm > /dev/null; then row "$1" "$2" "not checked" "needs chaincode and npm"; return; fi
   if [ ! -d "$WORK/clients" ]; then
-    cp -r "$ROOM/clients" "$WORK/clients"
+    cp -r "$INTEROP/clients" "$WORK/clients"
     (cd "$WORK/clients" && npm ci --omit=optional --silent) > "$LOGS/npm.log" 2>&1 ||
       { row "$1" "$2" "not checked" "npm: $(tail -n 1 "$LOGS/npm.log")"; return; }
   fi

@@ -1,6 +1,6 @@
 # What a node in the place of an orderer spares the real one, and what it costs the peers in time: ten Fabric peers read from the
 # orderer, then from one node; the orderer without readers is what both are compared with.
-. "$ROOM/cases/behind_nodes.sh"
+. "$INTEROP/cases/behind_nodes.sh"
 
 case_relay_cost() {
   if ! have_cc; then row relay "what a node spares the orderer" "not checked" "no chaincode"; return; fi
@@ -34,7 +34,7 @@ observed() {
   local source=$1 pid loader before after
   shift
   pid=$(pid_of orderer)
-  "$ROOM/network/invoke.sh" 100000 -rate "${RATE:-10}" -size "${SIZE:-30000}" -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
+  "$INTEROP/network/invoke.sh" 100000 -rate "${RATE:-10}" -size "${SIZE:-30000}" -wait=false -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
   { wait_view "${@:-peer0.org2}" && { [ $# = 0 ] || grow_by 10 "$@"; }; } || { kill $loader; return 1; }
   mark

@@ -1,7 +1,7 @@
 # Under load the Fabric peers of an organisation are replaced by nodes, one after the other, with their identities and
 # addresses, and come back: applications notice no more than when a Fabric peer restarts.
-. "$ROOM/cases/applications.sh"
-. "$ROOM/cases/endorsing.sh"
+. "$INTEROP/cases/applications.sh"
+. "$INTEROP/cases/endorsing.sh"
 
 case_replacement() {
   local name others="peer0.org1 peer1.org1" partner=peer0.org2

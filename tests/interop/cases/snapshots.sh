@@ -43,7 +43,7 @@ joins_by() { # joins_by NAME FOLDER NEIGHBOUR
   # Before the next block.
   until_true 20 as_admin "$1" channel getinfo -c $CHANNEL > /dev/null || { echo "$1 does not answer applications"; return 1; }
   load 50 || return 1
-  "$ROOM/network/invoke.sh" 20 >> "$LOGS/load.log" 2>&1 || return 1
+  "$INTEROP/network/invoke.sh" 20 >> "$LOGS/load.log" 2>&1 || return 1
   until_true 60 equal_chains "$1" "$3" || return 1
   if is_node "$1"; then until_true 60 judged "$1" > /dev/null || return 1; fi
   height=$(height_of "$3")

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Load and seeded faults for $SOAK minutes; ../soak.sh starts it. Each round has every fault once, in another order.
 # shellcheck source=tests/interop/bank/bank.sh
-. "$ROOM/bank/bank.sh"
+. "$INTEROP/bank/bank.sh"
 
 readonly STEADY=peer1.org1 CRAMPED=peer2.org1 LATECOMER=peer3.org1 REMOTE=peer1.org2 SHARING=peer2.org2
 readonly SOAKED="peer0.org1 peer0.org2 $STEADY $CRAMPED $LATECOMER $REMOTE $SHARING"

@@ -37,7 +37,7 @@ case_storage() {
   if mkdir -p "$WORK/small" && mount -t tmpfs -o size=24m tmpfs "$WORK/small" 2> /dev/null; then
     report 69 "its disk is full: it stops, tells why, and goes on when there is room" full_disk $node
   else
-    row 69 "its disk is full" "not checked" "no right to mount a small file system; unit: tests/node, tests/ledger"
+    row 69 "its disk is full" "not checked" "no right to mount a small file system; unit: tests/peer/node, tests/chain/ledger"
   fi
 }
 
@@ -51,7 +51,7 @@ same_identity() {
 }
 kills_under_load() { # kills_under_load NODE FOLDER
   local i loader heights=() torn=0 before after
-  "$ROOM/network/invoke.sh" $((${KILLS:-10} * 40)) -rate 15 -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
+  "$INTEROP/network/invoke.sh" $((${KILLS:-10} * 40)) -rate 15 -peers "127.0.0.1:$(port_of peer0.org2)" >> "$LOGS/load.log" 2>&1 &
   loader=$!
   for ((i = 0; i < ${KILLS:-10}; i++)); do
     observe_for "$((RANDOM % 3)).$((RANDOM % 10))"

@@ -1,6 +1,6 @@
 # A node whose keys are all in a SoftHSM token endorses beside Fabric's peers (docs/hsm.md).
 # FABRIC_PKCS11_PEER in the environment: a Fabric peer that was built with PKCS #11, which then uses the same token.
-. "$ROOM/cases/endorsing.sh"
+. "$INTEROP/cases/endorsing.sh"
 
 case_token() {
   if ! have_cc || ! command -v softhsm2-util > /dev/null; then row token "" "not checked" "needs chaincode and softhsm2"; return; fi

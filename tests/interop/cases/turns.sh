@@ -1,7 +1,7 @@
 # A Fabric peer and a node use one data folder in turns (grapevine.sharedDataFolder). Private data is written to the organisation's own
 # collection, of which no other peer has a copy.
-. "$ROOM/cases/endorsing.sh"
-. "$ROOM/cases/turns_random.sh"
+. "$INTEROP/cases/endorsing.sh"
+. "$INTEROP/cases/turns_random.sh"
 
 case_turns() {
   if ! have_cc; then row turns "" "not checked" "no chaincode"; return; fi
@@ -38,7 +38,7 @@ turn_of_fabric() { disturb; stop_one "$1"; start "$1" && serves_again "$1"; }
 with_image_settings() {
   set_up "$2" "FABRIC_CFG_PATH=$WORK/image"
   mkdir -p "$WORK/image"
-  sed "s|/opt/hyperledger/ccaas_builder|$ROOM/network/builders/ccaas|; /docker.sock/d" "$ROOM/../../packaging/peer/core.yaml" > "$WORK/image/core.yaml"
+  sed "s|/opt/hyperledger/ccaas_builder|$INTEROP/network/builders/ccaas|; /docker.sock/d" "$INTEROP/../../packaging/peer/core.yaml" > "$WORK/image/core.yaml"
   "$@"
 }
 keeps() { # keeps NAME KEY

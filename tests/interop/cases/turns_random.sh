@@ -1,5 +1,5 @@
 # A Fabric peer and a node take random turns on one folder, with kills, pauses and a full disk. The private data is the
-# only peer's of Org2MSP. tests/runtime/turns_model_test.cc does the same with a model of the Fabric peer.
+# only peer's of Org2MSP. tests/peer/runtime/turns_model_test.cc does the same with a model of the Fabric peer.
 # TURNS is the number of the node's turns (6), and SEED chooses the events.
 # shellcheck shell=bash
 
@@ -28,7 +28,7 @@ random_turns() {
 prepare_random_turns() {
   jq --argjson blocks $BRIEF_BLOCKS '. + ([{name: "own"}, {name: "brief", blockToLive: $blocks}] |
     map(. + {policy: "OR(\"Org2MSP.member\")", requiredPeerCount: 0, maxPeerCount: 0}))' \
-    "$ROOM/network/collections/collections.json" > "$WORK/collections.json"
+    "$INTEROP/network/collections/collections.json" > "$WORK/collections.json"
   update org1,org2 '.channel_group.groups.Application.values.Capabilities.value.capabilities = {"V2_5": {}}' &&
     define "OR('Org1MSP.peer','Org2MSP.peer')" "$WORK/collections.json" || return
   # A Fabric peer would wait a minute at each block whose data was purged or has expired.

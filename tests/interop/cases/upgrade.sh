@@ -2,7 +2,7 @@
 # A rolling upgrade under load. The orderer and the Fabric peers change to $FABRIC_NEXT_BIN, and Grapevine peers from
 # $GRAPEVINE_PREVIOUS to $GRAPEVINE, one at a time and on the same data. Then the channel takes the new capabilities.
 # shellcheck source=tests/interop/bank/bank.sh
-. "$ROOM/bank/bank.sh"
+. "$INTEROP/bank/bank.sh"
 
 case_upgrade() {
   local previous=${GRAPEVINE_PREVIOUS:-$GRAPEVINE} ours=(peer1.org1 peer2.org1 peer1.org2) version next purges=true

@@ -1,4 +1,4 @@
-// Both roles of the transport against each other on real sockets, as src/base/transport.h promises.
+// Both roles of the transport against each other on real sockets, as src/common/base/transport.h promises.
 #include <gtest/gtest.h>
 
 #include <fstream>

@@ -149,7 +149,7 @@ class DevNetworkTest : public ::testing::Test {
   }
 
   static constexpr base::Duration kLimit = std::chrono::minutes(1);
-  const std::string store_ = testing::BuildFolder() / "tests/peer/store_chaincode";
+  const std::string store_ = testing::BuildFolder() / "tests/peer_command/store_chaincode";
   const std::unique_ptr<TemporaryFolder> folder_ = TemporaryFolder::Make("test").value();
   const runtime::ThrowawayData throwaway_;
   runtime::EventLoop loop_;

@@ -1,6 +1,6 @@
-# Runs the tests of P-256 on a second copy of src/crypto, whose lanes are emulated (lanes.cc). The copy gets a namespace
+# Runs the tests of P-256 on a second copy of src/common/crypto, whose lanes are emulated (lanes.cc). The copy gets a namespace
 # of its own, because a joined build has the real one in the same object file as base.
-file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/crypto/*.cc ${PROJECT_SOURCE_DIR}/tests/crypto/p256_*.cc)
+file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/common/crypto/*.cc ${PROJECT_SOURCE_DIR}/tests/common/crypto/p256_*.cc)
 list(FILTER sources EXCLUDE REGEX "/p256_lanes.cc$")
 add_executable(emulated_lanes_test lanes.cc ${sources})
 set_target_properties(emulated_lanes_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
