@@ -1,5 +1,5 @@
 # A Grapevine peer of Org1 for Kubernetes: kubectl apply -f packaging/kubernetes.yaml
-# It uses the image of packaging/Containerfile, which the node must have. For several peers see docs/kubernetes.md.
+# It uses the image of packaging/Containerfile, which the node must have. For several peers see docs/operate/kubernetes.md.
 # Its keys are a secret, from the peer's MSP folder and TLS files:
 #   kubectl create secret generic grapevine \
 #     --from-file=cert.pem=$(ls msp/signcerts/*) --from-file=key.pem=$(ls msp/keystore/*) --from-file=ca.pem=$(ls msp/cacerts/*) \

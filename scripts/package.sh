@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the packages in build/packages (docs/installation.md).
+# Makes the packages in build/packages (docs/start/installation.md).
 #   scripts/package.sh             the Debian packages, the archive for this processor, and the npm packages
 #   scripts/package.sh --arm64     these, and a cross-compiled archive for arm64
 #   scripts/package.sh --deb-only  only the Debian packages, grapevine and libgrapevine-dev

@@ -1,7 +1,7 @@
 # The tests of each folder, and what they need. tests/support is shared by all of them.
 find_package(GTest REQUIRED)
 
-# Tests spend their time in the libraries, so their own code is compiled in the quickest way (docs/internals.md).
+# Tests spend their time in the libraries, so their own code is compiled in the quickest way (docs/internals/design.md).
 add_compile_options(-O0)
 if(GRAPEVINE_SANITIZE MATCHES address AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # These checks of every member access take most of the time that sanitizers add to compiling. The libraries keep them.

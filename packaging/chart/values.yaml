@@ -1,4 +1,4 @@
-# The values of a release called org1 (docs/kubernetes.md). Only mspId and peers are required.
+# The values of a release called org1 (docs/operate/kubernetes.md). Only mspId and peers are required.
 
 mspId: ""
 

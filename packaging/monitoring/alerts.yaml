@@ -1,4 +1,4 @@
-# Prometheus' alerting rules for Grapevine peers (docs/metrics.md#alerts-and-dashboard).
+# Prometheus' alerting rules for Grapevine peers (docs/reference/metrics.md#alerts-and-dashboard).
 # If one Prometheus scrapes the peers of several organisations, give each target the label `organization`.
 groups:
   - name: grapevine

@@ -1,5 +1,5 @@
 # The settings of the image; variables (CORE_PEER_ID=...) override them. They are the ones that Fabric's image has, and a Fabric peer
-# runs with this file, too: it may find it in a volume when the image is changed back. docs/configuration.md explains the keys.
+# runs with this file, too: it may find it in a volume when the image is changed back. docs/reference/configuration.md explains the keys.
 peer:
   id: jdoe
   networkId: dev

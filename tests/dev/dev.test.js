@@ -1,4 +1,4 @@
-// What docs/development.md promises, with the program as a process.
+// What docs/develop/development.md promises, with the program as a process.
 'use strict';
 const assert = require('node:assert/strict');
 const { spawn, spawnSync } = require('node:child_process');

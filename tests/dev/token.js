@@ -1,5 +1,5 @@
 // Runs a peer of a development network as a process of its own, to check its evaluations, and with SoftHSM as its token
-// what docs/hsm.md promises.
+// what docs/operate/hsm.md promises.
 'use strict';
 const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');

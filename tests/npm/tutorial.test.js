@@ -1,4 +1,4 @@
-// Follows docs/tutorial.md, or the page that TUTORIAL names: runs each block of commands, saves each file under the name that
+// Follows docs/start/tutorial.md, or the page that TUTORIAL names: runs each block of commands, saves each file under the name that
 // the text gives it, and looks for each block of output in what the last commands printed.
 'use strict';
 const assert = require('node:assert/strict');
@@ -10,7 +10,7 @@ const path = require('node:path');
 const { test } = require('node:test');
 const { says } = require('./support');
 
-const page = fs.readFileSync(`${process.env.SOURCES}/docs/${process.env.TUTORIAL ?? 'tutorial.md'}`, 'utf8');
+const page = fs.readFileSync(`${process.env.SOURCES}/docs/start/${process.env.TUTORIAL ?? 'tutorial.md'}`, 'utf8');
 
 test('the tutorial leads from an empty folder to tests that pass', async (t) => {
   // The tutorials begin in the folder of the sources, and make the project beside it.

@@ -41,12 +41,12 @@ while read -r alert; do
   grep -qw "$alert" "$cases" || fail "the alert $alert has no case in $cases"
 done < <(sed -n 's/^ *- alert: //p' "$alerts")
 
-# MetricsTableTest compares the table of docs/metrics.md with the program's source.
+# MetricsTableTest compares the table of docs/reference/metrics.md with the program's source.
 mapfile -t metrics < <({ grep ' expr: ' "$alerts"; grep -E '"(expr|query)"' "$source/packaging/monitoring/dashboard.json"; } |
   grep -oE '\b[a-z]+(_[a-z]+)+\b\(?' | grep -v -e '($' -e '^validation_code$' | sort -u)
 [ ${#metrics[@]} -gt 20 ] || fail "only ${#metrics[@]} metrics were found"
 for metric in "${metrics[@]}"; do
   histogram=${metric%_bucket}
-  grep -qE "^\| \`($metric\` \||${histogram%_sum}\` \| histogram)" "$source/docs/metrics.md" || fail "there is no metric $metric"
+  grep -qE "^\| \`($metric\` \||${histogram%_sum}\` \| histogram)" "$source/docs/reference/metrics.md" || fail "there is no metric $metric"
 done
 echo "all ${#metrics[@]} metrics exist"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Feeds a PostgreSQL server with the commands of docs/off-chain.md, while the node, the feed, its database client and the
+# Feeds a PostgreSQL server with the commands of docs/develop/off-chain.md, while the node, the feed, its database client and the
 # server are killed at random moments: at the end the database has the chain, nothing lost and nothing twice.
 #   off_chain_test.sh GRAPEVINE SOURCE_FOLDER [KILLS] [SEED]
 # The server is one of its own in a temporary folder, and listens on a unix socket only.
@@ -42,7 +42,7 @@ query() { psql -XqAt -v ON_ERROR_STOP=1 "$@"; }
 document() {
   awk -v kind="$1" -v number="$2" '
     /^```/ { inside = !inside; wanted = inside && $0 == "```" kind && ++count == number; next }
-    wanted' "$source/docs/off-chain.md"
+    wanted' "$source/docs/develop/off-chain.md"
 }
 
 # The feed's own commands, but the test knows their processes, and can give lines of its own.

@@ -11,7 +11,7 @@ fail() { echo "$*" >&2; exit 1; }
 DESTDIR=$work cmake --install "$build" --prefix /usr --component program > "$work/log" || fail "$(cat "$work/log")"
 grapevine=$work/usr/bin/grapevine
 for file in etc/grapevine/core.yaml etc/default/grapevine lib/systemd/system/grapevine{,@}.service usr/share/man/man1/grapevine.1.gz \
-  usr/share/doc/grapevine/docs/joining.md; do
+  usr/share/doc/grapevine/docs/operate/joining.md; do
   [ -s "$work/$file" ] || fail "$file is missing"
 done
 

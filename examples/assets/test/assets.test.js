@@ -1,4 +1,4 @@
-// Each test begins in the same state, and none waits for time. docs/testing.md describes the library.
+// Each test begins in the same state, and none waits for time. docs/develop/testing.md describes the library.
 'use strict';
 const assert = require('node:assert/strict');
 const path = require('node:path');

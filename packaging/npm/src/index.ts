@@ -1,4 +1,4 @@
-// Starts Hyperledger Fabric networks for tests. docs/testing.md is the manual.
+// Starts Hyperledger Fabric networks for tests. docs/develop/testing.md is the manual.
 import { Network } from './network';
 import { argumentsOf, type StartOptions } from './options';
 import { NetworkProcess } from './process';

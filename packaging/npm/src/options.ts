@@ -1,6 +1,6 @@
 // The options of start(), and the arguments of `grapevine dev` that they stand for.
 
-/** docs/checking.md explains each kind. */
+/** docs/develop/checking.md explains each kind. */
 export type FindingKind =
   | 'package' | 'sort-without-index' | 'not-deterministic' | 'read-after-write' | 'private-data-in-block' | 'dropped-write' | 'dropped-event'
   | 'late-request' | 'ignored-limit' | 'cut-query' | 'query-from-memory' | 'hot-key' | 'phantom-read' | 'unrepeated-query';

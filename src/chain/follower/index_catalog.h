@@ -1,4 +1,4 @@
-// How the indexes of rich queries are stored beside the world state (docs/chaincode.md#indexes).
+// How the indexes of rich queries are stored beside the world state (docs/develop/rich-queries.md#indexes).
 //
 //   "y"                                 -> the catalog
 //   "y" index number, sort key, key     -> the length of the sort key

@@ -1,4 +1,5 @@
-// Shares a bounded resource among clients by what they use of it (docs/internals.md#how-do-clients-share-a-peer).
+// Shares a bounded resource among clients by what they use of it
+// (docs/internals/design.md#how-do-clients-share-a-peer).
 #pragma once
 
 #include <array>

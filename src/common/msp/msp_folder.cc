@@ -337,7 +337,7 @@ Result<LoadedMsp> LoadMsp(const MspFolder& folder, const std::string& msp_id, Ms
   if (!msp && msp.error().message.contains(kNoAdministrators)) {
     return Fail(ErrorCode::kInvalid,
                 "the MSP has no administrator: {}, and admincerts has no certificate; copy the config.yaml of another "
-                "peer of the organisation, or write one as in docs/joining.md#the-msp-folder",
+                "peer of the organisation, or write one as in docs/operate/joining.md#the-msp-folder",
                 FindFile(folder, kConfigFile) == nullptr
                     ? "there is no config.yaml, which says what OUs mean"
                     : "config.yaml has no NodeOUs with Enable: true and an AdminOUIdentifier");

@@ -1,5 +1,5 @@
 // Decides when the calls of applications may use the peer's memory and its chaincodes
-// (docs/internals.md#how-do-clients-share-a-peer).
+// (docs/internals/design.md#how-do-clients-share-a-peer).
 #pragma once
 
 #include <chrono>

@@ -50,7 +50,7 @@ struct EndorserConfig {
   ImplicitCollections implicit_collections;
   bool refuses_expired = true;  // whether proposals of clients with expired certificates are refused
   // These two settings of a Fabric peer with CouchDB affect its answers: the number of rows that it fetches at a time,
-  // and the size of its cache (docs/chaincode.md#rich-queries).
+  // and the size of its cache (docs/develop/rich-queries.md).
   std::size_t internal_query_limit = 1000;
   std::size_t cache_bytes = std::size_t{64} << 20;
   // This limits an answer to a chaincode, because its stream accepts no larger message.

@@ -1,4 +1,4 @@
-// Queries by what values say, as Fabric's peers answer them with CouchDB (docs/chaincode.md#rich-queries). Internal to
+// Queries by what values say, as Fabric's peers answer them with CouchDB (docs/develop/rich-queries.md). Internal to
 // the library.
 #pragma once
 

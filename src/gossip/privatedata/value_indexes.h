@@ -1,5 +1,5 @@
 // The indexes of a channel's committed private data: by key, and by the fields that rich queries use
-// (docs/internals.md#how-is-private-data-indexed). Internal to the library.
+// (docs/internals/design.md#how-is-private-data-indexed). Internal to the library.
 #pragma once
 
 #include <cstddef>

@@ -2,7 +2,7 @@
 //
 // Get it from ReadConfiguration (reader.h) or fill it in code, then call Check (check.h) to find invalid values. It is
 // a plain value that may be copied to any thread. The defaults are those that Fabric uses when a key is absent, which
-// in places differ from those in the sample core.yaml. docs/configuration.md explains each key.
+// in places differ from those in the sample core.yaml. docs/reference/configuration.md explains each key.
 #pragma once
 
 #include <cstdint>
@@ -60,7 +60,8 @@ struct DiscoveryKeys {
   friend bool operator==(const DiscoveryKeys&, const DiscoveryKeys&) = default;
 };
 
-// The variables HTTPS_PROXY and NO_PROXY (docs/configuration.md#proxies). If they are empty, no proxy is used.
+// The variables HTTPS_PROXY and NO_PROXY (docs/reference/configuration.md#proxies). If they are empty, no proxy is
+// used.
 struct ProxyVariables {
   std::string https_proxy;
   std::string no_proxy;
@@ -68,7 +69,7 @@ struct ProxyVariables {
   friend bool operator==(const ProxyVariables&, const ProxyVariables&) = default;
 };
 
-// The keys peer.BCCSP.PKCS11.*, which name the token (HSM) that holds the private keys (docs/hsm.md).
+// The keys peer.BCCSP.PKCS11.*, which name the token (HSM) that holds the private keys (docs/operate/hsm.md).
 struct Pkcs11Keys {
   std::string library;
   std::string label;

@@ -1,4 +1,4 @@
-// The table of configuration keys: it drives reading, and it is what docs/configuration.md shows.
+// The table of configuration keys: it drives reading, and it is what docs/reference/configuration.md shows.
 #pragma once
 
 #include <array>
@@ -16,7 +16,7 @@ namespace grapevine::config {
 // Longer ones are refused: a peer multiplies durations by up to 100, and 292 years is the end of nanoseconds.
 inline constexpr base::Duration kLongestDuration = std::chrono::hours(20'000);
 
-// When the default applies (docs/configuration.md#keys).
+// When the default applies (docs/reference/configuration.md#keys).
 enum class ReadingRule {
   kUnlessPositive,  // Z: the key is absent, zero or unreadable
   kWhenAbsent,      // S: the key is absent; zero counts

@@ -1,4 +1,4 @@
-// Turns keys and texts into a typed configuration (docs/configuration.md#keys).
+// Turns keys and texts into a typed configuration (docs/reference/configuration.md#keys).
 #pragma once
 
 #include <map>

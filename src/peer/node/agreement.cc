@@ -302,7 +302,7 @@ void AgreementCheck::Rounds::BeginDispute(const AgreementVote& vote) {
   disputed_.Set(1);
   const std::string text = fmt::format("{} has another world state from block {} on: {}", vote.dissenter->name,
                                        difference.block, difference.description);
-  follower_.SetDispute(text + "; this peer refuses applications: see docs/operations.md", difference.block);
+  follower_.SetDispute(text + "; this peer refuses applications: see docs/operate/operations.md", difference.block);
   environment_.log.Error("channel {}: {}; this peer refuses applications from that block on", channel_, text);
   if (std::exchange(has_rebuilt_, true)) return;
   // The cause may be a damaged local state. Rebuilding it would then change its commit hashes.

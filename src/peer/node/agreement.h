@@ -43,7 +43,7 @@ struct Agreement {
 //
 // If the answers outvote this peer, the channel is in dispute: the peer refuses applications from that block on
 // (Follower::SetDispute), and rebuilds its world state, but only the first time.
-// docs/operations.md#agreement-with-other-peers has the rules.
+// docs/operate/operations.md#agreement-with-other-peers has the rules.
 class AgreementCheck {
  public:
   // `gossip` must have joined the channel. It and `follower`, which validates the channel's blocks, must outlive the

@@ -1,4 +1,4 @@
-// Tells the operator that a channel is behind others and does not advance (docs/operations.md#behind).
+// Tells the operator that a channel is behind others and does not advance (docs/operate/operations.md#behind).
 #pragma once
 
 #include <cstdint>

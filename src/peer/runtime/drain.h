@@ -1,4 +1,4 @@
-// Moves the clients of a stopping peer elsewhere without failing their calls (docs/kubernetes.md#draining).
+// Moves the clients of a stopping peer elsewhere without failing their calls (docs/operate/kubernetes.md#draining).
 #pragma once
 
 #include <chrono>

@@ -20,7 +20,7 @@ config::ConfigFindings CheckKeyExchange(const config::Configuration& configurati
   return {{config::Severity::kNote, "peer.tls.enabled", "true",
            fmt::format("OpenSSL {} does not offer X25519MLKEM768, the post-quantum key exchange of Fabric's peer",
                        OpenSSL_version(OPENSSL_VERSION_STRING)),
-           "if you need it, build Grapevine with OpenSSL 3.5 or later (docs/security.md)"}};
+           "if you need it, build Grapevine with OpenSSL 3.5 or later (docs/operate/security.md)"}};
 }
 
 }  // namespace grapevine::runtime

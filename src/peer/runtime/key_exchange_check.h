@@ -1,4 +1,4 @@
-// Whether TLS has the post-quantum key exchange of Fabric's peer (docs/security.md#post-quantum-key-exchange).
+// Whether TLS has the post-quantum key exchange of Fabric's peer (docs/operate/security.md#post-quantum-key-exchange).
 #pragma once
 
 #include "config/configuration.h"

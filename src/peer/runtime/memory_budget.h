@@ -1,4 +1,4 @@
-// Divides a peer's memory limit among the things that grow with its load (docs/sizing.md#memory).
+// Divides a peer's memory limit among the things that grow with its load (docs/operate/sizing.md#memory).
 #pragma once
 
 #include <algorithm>

@@ -77,7 +77,7 @@ class Checker {
   // One finding takes the place of those about each key in the token.
   void BlameToken(const base::Error& error) {
     std::erase_if(findings_, [&](const auto& finding) { return finding.rule.contains(error.message); });
-    Error("peer.BCCSP.Default", configuration_.key_provider, error.message, "see docs/hsm.md");
+    Error("peer.BCCSP.Default", configuration_.key_provider, error.message, "see docs/operate/hsm.md");
   }
 
   void CheckIdentity(const PeerFiles& files) {

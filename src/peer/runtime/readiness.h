@@ -1,4 +1,4 @@
-// Decides whether a peer can serve applications (docs/kubernetes.md#readiness).
+// Decides whether a peer can serve applications (docs/operate/kubernetes.md#readiness).
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Scenarios as people write them: YAML (docs/simulation.md).
+// Scenarios as people write them: YAML (docs/internals/simulation.md).
 #pragma once
 
 #include <string>

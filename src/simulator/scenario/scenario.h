@@ -1,5 +1,5 @@
 // A scenario for the simulator: a network, its load, the faults that occur, and the expected results. It is a plain
-// value. reader.h reads it from a file, whose format is in docs/simulation.md, and run.h runs it.
+// value. reader.h reads it from a file, whose format is in docs/internals/simulation.md, and run.h runs it.
 #pragma once
 
 #include <cstddef>

@@ -60,7 +60,7 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
   AddVersionCommand(app, context);
   AddManualCommands(app, context);
   // The footer is set last, because subcommands that are added afterwards would inherit it.
-  app.footer("The manual (docs/...) is in /usr/share/doc/grapevine, and in the sources.");
+  app.footer("The manual (docs/README.md) is in /usr/share/doc/grapevine, and in the sources.");
   if (!arguments.empty() && arguments.front() == "help") {
     arguments.erase(arguments.begin());
     arguments.emplace_back("--help");

@@ -85,7 +85,7 @@ Its environment.
 Its ledgers.
 .TP
 \fI/usr/share/doc/grapevine\fR
-The manual: README.md and docs/.
+The manual, which begins at docs/README.md, and CHANGELOG.md.
 )";
 
 std::string ManPage(const CLI::App& app, const std::string& version) {

@@ -89,7 +89,7 @@ void AddRelayCommand(CLI::App& app, CommandContext& context) {
   });
   check->footer(
       "The exit status is 1 if a problem is found. A peer's overrides apply to all of its channels: the relay must\n"
-      "be in each of them. docs/relay.md says what happens when the relay or the orderers fail.\n"
+      "be in each of them. docs/operate/relay.md says what happens when the relay or the orderers fail.\n"
       "Examples:\n"
       "  grapevine relay check\n"
       "  grapevine relay check -c mychannel --ca-file /etc/hyperledger/fabric/relay-ca.pem");

@@ -229,7 +229,7 @@ void AddSimulateCommand(CLI::App& app, CommandContext& context) {
   simulate->add_flag("--json", options->json, "Print JSON");
   context.OnRun(*simulate, [&context, options] { return Simulate(*options, context); });
   simulate->footer(
-      "Exit status 1: an expectation of the scenario was not met. docs/simulation.md has the format.\n"
+      "Exit status 1: an expectation of the scenario was not met. docs/internals/simulation.md has the format.\n"
       "Examples:\n"
       "  grapevine simulate --list\n"
       "  grapevine simulate leader-dies\n"

@@ -199,7 +199,7 @@ void AddTailCommand(CLI::App& channel, CommandContext& context) {
   });
   tail->footer(
       "Each line has the position of its transaction. A program that stores both together can resume exactly after\n"
-      "the last one (docs/off-chain.md). The command waits for a peer that restarts.\n"
+      "the last one (docs/develop/off-chain.md). The command waits for a peer that restarts.\n"
       "Examples:\n"
       "  grapevine channel tail -c mychannel --from newest\n"
       "  grapevine channel tail -c mychannel --from 4711:3 --chaincode basic\n"

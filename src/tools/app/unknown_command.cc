@@ -40,7 +40,7 @@ std::string SuggestCommand(const CLI::App& app, const std::string& typed, const 
   std::vector<std::string> meant;
   FindNamesakes(app, app.get_name(), word, meant);
   if (meant.empty() && std::ranges::find(kLifecycleWords, word) != kLifecycleWords.end()) {
-    return "`grapevine peer lifecycle chaincode` deploys chaincodes (docs/chaincode.md), and `grapevine "
+    return "`grapevine peer lifecycle chaincode` deploys chaincodes (docs/operate/chaincode.md), and `grapevine "
            "chaincode status` shows how far they are";
   }
   const std::string nearest = scenario::Nearest(word, names);

@@ -1,4 +1,5 @@
-// A certificate authority for development networks, with the REST API of Fabric CA (docs/certificate-authority.md).
+// A certificate authority for development networks, with the REST API of Fabric CA
+// (docs/develop/certificate-authority.md).
 //
 // Call Authority::Open, then pass each HTTP request with the current time to Handle. It has no sockets or clock of its
 // own, and gets its randomness and file system from the caller, who owns it. One thread at a time may call it. Methods

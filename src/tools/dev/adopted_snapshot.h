@@ -1,5 +1,5 @@
-// Lets a development network begin with the state of a real channel (docs/development.md#real-data). All functions
-// block on the disk.
+// Lets a development network begin with the state of a real channel (docs/develop/development.md#real-data). All
+// functions block on the disk.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The certificate authorities of a development network (docs/certificate-authority.md).
+// The certificate authorities of a development network (docs/develop/certificate-authority.md).
 #pragma once
 
 #include <map>

@@ -1,4 +1,5 @@
-// The plan as a network stores it beside its chain and its saved states (docs/data-folder.md). Pure functions.
+// The plan as a network stores it beside its chain and its saved states (docs/reference/data-folder.md). Pure
+// functions.
 #pragma once
 
 #include <optional>

@@ -57,8 +57,8 @@ inline constexpr const char* kAdminPeers = "/grapevine.Admin/Peers";
 inline constexpr const char* kAdminTransaction = "/grapevine.Admin/Transaction";
 // {"channel", "block", "transaction": where to begin, "chaincode": optional, only those that concern it, "wait":
 //  optional, true} ->
-// {"block", "transaction": where to go on}, and behind it a line for each transaction, as docs/off-chain.md has them.
-// The answer has as many as fit. It has none if there are no more; with "wait" only after most of a minute.
+// {"block", "transaction": where to go on}, and behind it a line for each transaction, as docs/develop/off-chain.md has
+// them. The answer has as many as fit. It has none if there are no more; with "wait" only after most of a minute.
 inline constexpr const char* kAdminTransactions = "/grapevine.Admin/Transactions";
 // {"channel", "chaincode", "key", "history": optional, true} ->
 // {"channel", "chaincode", "key", "height", "exists", "value" or, if it is no text, "valueBase64", "block",

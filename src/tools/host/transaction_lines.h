@@ -1,4 +1,4 @@
-// The transactions of a channel as lines of JSON, for programs that store them elsewhere (docs/off-chain.md).
+// The transactions of a channel as lines of JSON, for programs that store them elsewhere (docs/develop/off-chain.md).
 #pragma once
 
 #include <cstddef>

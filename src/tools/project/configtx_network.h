@@ -1,5 +1,5 @@
 // The organisations and nodes of a project that has a configtx.yaml, completed from its Compose and cryptogen files.
-// The rules are in docs/your-network.md. Pure functions.
+// The rules are in docs/develop/your-network.md. Pure functions.
 #pragma once
 
 #include <string>

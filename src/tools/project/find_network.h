@@ -1,6 +1,6 @@
 // Works out which Fabric network a project uses, from its configtx.yaml, Compose and Fablo files, scripts and source
-// code, for `grapevine dev init` (docs/your-network.md has the rules). It reads only through ProjectFiles, keeps no
-// state, and runs on the caller's thread.
+// code, for `grapevine dev init` (docs/develop/your-network.md has the rules). It reads only through ProjectFiles,
+// keeps no state, and runs on the caller's thread.
 //
 // What it cannot be sure of becomes a note in the result, marked GUESS, GAP or TODO.
 #pragma once

@@ -1,4 +1,4 @@
-// What docs/certificate-authority.md promises, with Fabric's libraries for applications that enrol their users.
+// What docs/develop/certificate-authority.md promises, with Fabric's libraries for applications that enrol their users.
 'use strict';
 const assert = require('node:assert/strict');
 const { once } = require('node:events');

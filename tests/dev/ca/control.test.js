@@ -1,4 +1,4 @@
-// What docs/development.md promises to tests, with fabric-gateway and fabric-network. One network serves all cases.
+// What docs/develop/development.md promises to tests, with fabric-gateway and fabric-network. One network serves all cases.
 'use strict';
 const assert = require('node:assert/strict');
 const { EventEmitter, on } = require('node:events');

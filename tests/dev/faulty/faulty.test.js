@@ -1,4 +1,4 @@
-// What docs/development.md promises about calls, with a chaincode that makes the usual mistakes.
+// What docs/develop/development.md promises about calls, with a chaincode that makes the usual mistakes.
 'use strict';
 const assert = require('node:assert/strict');
 const { spawn } = require('node:child_process');

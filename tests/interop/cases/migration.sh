@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Follows docs/migration.md under load: one Fabric peer moves to Grapevine on its own folder, one on a separate folder,
+# Follows docs/operate/migration.md under load: one Fabric peer moves to Grapevine on its own folder, one on a separate folder,
 # and both go back. Each is prepared while it serves.
 # Unlike the page, it takes no backup, and leaves the short pullRetryThreshold set throughout.
 # shellcheck source=tests/interop/bank/bank.sh

@@ -52,7 +52,7 @@ ten_submits() {
 
 endorses_again() { until_true 120 answers "$1" && until_true 60 among_endorsers "$1" > /dev/null; }
 restarted() { disturb; stop_one "$1"; restart "$1" && endorses_again "$1"; }
-becomes_node() { # becomes_node NAME: with the blocks and packages of the peer (docs/migration.md)
+becomes_node() { # becomes_node NAME: with the blocks and packages of the peer (docs/operate/migration.md)
   local old=$DATA/$1.fabric new=$DATA/$1
   disturb
   stop_one "$1"

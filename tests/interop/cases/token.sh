@@ -1,4 +1,4 @@
-# A node whose keys are all in a SoftHSM token endorses beside Fabric's peers (docs/hsm.md).
+# A node whose keys are all in a SoftHSM token endorses beside Fabric's peers (docs/operate/hsm.md).
 # FABRIC_PKCS11_PEER in the environment: a Fabric peer that was built with PKCS #11, which then uses the same token.
 . "$INTEROP/cases/endorsing.sh"
 

@@ -1,4 +1,4 @@
-// docs/configuration.md shows the tables of the code.
+// docs/reference/configuration.md shows the tables of the code.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -23,8 +23,8 @@ std::string TableRow(const ReplacedPart& part) { return fmt::format("| `{}` | {}
 std::string TableRow(const NotApplicablePart& part) { return fmt::format("| `{}` | {} |", part.name, part.reason); }
 
 TEST(ConfigDocumentTest, ShowsTheTablesOfTheCode) {
-  std::ifstream document(testing::SourceFolder() / "docs/configuration.md");
-  ASSERT_TRUE(document) << "docs/configuration.md is missing";
+  std::ifstream document(testing::SourceFolder() / "docs/reference/configuration.md");
+  ASSERT_TRUE(document) << "docs/reference/configuration.md is missing";
   std::vector<std::string> documented;
   for (std::string line; std::getline(document, line);) {
     if (line.starts_with("| `")) documented.push_back(line);

@@ -1,4 +1,4 @@
-// The table of metrics in docs/metrics.md: complete, and Fabric's names as Fabric has them.
+// The table of metrics in docs/reference/metrics.md: complete, and Fabric's names as Fabric has them.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -29,7 +29,7 @@ std::string Read(const std::filesystem::path& path) {
 std::map<std::string, Described> Table() {
   std::map<std::string, Described> table;
   const std::regex row(R"(\| `([a-z_]+)` \| (counter|gauge|histogram) \| ([a-z_, -]+) \| .+ \|)");
-  std::istringstream lines(Read(testing::SourceFolder() / "docs/metrics.md"));
+  std::istringstream lines(Read(testing::SourceFolder() / "docs/reference/metrics.md"));
   for (std::string line; std::getline(lines, line);) {
     std::smatch match;
     if (!std::regex_match(line, match, row)) continue;
@@ -71,7 +71,7 @@ TEST(MetricsTableTest, DescribesEveryMetricAndNoOther) {
   for (const auto& [name, type] : names) {
     const auto row = table.find(name);
     if (row == table.end()) {
-      ADD_FAILURE() << name << " lacks a row in the table of docs/metrics.md";
+      ADD_FAILURE() << name << " lacks a row in the table of docs/reference/metrics.md";
     } else if (!type.empty()) {
       EXPECT_EQ(row->second.type, type) << name;
     }

@@ -1,5 +1,5 @@
-// Builds and runs chaincodes through Docker's API, as a Fabric peer with vm.endpoint does (docs/docker.md). Internal to
-// the library.
+// Builds and runs chaincodes through Docker's API, as a Fabric peer with vm.endpoint does (docs/operate/docker.md).
+// Internal to the library.
 #pragma once
 
 #include <cstdint>

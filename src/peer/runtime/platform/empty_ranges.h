@@ -1,5 +1,5 @@
 // Remembers ranges of a database in which scans have found only deleted keys, so that later scans jump over them
-// (docs/internals.md#why-is-the-world-state-in-leveldb).
+// (docs/internals/design.md#why-is-the-world-state-in-leveldb).
 #pragma once
 
 #include <algorithm>

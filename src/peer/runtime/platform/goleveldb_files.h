@@ -1,5 +1,5 @@
 // Keeps the files of a LevelDB database in a form that goleveldb, which Fabric uses, reads without loss
-// (docs/internals.md#why-is-leveldbs-manifest-rewritten). Calls block on the disk.
+// (docs/internals/design.md#why-is-leveldbs-manifest-rewritten). Calls block on the disk.
 #pragma once
 
 #include <leveldb/env.h>

@@ -1,4 +1,5 @@
-// How one LevelDB database uses files and its background thread (docs/internals.md#why-are-compactions-postponed).
+// How one LevelDB database uses files and its background thread
+// (docs/internals/design.md#why-are-compactions-postponed).
 #pragma once
 
 #include <leveldb/env.h>

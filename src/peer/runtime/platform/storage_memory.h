@@ -1,4 +1,4 @@
-// The memory that all databases of the process share, and how it is divided (docs/sizing.md#memory).
+// The memory that all databases of the process share, and how it is divided (docs/operate/sizing.md#memory).
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Frees the memory of the LevelDB databases that the current load does not need (docs/sizing.md#memory).
+// Frees the memory of the LevelDB databases that the current load does not need (docs/operate/sizing.md#memory).
 #pragma once
 
 #include <chrono>

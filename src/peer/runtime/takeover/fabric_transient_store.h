@@ -1,6 +1,6 @@
 // The format of a Fabric peer's transient store, in which it looks for the private data of a block before it asks other
-// peers (docs/data-folder.md#beside-a-fabric-peer). The functions that take a store block on the disk; any thread.
-// Internal to the library.
+// peers (docs/reference/data-folder.md#beside-a-fabric-peer). The functions that take a store block on the disk; any
+// thread. Internal to the library.
 #pragma once
 
 #include <cstdint>

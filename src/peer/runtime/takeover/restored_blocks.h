@@ -1,5 +1,5 @@
-// A backup of blocks is restored to `ledgersData/chains/chains` (docs/operations.md#backup). In a shared folder that
-// path is the Fabric peer's, and the node's blocks are in its subfolder.
+// A backup of blocks is restored to `ledgersData/chains/chains` (docs/operate/operations.md#backup). In a shared folder
+// that path is the Fabric peer's, and the node's blocks are in its subfolder.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
-// A data folder that a node and a Fabric peer use in turns (docs/data-folder.md#beside-a-fabric-peer). The Fabric peer
-// has it as always, and the node has a subfolder.
+// A data folder that a node and a Fabric peer use in turns (docs/reference/data-folder.md#beside-a-fabric-peer). The
+// Fabric peer has it as always, and the node has a subfolder.
 #pragma once
 
 #include <functional>

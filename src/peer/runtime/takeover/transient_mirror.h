@@ -1,5 +1,5 @@
 // Keeps a copy of one channel's private data in the transient store of a Fabric peer, so that this peer can take over
-// at any moment (docs/data-folder.md#beside-a-fabric-peer).
+// at any moment (docs/reference/data-folder.md#beside-a-fabric-peer).
 //
 // Every change goes to the copy first, and a change that the copy refuses is refused as a whole. So the copy has all
 // that the node has, whenever the process ends.

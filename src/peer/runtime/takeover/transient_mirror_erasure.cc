@@ -1,5 +1,6 @@
 // Makes removed data leave the files of a mirror. The Fabric peer's format orders entries by transaction id, so the
-// sets that expire together lie all over the files (docs/internals.md#how-does-removed-private-data-leave-the-disk).
+// sets that expire together lie all over the files
+// (docs/internals/design.md#how-does-removed-private-data-leave-the-disk).
 #include <fmt/format.h>
 
 #include <algorithm>

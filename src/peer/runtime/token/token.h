@@ -1,5 +1,5 @@
-// Private keys in a hardware token (docs/hsm.md). The token's library runs on threads of its own, so that no caller
-// waits for ever.
+// Private keys in a hardware token (docs/operate/hsm.md). The token's library runs on threads of its own, so that no
+// caller waits for ever.
 #pragma once
 
 #include <chrono>

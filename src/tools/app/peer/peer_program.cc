@@ -73,7 +73,7 @@ PeerCommand PeerCommandTree() {
                               .commands = BothLists(PackageCommands(), DefinitionCommands())};
   return {
       .name = "peer",
-      .summary = "Grapevine with the command line of Hyperledger Fabric's peer (docs/fabric-commands.md)",
+      .summary = "Grapevine with the command line of Hyperledger Fabric's peer (docs/reference/fabric-commands.md)",
       .flags = {{"help", 'h', FlagKind::kBool, "Show this help"}, {"logging-level"}},
       .commands = {
           {.name = "chaincode", .summary = "Call a chaincode", .flags = chaincode_flags, .commands = InvokeCommands()},

@@ -1,4 +1,4 @@
-// The program called as `peer`, or `grapevine peer`: Fabric's command line (docs/fabric-commands.md).
+// The program called as `peer`, or `grapevine peer`: Fabric's command line (docs/reference/fabric-commands.md).
 #pragma once
 
 #include <ostream>

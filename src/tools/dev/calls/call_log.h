@@ -1,5 +1,5 @@
 // The newest calls of chaincodes in a development network, with those that never reach a block
-// (docs/development.md#calls).
+// (docs/develop/development.md#calls).
 #pragma once
 
 #include <chrono>

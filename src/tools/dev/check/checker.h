@@ -1,5 +1,5 @@
 // `grapevine dev --check`: looks for mistakes in each call, executes submitted transactions and some queries again in a
-// new process, and reports what differs (docs/checking.md). Clients do not wait for those executions.
+// new process, and reports what differs (docs/develop/checking.md). Clients do not wait for those executions.
 #pragma once
 
 #include <cstddef>

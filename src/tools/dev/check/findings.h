@@ -1,5 +1,5 @@
-// The mistakes that a development network finds in chaincodes, counted for each function (docs/checking.md). Pure
-// logic.
+// The mistakes that a development network finds in chaincodes, counted for each function (docs/develop/checking.md).
+// Pure logic.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-// The page of a development network (docs/development.md#the-page): its routes on a peer's operations endpoint.
+// The page of a development network (docs/develop/development.md#the-web-ui): its routes on a peer's operations
+// endpoint.
 //
 //   /                   the page; the views are in the fragment of its address
 //   /network            the page that other peers have at /

@@ -1,6 +1,6 @@
-// The views of a ledger that the page of a development network shows (docs/development.md#the-page). Each answers one
-// request with the JSON that browser/answers.d.ts describes, and does a bounded amount of work however long the ledger
-// is. A list that ends early has "next", where the following request goes on.
+// The views of a ledger that the page of a development network shows (docs/develop/development.md#the-web-ui). Each
+// answers one request with the JSON that browser/answers.d.ts describes, and does a bounded amount of work however long
+// the ledger is. A list that ends early has "next", where the following request goes on.
 //
 // Any thread; all views block on the disk. Errors: kInvalid and kNotFound for the request, and those of reading.
 #pragma once

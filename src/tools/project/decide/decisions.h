@@ -1,4 +1,4 @@
-// Decides what grapevine-dev.yaml says, from all that the readers have found (docs/your-network.md). Only these
+// Decides what grapevine-dev.yaml says, from all that the readers have found (docs/develop/your-network.md). Only these
 // functions weigh one source against another. They are pure, and are called in the order of their declarations.
 #pragma once
 

@@ -11,7 +11,7 @@ namespace grapevine::couchdb_answers {
 // are not compared.
 std::string FirstDifference(const Answer& recorded, const Answer& own);
 
-// Returns the rule of docs/chaincode.md#differences-from-couchdb that allows the answers to differ; empty if
+// Returns the rule of docs/develop/rich-queries.md#differences-from-couchdb that allows the answers to differ; empty if
 // there is none.
 std::string ExclusionOf(const Arguments& arguments, const Answer& recorded, const Answer& own);
 

@@ -25,7 +25,7 @@ bool Check(const std::string& folder) {
   for (const std::string& difference : verdicts.differences) fmt::print("{}\n", difference);
   std::size_t excluded = 0;
   for (const auto& [rule, count] : verdicts.excluded) {
-    fmt::print("excluded by docs/chaincode.md, {}: {}\n", rule, count);
+    fmt::print("excluded by docs/develop/rich-queries.md, {}: {}\n", rule, count);
     excluded += count;
   }
   fmt::print("{}: {} as recorded, {} excluded, {} different\n", folder, verdicts.equal, excluded,
