@@ -62,6 +62,7 @@ tolerations: []
 affinity: {}  # empty: peers prefer different nodes
 
 # Chaincodes as services. The connection.json of this one has the address org1-basic:9999.
+# A service runs one package, so an upgrade without a gap needs a second entry until its definition is committed.
 chaincodes: []
 #  - name: basic
 #    image: basic:1.0

@@ -10,9 +10,9 @@
 
 namespace grapevine::runtime {
 
-namespace {
-
 enum class HealthStatus : char { kServing = 1, kNotServing = 2, kServiceUnknown = 3 };
+
+namespace {
 
 constexpr std::array<std::string_view, 5> kHealthCheckedServices = {"", "gateway.Gateway", "protos.Endorser",
                                                                     "protos.Deliver", "discovery.Discovery"};
