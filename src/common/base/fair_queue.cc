@@ -74,10 +74,18 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
     return share.kind_ == Kind::kNew ? limits.new_work : limits.continuing_work;
   }
 
+  // New work may wait for continuing work at another peer, and may have grown beyond every limit. So continuing work
+  // always has the difference between the two limits, and one request of any size.
+  bool FitsReserve(const Share& share, std::size_t amount) {
+    const std::size_t continuing = RootOf(Kind::kContinuing).held;
+    return share.kind_ == Kind::kContinuing &&
+           (continuing == 0 || continuing + amount + limits.new_work <= limits.continuing_work);
+  }
+
   // Grants the request of a share that is served next, if its limit allows that.
   bool Grant(Share& share) {
     const std::size_t amount = share.amount_();
-    if (held() > 0 && held() + amount > LimitOf(share)) return false;
+    if (held() > 0 && held() + amount > LimitOf(share) && !FitsReserve(share, amount)) return false;
     Dequeue(share.node_);
     share.Hold(amount);
     for (Node* node = &share.node_; node->parent != nullptr; node = node->parent) {

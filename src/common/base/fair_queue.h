@@ -33,6 +33,7 @@ class FairQueue {
   enum class Kind : std::uint8_t { kContinuing, kNew };
 
   // A request is granted if all shares together then hold no more than its limit, or if nothing is held.
+  // Whatever new work holds, continuing work may hold what its limit exceeds that of new work by.
   struct Limits {
     std::size_t new_work = 0;
     std::size_t continuing_work = 0;

@@ -110,6 +110,11 @@ void AdmittedCall::AddMemory(std::size_t bytes) {
   memory_.note() = Guess();
 }
 
+void AdmittedCall::KeepMemory(std::size_t bytes) {
+  needed_ = bytes;
+  HoldMemory(bytes);
+}
+
 // The guess follows a larger call at once, and smaller ones by a quarter of the difference.
 void AdmittedCall::Answered(std::size_t response_bytes) {
   if (std::exchange(has_begun_, false)) {
@@ -142,7 +147,8 @@ base::Handle AdmittedCall::AwaitTurn(base::Task step) {
 }
 
 void AdmittedCall::BeginTurn() {
-  turn_timeout_ = admission_.executor_.After(kLongestTurn, [this] { turn_->Hold(0); });
+  const base::Duration time = std::chrono::microseconds(turn_->held()) * kTurnTimePerCost;
+  turn_timeout_ = admission_.executor_.After(std::clamp(time, kShortestTurn, kLongestTurn), [this] { turn_->Hold(0); });
   admission_.UpdateMetrics();
 }
 

@@ -67,7 +67,10 @@ class AdmittedCall {
     kSubmit,       // never waits; its envelope makes new calls wait
   };
 
-  // A turn ends by itself after this time, so that chaincodes which wait for something else do not block others.
+  // A turn ends by itself after a multiple of its cost, within these bounds, so that chaincodes which are far away or
+  // wait for something else do not block others.
+  static constexpr int kTurnTimePerCost = 10;
+  static constexpr base::Duration kShortestTurn = std::chrono::milliseconds(2);
   static constexpr base::Duration kLongestTurn = std::chrono::milliseconds(10);
   // How much memory a call needs is known only when its chaincode has written. Until then, but no longer than
   // kLongestGuess, it holds what the last calls of its client have needed.
@@ -90,6 +93,8 @@ class AdmittedCall {
   void AwaitMemory(base::Task begin);
   // Counts memory that the call has come to need.
   void AddMemory(std::size_t bytes);
+  // Says that the call has made its copies, and needs only `bytes` for the rest of its time.
+  void KeepMemory(std::size_t bytes);
   // Gives back all but the memory of the response, and improves the guess for the client's next call.
   void Answered(std::size_t response_bytes);
 

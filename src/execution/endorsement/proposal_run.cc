@@ -317,6 +317,8 @@ void ProposalRun::InvokeLifecycle() {
   };
   auto responded = [this](std::optional<protos::Response> response) {
     if (response) return Respond(std::move(*response));
+    // A build may take minutes, in which only the request and its decoded arguments exist.
+    if (const auto call = call_.lock()) call->KeepMemory(2 * signed_proposal_.size());
     package_call_ =
         std::make_unique<PackageCall>(context_, [this](protos::Response answer) { Respond(std::move(answer)); });
     package_call_->Start(proposal_->input.args(0), proposal_->input.args(1));

@@ -112,6 +112,19 @@ TEST_F(FairQueueTest, ContinuingWorkHasItsOwnRoomAndGoesFirst) {
   EXPECT_THAT(Granted(), ::testing::ElementsAre("third"));
 }
 
+// Otherwise two peers whose new calls wait for each other's endorsements would never go on.
+TEST_F(FairQueueTest, NewWorkNeverTakesTheReserveOfContinuingWork) {
+  const auto grown = Ask("new", {1, 1, 1}, 1);
+  grown->Hold(9000);
+  auto large = Ask("large", {2, 2, 2}, 800, Kind::kContinuing);
+  const auto first = Ask("first", {2, 2, 2}, 250, Kind::kContinuing);
+  const auto second = Ask("second", {2, 2, 2}, 250, Kind::kContinuing);
+  const auto third = Ask("third", {2, 2, 2}, 250, Kind::kContinuing);
+  EXPECT_THAT(Granted(), ::testing::ElementsAre("new", "large"));
+  large.reset();
+  EXPECT_THAT(Granted(), ::testing::ElementsAre("first", "second"));
+}
+
 TEST_F(FairQueueTest, AClientThatHoldsNothingPassesThoseThatWait) {
   const auto held = Ask("heavy", {1, 1, 1}, 1000);
   const auto waiting = Ask("heavy again", {1, 1, 1}, 1);
@@ -158,7 +171,7 @@ TEST_F(FairQueueTest, RandomRequestsKeepTheLimitAndAreAllGranted) {
       shares[random.Below(shares.size())] =
           Ask("", client, 1 + random.Below(600), random.Below(2) == 0 ? Kind::kNew : Kind::kContinuing);
       if (random.Below(3) == 0) Granted();
-      ASSERT_LE(queue_->held(), 2000U);
+      ASSERT_LE(queue_->held(), 2000U + 600) << "the highest limit, and the reserve or one request";
     }
     while (std::erase_if(shares, [](const auto& share) { return share == nullptr || !share->is_waiting(); }) > 0) {
       Granted();

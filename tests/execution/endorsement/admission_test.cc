@@ -128,6 +128,15 @@ TEST_F(AdmissionTest, ChaincodesThatWaitForSomethingElseRunSideBySide) {
   EXPECT_EQ(first.calls, 400U);
 }
 
+TEST_F(AdmissionTest, AFarChaincodeServesThousandsOfSharedCallsASecond) {
+  Client first{.path = {1, 1, 1}, .pause = std::chrono::milliseconds(10)};
+  Client second{.path = {1, 1, 2}, .pause = std::chrono::milliseconds(10)};
+  Start(first, 50);
+  Start(second, 50);
+  RunFor(std::chrono::milliseconds(1000));
+  EXPECT_GT(first.calls + second.calls, 3000U);
+}
+
 TEST_F(AdmissionTest, ABurstOfLargeResultsRunsAFewAtATime) {
   Client client{.path = {1, 1, 1}, .steps = 2, .cost = 5000, .bytes = std::size_t{6} << 20};
   Start(client, 400);
