@@ -113,7 +113,8 @@ constexpr ConfigKey kKeys[] = {
     {"grapevine.storage.memoryMegabytes", kUnlessPositive, "node", &At<&C::storage_megabytes>,
      "memory for the caches and write buffers of all databases together"},
     {"grapevine.memoryMegabytes", kUnlessPositive, "node", &At<&C::memory_megabytes>,
-     "memory budget for requests, calls, queues and caches; 0: 1024, or the container's limit if that is less"},
+     "memory budget for requests, calls, queues and caches; 0: 1024 or 8 of the largest messages, within the "
+     "container's limit"},
     WithDefault(Path({"grapevine.admin.socket", kRaw, "node", &At<&C::admin_socket>,
                       "Unix socket on which the command line talks to the running peer"}),
                 "peer.fileSystemPath/grapevine/admin.sock",

@@ -23,8 +23,8 @@ void WarnOfLosses(const ConfigValues& values, ConfigReading& reading) {
   }
   constexpr std::string_view kPool = "peer.validatorPoolSize";
   if (ParseInteger(text_of(kPool)).value_or(0) > 0) {
-    warn(kPool, "has no effect: validation may use every processor",
-         "remove it, and limit the CPU of the service or container");
+    warn(kPool, "has no effect: validation follows the number of processors",
+         "remove it, and set grapevine.processors or limit the CPU of the service or container");
   }
   constexpr std::string_view kCouchDb = "ledger.state.couchDBConfig.couchDBAddress";
   const bool is_in_use = reading.configuration.validation.state_database == "CouchDB";

@@ -59,8 +59,8 @@ void CheckLogging(const ProcessEnvironment& environment, config::ConfigFindings&
 void CheckProcessorLimit(const ProcessEnvironment& environment, config::ConfigFindings& findings) {
   const std::string limit = ReadVariable(environment, "GOMAXPROCS");
   if (limit.empty()) return;
-  findings.push_back({config::Severity::kWarning, "GOMAXPROCS", limit,
-                      "has no effect: the peer may use every processor", "limit the CPU of the service or container"});
+  findings.push_back({config::Severity::kWarning, "GOMAXPROCS", limit, "has no effect on a Grapevine peer",
+                      "set grapevine.processors, or limit the CPU of the service or container"});
 }
 
 // Reads the proxy variables as Go programs do: the upper-case names first.
