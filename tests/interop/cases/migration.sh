@@ -37,7 +37,7 @@ prepare_in_place() (
   local follower
   operator "$1" node check || return
   # shellcheck disable=SC2016
-  exec 4< <(with_variables_of "$1" bash -c 'echo $$; exec "$0" node prepare --follow 2>&1' "$GRAPEVINE")
+  exec 4< <(with_variables_of "$1" bash -c 'echo $$; exec "$0" node prepare --follow 2>&1' "$GRAPEVINE" 2> /dev/null)
   read -r follower <&4
   timeout 120 grep -q 'applying block' <&4
   kill -KILL "$follower"

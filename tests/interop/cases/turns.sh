@@ -32,7 +32,11 @@ start_node_in_turn() {
   start_peer "$1" env CORE_GRAPEVINE_SHAREDDATAFOLDER=true "$GRAPEVINE" node start
   wait_port "127.0.0.1:$(port_of "$1")" 30
 }
-serves_again() { same_chains 60 "$1" peer0.org1 && until_true 60 answers "$1" > /dev/null; }
+# Equal chains are not enough: unless it is a leader, peer0.org1 can be 10 s behind the orderer.
+serves_again() {
+  until_true 60 height_reaches "$1" "$(metric "$ORDERER_OPS" ledger_blockchain_height)" > /dev/null &&
+    same_chains 60 "$1" peer0.org1 && until_true 60 answers "$1" > /dev/null
+}
 turn_of_node() { disturb; stop_one "$1"; start_node_in_turn "$1" && serves_again "$1"; }
 turn_of_fabric() { disturb; stop_one "$1"; start "$1" && serves_again "$1"; }
 with_image_settings() {

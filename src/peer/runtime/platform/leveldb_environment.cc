@@ -177,7 +177,7 @@ leveldb::Status LevelDbEnvironment::NewRandomAccessFile(const std::string& name,
 leveldb::Status LevelDbEnvironment::NewWritableFile(const std::string& name, leveldb::WritableFile** file) {
   // The copy of a Fabric peer's database links to that peer's tables, whose next number it may choose, too.
   std::error_code error;
-  if (std::filesystem::is_symlink(name, error) && !std::filesystem::remove(name, error)) {
+  if (name.ends_with(".ldb") && std::filesystem::is_symlink(name, error) && !std::filesystem::remove(name, error)) {
     return leveldb::Status::IOError(name, error.message());
   }
   leveldb::Status status = target()->NewWritableFile(name, file);
