@@ -9,6 +9,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <limits>
 #include <string>
 #include <vector>
@@ -97,6 +98,24 @@ class PreparationTest : public FabricImportWorld {
     for (const auto& [collection, use] : store.uses()) held += use.held;
     return held;
   }
+  // Returns the key and the value of the newest set in the Fabric peer's store.
+  std::pair<std::string, std::string> LastFabricSet() const {
+    std::pair<std::string, std::string> last;
+    const auto store = LevelDbIndex::Open(from_ / "ledgersData/pvtdataStore").value();
+    EXPECT_TRUE(store->Scan(std::string("mychannel") + '\0' + '\2', [&](auto key, auto value) {
+      last = {std::string(key), std::string(value)};
+      return true;
+    }));
+    return last;
+  }
+  bool IsInOwnFiles(const std::string& text) const {
+    for (const auto& entry : fs::recursive_directory_iterator(to_)) {
+      if (!entry.is_regular_file()) continue;
+      std::ifstream file(entry.path(), std::ios::binary);
+      if (std::string(std::istreambuf_iterator<char>(file), {}).contains(text)) return true;
+    }
+    return false;
+  }
 
   std::vector<std::string> records_ = Records();
   PreparationOptions options_{
@@ -184,6 +203,30 @@ TEST_F(PreparationTest, ContinuesAfterEachStopAndKill) {
   EXPECT_TRUE(NodeHolds(kImportedSets));
 }
 
+TEST_F(PreparationTest, TakesOverASetThatTheFabricPeerReconcilesLater) {
+  const auto [key, value] = LastFabricSet();
+  Change("pvtdataStore", key, std::nullopt);
+  Change("pvtdataStore", key + "x", value);  // Its block has another set, so the import's position passes it.
+  SetFabricBlocks(0, 5);
+  ASSERT_EQ(Prepare(), "5");
+  Change("pvtdataStore", key, value);
+  SetFabricBlocks(0, kHeight);
+  ASSERT_GT(Import().value().ledgers.at(0).private_sets, 0U);
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
+TEST_F(PreparationTest, ErasesRemovedPrivateDataFromTheDisk) {
+  // No transaction has this set, so it is removed as a purged one is.
+  const std::string secret = "Zq7Kw2Xv9Jm4Tb6Y";
+  Change("pvtdataStore", LastFabricSet().first + "x", "\x12\x10" + secret);
+  ASSERT_EQ(Prepare(), "8");
+  EXPECT_FALSE(IsInOwnFiles(secret));
+  const auto data = DataFolder::Open(files_, to_).value();
+  privatedata::CommittedStore store(data->private_data(), "mychannel");
+  ASSERT_TRUE(store.Load());
+  EXPECT_FALSE(store.TakeGarbage()) << "the next round would compact it again";
+}
+
 TEST_F(PreparationTest, GivesTheDiskBackToTheFabricPeer) {
   SetFabricBlocks(0, 5);
   ASSERT_EQ(Prepare(), "5");
@@ -204,6 +247,12 @@ TEST_F(PreparationTest, NamesTheBlockWithAWrongCommitHash) {
   SetSlot(5, 4, "\x0a\x02no");
   SetFabricBlocks(0, kHeight);
   EXPECT_THAT(Prepare(), HasSubstr("block 5 has the commit hash 6e6f, but its valid transactions give"));
+
+  // The message advises this.
+  ASSERT_TRUE(fs::remove(ChainsFolder(to_) + "/mychannel_importing/" + follower::kTrustedBlocksNote));
+  EXPECT_EQ(Prepare(), "8");
+  ASSERT_EQ(ErrorOfImport(), "");
+  EXPECT_EQ(TrustedHeight(), 0U);
 }
 
 TEST_F(PreparationTest, TakesOverAChannelThatWasJoinedFromASnapshot) {

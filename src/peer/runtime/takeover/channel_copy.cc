@@ -133,7 +133,12 @@ class ChannelCopier {
     if (!digest) return std::unexpected(digest.error());
     const RecordLocation own = at_.InCopy(at_.end);
     const bool is_whole = SizeOrZero(ledger::BlockFilePath(folder_, own.file)) >= own.offset;
-    if (*digest == at_.digest && is_whole) return true;
+    if (*digest == at_.digest && is_whole) {
+      const auto trusted = ReadPart(files_, folder_ + "/" + follower::kTrustedBlocksNote, 0, kMaxCopyNoteBytes);
+      if (!trusted) return std::unexpected(trusted.error());
+      is_trust_withdrawn_ = at_.end != at_.begin && !*trusted;
+      return true;
+    }
     control_.log.Warn("channel {}: the take-over begins again, because {}", channel_,
                       is_whole ? "the Fabric peer was rolled back or has another chain" : "the copy has lost blocks");
     return false;
@@ -272,11 +277,12 @@ class ChannelCopier {
     auto digest = DigestOf(last->record);
     if (!digest) return std::unexpected(digest.error());
     at_.digest = std::move(*digest);
-    if (auto written = WritePosition(); !written) return written;
     // Files that Grapevine once wrote have codes that no local peer has checked.
-    if (files_.OpenForRead(source_ + "/" + ledger::kUnvalidatedMark)) return {};
-    return ledger::WriteFileOnce(files_, folder_, follower::kTrustedBlocksNote,
-                                 follower::DescribeTrustedBlocks(last->block));
+    if (is_trust_withdrawn_ || files_.OpenForRead(source_ + "/" + ledger::kUnvalidatedMark)) return WritePosition();
+    // The position comes last, so that a crash does not look like a removal of this file.
+    const auto written = ledger::WriteFileOnce(files_, folder_, follower::kTrustedBlocksNote,
+                                               follower::DescribeTrustedBlocks(last->block));
+    return written ? WritePosition() : written;
   }
 
   base::FileSystem& files_;
@@ -289,6 +295,7 @@ class ChannelCopier {
   CopyPosition at_;
   std::uint64_t height_ = 0;
   bool is_damaged_ = false;
+  bool is_trust_withdrawn_ = false;  // The operator has removed the record of trusted blocks from the copy.
 };
 
 }  // namespace

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "ledger/chain_start.h"
+#include "privatedata/imported_sets.h"
 #include "runtime/platform/folder_draft.h"
 #include "runtime/storage/block_numbers_file.h"
 #include "runtime/storage/data_folder.h"
@@ -25,6 +27,7 @@ namespace {
 
 // This file lies beside a channel's blocks, and lists the Fabric peer's snapshot requests as of the last import.
 constexpr const char* kImportedRequestsFile = "grapevine_fabric_requests";
+constexpr std::size_t kMaxPreparedNoteBytes = 32;
 
 class Importer {
  public:
@@ -77,11 +80,28 @@ class Importer {
     return {error.code, error.message + "; the channel needs " + need.ToString()};
   }
 
+  // A preparation has read a running peer, which may have reconciled sets below the import's position since. Without
+  // the position, the import begins at the first block whose missing sets are not recorded. The note is then set to 0,
+  // so that an interrupted import keeps its own position.
+  Result<void> ForgetPreparedPosition(const std::string& channel) {
+    const std::string folder = to_.ImportFolder(channel);
+    const auto file = files_.OpenForRead(folder + "/" + kPreparedNote);
+    if (!file) return file.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(file.error());
+    const auto note = (*file)->ReadAt(0, kMaxPreparedNoteBytes);
+    if (!note) return std::unexpected(note.error());
+    if (*note == "0" || *note == kForeignPrivateData) return {};
+    base::IndexBatch batch;
+    privatedata::ImportedSets(to_.private_data(), channel).SetPosition(0, batch);
+    if (auto written = to_.private_data().Write(batch, true); !written) return written;
+    return ledger::WriteFileOnce(files_, folder, kPreparedNote, "0");
+  }
+
   Result<void> AddChannel(const FabricLedger& ledger, ImportedLedger& imported) {
     auto copied = UpdateChannelCopy(files_, from_.folder(), to_, ledger.channel, control_);
     if (!copied) return std::unexpected(copied.error());
     imported.left_out = std::move(copied->left_out);
     if (!imported.left_out.empty()) return {};
+    if (auto forgotten = ForgetPreparedPosition(ledger.channel); !forgotten) return forgotten;
     const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
     if (!sets) return std::unexpected(sets.error());
     imported.private_sets = *sets;

@@ -2,15 +2,18 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "follower/state_builder.h"
 #include "privatedata/committed_values.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/store_job.h"
+#include "privatedata/transient_store.h"
 #include "runtime/platform/folder_draft.h"
 #include "runtime/storage/data_folder.h"
 #include "runtime/storage/left_out_channels.h"
@@ -34,6 +37,8 @@ constexpr std::size_t kPreparedGroupBlocks = 256;
 constexpr std::size_t kPreparedGroupBytes = std::size_t{4} << 20;
 // The Fabric peer's compactions remove files that are being read. So many attempts in a row may import nothing.
 constexpr int kMaxFruitlessImports = 10;
+// Removed sets that are at most so many blocks apart are compacted together.
+constexpr std::uint64_t kMaxErasedGapBlocks = 10'000;
 
 // The copies of a running Fabric peer's databases, at one moment.
 struct RunningFabricPeer {
@@ -48,6 +53,46 @@ Result<RunningFabricPeer> ReadRunningPeer(base::FileSystem& files, const Prepara
   if (!folder) return std::unexpected(folder.error());
   return RunningFabricPeer{std::move(*scratch), std::move(*folder)};
 }
+
+// Removed private data stays on the disk until its part of the store is compacted.
+class PreparedGarbage {
+ public:
+  void Add(const privatedata::StoreOutcome& outcome) {
+    blocks_.insert(blocks_.end(), outcome.garbage_ranges.begin(), outcome.garbage_ranges.end());
+    for (const auto& [key, value] : outcome.index_garbage.ranges) AddEntries(key, value);
+  }
+  bool empty() const { return blocks_.empty() && !entries_; }
+
+  Result<void> Erase(base::KeyValueIndex& store, const std::string& channel) {
+    std::vector<privatedata::KeyRange> ranges;
+    if (entries_) ranges.push_back(*entries_);
+    if (!blocks_.empty()) ranges.push_back(privatedata::ContentKeys(channel));  // Pushed sets have left copies.
+    std::ranges::sort(blocks_, {}, &privatedata::BlockRange::first);
+    for (auto next = blocks_.begin(); next != blocks_.end();) {
+      privatedata::BlockRange joined = *next;
+      for (; next != blocks_.end() && next->first <= joined.last + kMaxErasedGapBlocks; ++next) {
+        joined.last = std::max(joined.last, next->last);
+      }
+      ranges.push_back(privatedata::ContentKeys(channel, joined));
+      ranges.push_back(privatedata::ImportedSets(store, channel).KeysOf(joined));
+    }
+    for (const auto& [first, end] : ranges) {
+      if (auto compacted = store.Compact(first, end); !compacted) return compacted;
+    }
+    *this = {};
+    return {};
+  }
+
+ private:
+  void AddEntries(const std::string&, const privatedata::KeyRange& keys) { AddEntries(keys.first, keys.second); }
+  void AddEntries(const std::string& first, const std::string& end) {
+    const privatedata::KeyRange all = entries_.value_or(privatedata::KeyRange(first, end));
+    entries_.emplace(std::min(all.first, first), std::max(all.second, end));
+  }
+
+  std::vector<privatedata::BlockRange> blocks_;
+  std::optional<privatedata::KeyRange> entries_;  // This range spans all deleted entries of the indexes.
+};
 
 // Builds what follows from the copied blocks of one channel.
 class ChannelPreparer {
@@ -64,7 +109,9 @@ class ChannelPreparer {
     if (auto built = BuildState(); !built) return built;
     const std::string height = std::to_string(blocks_->height());
     if (*note == kForeignPrivateData || *note == height) return {};
-    auto done = ImportSets();
+    // The genesis block has no private data. A note above 0 tells the final import that the position is from here.
+    auto done = *note == "0" ? blocks_->reader().WriteNote(kPreparedNote, "1") : Result<void>();
+    if (done) done = ImportSets();
     if (done) done = GatherSets();
     return done ? blocks_->reader().WriteNote(kPreparedNote, height) : done;
   }
@@ -177,15 +224,22 @@ class ChannelPreparer {
     privatedata::PrivateStore store(data_.private_data(), blocks_->reader(), channel_, options_.organization, limits);
     const std::uint64_t height = blocks_->height();
     ImportStep step(control_, channel_, "checking the private data of block");
-    while (true) {
+    PreparedGarbage garbage;
+    for (bool is_erased = false;;) {
       privatedata::StoreWork work;
+      work.garbage_is_gone = std::exchange(is_erased, false);
       work.chain = std::make_unique<privatedata::HeldState>(
           follower::JudgedBlocks(blocks_->reader(), builder_->state(), height, blocks_->first_block()));
       work.now = std::chrono::system_clock::now();
       work.oldest_reader = height;
       const privatedata::StoreOutcome outcome = store.Do(work);
-      if (!outcome.health || !(outcome.gathered.more || outcome.indexing.has_more)) return outcome.health;
+      garbage.Add(outcome);
+      const bool has_more = outcome.gathered.more || outcome.indexing.has_more;
+      if (!outcome.health || (!has_more && garbage.empty())) return outcome.health;
       if (auto goes_on = step.Reach(outcome.gathered_to - 1, height - 1); !goes_on) return goes_on;
+      if (has_more) continue;
+      if (auto erased = garbage.Erase(data_.private_data(), channel_); !erased) return erased;
+      is_erased = true;
     }
   }
 
