@@ -67,6 +67,12 @@ base::Result<bool> Compact(base::KeyValueIndex& index, const std::string& channe
 
 }  // namespace
 
+base::Result<void> CompactRemoved(base::KeyValueIndex& index, const std::string& channel,
+                                  std::vector<BlockRange> blocks, std::uint64_t max_gap, const IndexGarbage& entries) {
+  const auto compacted = Compact(index, channel, JoinNearRanges(std::move(blocks), max_gap), entries, false);
+  return compacted ? base::Result<void>() : std::unexpected(compacted.error());
+}
+
 Compaction::Compaction(base::Environment environment, base::KeyValueIndex& index, std::string channel)
     : environment_(std::move(environment)),
       index_(index),

@@ -13,6 +13,11 @@
 
 namespace grapevine::privatedata {
 
+// Erases the removed sets of `blocks` and the deleted `entries` from the disk, and blocks until that is done. Ranges
+// that are at most `max_gap` blocks apart are compacted together. Any thread.
+base::Result<void> CompactRemoved(base::KeyValueIndex& index, const std::string& channel,
+                                  std::vector<BlockRange> blocks, std::uint64_t max_gap, const IndexGarbage& entries);
+
 // An index keeps deleted content on the disk until that part of it is rewritten. It is done for many removals at once,
 // and takes at most half of the time. One executor; the index must outlive the workers' jobs.
 class Compaction {

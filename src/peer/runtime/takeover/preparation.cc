@@ -11,6 +11,7 @@
 
 #include "follower/state_builder.h"
 #include "privatedata/committed_values.h"
+#include "privatedata/compaction.h"
 #include "privatedata/imported_sets.h"
 #include "privatedata/store_job.h"
 #include "privatedata/transient_store.h"
@@ -59,39 +60,19 @@ class PreparedGarbage {
  public:
   void Add(const privatedata::StoreOutcome& outcome) {
     blocks_.insert(blocks_.end(), outcome.garbage_ranges.begin(), outcome.garbage_ranges.end());
-    for (const auto& [key, value] : outcome.index_garbage.ranges) AddEntries(key, value);
+    entries_.Add(outcome.index_garbage);
   }
-  bool empty() const { return blocks_.empty() && !entries_; }
+  bool empty() const { return blocks_.empty() && entries_.ranges.empty(); }
 
   Result<void> Erase(base::KeyValueIndex& store, const std::string& channel) {
-    std::vector<privatedata::KeyRange> ranges;
-    if (entries_) ranges.push_back(*entries_);
-    if (!blocks_.empty()) ranges.push_back(privatedata::ContentKeys(channel));  // Pushed sets have left copies.
-    std::ranges::sort(blocks_, {}, &privatedata::BlockRange::first);
-    for (auto next = blocks_.begin(); next != blocks_.end();) {
-      privatedata::BlockRange joined = *next;
-      for (; next != blocks_.end() && next->first <= joined.last + kMaxErasedGapBlocks; ++next) {
-        joined.last = std::max(joined.last, next->last);
-      }
-      ranges.push_back(privatedata::ContentKeys(channel, joined));
-      ranges.push_back(privatedata::ImportedSets(store, channel).KeysOf(joined));
-    }
-    for (const auto& [first, end] : ranges) {
-      if (auto compacted = store.Compact(first, end); !compacted) return compacted;
-    }
-    *this = {};
-    return {};
+    auto erased = privatedata::CompactRemoved(store, channel, blocks_, kMaxErasedGapBlocks, entries_);
+    if (erased) *this = {};
+    return erased;
   }
 
  private:
-  void AddEntries(const std::string&, const privatedata::KeyRange& keys) { AddEntries(keys.first, keys.second); }
-  void AddEntries(const std::string& first, const std::string& end) {
-    const privatedata::KeyRange all = entries_.value_or(privatedata::KeyRange(first, end));
-    entries_.emplace(std::min(all.first, first), std::max(all.second, end));
-  }
-
   std::vector<privatedata::BlockRange> blocks_;
-  std::optional<privatedata::KeyRange> entries_;  // This range spans all deleted entries of the indexes.
+  privatedata::IndexGarbage entries_;
 };
 
 // Builds what follows from the copied blocks of one channel.
