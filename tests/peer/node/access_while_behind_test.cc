@@ -335,7 +335,7 @@ TEST(EvaluationWhileBehind, WaitsOnlyBrieflyUnlessTheStateIsRebuilt) {
   node.Rejoin(node.height() - 1);
   const auto during_rebuild = call("Evaluate");
   node.RunFor(10s);
-  EXPECT_EQ(during_rebuild().status.value().code, base::StatusCode::kUnavailable);
+  EXPECT_THAT(during_rebuild().status.value().details, ::testing::HasSubstr("the world state is not up to date"));
 }
 
 }  // namespace
