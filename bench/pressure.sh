@@ -45,10 +45,10 @@ cut_blocks() { # cut_blocks TRANSACTIONS
     > "$WORK/update.log" 2>&1 || fail "the configuration update has failed"
 }
 
-# Notes the successful calls a second, the times of all calls, how many were refused for load or failed in another way,
+# Notes the successful calls a second up to the last one, the times of all calls, how many were refused for load or failed in another way,
 # and the peak memory of the gateway's peer. The client's whole report goes to standard error.
 row() { # row NAME FLAGS...
-  local pid report peak count rate median slow good refused
+  local pid report peak count median slow good refused
   [[ $1 =~ ${ONLY:-.} ]] || return 0
   pid=$(pid_of $peer)
   echo 5 > "/proc/$pid/clear_refs"
@@ -56,12 +56,11 @@ row() { # row NAME FLAGS...
   next=$((next + 10000000))
   peak=$(awk '$1 == "VmHWM:" {print int($2 / 1024)}' "/proc/$pid/status" 2> /dev/null)
   echo "$kind: $1: ${peak:-killed} MB: $report" >&2
-  read -r count _ rate _ _ median _ _ slow _ <<< "$report"
+  read -r count _ _ _ _ median _ _ slow _ <<< "$report"
   good=$(grep -oP '(answered|\bVALID):\K[0-9]+' <<< "$report")
   refused=$(grep -oP 'too many requests.*?:\K[0-9]+(?=[] ])' <<< "$report" | awk '{sum += $1} END {print sum + 0}')
   printf '| %s | %s | %s | %s; %s | %s | %s of %s | %s |\n' "$1" "${kind##*/}" \
-    "$(awk -v rate="$rate" -v good="${good:-0}" -v count="$count" 'BEGIN {printf "%.1f", rate * good / count}')" \
-    "$median" "$slow" "$refused" $((count - ${good:-0} - refused)) "$count" "${peak:-killed}" >> "$WORK/figures"
+    "${report##* }" "$median" "$slow" "$refused" $((count - ${good:-0} - refused)) "$count" "${peak:-killed}" >> "$WORK/figures"
 }
 
 # Runs a row while another client, with its own connection, makes the calls before `--`.

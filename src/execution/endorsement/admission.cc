@@ -128,6 +128,10 @@ void AdmittedCall::Answered(std::size_t response_bytes) {
 }
 
 bool AdmittedCall::TakeTurn(std::size_t cost) {
+  // The first turn also pays for what the chaincode is likely to send, because that delays others in its stream.
+  if (turn_number_ == 0 && memory_.note() > std::max(kLeastGuess, needed_)) {
+    cost = StepCost::Of(cost, (memory_.note() - std::max(kLeastGuess, needed_)) / kResultCopies);
+  }
   EndTurn();
   if (!turn_ || !turn_->has_rivals()) return true;
   if (!turn_->Request([cost] { return cost; })) return false;

@@ -105,6 +105,17 @@ TEST_F(AdmissionTest, ALightClientWaitsForFewStepsOfAHeavyOne) {
   EXPECT_GT(heavy.calls, 350U) << "alone it would make 400";
 }
 
+TEST_F(AdmissionTest, CallsWithLargeResultsBeginOneAfterTheOther) {
+  Client heavy{.path = {1, 1, 1}, .bytes = std::size_t{1} << 20};
+  Client light{.path = {1, 1, 2}, .cost = StepCost::kRequest};
+  Start(heavy, 20);
+  Start(light, 1);
+  RunFor(std::chrono::milliseconds(100));
+  light.most_ahead = 0;
+  RunFor(std::chrono::milliseconds(100));
+  EXPECT_EQ(light.most_ahead, 1U);
+}
+
 TEST_F(AdmissionTest, EndorsementsForOthersGetFourTimesTheTurns) {
   Client own{.path = {1, 1, 1}};
   Client other_peer{.path = {2, 2, 2}, .kind = AdmittedCall::Kind::kEndorsement};
