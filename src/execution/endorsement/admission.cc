@@ -53,6 +53,7 @@ AdmittedCall::AdmittedCall(Admission& admission, const base::ClientPath& client,
     : admission_(admission),
       kind_(kind),
       memory_(admission.memory_, client, kind == Kind::kNew ? QueueKind::kNew : QueueKind::kContinuing),
+      request_bytes_(request_bytes),
       needed_(request_bytes * (kind == Kind::kSubmit ? kEnvelopeCopies : kProposalCopies)) {
   if (kind != Kind::kSubmit) turn_.emplace(admission.turns_, client, QueueKind::kNew, TurnWeight(kind));
   ++admission_.calls_;
@@ -127,11 +128,14 @@ void AdmittedCall::Answered(std::size_t response_bytes) {
   HoldMemory(response_bytes);
 }
 
+// The turn also pays for what the chaincode is likely to send, because that delays others in its stream.
+bool AdmittedCall::TakeFirstTurn() {
+  if (turn_number_ > 0) return true;
+  const std::size_t beyond = memory_.note() - std::min(memory_.note(), std::max(kLeastGuess, needed_));
+  return TakeTurn(StepCost::Of(StepCost::kProposal, request_bytes_ + beyond / kResultCopies));
+}
+
 bool AdmittedCall::TakeTurn(std::size_t cost) {
-  // The first turn also pays for what the chaincode is likely to send, because that delays others in its stream.
-  if (turn_number_ == 0 && memory_.note() > std::max(kLeastGuess, needed_)) {
-    cost = StepCost::Of(cost, (memory_.note() - std::max(kLeastGuess, needed_)) / kResultCopies);
-  }
   EndTurn();
   if (!turn_ || !turn_->has_rivals()) return true;
   if (!turn_->Request([cost] { return cost; })) return false;

@@ -100,6 +100,9 @@ class AdmittedCall {
 
   // Ends the present turn, and asks for one that costs `cost`. If that returns false, call AwaitTurn.
   bool TakeTurn(std::size_t cost);
+  // Does the same for the turn in which the proposal begins, unless the call has had that. A gateway takes it before it
+  // asks any peer, so that the other endorsers get its calls at the same pace.
+  bool TakeFirstTurn();
   // `step` runs in a later event, when the turn has come. Destroying the handle cancels it.
   base::Handle AwaitTurn(base::Task step);
   void EndTurn();
@@ -116,6 +119,7 @@ class AdmittedCall {
   const Kind kind_;
   base::FairQueue::Share memory_;
   std::optional<base::FairQueue::Share> turn_;  // a submission has none
+  const std::size_t request_bytes_;
   std::size_t needed_;
   bool has_begun_ = false;
   std::uint64_t turn_number_ = 0;

@@ -67,9 +67,7 @@ void ProposalRun::Start(bool is_evaluation, std::weak_ptr<AdmittedCall> call) {
   }
   is_evaluation_ = is_evaluation && record_ == nullptr;
   const auto admitted = call_.lock();
-  if (admitted == nullptr || admitted->TakeTurn(StepCost::Of(StepCost::kProposal, signed_proposal_.size()))) {
-    return Check(target);
-  }
+  if (admitted == nullptr || admitted->TakeFirstTurn()) return Check(target);
   pending_ = admitted->AwaitTurn([this] { Check(TargetOf(signed_proposal_)); });
 }
 
@@ -180,8 +178,14 @@ void ProposalRun::OpenStateSoon(std::uint64_t wanted, UseState use, const std::s
         },
         looked_up);
   };
-  pending_ = base::Handle([timer = context_.environment.executor.After(context_.config.evaluation_patience, open),
-                           growth = judged_->AwaitHeight(wanted, [open](const Result<void>&) { open(); })]() mutable {
+  // Blocks that have outlasted the patience of one evaluation would outlast that of the next.
+  if (judged_->height() < context_.overdue_heights[channel_]) return open();
+  base::Handle timer = context_.environment.executor.After(context_.config.evaluation_patience, [this, wanted, open] {
+    context_.overdue_heights[channel_] = wanted;
+    open();
+  });
+  auto growth = judged_->AwaitHeight(wanted, [open](const Result<void>&) { open(); });
+  pending_ = base::Handle([timer = std::move(timer), growth = std::move(growth)]() mutable {
     timer.Reset();
     growth.reset();
   });

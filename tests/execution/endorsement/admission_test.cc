@@ -67,7 +67,7 @@ class AdmissionTest : public ::testing::Test {
       caller.call->Answered(0);
       return Call(caller);
     }
-    if (caller.call->TakeTurn(client.cost)) return Work(caller);
+    if (caller.step == 1 ? caller.call->TakeFirstTurn() : caller.call->TakeTurn(client.cost)) return Work(caller);
     auto turn = caller.call->AwaitTurn([this, &caller] { Work(caller); });
     caller.pending = std::move(turn);
   }
@@ -100,7 +100,7 @@ TEST_F(AdmissionTest, ALightClientWaitsForFewStepsOfAHeavyOne) {
   light.most_ahead = 0;
   heavy.calls = 0;
   RunFor(std::chrono::milliseconds(1000));
-  EXPECT_LE(light.most_ahead, 4U);
+  EXPECT_LE(light.most_ahead, 7U) << "4 steps of queries fill the turns, or 7 beginnings";
   EXPECT_GT(light.calls, 200U);
   EXPECT_GT(heavy.calls, 350U) << "alone it would make 400";
 }

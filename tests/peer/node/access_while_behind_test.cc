@@ -325,12 +325,21 @@ TEST(EvaluationWhileBehind, WaitsOnlyBrieflyUnlessTheStateIsRebuilt) {
   node.RunFor(1s);
   EXPECT_EQ(evaluation().messages.size(), 1U);
   EXPECT_FALSE(endorsement().status.has_value());
+  const auto next = call("Evaluate");
+  node.RunFor(100ms);
+  EXPECT_EQ(next().messages.size(), 1U) << "the same block is not waited for again";
+  node.ReleaseValidation();
+  node.RunFor(100ms);
+  EXPECT_EQ(endorsement().messages.size(), 1U);
+
+  node.HoldValidation();
+  node.Store(node.blocks.Next({.value_bytes = 1}));
   const auto later = call("Evaluate");
   node.RunFor(100ms);
+  EXPECT_FALSE(later().status.has_value());
   node.ReleaseValidation();
   node.RunFor(100ms);
   EXPECT_EQ(later().messages.size(), 1U) << "it goes on as soon as the block is validated";
-  EXPECT_EQ(endorsement().messages.size(), 1U);
 
   node.Rejoin(node.height() - 1);
   const auto during_rebuild = call("Evaluate");

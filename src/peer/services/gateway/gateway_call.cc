@@ -26,12 +26,19 @@ GatewayCall::GatewayCall(base::Executor& executor, std::unique_ptr<base::Stream>
 
 void GatewayCall::Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin) {
   admitted_ = std::move(admitted);
-  if (admitted_ == nullptr || admitted_->TakeMemory()) return begin();
-  admitted_->AwaitMemory([this, begin = std::move(begin)]() mutable {
+  if (admitted_ == nullptr) return begin();
+  if (admitted_->TakeMemory()) return BeginInTurn(std::move(begin));
+  admitted_->AwaitMemory([this, begin = std::move(begin)]() mutable { BeginInTurn(std::move(begin)); });
+}
+
+void GatewayCall::BeginInTurn(base::Task begin) {
+  base::Task in_time = [this, begin = std::move(begin)]() mutable {
     const auto until = deadline();
     if (until && *until <= executor_.Now()) return Fail(base::StatusCode::kDeadlineExceeded, "deadline exceeded");
     begin();
-  });
+  };
+  if (admitted_->TakeFirstTurn()) return in_time();
+  admitted_->AwaitTurn(std::move(in_time)).Detach();  // The end of the call cancels it.
 }
 
 void GatewayCall::RefuseForLoad(base::Duration delay) {

@@ -51,7 +51,8 @@ class GatewayCall final : public base::StreamHandler {
 
   // Keeps a place of a limit until the call is answered.
   void Keep(base::Handle place) { place_ = std::move(place); }
-  // Runs `begin` when `admitted` has got its memory, at once if that is null. A call that has ended is not begun.
+  // Runs `begin` when `admitted` has got its memory and its first turn, at once if that is null. A call that has ended
+  // is not begun.
   void Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin);
   const std::shared_ptr<endorsement::AdmittedCall>& admitted() const { return admitted_; }
   // Ends the call with RESOURCE_EXHAUSTED, after `delay` unless its deadline is nearer.
@@ -71,6 +72,7 @@ class GatewayCall final : public base::StreamHandler {
   void OnEnd(const base::Status& status) override;
 
  private:
+  void BeginInTurn(base::Task begin);
   void End();
 
   base::Executor& executor_;
