@@ -17,6 +17,7 @@ namespace {
 class AdmissionTest : public ::testing::Test {
  protected:
   // Its callers make one call after the other. Each call has `steps` steps, and writes `bytes` in the first one.
+  // That one costs what a proposal does, and each further one `cost`.
   struct Client {
     base::ClientPath path;
     std::size_t steps = 1;
@@ -78,8 +79,8 @@ class AdmissionTest : public ::testing::Test {
     if (time == base::Duration::zero()) {
       while (!busy_until_.empty() && busy_until_.front() <= now) busy_until_.pop_front();
       caller.client.most_ahead = std::max(caller.client.most_ahead, busy_until_.size());
-      busy_until_.push_back((busy_until_.empty() ? now : busy_until_.back()) +
-                            std::chrono::microseconds(caller.client.cost));
+      const std::size_t cost = caller.step == 1 ? StepCost::kProposal : caller.client.cost;
+      busy_until_.push_back((busy_until_.empty() ? now : busy_until_.back()) + std::chrono::microseconds(cost));
       time = busy_until_.back() - now;
     }
     caller.pending = world_.executor.After(time, [this, &caller] { Step(caller); });
@@ -102,7 +103,7 @@ TEST_F(AdmissionTest, ALightClientWaitsForFewStepsOfAHeavyOne) {
   RunFor(std::chrono::milliseconds(1000));
   EXPECT_LE(light.most_ahead, 7U) << "4 steps of queries fill the turns, or 7 beginnings";
   EXPECT_GT(light.calls, 200U);
-  EXPECT_GT(heavy.calls, 350U) << "alone it would make 400";
+  EXPECT_GT(heavy.calls, 380U) << "alone it would make 444";
 }
 
 TEST_F(AdmissionTest, CallsWithLargeResultsBeginOneAfterTheOther) {
@@ -145,7 +146,9 @@ TEST_F(AdmissionTest, AFarChaincodeServesThousandsOfSharedCallsASecond) {
   Start(first, 50);
   Start(second, 50);
   RunFor(std::chrono::milliseconds(1000));
-  EXPECT_GT(first.calls + second.calls, 3000U);
+  first.calls = second.calls = 0;
+  RunFor(std::chrono::milliseconds(1000));
+  EXPECT_NEAR(static_cast<double>(first.calls + second.calls), 2692, 100) << "7 turns of 2.6 ms at a time";
 }
 
 TEST_F(AdmissionTest, ABurstOfLargeResultsRunsAFewAtATime) {
