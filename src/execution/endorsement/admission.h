@@ -78,7 +78,7 @@ class AdmittedCall {
   static constexpr std::size_t kLeastGuess = std::size_t{64} << 10;
   static constexpr base::Duration kLongestGuess = std::chrono::seconds(1);
   // The peer holds so many copies of a proposal, of what its chaincode sends, and of an envelope at the same time.
-  static constexpr std::size_t kProposalCopies = 6;
+  static constexpr std::size_t kProposalCopies = 8;
   static constexpr std::size_t kResultCopies = 4;
   static constexpr std::size_t kEnvelopeCopies = 2;
 
