@@ -44,8 +44,8 @@ class Admission {
   base::Gauge& waiting_for_turn_;
 };
 
-// The estimated costs of a call's steps, in microseconds of the peer's and the chaincode's processors. Only their
-// proportions to each other and to kTurnsPerProcessor matter.
+// The estimated costs of a call's steps, in microseconds of the peer's and the chaincode's processors. They decide
+// how many turns run at a time, and how long each may last.
 struct StepCost {
   static constexpr std::size_t kProposal = 250;
   static constexpr std::size_t kRequest = 40;  // a chaincode reads or writes a key
