@@ -9,10 +9,12 @@ const { test } = require('node:test');
 
 const registry = execFileSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).trim();
 const file = 'grapevine-fabric-1.2.3.tgz';
+// Yarn 1 finds a local archive in its cache by its relative path, and would install the one of an earlier run.
+const YARN_CACHE_FOLDER = fs.mkdtempSync(path.join(os.tmpdir(), 'yarn'));
 
 for (const [manager, command, settings] of [
   ['pnpm@10.34.10', 'pnpm', {}],
-  ['yarn@1.22.22', 'yarn', { YARN_REGISTRY: registry }],
+  ['yarn@1.22.22', 'yarn', { YARN_REGISTRY: registry, YARN_CACHE_FOLDER }],
   ['@yarnpkg/cli-dist@4.19.0', 'yarn', { YARN_NPM_REGISTRY_SERVER: registry, YARN_ENABLE_TELEMETRY: '0' }],
 ]) {
   test(`${manager} installs the command and the library`, () => {
