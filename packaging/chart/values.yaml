@@ -67,6 +67,7 @@ chaincodes: []
 #  - name: basic
 #    image: basic:1.0
 #    packageId: basic_1.0:9ff02d...  # from `peer lifecycle chaincode calculatepackageid`
+#    replicas: 1                     # with one, draining its node interrupts the chaincode for all peers
 #    env: []
 #    resources: {}
 

@@ -19,6 +19,15 @@ refuses 'peers[0].externalEndpoint=peer0.example.com' /peers/0/externalEndpoint
 refuses drain.delaySeconds=5s /drain/delaySeconds
 refuses 'chaincodes[0].name=basic,chaincodes[0].image=basic' "missing property 'packageId'"
 refuses monitoring.serviceMonitor=true,config.operations.tls.enabled=true 'needs a client certificate'
+refuses config.operations.tls.enabled=true,config.operations.tls.clientAuthRequired=true "refuse Kubernetes' probes"
+refuses 'env[0].name=CORE_OPERATIONS_TLS_ENABLED,env[0].value=yes' 'cannot follow CORE_OPERATIONS_TLS_ENABLED'
+refuses config.grapevine.drain.timeout=120s 'set drain.delaySeconds'
+basic="chaincodes[0].name=basic,chaincodes[0].image=basic,chaincodes[0].packageId=basic:$(printf %064d 0)"
+refuses "$basic,${basic//'[0]'/[1]}" "two have the name 'basic'"
+
+budgets() { render "$1" | grep -c 'kind: PodDisruptionBudget'; }
+[ "$(budgets "$basic") $(budgets "$basic,chaincodes[0].replicas=2")" = '1 2' ] ||
+  fail "a chaincode must have a disruption budget exactly if it has several pods"
 
 objects=$(render monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.dashboard=true)
 for text in 'kind: ServiceMonitor' 'kind: PodDisruptionBudget' 'alert: GrapevinePeerDown' '"title": "Time to endorse'; do

@@ -75,7 +75,7 @@ peers: [$peers]
 image: {pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
 config: {peer: {gossip: {useLeaderElection: true, orgLeader: false}}}
-chaincodes: [{name: events, image: events, packageId: "${package_ids[$1]}"}]
+chaincodes: [{name: events, image: events, replicas: $2, packageId: "${package_ids[$1]}"}]
 monitoring: {dashboard: true}
 END
 }

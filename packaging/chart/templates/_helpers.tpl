@@ -4,6 +4,22 @@ app.kubernetes.io/name: grapevine
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{/* Refuses settings of the peers that would contradict the pods' probes or grace period. */}}
+{{- define "grapevine.checkSettings" -}}
+{{- $tls := dig "operations" "tls" dict .Values.config }}
+{{- if and $tls.enabled $tls.clientAuthRequired }}
+  {{- fail "config.operations.tls.clientAuthRequired would refuse Kubernetes' probes, which have no certificate" }}
+{{- end }}
+{{- if dig "grapevine" "drain" false .Values.config }}
+  {{- fail "set drain.delaySeconds and drain.timeoutSeconds instead of config.grapevine.drain: the grace period follows them" }}
+{{- end }}
+{{- range .Values.env }}
+  {{- if regexMatch "^CORE_(OPERATIONS_TLS_(ENABLED|CLIENTAUTHREQUIRED)$|GRAPEVINE_DRAIN_)" .name }}
+    {{- fail (printf "env: the pods' probes and grace period cannot follow %s; use the values config or drain" .name) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The data of the ConfigMap: the MSP's config.yaml, and a core.yaml for each pod. */}}
 {{- define "grapevine.files" -}}
 {{- $addresses := list }}

@@ -1,4 +1,9 @@
+{{- $used := dict }}
 {{- range .Values.chaincodes }}
+{{- if hasKey $used .name }}
+  {{- fail (printf "chaincodes: two have the name '%s'; it need not be the chaincode's own" .name) }}
+{{- end }}
+{{- $_ := set $used .name true }}
 {{- if has .name (list "gateway" "peers") }}
   {{- fail (printf "chaincodes: the name '%s' is that of another Service; it need not be the chaincode's own" .name) }}
 {{- end }}
@@ -21,6 +26,7 @@ metadata:
   name: {{ $name }}
   labels: {{ $labels }}
 spec:
+  replicas: {{ .replicas | default 1 }}
   selector:
     matchLabels: {{ $labels }}
   template:
@@ -49,4 +55,17 @@ spec:
           readinessProbe:
             tcpSocket: {port: chaincode}
             periodSeconds: 2
+{{- if gt (int .replicas) 1 }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}
+  labels: {{ $labels }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{ $labels }}
+{{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- include "grapevine.checkSettings" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
