@@ -23,7 +23,8 @@ install_in_package(program FILES environment DESTINATION /etc/default RENAME gra
 install_in_package(program FILES grapevine.service grapevine@.service DESTINATION /lib/systemd/system)
 install_in_package(program FILES debian/copyright DESTINATION /usr/share/doc/grapevine)
 install_in_package(program FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
-                   ${PROJECT_SOURCE_DIR}/SECURITY.md DESTINATION /usr/share/doc/grapevine)
+                   ${PROJECT_SOURCE_DIR}/SECURITY.md ${PROJECT_SOURCE_DIR}/ARCHITECTURE.md
+                   ${PROJECT_SOURCE_DIR}/CONTRIBUTING.md DESTINATION /usr/share/doc/grapevine)
 install_in_package(program FILES ${PROJECT_SOURCE_DIR}/bench/README.md ${PROJECT_SOURCE_DIR}/bench/soak.png
                    DESTINATION /usr/share/doc/grapevine/bench)
 install_in_package(program DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION /usr/share/doc/grapevine)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # remembered.sh COMMAND... FILE: runs a check of a source file, unless the same check has passed before with the same content of
-# the file, of all that it includes, and of .clang-tidy. As with ccache, the memory is shared by all checkouts of a user.
+# the file, of all that it includes, and of the settings. As with ccache, the memory is shared by all checkouts of a user.
 # It is called by lint.sh, in the project's folder.
 set -euo pipefail
 file=${!#}
@@ -11,7 +11,8 @@ roots=(. "${groups[@]}" "${groups[@]/#src/tests}" tests testing bench)
 mapfile -t inputs < <(clang++-19 -std=c++23 -M -MG -w "${roots[@]/#/-I}" -isystem build/lint/proto -x c++ "$file" |
   sed -E '1s/^[^:]*://; s/ \\$//; s/([^\\]) +/\1\n/g; s/\\ / /g' | sed -E 's/^ +//; /^$/d; /_cxx\.cxx$/d')
 [ ${#inputs[@]} -gt 0 ] || exec "$@"
-key=$({ echo "$@" && "$1" --version | grep version && cat .clang-tidy cmake/GrapevineDevelopment.cmake "${inputs[@]}"; } 2>/dev/null | sha256sum) ||
+settings=(.clang-tidy CMakePresets.json cmake/*.cmake {.,src,tests}/CMakeLists.txt)
+key=$({ echo "$@" && "$1" --version | grep version && cat "${settings[@]}" "${inputs[@]}"; } 2>/dev/null | sha256sum) ||
   exec "$@"
 [ ! -e "$memory/${key%% *}" ] || exit 0
 "$@"

@@ -15,7 +15,7 @@ mkdir -p "$top"/{bin,licenses/common-licenses,share/doc/grapevine}
 "$here/check_program.sh" "$top/bin/grapevine"
 install -D "$pages/grapevine.1.gz" "$top/share/man/man1/grapevine.1.gz"
 install -D "$pages/completion" "$top/share/bash-completion/completions/grapevine"
-cp -r "$source"/{README.md,CHANGELOG.md,SECURITY.md,docs} "$top/share/doc/grapevine"
+cp -r "$source"/{README.md,CHANGELOG.md,SECURITY.md,ARCHITECTURE.md,CONTRIBUTING.md,docs} "$top/share/doc/grapevine"
 install -D -m 644 -t "$top/share/doc/grapevine/bench" "$source"/bench/{README.md,soak.png}
 mkdir "$top/share/grapevine"
 cp -r "$source/packaging/go" "$top/share/grapevine"
