@@ -84,6 +84,10 @@ void ProposalService::Begin(std::uint64_t id) {
     calls_.erase(id);
     return;
   }
+  if (running.admitted != nullptr && !running.admitted->TakeFirstTurn()) {
+    running.answer = running.admitted->AwaitTurn([this, id] { Begin(id); });
+    return;
+  }
   running.answer =
       Ask(running.call->request(), /*is_evaluation=*/false, running.admitted, [this, id](base::UnaryResult result) {
         const auto over = calls_.extract(id);
