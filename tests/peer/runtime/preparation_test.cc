@@ -215,6 +215,20 @@ TEST_F(PreparationTest, TakesOverASetThatTheFabricPeerReconcilesLater) {
   EXPECT_TRUE(NodeHolds(kImportedSets));
 }
 
+TEST_F(PreparationTest, UsesNoStateOrPositionOfACopyThatWasRemoved) {
+  const auto [key, value] = LastFabricSet();
+  Change("pvtdataStore", key, std::nullopt);
+  Change("pvtdataStore", key + "x", value);
+  SetFabricBlocks(0, 5);
+  ASSERT_EQ(Prepare(), "5");
+  fs::remove_all(ChainsFolder(to_) + "/mychannel_importing");
+  Change("pvtdataStore", key, value);
+  SetFabricBlocks(0, kHeight);
+  ASSERT_GT(Import().value().ledgers.at(0).private_sets, 0U);
+  EXPECT_EQ(WorkOfTheStart(), std::pair(8UL, 8UL));
+  EXPECT_TRUE(NodeHolds(kImportedSets));
+}
+
 TEST_F(PreparationTest, ErasesRemovedPrivateDataFromTheDisk) {
   // No transaction has this set, so it is removed as a purged one is.
   const std::string secret = "Zq7Kw2Xv9Jm4Tb6Y";
@@ -276,6 +290,21 @@ TEST_F(PreparationTest, TakesASnapshotOfTheLastBlockAndTheBlocksThatFollow) {
   ASSERT_EQ(ErrorOfImport(), "");
   EXPECT_EQ(WorkOfTheStart(), std::pair(2UL, 2UL));
   EXPECT_EQ(TrustedHeight(), kHeight);
+}
+
+TEST_F(PreparationTest, CountsASnapshotAndItsStateUntilItIsCopied) {
+  JoinFabricBySnapshot(5);
+  const auto need = [&] { return EstimateDiskNeed(files_, from_, to_, {"mychannel"}, "").least_bytes; };
+  const fs::path state = from_ / "snapshots/completed/mychannel/5/public_state.data";
+  const std::uint64_t size = fs::file_size(state);
+  const std::uint64_t large = FreeBytesFor(from_);
+  fs::resize_file(state, large);  // The file is sparse.
+  EXPECT_GE(need(), 2 * large);
+  ASSERT_THAT(Prepare(), HasSubstr("it needs about"));
+  EXPECT_TRUE(fs::is_empty(ChainsFolder(to_)));
+  fs::resize_file(state, size);
+  ASSERT_EQ(Prepare(), "8");
+  EXPECT_EQ(need(), 0U);
 }
 
 TEST_F(PreparationTest, LeavesOutAChannelWhoseSnapshotIsDamagedOrWhichWasDismissed) {

@@ -70,6 +70,13 @@ Result<std::optional<CopyPosition>> ReadCopyPosition(base::FileSystem& files, co
   return is_sound ? std::optional(std::move(at)) : std::nullopt;
 }
 
+// Returns nothing if the data folder `to` has no copy of the channel, or its position cannot be read.
+std::optional<CopyPosition> FindCopyPosition(base::FileSystem& files, const std::string& to,
+                                             const std::string& channel) {
+  return ReadCopyPosition(files, ChainsFolder(to) + "/" + channel + std::string(kImportFolderEnd))
+      .value_or(std::nullopt);
+}
+
 Result<void> RemoveNote(base::FileSystem& files, const std::string& folder, const char* name) {
   auto removed = files.Remove(folder + "/" + name);
   if (!removed && removed.error().code == ErrorCode::kNotFound) return {};
@@ -154,8 +161,15 @@ class ChannelCopier {
     if (!numbers) return std::unexpected(numbers.error());
     const RecordLocation first{numbers->empty() ? 0 : numbers->front(), 0};
     at_ = {.begin = first, .end = first, .record_bytes = 0, .digest = {}};
-    if (auto begun = to_.BeginImport(channel_); !begun) return std::unexpected(begun.error());
+    if (auto begun = MakeFolder(); !begun) return std::unexpected(begun.error());
     return "";
+  }
+
+  // An operator who removes a copy or a ledger leaves its world state and its import position behind.
+  Result<void> MakeFolder() {
+    auto done = to_.BeginImport(channel_);
+    if (done) done = to_.ImportState(channel_).Remove();
+    return done ? privatedata::ImportedSets(to_.private_data(), channel_).Clear() : done;
   }
 
   Result<std::string> BeginWithSnapshot() {
@@ -167,7 +181,7 @@ class ChannelCopier {
     const follower::SnapshotInfo& info = snapshot->info;
     at_ = {.begin = snapshot->next, .end = snapshot->next, .record_bytes = snapshot->record_bytes, .digest = {}};
     auto done = ImportStep(control_, channel_, "copying the snapshot of block").Reach(info.last_block);
-    if (done) done = to_.BeginImport(channel_);
+    if (done) done = MakeFolder();
     if (done) done = files_.MakeFolder(SnapshotFolderOf(folder_));
     if (done) {
       done = follower::CopySnapshot({.files = &files_, .folder = snapshot->folder}, info, files_,
@@ -343,11 +357,15 @@ Result<void> DiscardOtherCopies(base::FileSystem& files, DataFolder& to, const s
   return {};
 }
 
+bool HasChannelCopy(base::FileSystem& files, const std::string& to, const std::string& channel) {
+  return FindCopyPosition(files, to, channel).has_value();
+}
+
 std::uint64_t BlockBytesToCopy(base::FileSystem& files, const std::string& from, const std::string& to,
                                const std::string& channel) {
   const std::string source = ChainsFolder(from) + "/" + channel;
-  const auto position = ReadCopyPosition(files, ChainsFolder(to) + "/" + channel + std::string(kImportFolderEnd));
-  const RecordLocation end = position && *position ? (*position)->end : RecordLocation();
+  const auto position = FindCopyPosition(files, to, channel);
+  const RecordLocation end = position ? position->end : RecordLocation();
   std::uint64_t bytes = 0;
   for (const std::uint64_t number : ledger::ListBlockFiles(files, source).value_or(std::vector<std::uint64_t>())) {
     if (number >= end.file) bytes += SizeOrZero(ledger::BlockFilePath(source, number));

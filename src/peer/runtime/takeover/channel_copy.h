@@ -38,6 +38,8 @@ base::Result<void> DiscardChannelCopy(base::FileSystem& files, DataFolder& to, c
 // Removes the copies of all channels but these.
 base::Result<void> DiscardOtherCopies(base::FileSystem& files, DataFolder& to, const std::set<std::string>& kept);
 
+// Returns whether the data folder `to` has a copy that can be continued. Such a copy has its snapshot, if it needs one.
+bool HasChannelCopy(base::FileSystem& files, const std::string& to, const std::string& channel);
 // Returns about how many bytes of block files UpdateChannelCopy would copy into the data folder `to`.
 std::uint64_t BlockBytesToCopy(base::FileSystem& files, const std::string& from, const std::string& to,
                                const std::string& channel);

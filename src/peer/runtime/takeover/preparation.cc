@@ -235,7 +235,10 @@ class ChannelPreparer {
 
 Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& data, const PreparationOptions& options,
                                          const std::string& channel, const ImportControl& control) {
-  const DiskNeed need = EstimateDiskNeed(files, options.from, options.to, {channel});
+  const auto estimate = [&] {
+    return EstimateDiskNeed(files, options.from, options.to, {channel}, control.snapshots_folder);
+  };
+  const DiskNeed need = estimate();
   const std::uint64_t reserve_megabytes = options.min_free_bytes / 1'000'000;
   bool is_full = need.free_bytes < options.min_free_bytes;
   if (!is_full && need.free_bytes - options.min_free_bytes < need.least_bytes) {
@@ -256,7 +259,7 @@ Result<CopiedChannel> PrepareWithinSpace(base::FileSystem& files, DataFolder& da
   if (auto discarded = DiscardChannelCopy(files, data, channel); !discarded) return std::unexpected(discarded.error());
   return Fail(ErrorCode::kExhausted,
               "less than {} MB were left for the Fabric peer, so the copy is removed: enlarge the volume; it needs {}",
-              reserve_megabytes, EstimateDiskNeed(files, options.from, options.to, {channel}).ToString());
+              reserve_megabytes, estimate().ToString());
 }
 
 // A node that is started in a separate folder without the final import must not lack its channels in silence.

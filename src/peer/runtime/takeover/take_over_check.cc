@@ -74,16 +74,24 @@ bool IsFullDisk(const base::Error& error) {
 }
 
 DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, const std::string& to,
-                          const std::vector<std::string>& channels) {
+                          const std::vector<std::string>& channels, const std::string& snapshots_folder) {
   std::uint64_t blocks = 0;
-  for (const std::string& channel : channels) blocks += BlockBytesToCopy(files, from, to, channel);
-  DiskNeed need{.bytes = 0, .least_bytes = 0, .free_bytes = FreeBytesFor(to)};
-  if (blocks == 0) return need;
-  const auto all_blocks = static_cast<double>(std::max(blocks, BytesBelow(ChainsFolder(from))));
-  const double ratio = static_cast<double>(BytesBelow(from + "/ledgersData")) / all_blocks;
-  need.bytes = static_cast<std::uint64_t>(static_cast<double>(blocks) * std::max(ratio, kLeastLedgerPerBlockByte));
-  need.least_bytes = MayReflink(to) ? need.bytes - blocks : need.bytes;
-  return need;
+  std::uint64_t snapshots = 0;
+  for (const std::string& channel : channels) {
+    blocks += BlockBytesToCopy(files, from, to, channel);
+    if (!BeginsWithSnapshot(files, from, channel) || HasChannelCopy(files, to, channel)) continue;
+    const auto snapshot = FindFabricSnapshot(files, from, channel, snapshots_folder);
+    if (snapshot) snapshots += BytesBelow(snapshot->folder);
+  }
+  // A snapshot is copied, and the world state that is made of it takes about as much again.
+  double ledgers = static_cast<double>(blocks) * kLeastLedgerPerBlockByte + static_cast<double>(snapshots);
+  if (blocks > 0) {
+    const auto all_blocks = static_cast<double>(std::max(blocks, BytesBelow(ChainsFolder(from))));
+    const double ratio = static_cast<double>(BytesBelow(from + "/ledgersData")) / all_blocks;
+    ledgers = std::max(ledgers, static_cast<double>(blocks) * ratio);
+  }
+  const std::uint64_t bytes = static_cast<std::uint64_t>(ledgers) + snapshots;
+  return {.bytes = bytes, .least_bytes = MayReflink(to) ? bytes - blocks : bytes, .free_bytes = FreeBytesFor(to)};
 }
 
 config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Configuration& configuration) {
@@ -113,7 +121,7 @@ config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Conf
     channels.push_back(channel);
   }
   if (channels.empty()) return findings;
-  const DiskNeed need = EstimateDiskNeed(files, from, to, channels);
+  const DiskNeed need = EstimateDiskNeed(files, from, to, channels, configuration.snapshots_folder);
   const std::string rule = fmt::format("taking over {} needs {}", fmt::join(channels, ", "), need.ToString());
   if (need.free_bytes >= need.bytes) {
     add(Severity::kNote, rule, "`grapevine node prepare` does most of the work while the Fabric peer runs");
