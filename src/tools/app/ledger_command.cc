@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
@@ -16,6 +18,7 @@
 #include "ledger/chain_verifier.h"
 #include "runtime/platform/posix_files.h"
 #include "runtime/platform/read_file.h"
+#include "runtime/takeover/shared_folder.h"
 
 namespace grapevine::app {
 namespace {
@@ -132,7 +135,9 @@ class Progress {
 template <typename Examine>
 int ExamineChannels(const LedgerOptions& options, std::ostream& out, std::ostream& err, Examine examine) {
   runtime::PosixFileSystem files;
-  const std::vector<std::string> folders = FindBlockFolders(files, options.folder);
+  std::vector<std::string> folders = FindBlockFolders(files, options.folder);
+  // In a folder that is shared with a Fabric peer, each program has its own blocks.
+  std::ranges::move(FindBlockFolders(files, runtime::OwnPartOf(options.folder)), std::back_inserter(folders));
   if (folders.empty()) {
     err << fmt::format(
         "Error: no block files in '{}': name a channel's folder, a peer's ledgersData or an orderer's folder\n",

@@ -67,6 +67,17 @@ TEST_F(LedgerAuditTest, ConfirmsWhatPeersHaveStored) {
   EXPECT_THAT(outcome.out, HasSubstr("everything is right"));
 }
 
+TEST_F(LedgerAuditTest, ExaminesBothProgramsBlocksInASharedFolder) {
+  Store([](ledger::BlockView& block) { block.metadata.at(kHashSlot) = "\x0a\x02no"; });
+  const fs::path own = scratch_.path() / "grapevine-node" / "ledgersData" / "chains" / "chains" / "mychannel";
+  fs::create_directories(own);
+  fs::copy(folder_, own);
+  Store();
+  const Outcome outcome = Audit();
+  EXPECT_EQ(outcome.status, 1);
+  EXPECT_THAT(outcome.out, HasSubstr("everything is right\nchannel mychannel in " + own.string()));
+}
+
 TEST_F(LedgerAuditTest, EndsWhenItIsInterrupted) {
   Store();
   runtime::PosixFileSystem files;
