@@ -62,6 +62,14 @@ grep -q 'channel mychannel: copying block file 1 of 1' "$work/log" || fail "the 
 [ ! -e "$data/grapevine-node/ledgersData/chains/chains/mychannel" ] || fail "the take-over went on after SIGTERM"
 rm "$gate"
 
+# --- A preparation fails for a channel that a start would leave out.
+
+snapshot_info=$data/ledgersData/chains/chains/mychannel/bootstrappingSnapshot.info
+echo damaged > "$snapshot_info"
+if "$grapevine" node prepare > "$work/log" 2>&1; then fail "a preparation succeeds without the channel"; fi
+grep -q 'a start would leave channel mychannel out' "$work/log" || fail "the preparation does not name the channel"
+rm "$snapshot_info"
+
 # --- A sidecar prepares it, and does not keep the node from starting.
 
 mkfifo "$work/prepared"

@@ -105,6 +105,9 @@ class PrepareProcess {
       ShowIfNew(one.channel, reason.empty() ? fmt::format("{}: prepared to height {}", one.channel, one.height)
                                             : fmt::format("{}: not prepared: {}", one.channel, reason));
       if (one.error) result = base::Fail(one.error->code, "channel {} is not prepared", one.channel);
+      if (one.is_left_out && !follows_) {
+        result = base::Fail(base::ErrorCode::kNotFound, "a start would leave channel {} out", one.channel);
+      }
     }
     return result;
   }

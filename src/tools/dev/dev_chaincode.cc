@@ -234,7 +234,8 @@ bool DevChaincode::TakeOutdated() {
   if (std::ranges::any_of(watch_->TakeChanged(), is_used)) is_outdated_ = true;
   const bool is_unused = !is_outdated_ && !edited_.empty() && std::ranges::none_of(edited_, is_used);
   if (is_unused && std::exchange(told_unused_, edited_) != edited_) {
-    world_.Say(fmt::format("chaincode {} keeps running: {} makes no difference to it", name(), NameChanges()));
+    world_.Say(fmt::format("chaincode {} keeps running: {} {} no difference to it", name(), NameChanges(),
+                           edited_.size() > 1 ? "make" : "makes"));
   }
   return is_outdated_;
 }

@@ -307,6 +307,7 @@ Result<std::vector<PreparedChannel>> PrepareTakeOver(base::FileSystem& files, co
     auto prepared = PrepareWithinSpace(files, **data, options, one.channel, control);
     if (prepared) {
       one.height = prepared->height;
+      one.is_left_out = !prepared->left_out.empty();
       one.skipped = std::move(prepared->left_out);
     } else if (prepared.error().code == ErrorCode::kCancelled) {
       return base::Wrap(prepared.error(), "channel {}", one.channel);

@@ -27,6 +27,7 @@ struct PreparedChannel {
   std::uint64_t height = 0;
   std::string skipped{};               // It says why the channel is not prepared, if that is no error.
   std::optional<base::Error> error{};  // The other channels are prepared all the same.
+  bool is_left_out = false;            // A start would leave the channel out, for the reason in `skipped`.
 };
 
 // Prepares the blocks that the Fabric peer has now. After any error or a crash, the next call continues. Fails with
