@@ -156,6 +156,9 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     return found;
   }
 
+  void WatchCalls(MethodFilter filter) { watched_ = std::move(filter); }
+  base::SteadyTime last_watched_call() const { return last_watched_call_; }
+
   MethodTable& methods() { return methods_; }
   const Endpoint& address() const { return address_; }
   std::size_t unauthenticated() const { return unauthenticated_.size(); }
@@ -263,6 +266,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
                              .request =
                                  [this](std::shared_ptr<StreamCore> request) {
                                    const auto keep = shared_from_this();
+                                   if (watched_ && watched_(request->method())) last_watched_call_ = loop_.Now();
                                    if (!methods_.Dispatch(std::move(request))) metrics_->Refused("unknown_method");
                                  },
                              .closed = [this, id](const Error& error) { Closed(id, error); },
@@ -331,6 +335,8 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
   const std::shared_ptr<RequestMemory> memory_ = MemoryFor(options_);
   const std::shared_ptr<RequestBudget> budget_ =
       options_.request_budget.bytes == 0 ? nullptr : std::make_shared<RequestBudget>(loop_, options_.request_budget);
+  MethodFilter watched_;
+  base::SteadyTime last_watched_call_ = base::SteadyTime::min();
   std::shared_ptr<RpcMetrics> metrics_;
   TlsContext tls_{TlsContext::Role::kServer};
   std::shared_ptr<SharedBuffers> buffers_ = std::make_shared<SharedBuffers>(loop_);
@@ -372,6 +378,8 @@ const Endpoint& GrpcServer::address() const { return impl_->address(); }
 void GrpcServer::Retire() { impl_->Retire(); }
 bool GrpcServer::takes_calls() const { return impl_->TakesCalls(); }
 bool GrpcServer::HasStream(const MethodFilter& filter) const { return !impl_->FindStreams(filter, 1).empty(); }
+void GrpcServer::WatchCalls(MethodFilter filter) { impl_->WatchCalls(std::move(filter)); }
+base::SteadyTime GrpcServer::last_watched_call() const { return impl_->last_watched_call(); }
 void GrpcServer::FinishStreams(const MethodFilter& filter, const base::Status& status) {
   for (const auto& stream : impl_->FindStreams(filter, SIZE_MAX)) stream->Finish(status);
 }

@@ -29,12 +29,14 @@ Drain::Drain(base::Executor& executor, rpc::GrpcServer& server, base::Logger log
       log_(std::move(log)),
       options_(std::move(options)),
       done_(std::move(done)),
-      next_look_(executor.After({}, [this] { AwaitQuiet(); })) {}
+      next_look_(executor.After({}, [this] { AwaitQuiet(); })) {
+  server.WatchCalls(HasFollowingCall);
+}
 
 void Drain::AwaitQuiet() {
   options_.resign();
   const base::SteadyTime now = executor_.Now();
-  if (server_.HasStream(HasFollowingCall)) last_busy_ = now;
+  last_busy_ = server_.HasStream(HasFollowingCall) ? now : std::max(last_busy_, server_.last_watched_call());
   const bool is_quiet = server_.connections() == 0 || now - last_busy_ >= kQuietTime;
   if (now - began_ < options_.delay || (!is_quiet && now - began_ < std::min(kQuietWait, options_.timeout))) {
     next_look_ = executor_.After(kBetweenDrainLooks, [this] { AwaitQuiet(); });

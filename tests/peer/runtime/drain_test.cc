@@ -119,6 +119,19 @@ TEST_F(DrainTest, ATransactionThatHasBegunGetsItsLaterCalls) {
   EXPECT_FALSE(Dial());
 }
 
+TEST_F(DrainTest, AnEndorsementBetweenTwoLooksGetsItsLaterCalls) {
+  Begin(0s);
+  time_.Advance(Drain::kQuietTime - 10ms);
+  const auto endorse = Call(kEndorse);
+  ASSERT_EQ(accepted_.size(), 1U);
+  accepted_[0]->stream().Finish({});
+  EXPECT_TRUE(EndOf(*endorse).ok());
+  time_.Advance(Drain::kQuietTime / 2);
+  EXPECT_TRUE(Dial());
+  time_.Advance(Drain::kQuietTime);
+  EXPECT_FALSE(Dial());
+}
+
 TEST_F(DrainTest, ACallThatCrossesTheFirstGoAwayIsAccepted) {
   const auto listener = Call(kEvents);
   // The client's request is written before it has read the GOAWAY, and is read after the server has sent that.
