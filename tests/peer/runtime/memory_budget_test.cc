@@ -30,6 +30,8 @@ TEST(MemoryLimit, IsTheSmallestOfBothVersionsAndOfAllParents) {
   write("one/pod/peer/memory.limit_in_bytes", "9223372036854771712\n");
   write("two/pod/peer/memory.max", "max\n");
   EXPECT_EQ(limit(), std::nullopt);
+  write("one/pod/peer/memory.stat", "rss 10\nhierarchical_memory_limit 4000\nhierarchical_memsw_limit 20\n");
+  EXPECT_EQ(limit(), 4000U);
   write("one/pod/memory.limit_in_bytes", "3000\n");
   EXPECT_EQ(limit(), 3000U);
   write("two/pod/memory.max", "2000\n");
