@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "follower/judged_channel.h"
 #include "runtime/peer.h"
 
 namespace grapevine::runtime {
@@ -30,7 +31,7 @@ std::string FindUnconnected(Peer& peer, const std::string& channel) {
 }
 
 // An outage of the orderers is none of these reasons: the channel still answers queries.
-ChannelReadiness FindChannelReadiness(Peer& peer, const std::string& name, const node::ChannelPeer& channel) {
+ChannelReadiness FindChannelReadiness(Peer& peer, const std::string& name, node::ChannelPeer& channel) {
   const node::ChannelProgress progress = channel.progress();
   const node::ChannelStatus status = channel.status();
   if (!progress.trouble.empty()) return {.broken = progress.trouble};
@@ -39,7 +40,8 @@ ChannelReadiness FindChannelReadiness(Peer& peer, const std::string& name, const
   const bool is_current = status.judgement && status.judgement->state == follower::FollowerState::kCurrent;
   if (!is_current || progress.known > progress.judged + node::ListingConfig().near_blocks) {
     if (is_current && !status.supply.trouble.empty()) return {.broken = "it " + status.supply.trouble};
-    return {.behind = fmt::format("{} of {} blocks are validated", progress.judged, progress.known)};
+    return {.behind = fmt::format("{} of {} blocks are validated", progress.judged, progress.known),
+            .is_in_burst = channel.follower()->fell_behind_within(follower::JudgedChannel::kMaxWait)};
   }
   if (peer.chaincodes() != nullptr && peer.chaincodes()->Find(name) == nullptr) {
     return {.behind = "its chaincodes are not known yet"};
@@ -53,7 +55,7 @@ std::map<std::string, ChannelReadiness> FindChannelsReadiness(Peer& peer) {
   for (const std::string& name : peer.PausedChannels()) channels[name] = {.broken = "paused"};
   for (const std::string& name : peer.OpeningChannels()) channels[name] = {.behind = "its ledger is being opened"};
   for (const std::string& name : peer.Channels()) {
-    const node::ChannelPeer* const channel = peer.node()->FindChannel(name);
+    node::ChannelPeer* const channel = peer.node()->FindChannel(name);
     if (channel != nullptr) channels[name] = FindChannelReadiness(peer, name, *channel);
   }
   return channels;

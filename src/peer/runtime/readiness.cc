@@ -28,7 +28,7 @@ std::vector<FailedCheck> ReadinessRule::Look(base::SteadyTime now,
 
 // Returns what a channel that is not broken waits for, or nothing if it serves.
 std::string ReadinessRule::FindWait(base::SteadyTime now, const ChannelReadiness& channel, Record& record) {
-  if (!channel.behind.empty()) {
+  if (!channel.behind.empty() && !(record.has_served && channel.is_in_burst)) {
     record.current_since = now;
     return channel.behind;
   }

@@ -15,6 +15,7 @@ namespace grapevine::runtime {
 struct ChannelReadiness {
   std::string broken{};       // The channel cannot serve, and waiting does not help.
   std::string behind{};       // The channel cannot serve yet.
+  bool is_in_burst = false;   // It is behind, but only after a burst of blocks, for which proposals wait.
   bool is_compared = true;    // The peer knows whether others have more blocks.
   std::string unconnected{};  // The gateway cannot collect the endorsements of all organisations yet.
 };

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "follower/judged_channel.h"
 #include "rpc/stream_probe.h"
 #include "runtime/operations/operations_peer.h"
 #include "runtime/peer_world.h"
@@ -50,6 +51,16 @@ TEST_F(ReadinessRuleTest, AReadyPeerStaysSoWhileAnyChannelServes) {
   EXPECT_THAT(At(2s), ElementsAre("channel a: disputed", "channel joined: slow"));
   channels_["joined"] = {};
   EXPECT_THAT(At(3s), IsEmpty());
+}
+
+TEST_F(ReadinessRuleTest, ABurstOfBlocksOnlyDelaysTheStart) {
+  const ChannelReadiness in_burst{.behind = "slow", .is_in_burst = true};
+  channels_ = {{"a", in_burst}};
+  EXPECT_THAT(At(0s), ElementsAre("channel a: slow"));
+  channels_["a"] = {};
+  EXPECT_THAT(At(1s), IsEmpty());
+  channels_["a"] = in_burst;
+  EXPECT_THAT(At(2s), IsEmpty());
 }
 
 TEST_F(ReadinessRuleTest, OrderersAndOrganisationsThatAreDownOnlyDelayTheStart) {
@@ -114,6 +125,9 @@ TEST_F(PeerReadinessTest, APeerThatValidatesItsChainIsNotReady) {
   follower.HoldAt(1);
   for (std::uint64_t number = 1; number <= 22; ++number) world_.Offer(*peer_, number, world_.blocks.Next());
   ASSERT_TRUE(world_.Reaches(*peer_, 23));
+  ASSERT_TRUE(Until([&] { return follower.status().state == follower::FollowerState::kBuilding; }));
+  EXPECT_THAT(Reasons(), IsEmpty()) << "proposals wait for the burst";
+  world_.manual_time.Advance(follower::JudgedChannel::kMaxWait);
   EXPECT_THAT(Reasons(), ElementsAre("channel mychannel: 1 of 23 blocks are validated"));
   EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 0);
   EXPECT_THAT(CheckLiveness(*peer_), IsEmpty());
