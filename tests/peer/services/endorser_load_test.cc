@@ -1,9 +1,12 @@
 // What the Endorser service does with proposals that have to wait for a turn.
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "delivery/client_name.h"
 #include "endorsement/admission.h"
@@ -13,12 +16,45 @@
 namespace grapevine::services {
 namespace {
 
+// The simulated network does not tell a server that a unary call was cancelled, so the test does it through this one.
+class CancellingServer final : public base::Server {
+ public:
+  explicit CancellingServer(base::Server& server) : server_(server) {}
+
+  base::Handle ServeStream(std::string method, std::function<void(std::unique_ptr<base::Stream>)> handler) override {
+    return server_.ServeStream(std::move(method), std::move(handler));
+  }
+  base::Handle ServeUnary(std::string method, std::function<void(std::unique_ptr<base::UnaryCall>)> handler) override {
+    return server_.ServeUnary(std::move(method), [this, handler](std::unique_ptr<base::UnaryCall> call) {
+      handler(std::make_unique<Call>(std::move(call), cancelled.emplace_back(false)));
+    });
+  }
+  const base::Endpoint& address() const override { return server_.address(); }
+
+  std::deque<bool> cancelled;  // It has an entry for each call, in the order of their arrival.
+
+ private:
+  struct Call final : base::UnaryCall {
+    Call(std::unique_ptr<base::UnaryCall> wrapped, const bool& flag) : call(std::move(wrapped)), cancelled(flag) {}
+    const base::Bytes& request() const override { return call->request(); }
+    const base::Metadata& metadata() const override { return call->metadata(); }
+    const base::PeerInfo& peer() const override { return call->peer(); }
+    void Respond(base::UnaryResult result) override { call->Respond(std::move(result)); }
+    bool is_cancelled() const override { return cancelled; }
+
+    std::unique_ptr<base::UnaryCall> call;
+    const bool& cancelled;
+  };
+
+  base::Server& server_;
+};
+
 // Its Endorser service has admission control.
 struct BusyQueryWorld : QueryWorld {
   BusyQueryWorld() {
     endorser.reset();
     endorser = std::make_unique<ProposalService>(
-        peer.environment(), peer.server(),
+        peer.environment(), server,
         EndorserIdentity{.msp = local->msp, .identity = local->serialized_identity, .crypto = *crypto},
         EndorserConfig{.admission = &admission});
     endorser->AddChannel("mychannel", chain);
@@ -37,19 +73,19 @@ struct BusyQueryWorld : QueryWorld {
     return path.value_or(base::ClientPath{});
   }
 
-  base::Handle Propose(base::Duration timeout, std::optional<base::StatusCode>& code) {
+  base::Handle Propose(std::optional<base::StatusCode>& code) {
     protos::SignedProposal proposal;
     proposal.set_proposal_bytes(ProposalOf({.arguments = {"GetChainInfo", "mychannel"}}, user));
     proposal.set_signature(user.key.Sign(proposal.proposal_bytes()));
-    return connection->Unary("/protos.Endorser/ProcessProposal", base::Bytes(proposal.SerializeAsString()),
-                             {.metadata = {}, .timeout = timeout},
+    return connection->Unary("/protos.Endorser/ProcessProposal", base::Bytes(proposal.SerializeAsString()), {},
                              [&code](const base::UnaryResult& result) { code = result.status.code; });
   }
 
+  CancellingServer server{peer.server()};
   endorsement::Admission admission{peer.executor(), peer.metrics(), {.memory_bytes = std::size_t{64} << 20}};
 };
 
-TEST(EndorserLoad, AProposalWhoseDeadlinePassesWhileItWaitsForItsTurnIsNotBegun) {
+TEST(EndorserLoad, AProposalThatIsCancelledWhileItWaitsForItsTurnIsNotBegun) {
   using endorsement::AdmittedCall;
   BusyQueryWorld world;
   AdmittedCall neighbour(world.admission, world.NeighbourPath(), AdmittedCall::Kind::kNew, 0);
@@ -57,10 +93,12 @@ TEST(EndorserLoad, AProposalWhoseDeadlinePassesWhileItWaitsForItsTurnIsNotBegun)
   ASSERT_TRUE(neighbour.TakeTurn(1'000'000));
   std::optional<base::StatusCode> hurried;
   std::optional<base::StatusCode> patient;
-  const base::Handle first = world.Propose(AdmittedCall::kLongestTurn / 2, hurried);
-  const base::Handle second = world.Propose(5s, patient);
+  base::Handle first = world.Propose(hurried);
+  const base::Handle second = world.Propose(patient);
+  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return world.server.cancelled.size() == 2; }, 1s));
+  first.Reset();
+  world.server.cancelled[0] = true;
   world.world.scheduler().RunFor(1s);
-  EXPECT_EQ(hurried, base::StatusCode::kDeadlineExceeded);
   EXPECT_EQ(patient, base::StatusCode::kOk);
   const auto metrics = world.peer.metrics().Snapshot();
   EXPECT_EQ(metrics.at("endorser_proposals_received"), 1);
