@@ -45,7 +45,7 @@ class GrpcServer final : public base::Server {
   using MethodFilter = std::function<bool(std::string_view method)>;
   // Returns whether a call or stream of such a method is open; it is from its first header to its last byte.
   bool HasStream(const MethodFilter& filter) const;
-  // From now on, last_watched_call() is the time at which a call of such a method has last begun, however short it was.
+  // Makes last_watched_call() return the time at which a call of such a method has last begun, however short it was.
   void WatchCalls(MethodFilter filter);
   base::SteadyTime last_watched_call() const;  // SteadyTime::min() before the first one
   // Ends the streams of such methods with `status` after what they have queued, as if their handlers had called Finish.

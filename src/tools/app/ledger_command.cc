@@ -136,7 +136,7 @@ template <typename Examine>
 int ExamineChannels(const LedgerOptions& options, std::ostream& out, std::ostream& err, Examine examine) {
   runtime::PosixFileSystem files;
   std::vector<std::string> folders = FindBlockFolders(files, options.folder);
-  // In a folder that is shared with a Fabric peer, each program has its own blocks.
+  // Each program has its own blocks in a folder that is shared with a Fabric peer.
   std::ranges::move(FindBlockFolders(files, runtime::OwnPartOf(options.folder)), std::back_inserter(folders));
   if (folders.empty()) {
     err << fmt::format(
