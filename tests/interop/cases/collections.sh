@@ -125,10 +125,13 @@ quantile() { # quantile HOST:PORT HISTOGRAM SHARE: the upper bound of the bucket
     index($1, n "_bucket{") == 1 {match($0, /le="[^"]*"/); le[++k] = substr($0, RSTART + 4, RLENGTH - 5); c[k] = $2}
     END {for (i = 1; i <= k; ++i) if (c[i] >= q * c[k]) {print le[i]; exit}}'
 }
+lists_endorser() { discover "$1" peers | jq -e --arg e "127.0.0.1:$(port_of peer0.org1)" 'any(.Endpoint == $e)'; }
 pulled() { # pulled NODE PEER
   local name
   for name in "$@"; do disturb; stop_one "$name"; start "$name" || return 1; done  # their histograms begin anew
   until_true 60 equal_chains "$@" peer0.org1 > /dev/null
+  # A peer that has just started does not know yet whom to ask, and that wait is not what is measured here.
+  for name in "$@"; do until_true 60 lists_endorser "$name" > /dev/null || return 1; done
   "$INTEROP/network/invoke.sh" 500 -rate 25 -size 10000 -coll colpull -prefix pulled -peers "127.0.0.1:$(port_of peer0.org1)" 2>&1 || return 1
   until_true 60 equal_chains "$@" peer0.org1 > /dev/null
   for name in "$@"; do
