@@ -12,6 +12,11 @@
 #include <rocksdb/write_buffer_manager.h>
 #include <unistd.h>
 
+// Newer releases of RocksDB define Cache here.
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>
+#endif
+
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
