@@ -8,6 +8,7 @@ if(GRAPEVINE_JOIN_TESTS)
   list(REMOVE_ITEM libraries grapevine_proto)
   foreach(library ${libraries})
     target_link_options(all_tests PRIVATE $<TARGET_FILE:${library}>)
+    add_dependencies(all_tests ${library})  # A link option alone does not make the linker wait for the file.
   endforeach()
 endif()
 
