@@ -51,6 +51,8 @@ written_privately() { # written_privately NODE...
     keep_fault 1
     restart "$victim" || return 1
   done
+  # A peer that has just started does not acknowledge private data yet, and the endorsements below must not fail.
+  for victim in "${victims[@]}"; do until_true 60 lists_endorser "$victim" > /dev/null || return 1; done
   for collection in colpush colpull colorg1 _implicit_org_Org1MSP; do  # an endorsement fails with the only keeper that it has chosen
     i=$(sed -n 's/.*ordered [0-9]*, failed \([0-9]*\),.*/\1/p' "$WORK/written.$collection")
     again=$((again + i))
