@@ -39,6 +39,16 @@ std::uint64_t Histogram::Quantile(std::uint32_t permille) const {
   return bounds_.back();
 }
 
+std::vector<std::uint64_t> TimeBounds(TimeBuckets buckets) {
+  constexpr std::uint64_t kMillisecond = 1'000'000;
+  std::vector<std::uint64_t> bounds = {5, 10, 50, 100, 1000, 10000};
+  if (buckets != TimeBuckets::kUsual) bounds.push_back(15);
+  if (buckets != TimeBuckets::kLedger) bounds.insert(bounds.end(), {25, 250, 500, 2500, 5000});
+  std::ranges::sort(bounds);
+  for (std::uint64_t& bound : bounds) bound *= kMillisecond;
+  return bounds;
+}
+
 namespace {
 template <typename Families, typename Make>
 auto& FindOrMake(Families& families, const std::string& name, const std::string& help, const Labels& labels,
@@ -76,15 +86,8 @@ Histogram& Metrics::GetHistogram(const std::string& name, const std::string& hel
 
 Histogram& Metrics::GetTimeHistogram(const std::string& name, const std::string& help, const Labels& labels,
                                      TimeBuckets buckets) {
-  static constexpr std::uint64_t kMillisecond = 1'000'000;
-  static constexpr std::uint64_t kSecond = 1000 * kMillisecond;
-  return FindOrMake(histograms_, name, help, labels, [this, buckets] {
-    using Bounds = std::vector<std::uint64_t>;
-    Bounds bounds = buckets == TimeBuckets::kLedger ? Bounds{5, 10, 15, 50, 100, 1000, 10000}
-                                                    : Bounds{5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000};
-    for (std::uint64_t& bound : bounds) bound *= kMillisecond;
-    return MakeHistogram(std::move(bounds), kSecond);
-  });
+  static constexpr std::uint64_t kSecond = 1'000'000'000;
+  return FindOrMake(histograms_, name, help, labels, [&] { return MakeHistogram(TimeBounds(buckets), kSecond); });
 }
 
 std::unique_ptr<Histogram> Metrics::MakeHistogram(std::vector<std::uint64_t> bounds, std::uint64_t per_unit) const {

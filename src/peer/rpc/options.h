@@ -89,6 +89,8 @@ struct RequestBudgetOptions {
   std::size_t bytes = 0;                             // 0: clients never wait. A larger message is refused.
   std::string advice = {};                           // tells the client of such a message what would help
   std::vector<std::string> continuing_methods = {};  // these go first, because they finish work that has begun
+  // If this exceeds `bytes`, a message up to this size is not refused: it waits until it has the budget to itself.
+  std::size_t max_message_bytes = 0;
 };
 
 struct ServerOptions {

@@ -162,6 +162,11 @@ void LogOutput::SetSpec(LogSpec spec) {
   spec_ = std::move(spec);
 }
 
+void LogOutput::UseFormerLoggerNames() {
+  const std::lock_guard lock(mutex_);
+  uses_former_names_ = true;
+}
+
 std::vector<SeriousLine> LogOutput::SeriousAfter(std::uint64_t number) const {
   const std::lock_guard lock(mutex_);
   const auto first = std::ranges::upper_bound(serious_, number, {}, &SeriousLine::number);

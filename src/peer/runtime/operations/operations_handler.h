@@ -53,6 +53,8 @@ struct OperationsSources {
   std::string fabric_release = {};
   // Lists why applications cannot be served, for /readyz. If it is empty, `check_health` answers there. Must not block.
   std::function<std::vector<FailedCheck>()> check_readiness = {};
+  // /metrics shows these buckets of the histograms that have the bounds of TimeBuckets::kBoth.
+  base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth;
 };
 
 struct OperationsRequest {
