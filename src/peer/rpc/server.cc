@@ -131,11 +131,14 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     });
   }
 
-  void Retire() {
-    StopListening();
+  void RedirectClients() {
     for (const auto& [id, entry] : connections_) {
       if (!unauthenticated_.contains(id)) entry.connection->Retire();
     }
+  }
+  void Retire() {
+    StopListening();
+    RedirectClients();
     is_retired_ = true;
     retired_at_ = loop_.Now();
   }
@@ -375,6 +378,7 @@ Handle GrpcServer::ServeUnary(std::string method, std::function<void(std::unique
 }
 void GrpcServer::ExpectMethods(std::function<bool()> may_come) { impl_->methods().ExpectMethods(std::move(may_come)); }
 const Endpoint& GrpcServer::address() const { return impl_->address(); }
+void GrpcServer::RedirectClients() { impl_->RedirectClients(); }
 void GrpcServer::Retire() { impl_->Retire(); }
 bool GrpcServer::takes_calls() const { return impl_->TakesCalls(); }
 bool GrpcServer::HasStream(const MethodFilter& filter) const { return !impl_->FindStreams(filter, 1).empty(); }

@@ -4,22 +4,19 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <limits>
 #include <random>
 #include <ranges>
-#include <set>
 #include <utility>
 
-#include "endorsement/admission.h"
 #include "msp/pem.h"
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
-#include "runtime/drain.h"
-#include "runtime/memory_budget.h"
+#include "node/peer_assembly.h"
+#include "node/processor_limits.h"
+#include "node/memory_budget.h"
 #include "runtime/operations/log_spec.h"
 #include "runtime/operations/logged_calls.h"
 #include "runtime/peer_channels.h"
-#include "runtime/peer_readiness.h"
 #include "runtime/platform/storage_memory.h"
 #include "runtime/processor_use.h"
 #include "runtime/token/token_work.h"
@@ -31,17 +28,6 @@ using base::Fail;
 using base::Result;
 
 namespace {
-
-// Clients get this long to close their connections when the peer stops.
-constexpr base::Duration kDrain = std::chrono::seconds(2);
-// The message that the peer leaves its channels gets this long to be signed and sent.
-constexpr base::Duration kLeavingTime = std::chrono::milliseconds(200);
-
-// A peer that is up to date has discovered the other organisations this long after its start.
-constexpr base::Duration kWarmUp = std::chrono::seconds(20);
-
-// Ordinary blocks are validated within this time after they are stored, so evaluations wait for them.
-constexpr base::Duration kEvaluationPatience = std::chrono::milliseconds(20);
 
 // The rate limit for log lines about clients that TLS refuses.
 constexpr std::uint32_t kRefusalLines = 10;
@@ -85,13 +71,27 @@ rpc::ProxyRules ProxiesOf(const config::Configuration& configuration) {
       .value_or(rpc::ProxyRules());
 }
 
-// Converts a configured limit, in which 0 means unlimited.
-std::size_t LimitOf(std::uint64_t limit) { return limit == 0 ? std::numeric_limits<std::size_t>::max() : limit; }
+void LimitRequests(const node::MemoryBudget& memory, rpc::ServerOptions& options) {
+  // This also counts small requests and the beginnings of those that wait. A host is refused beyond its half.
+  options.max_request_bytes = memory.total() / 2;
+  options.request_budget = {.bytes = memory.requests(),
+                            .advice =
+                                "raise the peer's memory limit, or grapevine.memoryMegabytes, to eight times "
+                                "the size of the message",
+                            .continuing_methods = {"/gateway.Gateway/Submit", "/protos.Endorser/ProcessProposal",
+                                                   "/orderer.AtomicBroadcast/Broadcast"}};
+}
 
 // An address with port 0 stands for the port that the peer listens on.
 base::Endpoint WithPort(const base::Endpoint& endpoint, const base::Endpoint& listening) {
   if (!endpoint.ends_with(":0")) return endpoint;
   return endpoint.substr(0, endpoint.size() - 1) + listening.substr(listening.rfind(':') + 1);
+}
+
+// Refers to a hook instead of copying it, because a hook may keep state between its calls.
+template <typename Signature>
+std::function<Signature> Borrow(const std::function<Signature>& hook) {
+  return hook ? std::function<Signature>(std::cref(hook)) : nullptr;
 }
 
 msp::MspFolder WithoutSigners(msp::MspFolder folder) {
@@ -125,17 +125,14 @@ Peer::Peer(PeerHost host, PeerOptions options)
       random_(options.seed ? *options.seed : SystemSeed()),
       log_(base::Logger(&host.log, std::move(options.log_name)).Renamed("peer")),
       opens_in_background_(options.opens_in_background),
-      admission_(std::make_shared<endorsement::Admission>(
-          host.loop, metrics_,
-          endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(configuration_).calls(),
-                                       .processors = ProcessorsToUse(configuration_)})),
       workers_(host.workers),
       token_work_(files_.find_key ? std::make_unique<TokenWork>(host.loop, log_.Renamed("bccsp_p11")) : nullptr) {
   // Proposals and commit statuses wait for the newest block, so its validation must not wait for them.
-  workers_.HurryValidation([admission = admission_] { return admission->is_in_use(); });
+  workers_.HurryValidation([this] { return assembly_ && assembly_->is_in_use(); });
 }
 
 Peer::~Peer() {
+  workers_.HurryValidation(nullptr);
   stop_.request_stop();
   snapshots_.Stop();
 }
@@ -245,7 +242,7 @@ void Peer::CheckPrivateData(const Result<std::string>& opened) {
         if (damage->empty()) return;
         log_.Warn(kRepaired, *damage);
         for (const std::string& name : Channels()) {
-          node::ChannelPeer* channel = node_ ? node_->FindChannel(name) : nullptr;
+          node::ChannelPeer* channel = running() ? node()->FindChannel(name) : nullptr;
           if (channel != nullptr) channel->PrivateDataWasRepaired();
         }
       });
@@ -265,7 +262,7 @@ Result<void> Peer::Listen() {
     window_budget_ = std::make_shared<rpc::WindowBudget>(rpc::WindowBudget{StorageMemory::window_bytes()});
   }
   options.limits.window_budget = window_budget_;
-  MemoryBudget(configuration_).Fit(options);
+  LimitRequests(node::MemoryBudget(configuration_), options);
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
   options.handshake_timeout = configuration_.connection_timeout;
@@ -282,15 +279,9 @@ Result<void> Peer::Listen() {
   server_ = std::move(*server);
   logged_server_ = LogCalls(host_.loop, *server_, log_.Renamed(kCallLogger),
                             {services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end()});
-  std::set<std::string> gated(services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end());
-  gated.insert("/protos.Endorser/ProcessProposal");
-  endorse_gate_ =
-      std::make_unique<CallGate>(host_.loop, *logged_server_, std::set<std::string>{"/gateway.Gateway/Endorse"});
-  gate_ = std::make_unique<CallGate>(host_.loop, *endorse_gate_, std::move(gated));
-  if (hooks_.application_server) application_server_ = hooks_.application_server(*gate_);
-  readiness_ = std::make_unique<PeerReadiness>(MakeEnvironment(), *this, *logged_server_);
-  server_->ExpectMethods(
-      [this] { return !running() || !OpeningChannels().empty() || (services_ && services_->is_starting()); });
+  assembly_ = std::make_unique<node::PeerAssembly>(MakeEnvironment(), node::AssemblyHost{.configuration = configuration_,
+     .server = *logged_server_, .control = *server_, .processors = ProcessorsToUse(configuration_),
+     .condition = [this] { return FindCondition(); }, .wrap_server = Borrow(hooks_.application_server)});
   listening_ = server_->address();
   external_endpoint_ = WithPort(configuration_.gossip.external_endpoint, listening_);
   endpoint_ =
@@ -339,107 +330,86 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
   membership.last_incarnation = last_incarnation;
   config.listing = {.endpoint = external_endpoint_, .always = configuration_.always_listed};
   config.channel = node::ToChannelPeerConfig(configuration_);
-  ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
+  node::ScaleToProcessors(ProcessorsToUse(configuration_), config.channel.follower);
   config.channel.orderer_overrides = files_.overrides;
-  MemoryBudget(configuration_).Fit(config);
+  node::MemoryBudget(configuration_).Fit(config);
   if (hooks_.node_config) hooks_.node_config(config);
   return config;
 }
 
-std::unique_ptr<node::ApplicationServices> Peer::MakeServices() {
-  const base::Duration window = configuration_.authentication_time_window;
-  const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
-  node::MoreServices more{.transport = config::ServesGateway(configuration_) ? transport_.get() : nullptr,
-                          .gateway = {.mutual_tls = mutual_tls,
-                                      .max_calls = LimitOf(configuration_.limits.gateway),
-                                      .max_waiting = std::max(services::GatewayConfig().max_waiting,
-                                                              LimitOf(configuration_.limits.gateway)),
-                                      .max_event_streams = LimitOf(configuration_.limits.gateway_streams),
-                                      .endorsement_timeout = configuration_.gateway_endorsement_timeout,
-                                      .warm_up = external_endpoint_.empty() ? base::Duration() : kWarmUp,
-                                      .long_dial_timeout = configuration_.gateway_dial_timeout,
-                                      .broadcast_timeout = configuration_.gateway_broadcast_timeout,
-                                      .admission = admission_.get()},
-                          .discovery = {.enabled = configuration_.discovery.enabled,
-                                        .members_see_peers = configuration_.discovery.org_members_allowed,
-                                        .mutual_tls = mutual_tls},
-                          .orderers = orderers_.get(),
-                          .chaincodes = node::ChaincodeParts{.launcher = chaincode_host_->launcher(),
-                                                             .packages = chaincode_host_->packages(),
-                                                             .chaincodes = chaincodes_.get()},
-                          .chaincode_support = node::ToChaincodeSupportConfig(configuration_),
-                          .control = &client_joins_,
-                          .snapshots = &snapshots_,
-                          .opens_ledgers = [this] { return !OpeningChannels().empty(); }};
-  more.chaincode_support.endorsing.max_searches = MaxSearchJobs(ProcessorsToUse(configuration_));
-  more.chaincode_support.endorsing.evaluation_patience = kEvaluationPatience;
-  const MemoryBudget memory(configuration_);
-  more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
-  delivery::DeliverServiceConfig events{
-      .time_window = window, .mutual_tls = mutual_tls, .max_streams = LimitOf(configuration_.limits.deliver)};
-  memory.Fit(events);
-  if (hooks_.services_config) hooks_.services_config(more);
-  return std::make_unique<node::ApplicationServices>(
-      MakeEnvironment(), application_server_ ? *application_server_ : *gate_,
-      services::EndorserIdentity{.msp = local_->msp,
-                                 .identity = local_->serialized_identity,
-                                 .crypto = *crypto_,
-                                 .sign = msp::SignerOf(*local_),
-                                 .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
-      events,
-      services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration_),
-                               .max_calls = LimitOf(configuration_.limits.endorser),
-                               .mutual_tls = mutual_tls,
-                               .admission = admission_.get()},
-      std::move(more));
+node::NodeSetup Peer::MakeNodeSetup() {
+  node::NodeSetup setup{.transport = *transport_,
+                        .orderers = *orderers_,
+                        .crypto = *crypto_,
+                        .identity = local_->serialized_identity,
+                        .config = MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_),
+                        .wrap_network = Borrow(hooks_.network)};
+  UseStoredMembers(setup.config.gossip.membership);
+  if (configuration_.validation.enabled) {
+    setup.services.emplace(node::ServiceSetup{
+        .identity = {.msp = local_->msp,
+                     .identity = local_->serialized_identity,
+                     .crypto = *crypto_,
+                     .sign = msp::SignerOf(*local_),
+                     .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
+        .chaincodes = {.launcher = chaincode_host_->launcher(), .packages = chaincode_host_->packages(), .chaincodes = chaincodes_.get()},
+        .control = &client_joins_,
+        .snapshots = &snapshots_,
+        .adjust = Borrow(hooks_.services_config)});
+  }
+  if (configuration_.relay_enabled) {
+    const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
+    setup.relay = node::OrdererServicesConfig{
+        .blocks = {.time_window = configuration_.authentication_time_window, .mutual_tls = mutual_tls},
+        .envelopes = {.mutual_tls = mutual_tls}};
+    node::MemoryBudget(configuration_).Fit(setup.relay->blocks);
+  }
+  return setup;
 }
 
-std::unique_ptr<node::OrdererServices> Peer::MakeRelay() {
-  const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;
-  node::OrdererServicesConfig config{
-      .blocks = {.time_window = configuration_.authentication_time_window, .mutual_tls = mutual_tls},
-      .envelopes = {.mutual_tls = mutual_tls}};
-  MemoryBudget(configuration_).Fit(config.blocks);
-  return std::make_unique<node::OrdererServices>(MakeEnvironment(), *logged_server_, *orderers_, config);
+node::HostCondition Peer::FindCondition() const {
+  node::HostCondition condition{.opening = OpeningChannels()};
+  for (const auto& [name, reason] : StoppedChannels()) condition.stopped[name] = "stopped: " + reason.message;
+  for (const std::string& name : PausedChannels()) condition.stopped[name] = "paused";
+  for (const PeerCertificate& certificate : certificates_.certificates()) {
+    if (certificate.use == PeerCertificate::Use::kOperations || !certificates_.HasExpired(certificate)) continue;
+    condition.faults.push_back({.component = "certificate", .reason = certificates_.Describe(certificate)});
+  }
+  if (std::string trouble = token_trouble(); !trouble.empty()) {
+    condition.faults.push_back({.component = "token", .reason = std::move(trouble)});
+  }
+  for (const std::string& name : Channels()) {
+    if (const std::string rollback = DescribeRollback(name); !rollback.empty()) {
+      condition.faults.push_back({.component = "endorser", .reason = fmt::format("channel {}: {}", name, rollback)});
+    }
+  }
+  return condition;
 }
 
 Result<void> Peer::StartNode() {
   crypto_ = std::make_unique<msp::MspMessageCrypto>(MakeEnvironment(), *local_);
   for (const auto& config : channels_->Configs()) crypto_->SetChannel(config->channel_id(), config);
-  if (configuration_.validation.enabled) services_ = MakeServices();
-  if (configuration_.relay_enabled) relay_ = MakeRelay();
-  node::NodeParts parts{.transport = *transport_,
-                        .server = *logged_server_,
-                        .crypto = *crypto_,
-                        .orderers = *orderers_,
-                        .services = services_.get(),
-                        .relay = relay_.get()};
-  node::NodeConfig node_config =
-      MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_);
-  UseStoredMembers(node_config.gossip.membership);
-  node_ = std::make_unique<node::Node>(base::WithLogger(MakeEnvironment(), "gossip"),
-                                       hooks_.network ? hooks_.network(parts) : parts, local_->serialized_identity,
-                                       std::move(node_config));
-  pki_id_ = node_->pki_id();
+  assembly_->CreateNode(MakeNodeSetup());
+  pki_id_ = node()->pki_id();
   // The incarnation orders this run's gossip messages after those of earlier runs. It is stored before any peer hears
   // it, so that the next start after a crash uses a greater one, whatever the clock says.
-  const std::uint64_t incarnation = node_->gossip().membership().incarnation();
+  const std::uint64_t incarnation = node()->gossip().membership().incarnation();
   const std::uint64_t reserved = std::exchange(reserved_incarnation_, 0);
   if (auto written = incarnation == reserved ? Result<void>() : data_->WriteIncarnation(incarnation); !written) {
     StopNode();
     return written;
   }
   durable_incarnation_ = incarnation;
-  membership_changes_ = node_->gossip().membership().OnChange([this] { PersistIncarnation(); });
-  node_->Start();
-  channels_->SetNode(node_.get(), crypto_.get(), services_.get());
+  membership_changes_ = node()->gossip().membership().OnChange([this] { PersistIncarnation(); });
+  node()->Start();
+  channels_->SetNode(node(), crypto_.get(), assembly_->services());
   return {};
 }
 
 // Stores the incarnation if it has grown. That happens when one of this peer's own messages with a later incarnation is
 // received, because the file or the clock was set back.
 void Peer::PersistIncarnation() {
-  const std::uint64_t incarnation = node_->gossip().membership().incarnation();
+  const std::uint64_t incarnation = node()->gossip().membership().incarnation();
   if (incarnation <= durable_incarnation_) return;
   durable_incarnation_ = incarnation;
   reserved_incarnation_ = 0;
@@ -465,49 +435,48 @@ void Peer::UseStoredMembers(membership::MembershipConfig& config) {
 void Peer::StopNode() {
   membership_changes_.Reset();
   channels_->SetNode(nullptr, nullptr, nullptr);
-  node_.reset();
-  services_.reset();
-  relay_.reset();
+  if (assembly_) assembly_->DestroyNode();
   crypto_.reset();
 }
 
 void Peer::Kill() {
-  leaving_.Reset();
-  drain_.reset();
-  readiness_.reset();
   StopNode();
   EndRenewal();
   chaincodes_.reset();
   chaincode_host_->Stop();
   orderers_.reset();
   transport_.reset();
-  application_server_.reset();
-  gate_.reset();
-  endorse_gate_.reset();
+  assembly_.reset();
   logged_server_.reset();
   server_.reset();
 }
 
+void Peer::BeginDrain(base::Task done) {
+  if (assembly_ == nullptr) return host_.loop.Post(std::move(done));
+  EndRenewal();
+  assembly_->BeginDrain(std::move(done));
+}
+
 void Peer::Stop(base::Task done) {
-  if (services_) services_->Stop();  // This tells event listeners while the server shuts down.
-  if (relay_) relay_->Stop();
+  if (assembly_ == nullptr) return host_.loop.Post(std::move(done));
+  assembly_->StopServices();
   EndRenewal();
   membership_changes_.Reset();
   channels_->SetNode(nullptr, nullptr, nullptr);
-  if (AnnounceLeaving()) {
-    leaving_ = host_.loop.After(kLeavingTime, [this, done = std::move(done)]() mutable { Stop(std::move(done)); });
-    return;
-  }
-  node_.reset();
-  if (server_ == nullptr) return host_.loop.Post(std::move(done));
-  server_->Shutdown(kDrain, lifetime_.Guard([this, done = std::move(done)]() mutable {
+  assembly_->Stop(lifetime_.Guard([this, done = std::move(done)]() mutable {
     Kill();
     chaincode_host_->AwaitContainers(std::move(done));
   }));
 }
 
+bool Peer::is_draining() const { return assembly_ && assembly_->is_draining(); }
+bool Peer::running() const { return assembly_ && assembly_->node() != nullptr; }
+node::Node* Peer::node() { return assembly_ ? assembly_->node() : nullptr; }
+const node::ChaincodeSupport* Peer::chaincodes() const { return assembly_ ? assembly_->chaincodes() : nullptr; }
+PeerReadiness* Peer::readiness() { return assembly_ ? assembly_->readiness() : nullptr; }
+
 base::Endpoint Peer::external_endpoint() const {
-  return running() ? node_->gossip().Self().external_endpoint : base::Endpoint();
+  return running() ? assembly_->node()->gossip().Self().external_endpoint : base::Endpoint();
 }
 
 std::string Peer::token_trouble() const { return token_work_ ? token_work_->trouble() : ""; }

@@ -1,5 +1,5 @@
-// A real peer: it surrounds the protocol logic (node::Node, "the node" below) with sockets, TLS, X.509 identities and
-// ledgers on disk. This is the class that a program embeds to run a peer.
+// A real peer: it gives the assembled peer (node::PeerAssembly, whose core is "the node" below) sockets, TLS, X.509
+// identities and ledgers on disk. This is the class that a program embeds to run a peer.
 #pragma once
 
 #include <cstdint>
@@ -38,12 +38,18 @@
 #include "runtime/storage/snapshot_maker.h"
 #include "runtime/storage/stored_channel.h"
 
+namespace grapevine::node {
+class PeerAssembly;
+class PeerReadiness;
+struct HostCondition;
+struct NodeSetup;
+}  // namespace grapevine::node
+
 namespace grapevine::runtime {
 
-class Drain;
 class PeerChannels;
-class PeerReadiness;
 class TokenWork;
+using PeerReadiness = node::PeerReadiness;
 
 // What the peers of one process share. It is borrowed and must outlive them.
 struct PeerHost {
@@ -120,7 +126,7 @@ class Peer {
   // Makes the peer unready, hands over its leadership, sends its clients elsewhere and lets their calls finish. `done`
   // runs once, as an event of its own, unless Kill comes first. Call it once, and call Stop after `done`.
   void BeginDrain(base::Task done);
-  bool is_draining() const { return drain_ != nullptr; }
+  bool is_draining() const;
   // Closes streams and connections gracefully, then calls `done`. The ledgers stay open.
   void Stop(base::Task done);
   // Stops the peer as if its process had died.
@@ -200,10 +206,10 @@ class Peer {
   // Returns the chaincodes' streams; null unless the peer is started.
   chaincode::Chaincodes* running_chaincodes() { return chaincodes_.get(); }
 
-  bool running() const { return node_ != nullptr; }
+  bool running() const;
   ChaincodeHost& chaincode_host() { return *chaincode_host_; }
   // Returns null unless the peer is running. Reload may replace the node.
-  node::Node* node() { return node_.get(); }
+  node::Node* node();
   // Returns the endpoint at which peers of the same organisation reach this one, with the actual port.
   const base::Endpoint& endpoint() const { return endpoint_; }
   // Returns the endpoint that is published to other organisations. It is empty if the peer is hidden from them or is
@@ -219,10 +225,10 @@ class Peer {
   std::string token_trouble() const;
   const wire::PkiId& pki_id() const { return pki_id_; }
   // Returns null unless the peer is running and executes chaincodes.
-  const node::ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
+  const node::ChaincodeSupport* chaincodes() const;
   base::Metrics& metrics() { return metrics_; }
   // Returns null while the peer does not listen. CheckReadiness in operations_peer.h uses it.
-  PeerReadiness* readiness() { return readiness_.get(); }
+  PeerReadiness* readiness();
 
  private:
   // The state of a Renew, from closing the two call gates until both are open again.
@@ -255,11 +261,9 @@ class Peer {
   void CheckPrivateData(const base::Result<std::string>& opened);
   base::Result<void> Listen();
   base::Result<void> StartNode();
-  std::unique_ptr<node::ApplicationServices> MakeServices();
-  std::unique_ptr<node::OrdererServices> MakeRelay();
+  node::NodeSetup MakeNodeSetup();
+  node::HostCondition FindCondition() const;
   void StopNode();
-  // Returns whether it has given other peers a message that needs time to leave.
-  bool AnnounceLeaving();
   void PersistIncarnation();
   void UseStoredMembers(membership::MembershipConfig& config);
   void ReserveIncarnation(Done done);
@@ -274,7 +278,6 @@ class Peer {
   base::Random random_;
   base::Logger log_;
   const bool opens_in_background_;
-  std::shared_ptr<endorsement::Admission> admission_;  // outlives services that are built anew
   PeerTls tls_;
   std::optional<msp::LocalMsp> local_;
   std::optional<base::WallTime> next_identity_from_;
@@ -295,21 +298,12 @@ class Peer {
   std::shared_ptr<rpc::WindowBudget> window_budget_;   // shared by all connections
   std::unique_ptr<rpc::GrpcServer> server_;
   std::unique_ptr<base::Server> logged_server_;  // All services get their calls through it.
-  // These two can hold back calls to the services for applications. The gateway's Endorse waits at the outer one.
-  std::unique_ptr<CallGate> endorse_gate_;
-  std::unique_ptr<CallGate> gate_;
-  std::unique_ptr<base::Server> application_server_;  // null without its hook
-  std::unique_ptr<PeerReadiness> readiness_;
-  std::unique_ptr<Drain> drain_;
-  base::Handle leaving_;  // continues Stop
   std::optional<Renewal> renewal_;
   base::Handle held_chaincodes_;  // keeps them running while calls are held
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<OrdererDialer> orderers_;
   std::unique_ptr<msp::MspMessageCrypto> crypto_;
-  std::unique_ptr<node::ApplicationServices> services_;  // null if validation is off
-  std::unique_ptr<node::OrdererServices> relay_;
-  std::unique_ptr<node::Node> node_;
+  std::unique_ptr<node::PeerAssembly> assembly_;  // null while the peer does not listen
   base::Handle membership_changes_;
   std::uint64_t durable_incarnation_ = 0;
   std::uint64_t reserved_incarnation_ = 0;  // stored in advance for the next node; 0 if there is none

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "node/peer_assembly.h"
 #include "runtime/peer.h"
 #include "runtime/peer_channels.h"
 #include "runtime/token/token.h"
@@ -67,8 +68,8 @@ void Peer::Renew(PeerFiles files, Done done) {
   renewal_->is_draining = true;
   renewal_->is_serving = false;
   renewal_->look.Reset();
-  endorse_gate_->Close({}, [] {});
-  gate_->Close(kRenewalPatience,
+  assembly_->endorse_gate().Close({}, [] {});
+  assembly_->gate().Close(kRenewalPatience,
                [this, files = std::move(files), next = std::move(*identity), done = std::move(done)]() mutable {
                  renewal_->is_draining = false;
                  Result<void> taken = TakeUp(std::move(files), std::move(next));
@@ -88,7 +89,7 @@ Result<void> Peer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity
   log_.Info("certificates and keys are read again{}", is_other_node ? ": the identity is taken up by a new start" : "");
   channels_->CheckOwnCertificates();
   if (!is_other_node || !running()) return {};
-  if (services_) services_->Stop();  // which tells listeners to connect again
+  assembly_->StopServices();
   StopNode();
   return StartNode();
 }
@@ -96,8 +97,8 @@ Result<void> Peer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity
 std::map<std::string, std::size_t> Peer::FindKnown() const {
   std::map<std::string, std::size_t> known;
   if (!running() || chaincodes() == nullptr) return known;
-  for (const std::string& channel : node_->Channels()) {
-    if (chaincodes()->Find(channel) != nullptr) known[channel] = node_->gossip().PeersOfChannel(channel).size();
+  for (const std::string& channel : assembly_->node()->Channels()) {
+    if (chaincodes()->Find(channel) != nullptr) known[channel] = assembly_->node()->gossip().PeersOfChannel(channel).size();
   }
   return known;
 }
@@ -116,7 +117,7 @@ void Peer::AwaitSuccessor(base::SteadyTime since) {
   if (!renewal_->is_serving && (waited >= kSuccessorPatience || knows(1))) {
     renewal_->is_serving = true;
     log_.Info("proposals are answered again after {} ms", waited / std::chrono::milliseconds(1));
-    gate_->Open();
+    assembly_->gate().Open();
   }
   renewal_->look = host_.loop.After(kBetweenLooksAtSuccessor, [this, since] { AwaitSuccessor(since); });
 }
@@ -124,8 +125,8 @@ void Peer::AwaitSuccessor(base::SteadyTime since) {
 void Peer::EndRenewal() {
   if (!renewal_) return;
   renewal_.reset();
-  gate_->Open();
-  endorse_gate_->Open();
+  assembly_->gate().Open();
+  assembly_->endorse_gate().Open();
 }
 
 }  // namespace grapevine::runtime

@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include "node/peer_assembly.h"
 #include "runtime/peer.h"
 #include "runtime/peer_channels.h"
 
@@ -17,16 +18,16 @@ constexpr base::Duration kHoldPatience = std::chrono::seconds(1);
 void Peer::HoldCalls(base::Task idle) {
   EndRenewal();
   held_chaincodes_ = chaincodes_->Retain();
-  gate_->Close(kHoldPatience, std::move(idle));
+  assembly_->gate().Close(kHoldPatience, std::move(idle));
 }
 
 void Peer::ReleaseCalls() {
   held_chaincodes_.Reset();
-  gate_->Open();
+  assembly_->gate().Open();
 }
 
 void Peer::Suspend() {
-  if (services_) services_->Stop();  // tells listeners to connect again
+  assembly_->StopServices();
   StopNode();
 }
 

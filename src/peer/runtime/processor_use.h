@@ -1,12 +1,9 @@
-// How many processors a peer uses, and the limits that follow from that (docs/operate/sizing.md). Any thread.
+// How many processors a peer uses (docs/operate/sizing.md). Any thread.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 
-#include "base/work_queue.h"
 #include "config/configuration.h"
-#include "follower/config.h"
 #include "runtime/platform/processors.h"
 
 namespace grapevine::runtime {
@@ -15,19 +12,5 @@ namespace grapevine::runtime {
 inline std::size_t ProcessorsToUse(const config::Configuration& configuration) {
   return configuration.processors > 0 ? configuration.processors : UsableProcessors();
 }
-
-// The defaults of FollowerConfig are for two processors, and also serve one.
-inline void ScaleToProcessors(std::size_t processors, follower::FollowerConfig& follower) {
-  // Each channel that catches up reads ahead, so that memory has a bound.
-  constexpr std::size_t kMaxReadAheadProcessors = 16;
-  const std::size_t used = std::max<std::size_t>(processors, 2);
-  const std::size_t reading = std::min(used, kMaxReadAheadProcessors);
-  follower.max_jobs = follower.max_jobs * used / 2;
-  follower.max_ahead_blocks = follower.max_ahead_blocks * reading / 2;
-  follower.max_ahead_bytes = follower.max_ahead_bytes * reading / 2;
-}
-
-// Returns the number of jobs that rich queries may have at a time: half of the lane of queries.
-inline std::size_t MaxSearchJobs(std::size_t processors) { return base::WorkQueue::MaxQueryJobs(processors) / 2; }
 
 }  // namespace grapevine::runtime

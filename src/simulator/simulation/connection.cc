@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/unseen_call.h"
 #include "simulation/stream.h"
 #include "simulation/transport.h"
 
@@ -28,6 +29,11 @@ std::uint64_t Fingerprint(const Packet& packet) {
   mix(payload.substr(0, kFingerprintBytes));
   if (payload.size() > kFingerprintBytes) mix(payload.substr(payload.size() - kFingerprintBytes));
   return hash;
+}
+
+Status RefusalOfConnection(bool is_retired) {
+  if (is_retired) return base::UnseenStatus(base::Unseen::kRetired, "the connection is about to end");
+  return {StatusCode::kUnavailable, "the connection is closed", ""};
 }
 }  // namespace
 
@@ -154,6 +160,10 @@ void SimulatedConnection::Arrive(Side at) {
 }
 
 void SimulatedConnection::Take(Side at, Packet packet) {
+  if (packet.type == PacketType::kOpen || packet.type == PacketType::kUnaryRequest) {
+    served_[packet.stream] = packet.headers->method;
+    host(kServer).accepting().NoteCall(packet.headers->method);
+  }
   switch (packet.type) {
     case PacketType::kOpen:
       return Accept(std::move(packet));
@@ -163,10 +173,32 @@ void SimulatedConnection::Take(Side at, Packet packet) {
       return CompleteCall(packet.stream, {std::move(packet.headers->status), std::move(packet.payload)});
     case PacketType::kClose:
       return Break(at, "the other side closed the connection");
+    case PacketType::kGoAway:
+      is_retired_ = true;
+      is_retiring_ = at == kClient;
+      if (at == kClient) Transmit(kClient, std::move(packet));
+      return;
     default:
+      if (at == kServer && packet.type == PacketType::kReset) EndServing(packet.stream);
       return ToStream(at, std::move(packet));
   }
 }
+
+void SimulatedConnection::GoAway() {
+  if (is_retired_ || std::exchange(is_retiring_, true)) return;
+  Transmit(kServer, {PacketType::kGoAway, 0, 0, {}, nullptr});
+}
+
+void SimulatedConnection::Respond(std::uint32_t id, base::UnaryResult result) {
+  const auto stream = ends_[kServer].streams.find(id);
+  if (stream != ends_[kServer].streams.end()) return stream->second->Finish(std::move(result.status));
+  if (!EndServing(id)) return;
+  auto headers = std::make_unique<Packet::Headers>();
+  headers->status = std::move(result.status);
+  Transmit(kServer, {PacketType::kUnaryResponse, id, 0, std::move(result.response), std::move(headers)});
+}
+
+void SimulatedConnection::CancelCall(std::uint32_t id) { Transmit(kClient, {PacketType::kReset, id, 0, {}, nullptr}); }
 
 void SimulatedConnection::ToStream(Side at, Packet packet) {
   const auto stream = ends_[at].streams.find(packet.stream);
@@ -178,9 +210,10 @@ void SimulatedConnection::Accept(Packet packet) {
   auto stream = std::make_unique<SimulatedStream>(shared_from_this(), kServer, packet.stream,
                                                   std::move(packet.headers->metadata));
   if (handler == nullptr) {
-    stream->Reject({StatusCode::kUnimplemented, "unknown method " + packet.headers->method, ""});
+    stream->Reject(host(kServer).accepting().Refusal(packet.headers->method));
     return;
   }
+  if (packet.number > 0) stream->SetClientDeadline(network_.scheduler_.Now() + base::Duration(packet.number));
   (*handler)(std::move(stream));
 }
 
@@ -189,7 +222,7 @@ void SimulatedConnection::AnswerCall(Packet packet) {
                                                    std::move(packet.headers->metadata));
   const auto handler = host(kServer).accepting().UnaryHandlerOf(packet.headers->method);
   if (handler == nullptr) {
-    call->Respond({{StatusCode::kUnimplemented, "unknown method " + packet.headers->method, ""}, {}});
+    call->Respond({host(kServer).accepting().Refusal(packet.headers->method), {}});
     return;
   }
   (*handler)(std::move(call));
@@ -236,14 +269,14 @@ std::unique_ptr<base::Stream> SimulatedConnection::Open(std::string_view method,
   const std::uint32_t id = next_stream_;
   next_stream_ += 2;
   auto stream = std::make_unique<SimulatedStream>(shared_from_this(), kClient, id, base::Metadata{});
-  if (!ends_[kClient].open) {
-    stream->EndSoon({StatusCode::kUnavailable, "the connection is closed", ""});
+  if (!ends_[kClient].open || is_retired_) {
+    stream->EndSoon(RefusalOfConnection(is_retired_));
     return stream;
   }
   auto headers = std::make_unique<Packet::Headers>();
   headers->method = method;
   headers->metadata = std::move(options.metadata);
-  Transmit(kClient, {PacketType::kOpen, id, 0, {}, std::move(headers)});
+  Transmit(kClient, {PacketType::kOpen, id, static_cast<std::uint64_t>(std::max(options.timeout, base::Duration()).count()), {}, std::move(headers)});
   if (options.timeout > base::Duration::zero()) stream->SetDeadline(options.timeout);
   return stream;
 }
@@ -254,23 +287,21 @@ base::Handle SimulatedConnection::Unary(std::string_view method, base::Bytes req
   next_stream_ += 2;
   PendingCall& call = calls_[id];
   call.done = std::move(done);
-  const auto fail_after = [&](base::Duration delay, StatusCode code, std::string reason) {
-    call.deadline = executor(kClient).After(
-        delay, [this, id, code, reason = std::move(reason)] { CompleteCall(id, {{code, reason, ""}, {}}); });
-  };
-  if (!ends_[kClient].open) {
-    fail_after(base::Duration::zero(), StatusCode::kUnavailable, "the connection is closed");
+  if (!ends_[kClient].open || is_retired_) {
+    call.deadline = executor(kClient).After({}, [this, id] { CompleteCall(id, {RefusalOfConnection(is_retired_), {}}); });
   } else {
     auto headers = std::make_unique<Packet::Headers>();
     headers->method = method;
     headers->metadata = std::move(options.metadata);
     Transmit(kClient, {PacketType::kUnaryRequest, id, 0, std::move(request), std::move(headers)});
     if (options.timeout > base::Duration::zero()) {
-      fail_after(options.timeout, StatusCode::kDeadlineExceeded, "the call's deadline passed");
+      call.deadline = executor(kClient).After(options.timeout, [this, id] {
+CancelCall(id);
+CompleteCall(id, {{StatusCode::kDeadlineExceeded, "the call's deadline passed", ""}, {}});});
     }
   }
   return base::Handle([weak = weak_from_this(), id] {
-    if (const auto self = weak.lock()) self->calls_.erase(id);
+    if (const auto self = weak.lock(); self != nullptr && self->calls_.erase(id) > 0) self->CancelCall(id);
   });
 }
 

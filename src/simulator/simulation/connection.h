@@ -28,7 +28,7 @@ inline base::Duration SendingTime(std::uint64_t bytes, std::uint64_t bytes_per_s
 }
 
 enum class PacketType : std::uint8_t {
-  kOpen,           // request headers of a stream
+  kOpen,           // request headers of a stream; `number` is its timeout in nanoseconds, or 0
   kMessage,        // one message of a stream
   kHalfClose,      // client: no more messages
   kTrailers,       // server: status, end of stream
@@ -38,6 +38,7 @@ enum class PacketType : std::uint8_t {
   kUnaryResponse,  // its result
   kClose,          // the sender's end of the connection is gone
   kPart,           // the next `number` bytes of the message in `payload`, whose end follows as kMessage
+  kGoAway,  // server: make no more calls on this connection; client: the confirmation
 };
 
 struct Packet {
@@ -80,6 +81,17 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
 
   void Register(Side side, std::uint32_t id, SimulatedStream* stream) { ends_[side].streams[id] = stream; }
   void Unregister(Side side, std::uint32_t id) { ends_[side].streams.erase(id); }
+
+  // Tells the client to make no more calls here. The server accepts those that are on their way.
+  void GoAway();
+  // Returns whether the client has yet to confirm GoAway.
+  bool is_retiring() const { return is_retiring_; }
+  // Returns the methods of the calls and streams that the server has accepted and not ended, by their ids.
+  const std::map<std::uint32_t, std::string>& served() const { return served_; }
+  // Takes a call or stream off that list, and returns whether it was there.
+  bool EndServing(std::uint32_t id) { return served_.erase(id) > 0; }
+  // Answers a unary call, unless it is answered or cancelled. A stream is finished with the result's status.
+  void Respond(std::uint32_t id, base::UnaryResult result);
 
   // Called by the network when the path between the two hosts, or one of the hosts, changes.
   void PathChanged();
@@ -133,6 +145,7 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
   void Accept(Packet packet);
   void AnswerCall(Packet packet);
   void CompleteCall(std::uint32_t id, base::UnaryResult result);
+  void CancelCall(std::uint32_t id);
   void ToStream(Side at, Packet packet);
   void WatchKeepalive(Side side);
   void StopKeepalive(Side side);
@@ -146,6 +159,9 @@ class SimulatedConnection final : public std::enable_shared_from_this<SimulatedC
   std::array<End, 2> ends_;
   base::SteadyTime last_packet_;
   bool forgotten_ = false;
+  bool is_retiring_ = false;
+  bool is_retired_ = false;  // The client has received GoAway.
+  std::map<std::uint32_t, std::string> served_;
   std::uint32_t next_stream_ = 1;
   std::map<std::uint32_t, PendingCall> calls_;
   std::move_only_function<void(const base::Status&)> closed_;

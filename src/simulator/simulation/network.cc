@@ -47,6 +47,15 @@ void Network::ForEachConnectionOf(const Host& host, Visit visit) {
   for (const auto& connection : all) visit(*connection);
 }
 
+std::vector<std::shared_ptr<SimulatedConnection>> Network::AcceptedBy(const Host& host) {
+  std::vector<std::shared_ptr<SimulatedConnection>> accepted;
+  ForEachConnectionOf(host, [&](SimulatedConnection& connection) {
+    if (connection.hosts().second != host.id() || !connection.open(SimulatedConnection::kServer)) return;
+    accepted.push_back(connection.shared_from_this());
+  });
+  return accepted;
+}
+
 const LinkModel& Network::Link(const Host& from, const Host& to) const {
   const auto found = links_.find({from.id(), to.id()});
   return found == links_.end() ? config_.link : found->second;

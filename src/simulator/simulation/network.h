@@ -90,6 +90,8 @@ class Network {
   // One observer; empty: none.
   void Observe(OnMessage observer) { observer_ = std::move(observer); }
 
+  // Returns the connections that the host has accepted and not closed.
+  std::vector<std::shared_ptr<SimulatedConnection>> AcceptedBy(const Host& host);
   // Connections with at least one living end.
   std::size_t connections() const { return alive_; }
   // Messages (not control packets) handed to the network so far.

@@ -2,6 +2,10 @@
 
 #include <utility>
 
+#include "node/peer_assembly.h"
+#include "node/peer_readiness.h"
+#include "simulation/server_control.h"
+
 namespace grapevine::simulation {
 
 namespace {
@@ -24,6 +28,9 @@ NodePeer::NodePeer(World& world, Authority& authority, NodePeerOptions options)
   for (const auto& endpoint : options_.bootstrap) {
     if (endpoint != host_.endpoint()) options_.gossip.membership.bootstrap.push_back(endpoint);
   }
+  if (!options_.applications) return;
+  options_.applications->configuration.organization = options_.organization;
+  options_.applications->configuration.gossip.external_endpoint = options_.gossip.membership.external_endpoint;
 }
 
 NodePeer::~NodePeer() { Destroy(); }
@@ -41,28 +48,54 @@ base::Result<void> NodePeer::Start() {
   config.gossip.membership.last_incarnation = last_incarnation_;
   config.gossip.membership.stored_members = stored_members_;
   config.gossip.membership.store_members = [this](std::string text) { stored_members_ = std::move(text); };
-  if (options_.is_relay) {
-    relay_ = std::make_unique<node::OrdererServices>(
-        host_.environment(), host_.server(), *dialer_,
-        node::OrdererServicesConfig{.blocks = {}, .envelopes = {}, .check_reader = AdmitReader});
+  node::NodeSetup setup{.transport = host_.transport(), .orderers = *dialer_, .crypto = *crypto_, .identity = identity_, .config = std::move(config)};
+  if (options_.is_relay) setup.relay = node::OrdererServicesConfig{.blocks = {}, .envelopes = {}, .check_reader = AdmitReader};
+  static const config::Configuration kDefaults;
+  control_ = std::make_unique<SimulatedServerControl>(world_.network(), host_);
+  node::AssemblyHost host{.configuration = options_.applications ? options_.applications->configuration : kDefaults,
+     .server = host_.server(), .control = *control_, .processors = options_.host.workers};
+  if (options_.applications) {
+    AddApplications(*options_.applications, setup);
+    host.condition = [] { return node::HostCondition(); };
   }
-  node_ = std::make_unique<node::Node>(host_.environment(),
-                                       node::NodeParts{.transport = host_.transport(),
-                                                       .server = host_.server(),
-                                                       .crypto = *crypto_,
-                                                       .orderers = *dialer_,
-                                                       .relay = relay_.get()},
-                                       identity_, config);
-  last_incarnation_ = node_->gossip().membership().incarnation();
-  node_->Start();
+  assembly_ = std::make_unique<node::PeerAssembly>(host_.environment(), std::move(host));
+  assembly_->CreateNode(std::move(setup));
+  last_incarnation_ = node().gossip().membership().incarnation();
+  node().Start();
+  if (channels_.empty() && options_.applications) assembly_->services()->OfferQueries();
   for (const auto& [name, channel] : channels_) {
     if (auto opened = Open(name); !opened) return opened;
   }
   return {};
 }
 
+void NodePeer::AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup) {
+  launcher_ = applications.make_launcher(host_);
+  packages_ = std::make_unique<chaincode::InstalledPackages>(host_.environment(), disk_, "chaincodes",
+      chaincode::PackageList(applications.packages), nullptr);
+  setup.config.listing = {.endpoint = applications.configuration.gossip.external_endpoint, .always = applications.configuration.always_listed};
+  setup.services.emplace(node::ServiceSetup{
+      .identity = {.msp = applications.msp, .identity = applications.identity, .crypto = *crypto_, .sign = applications.sign},
+      .chaincodes = {.launcher = *launcher_, .packages = *packages_},
+      .adjust = applications.adjust});
+}
+
+bool NodePeer::running() const { return assembly_ && assembly_->node() != nullptr; }
+node::Node& NodePeer::node() { return *assembly_->node(); }
+bool NodePeer::is_ready() { return running() && options_.applications && assembly_->readiness()->Check().empty(); }
+
+void NodePeer::Drain(base::Task done) {
+  assembly_->BeginDrain([this, done = std::move(done)]() mutable {
+    genesis_commits_.clear();
+    assembly_->Stop([this, stopped = std::move(done)]() mutable {
+      Crash(CrashKind::kProcess);
+      stopped();
+    });
+  });
+}
+
 void NodePeer::Stop() {
-  if (relay_) relay_->Stop();
+  if (assembly_) assembly_->StopServices();
   // Jobs that have begun go on.
   left_.push_back(std::move(index_));
   left_.push_back(std::move(private_data_));
@@ -71,8 +104,10 @@ void NodePeer::Stop() {
 
 void NodePeer::Destroy() {
   genesis_commits_.clear();
-  node_.reset();
-  relay_.reset();
+  assembly_.reset();
+  control_.reset();
+  packages_.reset();
+  launcher_.reset();
   ledgers_.clear();
   index_.reset();
   private_data_.reset();
@@ -102,7 +137,7 @@ base::Result<void> NodePeer::Join(JoinedChannel channel) {
 }
 
 void NodePeer::Leave(const std::string& channel) {
-  if (running()) node_->LeaveChannel(channel);
+  if (running()) node().LeaveChannel(channel);
   ledgers_.erase(channel);
   channels_.erase(channel);
 }
@@ -127,7 +162,7 @@ void NodePeer::TakePart(const std::string& name) {
   JoinedChannel& channel = channels_.at(name);
   privatedata::GetCommittedChain judged;
   if (options_.judge) judged = [this, ledger = ledgers_.at(name).get()] { return options_.judge(*ledger); };
-  (void)node_->JoinChannel(
+  (void)node().JoinChannel(
       {.name = name,  // joined once per start, so that it cannot fail
        .ledger = *ledgers_.at(name),
        .configuration = channel.configuration,

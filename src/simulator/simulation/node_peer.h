@@ -1,15 +1,18 @@
-// A complete node of the simulated world with everything that a peer of the real one has: gossip, ledgers on a virtual
-// disk, state transfer, election, delivery.
+// Runs the assembled peer (node::PeerAssembly) on a simulated host, with its ledgers on a virtual disk.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/server_control.h"
+#include "config/configuration.h"
 #include "ledger/ledger.h"
+#include "node/application_services.h"
 #include "node/node.h"
 #include "node/orderer_services.h"
 #include "simulation/authority.h"
@@ -20,7 +23,24 @@
 #include "simulation/simulated_state_folder.h"
 #include "simulation/world.h"
 
+namespace grapevine::node {
+class PeerAssembly;
+struct NodeSetup;
+}  // namespace grapevine::node
+
 namespace grapevine::simulation {
+
+// What a simulated peer needs to serve applications.
+struct ApplicationOptions {
+  config::Configuration configuration{};  // The organisation and the external endpoint are filled in.
+  msp::MspPtr msp;                        // the local MSP
+  base::Bytes identity;                   // the serialised X.509 identity with which the peer endorses
+  msp::Signer sign;
+  // Makes the launcher of chaincodes, once for each process.
+  std::function<std::unique_ptr<chaincode::Launcher>(Host& host)> make_launcher;
+  std::map<std::string, std::string> packages{};      // the labels of the installed packages, by package id
+  std::function<void(node::MoreServices&)> adjust{};  // This optional hook changes the services' settings.
+};
 
 struct NodePeerOptions {
   std::string name;          // the host's name
@@ -34,6 +54,8 @@ struct NodePeerOptions {
   bool is_relay = false;  // gives blocks to other peers in the place of an orderer, where the configuration is there
   // What the blocks of a ledger mean; empty: nobody here knows.
   std::function<std::unique_ptr<privatedata::CommittedChain>(const ledger::Ledger& ledger)> judge{};
+  // If this is set, the peer serves applications, and is ready and listed only when it can.
+  std::optional<ApplicationOptions> applications{};
 };
 
 // Owns the host's process and disk: Stop, Crash and Restart are the ways of a process to end and begin. Calls come from
@@ -60,22 +82,27 @@ class NodePeer {
   base::Result<void> Start();
   // Stops the node as a user would: everything is destroyed in order, and streams are closed.
   void Stop();
+  // Drains and stops the peer, as SIGTERM does, and ends its process. Then `done` runs, unless Stop or Crash has come
+  // first. Call it once for each process.
+  void Drain(base::Task done);
   // The process dies, or the machine with what was not synced.
   void Crash(CrashKind kind);
   // A new process after Stop or Crash. `fate`: of what was not synced when the machine died. Errors: a ledger that
   // cannot be opened.
   base::Result<void> Restart(Unsynced fate = Unsynced::kLost);
-  bool running() const { return node_ != nullptr; }
+  bool running() const;
+  // Returns what /readyz would say.
+  bool is_ready();
 
   // Joins now if it runs, and again at each start. The genesis block is committed first if the ledger is empty.
   base::Result<void> Join(JoinedChannel channel);
   void Leave(const std::string& channel);
   void OnBlock(OnCommitted observer) { committed_ = std::move(observer); }
 
-  node::Node& node() { return *node_; }
-  channel::GossipService& gossip() { return node_->gossip(); }
+  node::Node& node();
+  channel::GossipService& gossip() { return node().gossip(); }
   // Null if it is not joined, or its genesis block not durable yet.
-  node::ChannelPeer* Find(const std::string& channel) { return running() ? node_->FindChannel(channel) : nullptr; }
+  node::ChannelPeer* Find(const std::string& channel) { return running() ? node().FindChannel(channel) : nullptr; }
   // Durable blocks as the ledger says; 0 while it is down.
   std::uint64_t height(const std::string& channel) const;
   const ledger::Ledger& ledger(const std::string& channel) const { return *ledgers_.at(channel); }
@@ -91,6 +118,7 @@ class NodePeer {
   wire::PkiId pki_id() const { return *Authority::PkiIdOf(identity_); }
 
  private:
+  void AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup);
   base::Result<void> Open(const std::string& name);
   void TakePart(const std::string& name);
   base::Result<node::AppliedConfiguration> Apply(JoinedChannel& channel, const base::Bytes& block);
@@ -115,8 +143,10 @@ class NodePeer {
   std::map<std::string, std::unique_ptr<ledger::Ledger>> ledgers_;
   std::map<std::string, SimulatedStateFolder> states_;
   std::map<std::string, base::Handle> genesis_commits_;
-  std::unique_ptr<node::OrdererServices> relay_;  // null: it is none
-  std::unique_ptr<node::Node> node_;
+  std::unique_ptr<chaincode::Launcher> launcher_;
+  std::unique_ptr<chaincode::InstalledPackages> packages_;
+  std::unique_ptr<base::ServerControl> control_;
+  std::unique_ptr<node::PeerAssembly> assembly_;
 };
 
 }  // namespace grapevine::simulation

@@ -16,6 +16,7 @@ SimulatedStream::SimulatedStream(std::shared_ptr<SimulatedConnection> connection
 
 SimulatedStream::~SimulatedStream() {
   if (!over_) Reset();
+  if (side_ == SimulatedConnection::kServer) connection_->EndServing(id_);
   connection_->Unregister(side_, id_);
 }
 
@@ -245,6 +246,7 @@ void SimulatedStream::End(Status status) {  // NOLINT(performance-unnecessary-va
 }
 
 void SimulatedStream::Detach() {
+  if (side_ == SimulatedConnection::kServer) connection_->EndServing(id_);
   over_ = true;
   outbox_.clear();
   departures_.clear();

@@ -27,6 +27,7 @@ class SimulatedStream final : public base::Stream {
   void Finish(base::Status status) override;
   const base::PeerInfo& peer() const override { return connection_->peer(side_); }
   const base::Metadata& metadata() const override { return metadata_; }
+  std::optional<base::SteadyTime> deadline() const override { return client_deadline_; }
   base::StreamProgress progress() const override {
     connection_->CountProgressRead();
     return progress_;
@@ -41,6 +42,8 @@ class SimulatedStream final : public base::Stream {
   // The host reads again.
   void ScheduleDrain(base::Duration delay);
   void SetDeadline(base::Duration timeout);
+  // Tells the server's end until when the client waits.
+  void SetClientDeadline(base::SteadyTime deadline) { client_deadline_ = deadline; }
   // Server: answers with `status` alone. The stream may be destroyed afterwards.
   void Reject(base::Status status);
   // Ends a stream that was opened on a connection that is already broken.
@@ -70,6 +73,7 @@ class SimulatedStream final : public base::Stream {
   const SimulatedConnection::Side side_;
   const std::uint32_t id_;
   base::Metadata metadata_;
+  std::optional<base::SteadyTime> client_deadline_;
   base::StreamHandler* handler_ = nullptr;
 
   base::RingQueue<base::Bytes, 0> outbox_;    // waiting for window

@@ -56,6 +56,11 @@ std::shared_ptr<SimulatedServer::OnUnary> SimulatedServer::UnaryHandlerOf(const 
   return found == calls_.end() ? nullptr : found->second;
 }
 
+base::Status SimulatedServer::Refusal(const std::string& method) const {
+  if (expects_methods_ && expects_methods_()) return {StatusCode::kUnavailable, "the server is starting or stopping", ""};
+  return {StatusCode::kUnimplemented, "unknown method " + method, ""};
+}
+
 SimulatedUnaryCall::SimulatedUnaryCall(std::shared_ptr<SimulatedConnection> connection, std::uint32_t id,
                                        base::Bytes request, base::Metadata metadata)
     : connection_(std::move(connection)), id_(id), request_(std::move(request)), metadata_(std::move(metadata)) {}
@@ -66,10 +71,11 @@ SimulatedUnaryCall::~SimulatedUnaryCall() {
 
 void SimulatedUnaryCall::Respond(base::UnaryResult result) {
   answered_ = true;
-  auto headers = std::make_unique<Packet::Headers>();
-  headers->status = std::move(result.status);
-  connection_->Transmit(SimulatedConnection::kServer,
-                        {PacketType::kUnaryResponse, id_, 0, std::move(result.response), std::move(headers)});
+  connection_->Respond(id_, std::move(result));
+}
+
+bool SimulatedUnaryCall::is_cancelled() const {
+  return !answered_ && (!connection_->open(SimulatedConnection::kServer) || !connection_->served().contains(id_));
 }
 
 base::Handle SimulatedTransport::Dial(base::Endpoint endpoint, base::Duration timeout, OnConnected done) {

@@ -26,9 +26,19 @@ class SimulatedServer final : public base::Server {
   // Null if nobody serves `method`. Shared, because a handler may end its own registration.
   std::shared_ptr<OnStream> StreamHandlerOf(const std::string& method) const;
   std::shared_ptr<OnUnary> UnaryHandlerOf(const std::string& method) const;
+  // Returns the status for a call of a method that has no handler.
+  base::Status Refusal(const std::string& method) const;
+  // Reports that a call or stream has arrived.
+  void NoteCall(const std::string& method) const {
+    if (on_call_) on_call_(method);
+  }
 
  private:
+  friend class SimulatedServerControl;
+
   const Host& host_;
+  std::function<bool()> expects_methods_;
+  std::function<void(const std::string& method)> on_call_;
   std::map<std::string, std::shared_ptr<OnStream>> streams_;
   std::map<std::string, std::shared_ptr<OnUnary>> calls_;
 };
@@ -43,6 +53,7 @@ class SimulatedUnaryCall final : public base::UnaryCall {
   const base::Metadata& metadata() const override { return metadata_; }
   const base::PeerInfo& peer() const override { return connection_->peer(SimulatedConnection::kServer); }
   void Respond(base::UnaryResult result) override;
+  bool is_cancelled() const override;
 
  private:
   std::shared_ptr<SimulatedConnection> connection_;

@@ -24,7 +24,7 @@
 #include "host/admin_report.h"
 #include "host/hosted_peer.h"
 #include "runtime/configuration_file.h"
-#include "runtime/memory_budget.h"
+#include "node/memory_budget.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/operations_peer.h"
 #include "runtime/operations/process_metrics.h"
@@ -158,7 +158,7 @@ class NodeProcess {
     configuration_ = std::move(loaded->reading.configuration);
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
     configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
-    runtime::StorageMemory::SetMegabytes(runtime::MemoryBudget(configuration_).storage_megabytes());
+    runtime::StorageMemory::SetMegabytes(node::MemoryBudget(configuration_).storage_megabytes());
     LogResources();
     if (auto changed = LeaveRoot(); !changed) return changed;
     AnswerProbes(/*may_use_token=*/false);
@@ -182,7 +182,7 @@ class NodeProcess {
     const std::uint64_t limit = configuration_.container_memory_bytes;
     log_.Info("processors: {} (CPU quota: {}); memory budget: {} MB (limit of the container: {})",
               runtime::ProcessorsToUse(configuration_), quota ? fmt::format("{}, rounded up", *quota) : "none",
-              runtime::MemoryBudget(configuration_).total() >> 20,
+              node::MemoryBudget(configuration_).total() >> 20,
               limit > 0 ? fmt::format("{} MB", limit >> 20) : "none");
     if (limit > 0 && configuration_.memory_megabytes > limit >> 20) {
       log_.Warn("grapevine.memoryMegabytes is above the container's limit, so the kernel may kill the peer under load");

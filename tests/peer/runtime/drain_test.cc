@@ -1,5 +1,5 @@
 // What becomes of clients and other peers when a peer stops.
-#include "runtime/drain.h"
+#include "node/drain.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,6 +10,7 @@
 namespace grapevine::runtime {
 namespace {
 
+using node::Drain;
 using namespace std::chrono_literals;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;

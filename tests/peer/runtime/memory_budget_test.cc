@@ -1,5 +1,5 @@
 // Where a peer's memory budget comes from, and what follows from it.
-#include "runtime/memory_budget.h"
+#include "node/memory_budget.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -12,6 +12,8 @@
 
 namespace grapevine::runtime {
 namespace {
+
+using node::MemoryBudget;
 
 TEST(MemoryLimit, IsTheSmallestOfBothVersionsAndOfAllParents) {
   const test::ScratchFolder scratch;

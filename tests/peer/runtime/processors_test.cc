@@ -8,6 +8,7 @@
 #include <fstream>
 #include <thread>
 
+#include "node/processor_limits.h"
 #include "runtime/processor_use.h"
 #include "support/scratch_folder.h"
 
@@ -85,8 +86,8 @@ TEST(ProcessorUseTest, TheKeyOverridesWhatIsFound) {
 TEST(ProcessorUseTest, JobsFollowTheProcessorsAndReadingAheadHasABound) {
   const auto limits_for = [](std::size_t processors) {
     follower::FollowerConfig scaled;
-    ScaleToProcessors(processors, scaled);
-    return std::vector{scaled.max_jobs, scaled.max_ahead_bytes >> 20, MaxSearchJobs(processors)};
+    node::ScaleToProcessors(processors, scaled);
+    return std::vector{scaled.max_jobs, scaled.max_ahead_bytes >> 20, node::MaxSearchJobs(processors)};
   };
   EXPECT_EQ(limits_for(1), (std::vector<std::size_t>{4, 2, 4}));
   EXPECT_EQ(limits_for(8), (std::vector<std::size_t>{16, 8, 8}));

@@ -1,5 +1,5 @@
 // When a peer says that it can serve applications, and how it says so.
-#include "runtime/readiness.h"
+#include "node/readiness.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,6 +12,8 @@
 namespace grapevine::runtime {
 namespace {
 
+using node::ChannelReadiness;
+using node::ReadinessRule;
 using namespace std::chrono_literals;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;

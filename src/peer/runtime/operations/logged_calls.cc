@@ -12,7 +12,7 @@
 #include "crypto/openssl_error.h"
 #include "crypto/openssl_pointer.h"
 #include "endorsement/proposal_log.h"
-#include "runtime/forwarding_stream.h"
+#include "base/forwarding_stream.h"
 
 namespace grapevine::runtime {
 namespace {
@@ -93,7 +93,7 @@ class LoggedUnaryCall final : public base::UnaryCall {
 };
 
 // The handler may destroy the stream in every event, so each of them passes the event on last.
-class LoggedServerStream final : public ForwardingStream, private base::StreamHandler {
+class LoggedServerStream final : public base::ForwardingStream, private base::StreamHandler {
  public:
   LoggedServerStream(std::unique_ptr<base::Stream> stream, CallLine line)
       : ForwardingStream(std::move(stream)), line_(std::move(line)) {}

@@ -13,16 +13,13 @@
 #include "base/handle.h"
 #include "base/http.h"
 #include "base/metrics.h"
+#include "node/failed_check.h"
 #include "runtime/operations/log_output.h"
 #include "runtime/operations/process_metrics.h"
 
 namespace grapevine::runtime {
 
-struct FailedCheck {
-  std::string component;
-  std::string reason;
-  std::string subject{};  // identifies a trouble whose reason has figures that change; else empty
-};
+using FailedCheck = node::FailedCheck;
 
 // What is shown. The references must outlive the handler; everything is used on its executor.
 struct OperationsSources {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "runtime/operations/network_watch.h"
-#include "runtime/peer_readiness.h"
+#include "node/peer_readiness.h"
 
 namespace grapevine::runtime {
 

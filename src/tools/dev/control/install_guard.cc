@@ -7,7 +7,7 @@
 
 #include "dev/control/socket_owner.h"
 #include "endorsement/proposal.h"
-#include "runtime/forwarding_stream.h"
+#include "base/forwarding_stream.h"
 #include "services/gateway/proposal_request.h"
 #include "services/gateway/relayed_call.h"
 #include "validation/chaincode_definitions.h"
@@ -24,7 +24,7 @@ bool MayInstall(const base::Bytes& request) { return request.view().contains(kIn
 }  // namespace
 
 // A gateway passes proposals on to other peers from the owner's process, so its requests are checked when they arrive.
-class InstallGuard::GatewayStream final : public runtime::ForwardingStream, private base::StreamHandler {
+class InstallGuard::GatewayStream final : public base::ForwardingStream, private base::StreamHandler {
  public:
   GatewayStream(const InstallGuard& guard, std::unique_ptr<base::Stream> stream)
       : ForwardingStream(std::move(stream)), guard_(guard) {}

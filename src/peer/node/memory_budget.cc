@@ -1,6 +1,6 @@
-#include "runtime/memory_budget.h"
+#include "node/memory_budget.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 namespace {
 
@@ -22,24 +22,13 @@ MemoryBudget::MemoryBudget(const config::Configuration& configuration)
   }
 }
 
-void MemoryBudget::Fit(rpc::ServerOptions& options) const {
-  // This also counts small requests and the beginnings of those that wait. A host is refused beyond its half.
-  options.max_request_bytes = total_ / 2;
-  options.request_budget = {.bytes = requests(),
-                            .advice =
-                                "raise the peer's memory limit, or grapevine.memoryMegabytes, to eight times "
-                                "the size of the message",
-                            .continuing_methods = {"/gateway.Gateway/Submit", "/protos.Endorser/ProcessProposal",
-                                                   "/orderer.AtomicBroadcast/Broadcast"}};
-}
-
 void MemoryBudget::Fit(delivery::DeliverServiceConfig& config) const {
   config.max_total_unsent_bytes = 2 * Fit(config.max_total_unsent_bytes / 2);
   config.max_client_unsent_bytes = std::min(config.max_client_unsent_bytes, config.max_total_unsent_bytes / 4);
 }
 
-void MemoryBudget::Fit(node::NodeConfig& config) const {
-  node::ChannelPeerConfig& channel = config.channel;
+void MemoryBudget::Fit(NodeConfig& config) const {
+  ChannelPeerConfig& channel = config.channel;
   for (std::size_t* bound :
        {&config.gossip.comm.send_buffer_bytes, &config.gossip.channel.max_update_bytes,
         &channel.committer.max_pending_bytes, &channel.state_limits.max_pending_bytes,
@@ -50,4 +39,4 @@ void MemoryBudget::Fit(node::NodeConfig& config) const {
   }
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

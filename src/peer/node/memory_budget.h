@@ -8,9 +8,8 @@
 #include "config/configuration.h"
 #include "delivery/deliver_method.h"
 #include "node/node.h"
-#include "rpc/options.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 // A value; any thread.
 class MemoryBudget {
@@ -27,9 +26,8 @@ class MemoryBudget {
   std::size_t calls() const { return total_ / 4; }
   // Returns the bound on a queue or cache that has `usual` bytes in a budget of kUsualBytes or more.
   std::size_t Fit(std::size_t usual) const { return total_ < kUsualBytes ? std::min(usual, total_ / 16) : usual; }
-  // These set the bounds on requests, and on the queues of blocks and private data.
-  void Fit(rpc::ServerOptions& options) const;
-  void Fit(node::NodeConfig& config) const;
+  // These set the bounds on the queues of blocks and private data.
+  void Fit(NodeConfig& config) const;
   void Fit(delivery::DeliverServiceConfig& config) const;
   // Returns the memory for the databases. Only the default is reduced.
   std::uint64_t storage_megabytes() const { return storage_megabytes_; }
@@ -39,4 +37,4 @@ class MemoryBudget {
   std::uint64_t storage_megabytes_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

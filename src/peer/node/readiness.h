@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/executor.h"
-#include "runtime/operations/operations_handler.h"
+#include "node/failed_check.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 // The state of one channel. Each text is a reason for an operator, and is empty if it does not apply.
 struct ChannelReadiness {
@@ -44,4 +44,4 @@ class ReadinessRule {
   bool was_ready_ = false;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

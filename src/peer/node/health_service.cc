@@ -1,4 +1,4 @@
-#include "runtime/health_service.h"
+#include "node/health_service.h"
 
 #include <algorithm>
 #include <array>
@@ -8,7 +8,7 @@
 
 #include "wire/field_reader.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 enum class HealthStatus : char { kServing = 1, kNotServing = 2, kServiceUnknown = 3 };
 
@@ -104,4 +104,4 @@ void HealthService::SetServing(bool is_serving) {
   for (const auto& [id, watcher] : watchers_) watcher->Tell();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

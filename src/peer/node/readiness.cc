@@ -1,8 +1,8 @@
-#include "runtime/readiness.h"
+#include "node/readiness.h"
 
 #include <fmt/format.h>
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 std::vector<FailedCheck> ReadinessRule::Look(base::SteadyTime now,
                                              const std::map<std::string, ChannelReadiness>& channels) {
@@ -40,4 +40,4 @@ std::string ReadinessRule::FindWait(base::SteadyTime now, const ChannelReadiness
   return {};
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

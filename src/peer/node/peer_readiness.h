@@ -5,18 +5,18 @@
 #include <vector>
 
 #include "base/environment.h"
-#include "runtime/health_service.h"
-#include "runtime/readiness.h"
+#include "node/health_service.h"
+#include "node/readiness.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
-class Peer;
+class PeerAssembly;
 
 // One executor, the peer's.
 class PeerReadiness {
  public:
   // `peer` and `server` must outlive it.
-  PeerReadiness(base::Environment environment, Peer& peer, base::Server& server);
+  PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server);
   PeerReadiness(const PeerReadiness&) = delete;
   PeerReadiness& operator=(const PeerReadiness&) = delete;
 
@@ -29,7 +29,7 @@ class PeerReadiness {
   std::string FindPublicReason();
 
   base::Environment environment_;
-  Peer& peer_;
+  PeerAssembly& peer_;
   ReadinessRule rule_;
   bool is_ready_ = false;
   base::Gauge& gauge_;
@@ -37,4 +37,4 @@ class PeerReadiness {
   base::Handle next_check_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

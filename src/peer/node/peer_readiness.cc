@@ -1,4 +1,4 @@
-#include "runtime/peer_readiness.h"
+#include "node/peer_readiness.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,19 +10,19 @@
 #include <utility>
 
 #include "follower/judged_channel.h"
-#include "runtime/peer.h"
+#include "node/peer_assembly.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 namespace {
 
 constexpr base::Duration kBetweenReadinessChecks = std::chrono::seconds(1);
 
 // Returns why the gateway may not find all endorsers yet. A peer without an external endpoint never does.
-std::string FindUnconnected(Peer& peer, const std::string& channel) {
-  const msp::ChannelConfigPtr config = peer.FindConfig(channel);
+std::string FindUnconnected(PeerAssembly& peer, const std::string& channel) {
+  const msp::ChannelConfigPtr config = peer.node()->FindChannel(channel)->follower()->config();
   if (peer.configuration().gossip.external_endpoint.empty() || config == nullptr) return {};
-  if (peer.external_endpoint().empty()) return "discovery does not list this peer yet";
+  if (!peer.node()->gossip().Self().has_external_endpoint()) return "discovery does not list this peer yet";
   std::set<std::string> missing;
   for (const auto& [organization, unused] : config->application_organizations()) missing.insert(organization);
   missing.erase(peer.configuration().organization);
@@ -31,14 +31,14 @@ std::string FindUnconnected(Peer& peer, const std::string& channel) {
 }
 
 // An outage of the orderers is none of these reasons: the channel still answers queries.
-ChannelReadiness FindChannelReadiness(Peer& peer, const std::string& name, node::ChannelPeer& channel) {
-  const node::ChannelProgress progress = channel.progress();
-  const node::ChannelStatus status = channel.status();
+ChannelReadiness FindChannelReadiness(PeerAssembly& peer, const std::string& name, ChannelPeer& channel) {
+  const ChannelProgress progress = channel.progress();
+  const ChannelStatus status = channel.status();
   if (!progress.trouble.empty()) return {.broken = progress.trouble};
   if (status.trouble) return {.broken = "it stores no blocks: " + status.trouble->message};
   if (!status.obstacle.empty()) return {.broken = "it gets no blocks: " + status.obstacle};
   const bool is_current = status.judgement && status.judgement->state == follower::FollowerState::kCurrent;
-  if (!is_current || progress.known > progress.judged + node::ListingConfig().near_blocks) {
+  if (!is_current || progress.known > progress.judged + ListingConfig().near_blocks) {
     if (is_current && !status.supply.trouble.empty()) return {.broken = "it " + status.supply.trouble};
     return {.behind = fmt::format("{} of {} blocks are validated", progress.judged, progress.known),
             .is_in_burst = channel.follower()->fell_behind_within(follower::JudgedChannel::kMaxWait)};
@@ -49,39 +49,19 @@ ChannelReadiness FindChannelReadiness(Peer& peer, const std::string& name, node:
   return {.is_compared = progress.is_compared, .unconnected = FindUnconnected(peer, name)};
 }
 
-std::map<std::string, ChannelReadiness> FindChannelsReadiness(Peer& peer) {
+std::map<std::string, ChannelReadiness> FindChannelsReadiness(PeerAssembly& peer, const HostCondition& host) {
   std::map<std::string, ChannelReadiness> channels;
-  for (const auto& [name, reason] : peer.StoppedChannels()) channels[name] = {.broken = "stopped: " + reason.message};
-  for (const std::string& name : peer.PausedChannels()) channels[name] = {.broken = "paused"};
-  for (const std::string& name : peer.OpeningChannels()) channels[name] = {.behind = "its ledger is being opened"};
-  for (const std::string& name : peer.Channels()) {
-    node::ChannelPeer* const channel = peer.node()->FindChannel(name);
-    if (channel != nullptr) channels[name] = FindChannelReadiness(peer, name, *channel);
+  for (const auto& [name, reason] : host.stopped) channels[name] = {.broken = reason};
+  for (const std::string& name : host.opening) channels[name] = {.behind = "its ledger is being opened"};
+  for (const std::string& name : peer.node()->Channels()) {
+    channels[name] = FindChannelReadiness(peer, name, *peer.node()->FindChannel(name));
   }
   return channels;
 }
 
-// Lists what keeps the peer from serving any channel.
-std::vector<FailedCheck> FindPeerObstacles(Peer& peer) {
-  std::vector<FailedCheck> reasons;
-  for (const PeerCertificate& certificate : peer.certificates().certificates()) {
-    if (certificate.use == PeerCertificate::Use::kOperations || !peer.certificates().HasExpired(certificate)) continue;
-    reasons.push_back({.component = "certificate", .reason = peer.certificates().Describe(certificate)});
-  }
-  if (std::string trouble = peer.token_trouble(); !trouble.empty()) {
-    reasons.push_back({.component = "token", .reason = std::move(trouble)});
-  }
-  for (const std::string& name : peer.Channels()) {
-    if (const std::string rollback = peer.DescribeRollback(name); !rollback.empty()) {
-      reasons.push_back({.component = "endorser", .reason = fmt::format("channel {}: {}", name, rollback)});
-    }
-  }
-  return reasons;
-}
-
 }  // namespace
 
-PeerReadiness::PeerReadiness(base::Environment environment, Peer& peer, base::Server& server)
+PeerReadiness::PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server)
     : environment_(std::move(environment)),
       peer_(peer),
       gauge_(environment_.metrics.GetGauge("grapevine_ready", "1 while the peer can serve applications, else 0")),
@@ -111,9 +91,10 @@ std::vector<FailedCheck> PeerReadiness::Check() {
 
 std::vector<FailedCheck> PeerReadiness::FindReasons() {
   if (peer_.is_draining()) return {{.component = "drain", .reason = "the peer is stopping"}};
-  if (!peer_.running()) return {{.component = "gossip", .reason = "the peer is not running"}};
-  std::vector<FailedCheck> reasons = FindPeerObstacles(peer_);
-  for (FailedCheck& reason : rule_.Look(environment_.executor.Now(), FindChannelsReadiness(peer_))) {
+  if (peer_.node() == nullptr) return {{.component = "gossip", .reason = "the peer is not running"}};
+  const HostCondition host = peer_.host_condition();
+  std::vector<FailedCheck> reasons = host.faults;
+  for (FailedCheck& reason : rule_.Look(environment_.executor.Now(), FindChannelsReadiness(peer_, host))) {
     reasons.push_back(std::move(reason));
   }
   return reasons;
@@ -126,4 +107,4 @@ std::string PeerReadiness::FindPublicReason() {
   return components.empty() ? std::string() : fmt::format("not ready: {}", fmt::join(components, ", "));
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

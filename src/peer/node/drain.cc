@@ -1,10 +1,10 @@
-#include "runtime/drain.h"
+#include "node/drain.h"
 
 #include <algorithm>
 #include <string_view>
 #include <utility>
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 namespace {
 
@@ -23,7 +23,7 @@ bool EndsByItself(std::string_view method) {
 
 }  // namespace
 
-Drain::Drain(base::Executor& executor, rpc::GrpcServer& server, base::Logger log, Options options, base::Task done)
+Drain::Drain(base::Executor& executor, base::ServerControl& server, base::Logger log, Options options, base::Task done)
     : executor_(executor),
       server_(server),
       log_(std::move(log)),
@@ -64,4 +64,4 @@ void Drain::AwaitCalls() {
   std::exchange(done_, nullptr)();
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

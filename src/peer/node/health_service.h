@@ -10,7 +10,7 @@
 #include "base/handle.h"
 #include "base/transport.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 // The whole server, whose name is empty, and its services for applications all have the same status. The protocol has
 // no field for a reason, so Check gives it as the message of its status OK. One executor.
@@ -39,4 +39,4 @@ class HealthService {
   base::Handle watch_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

@@ -1,11 +1,11 @@
-#include "runtime/call_gate.h"
+#include "node/call_gate.h"
 
 #include <chrono>
 #include <utility>
 
-#include "runtime/forwarding_stream.h"
+#include "base/forwarding_stream.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 namespace {
 
@@ -53,7 +53,7 @@ class CallGate::GatedCall final : public Call, public base::UnaryCall {
 };
 
 // Handles the events of its stream until a service does. No message comes before that, since nobody grants credit.
-class CallGate::GatedStream final : public Call, public ForwardingStream, private base::StreamHandler {
+class CallGate::GatedStream final : public Call, public base::ForwardingStream, private base::StreamHandler {
  public:
   explicit GatedStream(std::unique_ptr<base::Stream> stream) : ForwardingStream(std::move(stream)) {
     SetHandler(*this);
@@ -163,4 +163,4 @@ void CallGate::PassWaiting() {
   if (!waiting_.empty()) timer_ = executor_.After(kBetweenPortions, [this] { PassWaiting(); });
 }
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

@@ -7,9 +7,9 @@
 #include "base/executor.h"
 #include "base/handle.h"
 #include "base/log.h"
-#include "rpc/server.h"
+#include "base/server_control.h"
 
-namespace grapevine::runtime {
+namespace grapevine::node {
 
 // It first lets the server work as before, then retires it and waits for the calls that it has accepted. At last it
 // ends all that is left, except gossip's streams, with UNAVAILABLE. One executor; destroying it cancels it.
@@ -28,7 +28,7 @@ class Drain {
   };
 
   // `executor` and `server` must outlive it. `done` runs once, as an event of its own, and may destroy it.
-  Drain(base::Executor& executor, rpc::GrpcServer& server, base::Logger log, Options options, base::Task done);
+  Drain(base::Executor& executor, base::ServerControl& server, base::Logger log, Options options, base::Task done);
   Drain(const Drain&) = delete;
   Drain& operator=(const Drain&) = delete;
 
@@ -37,7 +37,7 @@ class Drain {
   void AwaitCalls();
 
   base::Executor& executor_;
-  rpc::GrpcServer& server_;
+  base::ServerControl& server_;
   base::Logger log_;
   Options options_;
   base::Task done_;
@@ -47,4 +47,4 @@ class Drain {
   base::Handle next_look_;
 };
 
-}  // namespace grapevine::runtime
+}  // namespace grapevine::node

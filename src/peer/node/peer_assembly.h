@@ -1,0 +1,124 @@
+// The whole peer: the node, the services for applications, admission, readiness and draining. It reaches the outside
+// only through the interfaces of `base`, so `grapevine node start` and the simulator run this same class. Its host,
+// runtime::Peer or simulation::NodePeer, provides the network, the identity, the ledgers and the chaincodes.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/environment.h"
+#include "base/server_control.h"
+#include "config/configuration.h"
+#include "node/application_services.h"
+#include "node/call_gate.h"
+#include "node/failed_check.h"
+#include "node/node.h"
+#include "node/orderer_services.h"
+
+namespace grapevine::node {
+
+class Drain;
+class PeerReadiness;
+
+// The facts about a peer's readiness that only its host knows.
+struct HostCondition {
+  std::vector<FailedCheck> faults{};             // These keep the peer from serving any channel.
+  std::map<std::string, std::string> stopped{};  // the joined channels that do not run, each with the reason
+  std::vector<std::string> opening{};            // the joined channels whose ledgers are being opened
+};
+
+// What a host provides for as long as it listens. It is borrowed and must outlive the assembly.
+struct AssemblyHost {
+  const config::Configuration& configuration;
+  base::Server& server;
+  base::ServerControl& control;
+  std::size_t processors = 2;
+  // If this is empty, the peer does not track its readiness, as in simulations of gossip alone.
+  std::function<HostCondition()> condition{};
+  // This optional hook wraps the server on which the services for applications register.
+  std::function<std::unique_ptr<base::Server>(base::Server&)> wrap_server{};
+};
+
+// What a node needs to serve applications. It is borrowed until the node is destroyed.
+struct ServiceSetup {
+  services::EndorserIdentity identity;
+  ChaincodeParts chaincodes;
+  services::ChannelControl* control = nullptr;  // If this is null, administrators cannot join channels.
+  SnapshotFolder* snapshots = nullptr;          // If this is null, no snapshots are made.
+  std::function<void(MoreServices&)> adjust{};  // This optional hook changes the services' settings.
+};
+
+// What one node needs. It is borrowed until the node is destroyed.
+struct NodeSetup {
+  base::Transport& transport;
+  delivery::Dialer& orderers;
+  msp::MessageCrypto& crypto;
+  base::Bytes identity;
+  NodeConfig config;
+  std::optional<ServiceSetup> services{};              // If this is empty, applications are not served.
+  std::optional<OrdererServicesConfig> relay{};        // If this is empty, the peer is no relay.
+  std::function<NodeParts(NodeParts)> wrap_network{};  // This optional hook wraps the node's view of the network.
+};
+
+// Construct it, call CreateNode, start that node, and join channels there. The node can be replaced while clients stay
+// connected, as for a renewed identity. To shut down, call BeginDrain and then Stop. Destroying it is like a crash.
+// Use it only on the executor of `environment`.
+class PeerAssembly {
+ public:
+  PeerAssembly(base::Environment environment, AssemblyHost host);
+  ~PeerAssembly();
+  PeerAssembly(const PeerAssembly&) = delete;
+  PeerAssembly& operator=(const PeerAssembly&) = delete;
+
+  // Makes the node and its services. There must be no node yet.
+  Node& CreateNode(NodeSetup setup);
+  // Stops answering applications, and tells event listeners to connect again.
+  void StopServices();
+  void DestroyNode();
+
+  // Makes the peer unready, hands over its leadership, sends its clients elsewhere and lets their calls finish. `done`
+  // runs once, as an event of its own. Call it once.
+  void BeginDrain(base::Task done);
+  bool is_draining() const { return drain_ != nullptr; }
+  // Stops the node, closes the connections gracefully, and then calls `done`, which may destroy the assembly.
+  void Stop(base::Task done);
+
+  // These return null while there is no such part.
+  Node* node() const { return node_.get(); }
+  ApplicationServices* services() const { return services_.get(); }
+  const ChaincodeSupport* chaincodes() const { return services_ ? services_->chaincodes() : nullptr; }
+  PeerReadiness* readiness() const { return readiness_.get(); }
+
+  // These gates can hold back proposals and gateway calls. The gateway's Endorse passes both.
+  CallGate& gate() { return gate_; }
+  CallGate& endorse_gate() { return endorse_gate_; }
+  // Returns whether applications are calling.
+  bool is_in_use() const;
+  const config::Configuration& configuration() const { return host_.configuration; }
+  HostCondition host_condition() const { return host_.condition ? host_.condition() : HostCondition(); }
+
+ private:
+  std::unique_ptr<ApplicationServices> MakeServices(const NodeSetup& setup, const ServiceSetup& given);
+  // Returns whether it has given other peers a message that needs time to leave.
+  bool AnnounceLeaving();
+
+  const base::Environment environment_;
+  const AssemblyHost host_;
+  std::unique_ptr<endorsement::Admission> admission_;
+  CallGate endorse_gate_;
+  CallGate gate_;
+  std::unique_ptr<base::Server> application_server_;  // null without its hook
+  std::unique_ptr<OrdererServices> relay_;
+  std::unique_ptr<ApplicationServices> services_;
+  std::unique_ptr<Node> node_;
+  std::unique_ptr<PeerReadiness> readiness_;
+  std::unique_ptr<Drain> drain_;
+  base::Handle leaving_;  // continues Stop
+};
+
+}  // namespace grapevine::node
