@@ -9,17 +9,17 @@
 
 #include "base/metrics.h"
 #include "base/random.h"
+#include "database/leveldb_index.h"
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
 #include "node/no_orderers.h"
 #include "node/node.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/worker_pool.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/worker_pool.h"
 #include "testnet/network.h"
 
 namespace grapevine::bench {

@@ -5,7 +5,7 @@
 
 #include "../tests/support/real_comm_node.h"
 #include "comm_bench_loop.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 
 namespace grapevine::bench {
 namespace {

@@ -4,10 +4,10 @@
 #include <cstdlib>
 
 #include "comm_bench_loop.h"
+#include "os/event_loop.h"
+#include "os/worker_pool.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::bench {
 namespace {

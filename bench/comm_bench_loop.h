@@ -5,7 +5,7 @@
 
 #include "base/transport.h"
 #include "comm_bench.h"
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 namespace grapevine::bench {
 

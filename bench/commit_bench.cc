@@ -32,11 +32,11 @@
 #include <vector>
 
 #include "follower/follower.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/worker_pool.h"
-#include "runtime/storage/data_folder.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/worker_pool.h"
 #include "state/state_keys.h"
+#include "storage/data_folder.h"
 #include "testnet/block_maker.h"
 #include "validation/chain_judge.h"
 #include "wire/field_writer.h"

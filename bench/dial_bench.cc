@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "../tests/support/real_comm_node.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 
 namespace grapevine::bench {
 namespace {

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "database/leveldb_index.h"
 #include "ledger/block.h"
 #include "ledger/block_store.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/throwaway_data.h"
+#include "os/posix_files.h"
+#include "os/throwaway_data.h"
 
 namespace grapevine::ledger {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "database/leveldb_index.h"
 #include "ledger/block_index.h"
-#include "runtime/platform/leveldb_index.h"
 
 namespace grapevine {
 namespace {

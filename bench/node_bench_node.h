@@ -11,18 +11,18 @@
 
 #include "base/metrics.h"
 #include "base/random.h"
+#include "database/leveldb_index.h"
 #include "ledger/ledger.h"
 #include "msp/channel_config.h"
 #include "msp/msp_message_crypto.h"
 #include "node/no_orderers.h"
 #include "node/node.h"
 #include "node_bench_meter.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/leveldb_state_folder.h"
-#include "runtime/platform/posix_files.h"
+#include "storage/leveldb_state_folder.h"
 #include "testnet/network.h"
 
 namespace grapevine::bench {

@@ -10,7 +10,7 @@
 
 #include "node_bench_node.h"
 #include "node_bench_report.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 #include "testnet/network.h"
 
 namespace grapevine::bench {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/platform/simulation_memory.h"
+#include "os/simulation_memory.h"
 #include "simulation/gossip_network.h"
 
 namespace grapevine::simulation {

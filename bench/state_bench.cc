@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "runtime/platform/leveldb_index.h"
+#include "database/leveldb_index.h"
 #include "state/block_step.h"
 #include "state/memory_state.h"
 #include "state/state_store.h"

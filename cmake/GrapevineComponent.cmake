@@ -1,6 +1,6 @@
 # The libraries of src, and their tests, lie in one folder for each group (ARCHITECTURE.md). An include does not name the
 # group, so each of these folders is a root for includes.
-set(GRAPEVINE_GROUPS common chain gossip execution peer simulator tools)
+set(GRAPEVINE_GROUPS common chain gossip execution platform peer simulator tools)
 list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE GRAPEVINE_SOURCE_ROOTS)
 list(APPEND GRAPEVINE_SOURCE_ROOTS ${PROJECT_SOURCE_DIR}/src/compat)
 list(TRANSFORM GRAPEVINE_GROUPS PREPEND ${PROJECT_SOURCE_DIR}/tests/ OUTPUT_VARIABLE GRAPEVINE_TEST_ROOTS)

@@ -28,10 +28,15 @@ grapevine_component(services DEPENDS delivery endorsement PRIVATE_LIBRARIES nloh
 grapevine_component(config DEPENDS statetransfer election delivery PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
 grapevine_component(node DEPENDS config privatedata services follower)
 grapevine_component(rpc DEPENDS base crypto PRIVATE_LIBRARIES PkgConfig::NGHTTP2 OpenSSL::SSL OpenSSL::Crypto)
-grapevine_component(runtime DEPENDS node ordering rpc view LIBRARIES Threads::Threads PRIVATE_LIBRARIES leveldb::leveldb
-  PkgConfig::ROCKSDB PkgConfig::MICROHTTPD PkgConfig::P11KIT PkgConfig::ARCHIVE
-  nlohmann_json::nlohmann_json OpenSSL::Crypto)
-target_include_directories(grapevine_runtime SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
+grapevine_component(os DEPENDS msp LIBRARIES Threads::Threads)
+grapevine_component(http DEPENDS os rpc PRIVATE_LIBRARIES PkgConfig::MICROHTTPD)
+grapevine_component(database DEPENDS os ledger PRIVATE_LIBRARIES leveldb::leveldb PkgConfig::ROCKSDB)
+grapevine_component(storage DEPENDS database node ordering)
+grapevine_component(launching DEPENDS storage rpc PRIVATE_LIBRARIES PkgConfig::ARCHIVE nlohmann_json::nlohmann_json OpenSSL::Crypto)
+target_include_directories(grapevine_launching SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
+grapevine_component(operations DEPENDS http database node view
+  PRIVATE_LIBRARIES PkgConfig::MICROHTTPD nlohmann_json::nlohmann_json OpenSSL::Crypto)
+grapevine_component(runtime DEPENDS launching operations PRIVATE_LIBRARIES PkgConfig::P11KIT OpenSSL::Crypto)
 grapevine_component(simulation DEPENDS node ordering)
 grapevine_component(testnet DEPENDS wire crypto PRIVATE_LIBRARIES OpenSSL::Crypto)
 grapevine_component(scenario DEPENDS simulation view testnet PRIVATE_LIBRARIES ${GRAPEVINE_YAML})
@@ -74,7 +79,7 @@ if(PROJECT_IS_TOP_LEVEL)
     grapevine_join(gossip base wire crypto msp comm gossip membership channel ledger statetransfer election delivery
                    config simulation)
     grapevine_join(app ca ordering view testnet scenario client host project dev app)
-    grapevine_join(peer services node rpc runtime)
+    grapevine_join(peer services node rpc os http database storage launching operations runtime)
     grapevine_join(state state query validation chaincode endorsement follower privatedata)
     target_include_directories(grapevine_base PRIVATE ${GRAPEVINE_SOURCE_ROOTS})
     target_include_directories(grapevine_base SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/proto ${BEAST_INCLUDE_DIR})
@@ -96,5 +101,5 @@ if(PROJECT_IS_TOP_LEVEL)
   install(TARGETS grapevine COMPONENT program)
   grapevine_install(base view wire crypto msp comm gossip membership channel ledger state query validation chaincode
                     follower endorsement services statetransfer privatedata election delivery ordering config node
-                    simulation testing rpc runtime)
+                    simulation testing rpc os http database storage launching operations runtime)
 endif()

@@ -2,13 +2,13 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "operations/log_output.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/read_file.h"
+#include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
-#include "runtime/operations/log_output.h"
 #include "runtime/peer.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/platform/worker_pool.h"
 
 using namespace grapevine;
 

@@ -1,5 +1,5 @@
 // Defines the other functions of p11-kit that GnuTLS refers to. GnuTLS calls them only for "pkcs11:" URLs, and
-// Grapevine gives it none: keys in tokens sign through runtime/platform/delegating_credentials.h.
+// Grapevine gives it none: keys in tokens sign through http/delegating_credentials.h.
 #include <cstdio>
 #include <cstdlib>
 

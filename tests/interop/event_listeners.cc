@@ -19,11 +19,11 @@
 #include "base/random.h"
 #include "delivery/deliver_messages.h"
 #include "msp/msp_folder.h"
+#include "os/event_loop.h"
+#include "os/read_file.h"
+#include "os/worker_pool.h"
 #include "peer/events.pb.h"
 #include "rpc/client.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::interop {
 namespace {

@@ -16,11 +16,11 @@
 #include "msp/identity_mapper.h"
 #include "msp/msp_folder.h"
 #include "msp/msp_message_crypto.h"
+#include "operations/log_output.h"
+#include "os/event_loop.h"
+#include "os/worker_pool.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/operations/log_output.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::interop {
 

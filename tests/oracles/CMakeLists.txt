@@ -1,4 +1,4 @@
-# The gRPC libraries as the other end of tests/peer/rpc (README.md). They are not instrumented, so neither are these programs:
+# The gRPC libraries as the other end of tests/platform/rpc (README.md). They are not instrumented, so neither are these programs:
 # the directory's options, sanitizers among them, are dropped. Libraries that are absent leave their oracle out, and
 # its tests skip.
 set_directory_properties(PROPERTIES COMPILE_OPTIONS "-Wall;-Wextra;-O1;-g0" LINK_OPTIONS "")

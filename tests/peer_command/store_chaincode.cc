@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "ledger/varint.h"
+#include "os/event_loop.h"
+#include "os/worker_pool.h"
 #include "peer/chaincode_shim.pb.h"
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
 #include "rpc/client.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/worker_pool.h"
 
 namespace grapevine {
 namespace {

@@ -24,13 +24,13 @@
 #include "base/random.h"
 #include "host/admin_client.h"
 #include "host/admin_protocol.h"
+#include "operations/log_output.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/read_file.h"
+#include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
-#include "runtime/operations/log_output.h"
 #include "runtime/peer.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/platform/worker_pool.h"
 
 namespace grapevine {
 namespace {

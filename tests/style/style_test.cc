@@ -219,7 +219,7 @@ TEST(Sleeping, IsFoundInEveryForm) {
   }
   EXPECT_THAT(CheckSleeping("tests/interop/x.sh", "run\nwhile true; do sleep 1; done\n"),
               ElementsAre("tests/interop/x.sh:2: sleeps"));
-  EXPECT_THAT(CheckSleeping("tests/peer/rpc/x.go", "time.Sleep(time.Second)"), SizeIs(1));
+  EXPECT_THAT(CheckSleeping("tests/platform/rpc/x.go", "time.Sleep(time.Second)"), SizeIs(1));
 }
 
 TEST(Sleeping, IsNotFoundInWordsAboutIt) {

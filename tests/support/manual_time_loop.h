@@ -12,7 +12,7 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 namespace grapevine::test {
 

@@ -10,9 +10,9 @@
 #include "msp/identity_mapper.h"
 #include "msp/msp_folder.h"
 #include "msp/msp_message_crypto.h"
+#include "os/event_loop.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/platform/event_loop.h"
 #include "testnet/network.h"
 
 namespace grapevine::testing {

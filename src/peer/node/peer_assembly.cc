@@ -43,7 +43,8 @@ PeerAssembly::PeerAssembly(base::Environment environment, AssemblyHost host)
       host_(std::move(host)),
       admission_(std::make_unique<endorsement::Admission>(
           environment_.executor, environment_.metrics,
-          endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(host_.configuration).calls(), .processors = host_.processors})),
+          endorsement::AdmissionConfig{.memory_bytes = MemoryBudget(host_.configuration).calls(),
+                                       .processors = host_.processors})),
       endorse_gate_(environment_.executor, host_.server, {"/gateway.Gateway/Endorse"}),
       gate_(environment_.executor, endorse_gate_, GatedMethods()) {
   if (host_.wrap_server) application_server_ = host_.wrap_server(gate_);
@@ -67,35 +68,36 @@ Node& PeerAssembly::CreateNode(NodeSetup setup) {
                         .orderers = setup.orderers,
                         .services = services_.get(),
                         .relay = relay_.get()};
-  node_ = std::make_unique<Node>(base::WithLogger(environment_, "gossip"), setup.wrap_network ? setup.wrap_network(parts) : parts,
-     std::move(setup.identity), std::move(setup.config));
+  node_ = std::make_unique<Node>(base::WithLogger(environment_, "gossip"),
+                                 setup.wrap_network ? setup.wrap_network(parts) : parts, std::move(setup.identity),
+                                 std::move(setup.config));
   return *node_;
 }
 
 std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup& setup, const ServiceSetup& given) {
- const config::Configuration& configuration = host_.configuration;
+  const config::Configuration& configuration = host_.configuration;
   const base::Duration window = configuration.authentication_time_window;
   const bool mutual_tls = configuration.tls.enabled && configuration.tls.client_auth_required;
   MoreServices more{.transport = config::ServesGateway(configuration) ? &setup.transport : nullptr,
-                          .gateway = {.mutual_tls = mutual_tls,
-                                      .max_calls = CallLimit(configuration.limits.gateway),
-                                      .max_waiting = std::max(services::GatewayConfig().max_waiting,
-                                                              CallLimit(configuration.limits.gateway)),
-                                      .max_event_streams = CallLimit(configuration.limits.gateway_streams),
-                                      .endorsement_timeout = configuration.gateway_endorsement_timeout,
-                                      .warm_up = configuration.gossip.external_endpoint.empty() ? base::Duration() : kWarmUp,
-                                      .long_dial_timeout = configuration.gateway_dial_timeout,
-                                      .broadcast_timeout = configuration.gateway_broadcast_timeout,
-                                      .admission = admission_.get()},
-                          .discovery = {.enabled = configuration.discovery.enabled,
-                                        .members_see_peers = configuration.discovery.org_members_allowed,
-                                        .mutual_tls = mutual_tls},
-                          .orderers = &setup.orderers,
-                          .chaincodes = given.chaincodes,
-                          .chaincode_support = ToChaincodeSupportConfig(configuration),
-                          .control = given.control,
-                          .snapshots = given.snapshots,
-                          .opens_ledgers = [this] { return !host_condition().opening.empty(); }};
+                    .gateway = {.mutual_tls = mutual_tls,
+                                .max_calls = CallLimit(configuration.limits.gateway),
+                                .max_waiting = std::max(services::GatewayConfig().max_waiting,
+                                                        CallLimit(configuration.limits.gateway)),
+                                .max_event_streams = CallLimit(configuration.limits.gateway_streams),
+                                .endorsement_timeout = configuration.gateway_endorsement_timeout,
+                                .warm_up = configuration.gossip.external_endpoint.empty() ? base::Duration() : kWarmUp,
+                                .long_dial_timeout = configuration.gateway_dial_timeout,
+                                .broadcast_timeout = configuration.gateway_broadcast_timeout,
+                                .admission = admission_.get()},
+                    .discovery = {.enabled = configuration.discovery.enabled,
+                                  .members_see_peers = configuration.discovery.org_members_allowed,
+                                  .mutual_tls = mutual_tls},
+                    .orderers = &setup.orderers,
+                    .chaincodes = given.chaincodes,
+                    .chaincode_support = ToChaincodeSupportConfig(configuration),
+                    .control = given.control,
+                    .snapshots = given.snapshots,
+                    .opens_ledgers = [this] { return !host_condition().opening.empty(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_.processors);
   more.chaincode_support.endorsing.evaluation_patience = kEvaluationPatience;
   const MemoryBudget memory(configuration);
@@ -105,9 +107,7 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
   memory.Fit(events);
   if (given.adjust) given.adjust(more);
   return std::make_unique<ApplicationServices>(
-      environment_, application_server_ ? *application_server_ : gate_,
-      given.identity,
-      events,
+      environment_, application_server_ ? *application_server_ : gate_, given.identity, events,
       services::EndorserConfig{.time_window = config::ProposalTimeWindow(configuration),
                                .max_calls = CallLimit(configuration.limits.endorser),
                                .mutual_tls = mutual_tls,
@@ -145,7 +145,8 @@ void PeerAssembly::BeginDrain(base::Task done) {
 void PeerAssembly::Stop(base::Task done) {
   StopServices();
   if (AnnounceLeaving()) {
-    leaving_ = environment_.executor.After(kLeavingTime, [this, done = std::move(done)]() mutable { Stop(std::move(done)); });
+    leaving_ =
+        environment_.executor.After(kLeavingTime, [this, done = std::move(done)]() mutable { Stop(std::move(done)); });
     return;
   }
   node_.reset();  // The services stay, so that they can tell event listeners while the server shuts down.

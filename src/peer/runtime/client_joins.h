@@ -10,7 +10,7 @@
 #include "base/executor.h"
 #include "base/handle.h"
 #include "base/log.h"
-#include "runtime/storage/reset_watch.h"
+#include "runtime/reset_watch.h"
 #include "services/queries/channel_control.h"
 
 namespace grapevine::follower {

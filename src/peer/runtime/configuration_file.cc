@@ -19,11 +19,11 @@
 #include "config/address.h"
 #include "config/source.h"
 #include "config/value.h"
+#include "operations/log_output.h"
+#include "operations/log_spec.h"
+#include "os/read_file.h"
 #include "rpc/proxy.h"
-#include "runtime/operations/log_output.h"
-#include "runtime/operations/log_spec.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/takeover/shared_folder.h"
+#include "storage/takeover/shared_folder.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::runtime {
 

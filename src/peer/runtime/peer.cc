@@ -8,16 +8,16 @@
 #include <ranges>
 #include <utility>
 
+#include "database/storage_memory.h"
 #include "msp/pem.h"
 #include "node/config_channel.h"
 #include "node/config_gossip.h"
+#include "node/memory_budget.h"
 #include "node/peer_assembly.h"
 #include "node/processor_limits.h"
-#include "node/memory_budget.h"
-#include "runtime/operations/log_spec.h"
-#include "runtime/operations/logged_calls.h"
+#include "operations/log_spec.h"
+#include "operations/logged_calls.h"
 #include "runtime/peer_channels.h"
-#include "runtime/platform/storage_memory.h"
 #include "runtime/processor_use.h"
 #include "runtime/token/token_work.h"
 
@@ -279,9 +279,13 @@ Result<void> Peer::Listen() {
   server_ = std::move(*server);
   logged_server_ = LogCalls(host_.loop, *server_, log_.Renamed(kCallLogger),
                             {services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end()});
-  assembly_ = std::make_unique<node::PeerAssembly>(MakeEnvironment(), node::AssemblyHost{.configuration = configuration_,
-     .server = *logged_server_, .control = *server_, .processors = ProcessorsToUse(configuration_),
-     .condition = [this] { return FindCondition(); }, .wrap_server = Borrow(hooks_.application_server)});
+  assembly_ = std::make_unique<node::PeerAssembly>(
+      MakeEnvironment(), node::AssemblyHost{.configuration = configuration_,
+                                            .server = *logged_server_,
+                                            .control = *server_,
+                                            .processors = ProcessorsToUse(configuration_),
+                                            .condition = [this] { return FindCondition(); },
+                                            .wrap_server = Borrow(hooks_.application_server)});
   listening_ = server_->address();
   external_endpoint_ = WithPort(configuration_.gossip.external_endpoint, listening_);
   endpoint_ =
@@ -338,24 +342,27 @@ node::NodeConfig Peer::MakeNodeConfig(std::uint64_t last_incarnation) const {
 }
 
 node::NodeSetup Peer::MakeNodeSetup() {
-  node::NodeSetup setup{.transport = *transport_,
-                        .orderers = *orderers_,
-                        .crypto = *crypto_,
-                        .identity = local_->serialized_identity,
-                        .config = MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_),
-                        .wrap_network = Borrow(hooks_.network)};
+  node::NodeSetup setup{
+      .transport = *transport_,
+      .orderers = *orderers_,
+      .crypto = *crypto_,
+      .identity = local_->serialized_identity,
+      .config = MakeNodeConfig(reserved_incarnation_ > 0 ? reserved_incarnation_ - 1 : durable_incarnation_),
+      .wrap_network = Borrow(hooks_.network)};
   UseStoredMembers(setup.config.gossip.membership);
   if (configuration_.validation.enabled) {
-    setup.services.emplace(node::ServiceSetup{
-        .identity = {.msp = local_->msp,
-                     .identity = local_->serialized_identity,
-                     .crypto = *crypto_,
-                     .sign = msp::SignerOf(*local_),
-                     .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
-        .chaincodes = {.launcher = chaincode_host_->launcher(), .packages = chaincode_host_->packages(), .chaincodes = chaincodes_.get()},
-        .control = &client_joins_,
-        .snapshots = &snapshots_,
-        .adjust = Borrow(hooks_.services_config)});
+    setup.services.emplace(
+        node::ServiceSetup{.identity = {.msp = local_->msp,
+                                        .identity = local_->serialized_identity,
+                                        .crypto = *crypto_,
+                                        .sign = msp::SignerOf(*local_),
+                                        .signing_workers = token_work_ ? &token_work_->endorsements() : nullptr},
+                           .chaincodes = {.launcher = chaincode_host_->launcher(),
+                                          .packages = chaincode_host_->packages(),
+                                          .chaincodes = chaincodes_.get()},
+                           .control = &client_joins_,
+                           .snapshots = &snapshots_,
+                           .adjust = Borrow(hooks_.services_config)});
   }
   if (configuration_.relay_enabled) {
     const bool mutual_tls = configuration_.tls.enabled && configuration_.tls.client_auth_required;

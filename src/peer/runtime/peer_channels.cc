@@ -12,8 +12,8 @@
 #include "node/config_channel.h"
 #include "node/join_message.h"
 #include "rpc/tls.h"
-#include "runtime/storage/left_out_channels.h"
-#include "runtime/storage/snapshot_ledger.h"
+#include "storage/left_out_channels.h"
+#include "storage/snapshot_ledger.h"
 
 namespace grapevine::runtime {
 

@@ -20,8 +20,8 @@
 #include "node/node.h"
 #include "runtime/peer.h"
 #include "runtime/peer_tls.h"
-#include "runtime/storage/data_folder.h"
-#include "runtime/storage/stored_channel.h"
+#include "storage/data_folder.h"
+#include "storage/stored_channel.h"
 
 namespace grapevine::runtime {
 

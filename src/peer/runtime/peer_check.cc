@@ -21,19 +21,19 @@
 #include "config/check.h"
 #include "config/value.h"
 #include "crypto/keys.h"
+#include "launching/chaincode_host.h"
+#include "launching/docker/docker_client.h"
 #include "msp/certificate.h"
 #include "msp/msp_principal.pb.h"
 #include "msp/pem_problem.h"
 #include "rpc/proxy.h"
 #include "rpc/socket.h"
 #include "rpc/unix_socket.h"
-#include "runtime/docker/docker_client.h"
-#include "runtime/launching/chaincode_host.h"
 #include "runtime/peer_files.h"
-#include "runtime/storage/data_folder_check.h"
-#include "runtime/takeover/take_over_check.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
+#include "storage/data_folder_check.h"
+#include "storage/takeover/take_over_check.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "msp/certificate.h"
 #include "msp/pem_problem.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 #include "runtime/token/token.h"
 
 namespace grapevine::runtime {

@@ -69,14 +69,14 @@ void Peer::Renew(PeerFiles files, Done done) {
   renewal_->is_serving = false;
   renewal_->look.Reset();
   assembly_->endorse_gate().Close({}, [] {});
-  assembly_->gate().Close(kRenewalPatience,
-               [this, files = std::move(files), next = std::move(*identity), done = std::move(done)]() mutable {
-                 renewal_->is_draining = false;
-                 Result<void> taken = TakeUp(std::move(files), std::move(next));
-                 AwaitSuccessor(host_.loop.Now());
-                 host_.loop.Post(lifetime_.Guard(
-                     [told = std::move(done), result = std::move(taken)]() mutable { told(std::move(result)); }));
-               });
+  assembly_->gate().Close(kRenewalPatience, [this, files = std::move(files), next = std::move(*identity),
+                                             done = std::move(done)]() mutable {
+    renewal_->is_draining = false;
+    Result<void> taken = TakeUp(std::move(files), std::move(next));
+    AwaitSuccessor(host_.loop.Now());
+    host_.loop.Post(
+        lifetime_.Guard([told = std::move(done), result = std::move(taken)]() mutable { told(std::move(result)); }));
+  });
 }
 
 Result<void> Peer::TakeUp(PeerFiles files, std::optional<msp::LocalMsp> identity) {
@@ -98,7 +98,8 @@ std::map<std::string, std::size_t> Peer::FindKnown() const {
   std::map<std::string, std::size_t> known;
   if (!running() || chaincodes() == nullptr) return known;
   for (const std::string& channel : assembly_->node()->Channels()) {
-    if (chaincodes()->Find(channel) != nullptr) known[channel] = assembly_->node()->gossip().PeersOfChannel(channel).size();
+    if (chaincodes()->Find(channel) != nullptr)
+      known[channel] = assembly_->node()->gossip().PeersOfChannel(channel).size();
   }
   return known;
 }

@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "config/configuration.h"
-#include "runtime/platform/processors.h"
+#include "os/processors.h"
 
 namespace grapevine::runtime {
 

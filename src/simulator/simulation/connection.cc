@@ -276,7 +276,11 @@ std::unique_ptr<base::Stream> SimulatedConnection::Open(std::string_view method,
   auto headers = std::make_unique<Packet::Headers>();
   headers->method = method;
   headers->metadata = std::move(options.metadata);
-  Transmit(kClient, {PacketType::kOpen, id, static_cast<std::uint64_t>(std::max(options.timeout, base::Duration()).count()), {}, std::move(headers)});
+  Transmit(kClient, {PacketType::kOpen,
+                     id,
+                     static_cast<std::uint64_t>(std::max(options.timeout, base::Duration()).count()),
+                     {},
+                     std::move(headers)});
   if (options.timeout > base::Duration::zero()) stream->SetDeadline(options.timeout);
   return stream;
 }
@@ -288,7 +292,8 @@ base::Handle SimulatedConnection::Unary(std::string_view method, base::Bytes req
   PendingCall& call = calls_[id];
   call.done = std::move(done);
   if (!ends_[kClient].open || is_retired_) {
-    call.deadline = executor(kClient).After({}, [this, id] { CompleteCall(id, {RefusalOfConnection(is_retired_), {}}); });
+    call.deadline =
+        executor(kClient).After({}, [this, id] { CompleteCall(id, {RefusalOfConnection(is_retired_), {}}); });
   } else {
     auto headers = std::make_unique<Packet::Headers>();
     headers->method = method;
@@ -296,8 +301,9 @@ base::Handle SimulatedConnection::Unary(std::string_view method, base::Bytes req
     Transmit(kClient, {PacketType::kUnaryRequest, id, 0, std::move(request), std::move(headers)});
     if (options.timeout > base::Duration::zero()) {
       call.deadline = executor(kClient).After(options.timeout, [this, id] {
-CancelCall(id);
-CompleteCall(id, {{StatusCode::kDeadlineExceeded, "the call's deadline passed", ""}, {}});});
+        CancelCall(id);
+        CompleteCall(id, {{StatusCode::kDeadlineExceeded, "the call's deadline passed", ""}, {}});
+      });
     }
   }
   return base::Handle([weak = weak_from_this(), id] {

@@ -38,7 +38,7 @@ enum class PacketType : std::uint8_t {
   kUnaryResponse,  // its result
   kClose,          // the sender's end of the connection is gone
   kPart,           // the next `number` bytes of the message in `payload`, whose end follows as kMessage
-  kGoAway,  // server: make no more calls on this connection; client: the confirmation
+  kGoAway,         // server: make no more calls on this connection; client: the confirmation
 };
 
 struct Packet {

@@ -48,12 +48,19 @@ base::Result<void> NodePeer::Start() {
   config.gossip.membership.last_incarnation = last_incarnation_;
   config.gossip.membership.stored_members = stored_members_;
   config.gossip.membership.store_members = [this](std::string text) { stored_members_ = std::move(text); };
-  node::NodeSetup setup{.transport = host_.transport(), .orderers = *dialer_, .crypto = *crypto_, .identity = identity_, .config = std::move(config)};
-  if (options_.is_relay) setup.relay = node::OrdererServicesConfig{.blocks = {}, .envelopes = {}, .check_reader = AdmitReader};
+  node::NodeSetup setup{.transport = host_.transport(),
+                        .orderers = *dialer_,
+                        .crypto = *crypto_,
+                        .identity = identity_,
+                        .config = std::move(config)};
+  if (options_.is_relay)
+    setup.relay = node::OrdererServicesConfig{.blocks = {}, .envelopes = {}, .check_reader = AdmitReader};
   static const config::Configuration kDefaults;
   control_ = std::make_unique<SimulatedServerControl>(world_.network(), host_);
   node::AssemblyHost host{.configuration = options_.applications ? options_.applications->configuration : kDefaults,
-     .server = host_.server(), .control = *control_, .processors = options_.host.workers};
+                          .server = host_.server(),
+                          .control = *control_,
+                          .processors = options_.host.workers};
   if (options_.applications) {
     AddApplications(*options_.applications, setup);
     host.condition = [] { return node::HostCondition(); };
@@ -72,12 +79,15 @@ base::Result<void> NodePeer::Start() {
 void NodePeer::AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup) {
   launcher_ = applications.make_launcher(host_);
   packages_ = std::make_unique<chaincode::InstalledPackages>(host_.environment(), disk_, "chaincodes",
-      chaincode::PackageList(applications.packages), nullptr);
-  setup.config.listing = {.endpoint = applications.configuration.gossip.external_endpoint, .always = applications.configuration.always_listed};
-  setup.services.emplace(node::ServiceSetup{
-      .identity = {.msp = applications.msp, .identity = applications.identity, .crypto = *crypto_, .sign = applications.sign},
-      .chaincodes = {.launcher = *launcher_, .packages = *packages_},
-      .adjust = applications.adjust});
+                                                             chaincode::PackageList(applications.packages), nullptr);
+  setup.config.listing = {.endpoint = applications.configuration.gossip.external_endpoint,
+                          .always = applications.configuration.always_listed};
+  setup.services.emplace(node::ServiceSetup{.identity = {.msp = applications.msp,
+                                                         .identity = applications.identity,
+                                                         .crypto = *crypto_,
+                                                         .sign = applications.sign},
+                                            .chaincodes = {.launcher = *launcher_, .packages = *packages_},
+                                            .adjust = applications.adjust});
 }
 
 bool NodePeer::running() const { return assembly_ && assembly_->node() != nullptr; }

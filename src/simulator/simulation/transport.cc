@@ -57,7 +57,8 @@ std::shared_ptr<SimulatedServer::OnUnary> SimulatedServer::UnaryHandlerOf(const 
 }
 
 base::Status SimulatedServer::Refusal(const std::string& method) const {
-  if (expects_methods_ && expects_methods_()) return {StatusCode::kUnavailable, "the server is starting or stopping", ""};
+  if (expects_methods_ && expects_methods_())
+    return {StatusCode::kUnavailable, "the server is starting or stopping", ""};
   return {StatusCode::kUnimplemented, "unknown method " + method, ""};
 }
 

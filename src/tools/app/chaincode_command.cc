@@ -15,9 +15,9 @@
 #include "client/unknown_outcome.h"
 #include "host/admin_protocol.h"
 #include "host/moved_socket.h"
+#include "os/read_file.h"
+#include "os/worker_pool.h"
 #include "peer/endorser.pb.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/platform/worker_pool.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {

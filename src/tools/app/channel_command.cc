@@ -12,7 +12,7 @@
 #include "client/printable.h"
 #include "host/admin_protocol.h"
 #include "host/admin_report.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::app {
 

@@ -12,15 +12,15 @@
 
 #include "config/check.h"
 #include "config/value.h"
+#include "os/event_loop.h"
+#include "os/folder_owner.h"
+#include "os/posix_files.h"
+#include "os/worker_pool.h"
 #include "rpc/socket.h"
 #include "runtime/configuration_file.h"
 #include "runtime/key_exchange_check.h"
 #include "runtime/peer_check.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/folder_owner.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/worker_pool.h"
-#include "runtime/takeover/take_over_check.h"
+#include "storage/takeover/take_over_check.h"
 
 namespace grapevine::app {
 namespace {

@@ -5,12 +5,12 @@
 #include <nlohmann/json.hpp>
 
 #include "app/subcommands.h"
+#include "operations/log_output.h"
+#include "os/folder_owner.h"
+#include "os/posix_files.h"
 #include "runtime/configuration_file.h"
-#include "runtime/operations/log_output.h"
-#include "runtime/platform/folder_owner.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/takeover/fabric_import.h"
-#include "runtime/takeover/preparation_lock.h"
+#include "storage/takeover/fabric_import.h"
+#include "storage/takeover/preparation_lock.h"
 
 namespace grapevine::app {
 namespace {

@@ -15,10 +15,10 @@
 #include "client/printable.h"
 #include "dev/dev_files.h"
 #include "dev/plan_file.h"
+#include "os/read_file.h"
 #include "project/find_network.h"
 #include "project/plan_text.h"
 #include "project/yaml_tree.h"
-#include "runtime/platform/read_file.h"
 
 namespace grapevine::app::project {
 namespace {

@@ -16,9 +16,9 @@
 #include "app/subcommands.h"
 #include "base/bytes.h"
 #include "ledger/chain_verifier.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/takeover/shared_folder.h"
+#include "os/posix_files.h"
+#include "os/read_file.h"
+#include "storage/takeover/shared_folder.h"
 
 namespace grapevine::app {
 namespace {

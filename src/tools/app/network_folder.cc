@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::app {
 

@@ -21,35 +21,35 @@
 #include "app/command_line.h"
 #include "client/printable.h"
 #include "config/check.h"
+#include "database/storage_memory.h"
+#include "database/storage_trimmer.h"
 #include "host/admin_report.h"
 #include "host/hosted_peer.h"
-#include "runtime/configuration_file.h"
 #include "node/memory_budget.h"
-#include "runtime/operations/log_output.h"
-#include "runtime/operations/operations_peer.h"
-#include "runtime/operations/process_metrics.h"
-#include "runtime/operations/startup_endpoint.h"
-#include "runtime/operations/statsd_sender.h"
+#include "operations/log_output.h"
+#include "operations/process_metrics.h"
+#include "operations/statsd_sender.h"
+#include "os/event_loop.h"
+#include "os/file_watch.h"
+#include "os/folder_owner.h"
+#include "os/log_writer.h"
+#include "os/memory_limit.h"
+#include "os/posix_files.h"
+#include "os/processors.h"
+#include "os/signal_watch.h"
+#include "os/worker_pool.h"
+#include "runtime/configuration_file.h"
+#include "runtime/operations_peer.h"
 #include "runtime/peer.h"
 #include "runtime/peer_check.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/file_watch.h"
-#include "runtime/platform/folder_owner.h"
-#include "runtime/platform/log_writer.h"
-#include "runtime/platform/memory_limit.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/processors.h"
-#include "runtime/platform/signal_watch.h"
-#include "runtime/platform/storage_memory.h"
-#include "runtime/platform/storage_trimmer.h"
-#include "runtime/platform/worker_pool.h"
 #include "runtime/processor_use.h"
-#include "runtime/takeover/linked_blocks.h"
-#include "runtime/takeover/preparation_lock.h"
-#include "runtime/takeover/restored_blocks.h"
-#include "runtime/takeover/shared_folder.h"
+#include "runtime/startup_endpoint.h"
 #include "runtime/tls_check.h"
 #include "runtime/token/token.h"
+#include "storage/takeover/linked_blocks.h"
+#include "storage/takeover/preparation_lock.h"
+#include "storage/takeover/restored_blocks.h"
+#include "storage/takeover/shared_folder.h"
 
 namespace grapevine::app {
 
@@ -182,8 +182,7 @@ class NodeProcess {
     const std::uint64_t limit = configuration_.container_memory_bytes;
     log_.Info("processors: {} (CPU quota: {}); memory budget: {} MB (limit of the container: {})",
               runtime::ProcessorsToUse(configuration_), quota ? fmt::format("{}, rounded up", *quota) : "none",
-              node::MemoryBudget(configuration_).total() >> 20,
-              limit > 0 ? fmt::format("{} MB", limit >> 20) : "none");
+              node::MemoryBudget(configuration_).total() >> 20, limit > 0 ? fmt::format("{} MB", limit >> 20) : "none");
     if (limit > 0 && configuration_.memory_megabytes > limit >> 20) {
       log_.Warn("grapevine.memoryMegabytes is above the container's limit, so the kernel may kill the peer under load");
     }

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "app/subcommands.h"
+#include "os/folder_owner.h"
+#include "os/posix_files.h"
 #include "runtime/configuration_file.h"
-#include "runtime/platform/folder_owner.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/storage/data_folder.h"
-#include "runtime/takeover/shared_folder.h"
+#include "storage/data_folder.h"
+#include "storage/takeover/shared_folder.h"
 
 namespace grapevine::app {
 

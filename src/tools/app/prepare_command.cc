@@ -11,17 +11,17 @@
 #include <utility>
 
 #include "app/subcommands.h"
+#include "database/storage_memory.h"
+#include "operations/log_output.h"
+#include "os/event_loop.h"
+#include "os/folder_owner.h"
+#include "os/posix_files.h"
+#include "os/signal_watch.h"
+#include "os/worker_pool.h"
 #include "runtime/configuration_file.h"
-#include "runtime/operations/log_output.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/folder_owner.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/signal_watch.h"
-#include "runtime/platform/storage_memory.h"
-#include "runtime/platform/worker_pool.h"
-#include "runtime/storage/data_folder_check.h"
-#include "runtime/takeover/preparation.h"
-#include "runtime/takeover/preparation_lock.h"
+#include "storage/data_folder_check.h"
+#include "storage/takeover/preparation.h"
+#include "storage/takeover/preparation_lock.h"
 
 namespace grapevine::app {
 namespace {

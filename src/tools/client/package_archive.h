@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/docker/tar_writer.h"
+#include "launching/docker/tar_writer.h"
 
 namespace grapevine::app {
 

@@ -8,8 +8,8 @@
 #include "client/unknown_outcome.h"
 #include "common/common.pb.h"
 #include "gateway/gateway.pb.h"
+#include "os/read_file.h"
 #include "runtime/peer_files.h"
-#include "runtime/platform/read_file.h"
 #include "wire/field_reader.h"
 
 namespace grapevine::app {

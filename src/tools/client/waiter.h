@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 namespace grapevine::app {
 

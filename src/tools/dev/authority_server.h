@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "runtime/platform/http_server.h"
+#include "http/http_server.h"
 
 namespace grapevine::app {
 

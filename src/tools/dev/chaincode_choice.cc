@@ -13,8 +13,8 @@
 #include "dev/check/findings.h"
 #include "dev/dev_files.h"
 #include "msp/msp_principal.pb.h"
+#include "os/read_file.h"
 #include "project/yaml_tree.h"
-#include "runtime/platform/read_file.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::app {

@@ -9,7 +9,7 @@
 #include "dev/plan_corrections.h"
 #include "dev/planned_identities.h"
 #include "endorsement/proposal_log.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::app {
 

@@ -12,8 +12,8 @@
 #include "dev/chaincode_choice.h"
 #include "dev/dev_files.h"
 #include "dev/dev_package.h"
+#include "os/read_file.h"
 #include "runtime/configuration_file.h"
-#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 

@@ -13,7 +13,7 @@
 #include "client/printable.h"
 #include "dev/builder_script.h"
 #include "dev/ignored_keys.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::app {
 

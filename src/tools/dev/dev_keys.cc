@@ -10,8 +10,8 @@
 #include "dev/ignored_keys.h"
 #include "dev/planned_identities.h"
 #include "msp/certificate.h"
+#include "os/read_file.h"
 #include "project/texts.h"
-#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/operations/log_output.h"
+#include "operations/log_output.h"
 
 namespace grapevine::app {
 

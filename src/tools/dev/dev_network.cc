@@ -10,8 +10,8 @@
 #include "dev/dev_files.h"
 #include "dev/first_calls.h"
 #include "dev/stored_plan.h"
-#include "runtime/platform/processors.h"
-#include "runtime/platform/remove_folder.h"
+#include "os/processors.h"
+#include "os/remove_folder.h"
 
 namespace grapevine::app {
 

@@ -20,9 +20,9 @@
 #include "dev/dev_users.h"
 #include "dev/saved_states.h"
 #include "dev/transaction_ticker.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/posix_processes.h"
-#include "runtime/platform/throwaway_data.h"
+#include "launching/posix_processes.h"
+#include "os/posix_files.h"
+#include "os/throwaway_data.h"
 
 namespace grapevine::app {
 

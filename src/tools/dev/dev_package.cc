@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "client/package_archive.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::app {
 

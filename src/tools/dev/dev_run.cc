@@ -12,7 +12,7 @@
 #include "dev/control/control_socket.h"
 #include "dev/coverage.h"
 #include "dev/user_command.h"
-#include "runtime/platform/signal_watch.h"
+#include "os/signal_watch.h"
 
 namespace grapevine::app {
 

@@ -10,9 +10,9 @@
 #include "dev/dev_files.h"
 #include "dev/plan_file.h"
 #include "dev/stored_plan.h"
+#include "os/read_file.h"
 #include "project/yaml_tree.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/storage/data_folder.h"
+#include "storage/data_folder.h"
 
 namespace grapevine::app {
 

@@ -7,7 +7,7 @@
 
 #include "client/printable.h"
 #include "dev/dev_files.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::app {
 

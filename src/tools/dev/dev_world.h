@@ -10,7 +10,7 @@
 #include "client/waiter.h"
 #include "dev/dev_keys.h"
 #include "dev/dev_layout.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 
 namespace grapevine::app {
 

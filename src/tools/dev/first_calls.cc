@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "dev/dev_files.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {

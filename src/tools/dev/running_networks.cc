@@ -24,8 +24,8 @@
 #include "dev/dev_protocol.h"
 #include "dev/stored_plan.h"
 #include "host/admin_client.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/platform/remove_folder.h"
+#include "os/read_file.h"
+#include "os/remove_folder.h"
 
 namespace grapevine::app {
 

@@ -12,8 +12,8 @@
 
 #include "dev/dev_files.h"
 #include "dev/stored_plan.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/platform/remove_folder.h"
+#include "os/read_file.h"
+#include "os/remove_folder.h"
 
 namespace grapevine::app {
 

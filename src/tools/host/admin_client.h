@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/result.h"
+#include "os/event_loop.h"
+#include "os/worker_pool.h"
 #include "rpc/client.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/worker_pool.h"
 
 namespace grapevine::app {
 

@@ -10,7 +10,7 @@
 
 #include "base/base64.h"
 #include "base/utc_time.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::app {

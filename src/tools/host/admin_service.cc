@@ -21,7 +21,7 @@
 #include "msp/block.h"
 #include "node/config_channel.h"
 #include "rpc/server.h"
-#include "runtime/storage/snapshot_maker.h"
+#include "storage/snapshot_maker.h"
 
 namespace grapevine::app {
 

@@ -9,8 +9,8 @@
 #include "base/text.h"
 #include "client/printable.h"
 #include "ledger/chain_start.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/read_file.h"
+#include "os/posix_files.h"
+#include "os/read_file.h"
 
 namespace grapevine::app {
 

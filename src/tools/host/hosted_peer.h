@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "host/admin_service.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 #include "runtime/peer.h"
 
 namespace grapevine::app {

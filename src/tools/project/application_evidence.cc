@@ -8,7 +8,7 @@
 #include "base/ascii.h"
 #include "project/names.h"
 #include "project/source_tokens.h"
-#include "runtime/storage/data_folder.h"
+#include "storage/data_folder.h"
 #include "validation/system_chaincodes.h"
 
 namespace grapevine::app::project {

@@ -5,10 +5,10 @@
 #include <csignal>
 #include <filesystem>
 
+#include "database/leveldb_index.h"
 #include "ledger/block_store.h"
 #include "ledger/chain_fixture.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/posix_files.h"
+#include "os/posix_files.h"
 
 namespace grapevine::ledger {
 namespace {

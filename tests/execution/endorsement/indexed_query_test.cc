@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "database/leveldb_index.h"
 #include "endorsement/rich_query.h"
 #include "follower/index_writer.h"
 #include "query/place.h"
 #include "query/random_json.h"
-#include "runtime/platform/leveldb_index.h"
 #include "simulation/simulated_disk.h"
 #include "state/state_keys.h"
 #include "support/scratch_folder.h"

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
+#include "database/rocksdb_index.h"
 #include "endorsement/rich_query.h"
 #include "privatedata/committed_values.h"
 #include "privatedata/compaction.h"
 #include "query/find.h"
-#include "runtime/platform/rocksdb_index.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/world.h"
 #include "support/private_sets.h"

@@ -7,8 +7,8 @@
 
 #include "chaincode/connection.h"
 #include "chaincode/package.h"
+#include "os/read_file.h"
 #include "peer/collection.pb.h"
-#include "runtime/platform/read_file.h"
 
 namespace grapevine::endorsement::testing {
 

@@ -1,4 +1,4 @@
-// The gRPC C++ library as the other end of tests/peer/rpc; tests/oracles/README.md says what it understands.
+// The gRPC C++ library as the other end of tests/platform/rpc; tests/oracles/README.md says what it understands.
 #pragma once
 
 #include <grpcpp/support/byte_buffer.h>

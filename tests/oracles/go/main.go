@@ -1,4 +1,4 @@
-// The grpc-go library as the other end of tests/peer/rpc; tests/oracles/README.md says what it understands.
+// The grpc-go library as the other end of tests/platform/rpc; tests/oracles/README.md says what it understands.
 package main
 
 import (

@@ -1,5 +1,5 @@
 // Packages and the port for chaincodes as a peer sets them up, with real files and sockets.
-#include "runtime/launching/chaincode_host.h"
+#include "launching/chaincode_host.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,11 +9,11 @@
 #include <optional>
 
 #include "chaincode/archives.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/worker_pool.h"
 #include "rpc/client.h"
 #include "runtime/curl.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/worker_pool.h"
 #include "support/kept_log.h"
 #include "support/scratch_folder.h"
 

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 #include "support/manual_time_loop.h"
 #include "support/real_comm_node.h"
 

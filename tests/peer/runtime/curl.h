@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <string>
 
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 namespace grapevine::test {
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "runtime/peer_world.h"
-#include "runtime/storage/data_folder.h"
+#include "storage/data_folder.h"
 
 namespace grapevine::runtime {
 namespace {

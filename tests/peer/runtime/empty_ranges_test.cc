@@ -1,5 +1,5 @@
 // Scans jump over deleted keys, and never over others.
-#include "runtime/platform/empty_ranges.h"
+#include "database/empty_ranges.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/perf_context.h>
@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/random.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/leveldb_scan.h"
-#include "runtime/platform/rocksdb_index.h"
+#include "database/leveldb_index.h"
+#include "database/leveldb_scan.h"
+#include "database/rocksdb_index.h"
 #include "support/scratch_folder.h"
 #include "support/seeds.h"
 

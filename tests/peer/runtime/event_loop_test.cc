@@ -1,5 +1,5 @@
 // base::Executor and base::IoLoop as the real loop keeps them.
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 // A node goes on with what a Fabric peer has left: tests/data/fabric-folder is the data folder of one.
-#include "runtime/takeover/fabric_import.h"
+#include "storage/takeover/fabric_import.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -15,16 +15,16 @@
 #include <string>
 #include <vector>
 
+#include "database/leveldb_index.h"
 #include "ledger/block_files.h"
 #include "privatedata/imported_sets.h"
 #include "runtime/fabric_import_world.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/storage/block_numbers_file.h"
-#include "runtime/storage/data_folder.h"
-#include "runtime/takeover/linked_blocks.h"
-#include "runtime/takeover/restored_blocks.h"
+#include "storage/block_numbers_file.h"
+#include "storage/data_folder.h"
+#include "storage/takeover/linked_blocks.h"
+#include "storage/takeover/restored_blocks.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {

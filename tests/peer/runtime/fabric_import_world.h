@@ -12,12 +12,12 @@
 #include <string>
 #include <vector>
 
+#include "database/leveldb_index.h"
 #include "ledger/block_files.h"
 #include "runtime/peer_world.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/storage/data_folder.h"
-#include "runtime/takeover/fabric_import.h"
-#include "runtime/takeover/linked_blocks.h"
+#include "storage/data_folder.h"
+#include "storage/takeover/fabric_import.h"
+#include "storage/takeover/linked_blocks.h"
 #include "support/kept_log.h"
 #include "support/paths.h"
 

@@ -1,5 +1,5 @@
 // Tests the private data that is imported from the transient store of a Fabric peer.
-#include "runtime/takeover/fabric_transient_store.h"
+#include "storage/takeover/fabric_transient_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "database/leveldb_index.h"
 #include "peer/transient_store.pb.h"
 #include "runtime/peer_world.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/storage/data_folder.h"
-#include "runtime/takeover/fabric_import.h"
+#include "storage/data_folder.h"
+#include "storage/takeover/fabric_import.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 

@@ -1,5 +1,5 @@
 // Changes of real files are reported once, when they are over.
-#include "runtime/platform/file_watch.h"
+#include "os/file_watch.h"
 
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/signal_watch.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/event_loop.h"
+#include "os/signal_watch.h"
+#include "os/worker_pool.h"
 #include "support/manual_time_loop.h"
 
 namespace grapevine::runtime {

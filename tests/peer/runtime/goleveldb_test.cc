@@ -15,11 +15,11 @@
 
 #include "base/random.h"
 #include "crypto/hash.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/storage_memory.h"
-#include "runtime/takeover/mirror_batch.h"
-#include "runtime/takeover/shared_folder.h"
+#include "database/leveldb_index.h"
+#include "database/storage_memory.h"
+#include "os/posix_files.h"
+#include "storage/takeover/mirror_batch.h"
+#include "storage/takeover/shared_folder.h"
 #include "support/paths.h"
 #include "support/scratch_folder.h"
 

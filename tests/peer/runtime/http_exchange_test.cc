@@ -1,6 +1,6 @@
 // Tests the idle timeout of an HTTP exchange on virtual time. The test is the server, at the other end of a socket
 // pair.
-#include "runtime/docker/http_exchange.h"
+#include "launching/docker/http_exchange.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>

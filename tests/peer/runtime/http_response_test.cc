@@ -1,4 +1,4 @@
-#include "runtime/docker/http_response.h"
+#include "launching/docker/http_response.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,11 +1,11 @@
 // Handlers that respond later. The operations endpoint's tests cover the limits and TLS.
-#include "runtime/platform/http_server.h"
+#include "http/http_server.h"
 
 #include <gmock/gmock.h>
 #include <sys/socket.h>
 
+#include "os/event_loop.h"
 #include "rpc/socket.h"
-#include "runtime/platform/event_loop.h"
 #include "support/manual_time_loop.h"
 
 namespace grapevine::runtime {

@@ -1,4 +1,4 @@
-#include "runtime/platform/leveldb_index.h"
+#include "database/leveldb_index.h"
 
 #include <gtest/gtest.h>
 

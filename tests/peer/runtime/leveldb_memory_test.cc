@@ -12,14 +12,14 @@
 #include <thread>
 #include <vector>
 
-#include "runtime/platform/leveldb_cache.h"
-#include "runtime/platform/leveldb_environment.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/leveldb_write_buffer.h"
-#include "runtime/platform/storage_memory.h"
-#include "runtime/platform/storage_trimmer.h"
-#include "runtime/platform/storage_usage.h"
-#include "runtime/platform/throwaway_data.h"
+#include "database/leveldb_cache.h"
+#include "database/leveldb_environment.h"
+#include "database/leveldb_index.h"
+#include "database/leveldb_write_buffer.h"
+#include "database/storage_memory.h"
+#include "database/storage_trimmer.h"
+#include "database/storage_usage.h"
+#include "os/throwaway_data.h"
 #include "simulation/world.h"
 #include "support/scratch_folder.h"
 

@@ -1,5 +1,5 @@
 // Structured lines, levels that change at run time, and the bound on lines of one cause.
-#include "runtime/operations/log_output.h"
+#include "operations/log_output.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Fabric's log specification syntax.
-#include "runtime/operations/log_spec.h"
+#include "operations/log_spec.h"
 
 #include <gtest/gtest.h>
 

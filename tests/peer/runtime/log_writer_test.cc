@@ -1,5 +1,5 @@
 // A log whose reader stalls.
-#include "runtime/platform/log_writer.h"
+#include "os/log_writer.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -13,7 +13,7 @@
 #include <future>
 #include <string>
 
-#include "runtime/operations/log_output.h"
+#include "operations/log_output.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -1,11 +1,11 @@
-#include "runtime/operations/logged_calls.h"
+#include "operations/logged_calls.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <nlohmann/json.hpp>
 
-#include "runtime/operations/log_output.h"
+#include "operations/log_output.h"
 #include "simulation/world.h"
 
 namespace grapevine::runtime {

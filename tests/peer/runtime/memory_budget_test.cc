@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "runtime/platform/memory_limit.h"
+#include "os/memory_limit.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

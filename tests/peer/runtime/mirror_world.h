@@ -14,8 +14,8 @@
 #include "peer/transient_store.pb.h"
 #include "privatedata/gatherer.h"
 #include "privatedata/played_chain.h"
-#include "runtime/takeover/transient_mirror.h"
 #include "simulation/simulated_disk.h"
+#include "storage/takeover/transient_mirror.h"
 #include "support/kept_log.h"
 #include "support/private_sets.h"
 

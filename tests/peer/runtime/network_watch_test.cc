@@ -1,5 +1,5 @@
 // What the page of a running peer shows, with real peers.
-#include "runtime/operations/network_watch.h"
+#include "runtime/network_watch.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The operations endpoint on loopback, with raw sockets and curl as clients.
-#include "runtime/operations/operations_server.h"
+#include "operations/operations_server.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,10 +8,10 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "os/event_loop.h"
 #include "rpc/socket.h"
 #include "runtime/curl.h"
-#include "runtime/operations/operations_peer.h"
-#include "runtime/platform/event_loop.h"
+#include "runtime/operations_peer.h"
 #include "support/fixtures.h"
 #include "support/manual_time_loop.h"
 

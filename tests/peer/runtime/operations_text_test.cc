@@ -1,5 +1,5 @@
 // Prometheus' text format 0.0.4.
-#include "runtime/operations/operations_text.h"
+#include "operations/operations_text.h"
 
 #include <gtest/gtest.h>
 

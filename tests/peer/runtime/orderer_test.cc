@@ -6,11 +6,11 @@
 
 #include "orderer/ab.pb.h"
 #include "ordering/test_channel.h"
+#include "os/throwaway_data.h"
 #include "rpc/client.h"
 #include "rpc/stream_probe.h"
 #include "runtime/curl.h"
 #include "runtime/peer_world.h"
-#include "runtime/platform/throwaway_data.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -1,5 +1,5 @@
 // Chaincodes that run as services, reached over real sockets.
-#include "runtime/launching/package_launcher.h"
+#include "launching/package_launcher.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -9,13 +9,13 @@
 #include <nlohmann/json.hpp>
 
 #include "chaincode/archives.h"
+#include "launching/posix_processes.h"
 #include "msp/certificate_maker.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/worker_pool.h"
 #include "rpc/server.h"
 #include "rpc/stream_probe.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/posix_processes.h"
-#include "runtime/platform/worker_pool.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

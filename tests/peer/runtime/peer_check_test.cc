@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "msp/certificate_maker.h"
+#include "os/folder_owner.h"
+#include "os/posix_files.h"
 #include "runtime/key_exchange_check.h"
-#include "runtime/platform/folder_owner.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/storage/data_folder.h"
+#include "storage/data_folder.h"
 #include "support/listener.h"
 #include "support/peer_folder.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 #include "support/peer_folder.h"
 
 namespace grapevine::runtime {

@@ -11,7 +11,7 @@
 #include "msp/block.h"
 #include "msp/serialized_identity.h"
 #include "peer_world.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 
 namespace grapevine::runtime {
 namespace {

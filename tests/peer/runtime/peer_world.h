@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/worker_pool.h"
 #include "runtime/peer.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/worker_pool.h"
 #include "support/manual_time_loop.h"
 #include "testnet/block_maker.h"
 #include "testnet/network.h"

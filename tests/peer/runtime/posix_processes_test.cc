@@ -1,5 +1,5 @@
 // Real programs: shells that say something, stay, and leave others behind.
-#include "runtime/platform/posix_processes.h"
+#include "launching/posix_processes.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -15,7 +15,7 @@
 #include <functional>
 #include <optional>
 
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -1,5 +1,5 @@
 // The long part of a take-over is done beside a running Fabric peer, and only that peer's blocks are trusted.
-#include "runtime/takeover/preparation.h"
+#include "storage/takeover/preparation.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -19,9 +19,9 @@
 #include "follower/trusted_blocks.h"
 #include "privatedata/committed_store.h"
 #include "runtime/fabric_import_world.h"
-#include "runtime/storage/left_out_channels.h"
-#include "runtime/takeover/shared_folder.h"
-#include "runtime/takeover/take_over_check.h"
+#include "storage/left_out_channels.h"
+#include "storage/takeover/shared_folder.h"
+#include "storage/takeover/take_over_check.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

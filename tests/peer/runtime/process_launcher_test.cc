@@ -1,5 +1,5 @@
 // Packages that builders build and start, in simulated time: what the programs do is played, what they leave is real.
-#include "runtime/launching/process_launcher.h"
+#include "launching/process_launcher.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,9 +14,9 @@
 #include "chaincode/chaincodes.h"
 #include "chaincode/given_server.h"
 #include "chaincode/given_stream.h"
+#include "launching/package_launcher.h"
+#include "os/event_loop.h"
 #include "rpc/tls.h"
-#include "runtime/launching/package_launcher.h"
-#include "runtime/platform/event_loop.h"
 #include "runtime/played_processes.h"
 #include "simulation/simulated_disk.h"
 #include "support/scratch_folder.h"

@@ -1,4 +1,4 @@
-#include "runtime/platform/processors.h"
+#include "os/processors.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

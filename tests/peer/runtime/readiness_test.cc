@@ -6,7 +6,7 @@
 
 #include "follower/judged_channel.h"
 #include "rpc/stream_probe.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
 
 namespace grapevine::runtime {

@@ -1,4 +1,4 @@
-#include "runtime/platform/remove_folder.h"
+#include "os/remove_folder.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <array>
 
 #include "runtime/certificate_watch.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
 #include "simulation/scheduler.h"
 #include "simulation/workers.h"

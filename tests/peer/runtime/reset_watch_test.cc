@@ -1,5 +1,5 @@
 // Until a ledger that was rolled back has its blocks again, nobody relies on its state.
-#include "runtime/storage/reset_watch.h"
+#include "runtime/reset_watch.h"
 
 #include <gtest/gtest.h>
 

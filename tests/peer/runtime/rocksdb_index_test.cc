@@ -1,4 +1,4 @@
-#include "runtime/platform/rocksdb_index.h"
+#include "database/rocksdb_index.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
@@ -13,9 +13,9 @@
 
 #include "base/damage_mark.h"
 #include "crypto/hash.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/leveldb_migration.h"
-#include "runtime/platform/storage_usage.h"
+#include "database/leveldb_index.h"
+#include "database/leveldb_migration.h"
+#include "database/storage_usage.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

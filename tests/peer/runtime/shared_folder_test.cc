@@ -1,6 +1,6 @@
 // A node and a Fabric peer use one data folder in turns: tests/data/fabric-folder is that of a Fabric peer. That Fabric
 // peers go on with what they are given is shown by the case `turns` of tests/interop.
-#include "runtime/takeover/shared_folder.h"
+#include "storage/takeover/shared_folder.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
+#include "database/leveldb_index.h"
 #include "peer/transient_store.pb.h"
 #include "runtime/configuration_file.h"
 #include "runtime/peer_world.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/takeover/fabric_folder.h"
-#include "runtime/takeover/fabric_transient_store.h"
+#include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/fabric_transient_store.h"
 #include "support/paths.h"
 #include "support/private_sets.h"
 

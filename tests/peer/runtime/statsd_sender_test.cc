@@ -1,5 +1,5 @@
 // Metrics on their way to a statsd server, which the test plays on sockets of its own.
-#include "runtime/operations/statsd_sender.h"
+#include "operations/statsd_sender.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/event_loop.h"
+#include "os/worker_pool.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -1,5 +1,5 @@
 // Lines for statsd servers.
-#include "runtime/operations/statsd_text.h"
+#include "operations/statsd_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

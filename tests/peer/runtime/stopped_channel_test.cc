@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "peer_world.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 
 namespace grapevine::runtime {
 namespace {

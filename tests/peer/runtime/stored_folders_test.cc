@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "runtime/peer_world.h"
-#include "runtime/storage/data_folder.h"
+#include "storage/data_folder.h"
 #include "support/paths.h"
 
 namespace grapevine::runtime {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <fstream>
 
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
 #include "support/paths.h"
 

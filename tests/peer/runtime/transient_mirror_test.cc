@@ -1,5 +1,5 @@
 // Tests single situations of the copy of private data for a Fabric peer. turns_model_test.cc combines them at random.
-#include "runtime/takeover/transient_mirror.h"
+#include "storage/takeover/transient_mirror.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,11 +10,11 @@
 #include <iterator>
 #include <string>
 
+#include "database/leveldb_index.h"
 #include "privatedata/copied_index.h"
 #include "privatedata/imported_sets.h"
 #include "runtime/mirror_world.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/takeover/fabric_missing_data.h"
+#include "storage/takeover/fabric_missing_data.h"
 #include "support/scratch_folder.h"
 
 namespace grapevine::runtime {

@@ -1,5 +1,5 @@
 // base::Workers as the real pool keeps it.
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 namespace grapevine::runtime {
 namespace {

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/log.h"
+#include "os/event_loop.h"
+#include "os/worker_pool.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/worker_pool.h"
 #include "services/events/block_events.h"
 #include "services/judged_chain.h"
 #include "services/listener.h"

@@ -4,10 +4,10 @@
 #include <latch>
 #include <thread>
 
-#include "runtime/operations/operations_peer.h"
+#include "http/http_server.h"
+#include "runtime/operations_peer.h"
 #include "runtime/peer_check.h"
 #include "runtime/peer_world.h"
-#include "runtime/platform/http_server.h"
 #include "runtime/token/token.h"
 #include "token/played_device.h"
 #include "token/soft_token.h"

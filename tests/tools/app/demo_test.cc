@@ -15,9 +15,9 @@
 #include <utility>
 
 #include "app/commands.h"
+#include "os/posix_files.h"
 #include "privatedata/committed_store.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/storage/data_folder.h"
+#include "storage/data_folder.h"
 
 namespace grapevine::app {
 namespace {

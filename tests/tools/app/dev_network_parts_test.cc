@@ -14,7 +14,7 @@
 #include "dev/dev_world.h"
 #include "dev/running_networks.h"
 #include "dev/saved_states.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 #include "simulation/scheduler.h"
 
 namespace grapevine::app {

@@ -14,9 +14,9 @@
 #include "dev/dev_setup.h"
 #include "dev/plan_file.h"
 #include "dev/stored_plan.h"
+#include "os/posix_files.h"
+#include "os/read_file.h"
 #include "project/texts.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 namespace {

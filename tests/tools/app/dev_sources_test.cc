@@ -14,7 +14,7 @@
 #include "dev/dev_files.h"
 #include "dev/sources/source_changes.h"
 #include "dev/sources/source_watch.h"
-#include "runtime/platform/event_loop.h"
+#include "os/event_loop.h"
 
 namespace grapevine::app {
 namespace {

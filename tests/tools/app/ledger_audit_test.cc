@@ -14,7 +14,7 @@
 #include "app/commands.h"
 #include "app/ledger_command.h"
 #include "ledger/block.h"
-#include "runtime/platform/posix_files.h"
+#include "os/posix_files.h"
 
 namespace grapevine::app {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "app/judging_peer.h"
-#include "runtime/operations/operations_peer.h"
+#include "runtime/operations_peer.h"
 #include "support/listener.h"
 
 namespace grapevine::app {

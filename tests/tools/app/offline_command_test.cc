@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "app/judging_peer.h"
-#include "runtime/operations/operations_peer.h"
-#include "runtime/platform/folder_owner.h"
-#include "runtime/storage/data_folder_check.h"
+#include "os/folder_owner.h"
+#include "runtime/operations_peer.h"
+#include "storage/data_folder_check.h"
 
 namespace grapevine::app {
 namespace {

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "app/judging_peer.h"
-#include "runtime/platform/folder_draft.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/storage/snapshot_maker.h"
+#include "os/folder_draft.h"
+#include "os/posix_files.h"
+#include "storage/snapshot_maker.h"
 
 namespace grapevine::app {
 namespace {

@@ -11,14 +11,14 @@
 
 #include "base/metrics.h"
 #include "base/transport.h"
+#include "database/leveldb_index.h"
+#include "http/http_server.h"
 #include "msp/msp_folder.h"
 #include "ordering/ordering_service.h"
 #include "ordering/participation.h"
+#include "os/tracked_workers.h"
 #include "rpc/server.h"
 #include "runtime/peer.h"
-#include "runtime/platform/http_server.h"
-#include "runtime/platform/leveldb_index.h"
-#include "runtime/platform/tracked_workers.h"
 
 namespace grapevine::runtime {
 

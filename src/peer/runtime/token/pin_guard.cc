@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "crypto/hash.h"
-#include "runtime/platform/read_file.h"
+#include "os/read_file.h"
 
 namespace grapevine::runtime {
 

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "config/configuration.h"
 #include "crypto/keys.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 
 namespace grapevine::runtime {
 

@@ -21,12 +21,12 @@
 #include "base/metrics.h"
 #include "base/random.h"
 #include "msp/pem.h"
-#include "runtime/operations/log_output.h"
-#include "runtime/platform/event_loop.h"
-#include "runtime/platform/posix_files.h"
-#include "runtime/platform/read_file.h"
-#include "runtime/platform/signal_watch.h"
-#include "runtime/platform/worker_pool.h"
+#include "operations/log_output.h"
+#include "os/event_loop.h"
+#include "os/posix_files.h"
+#include "os/read_file.h"
+#include "os/signal_watch.h"
+#include "os/worker_pool.h"
 
 namespace grapevine::app {
 

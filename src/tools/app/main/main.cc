@@ -17,12 +17,12 @@
 
 #include "app/command_line.h"
 #include "crypto/openssl_check.h"
-#include "runtime/platform/first_process.h"
-#include "runtime/platform/simulation_memory.h"
+#include "os/first_process.h"
+#include "os/simulation_memory.h"
 
 // The settings of jemalloc, which the variable MALLOC_CONF can override. Free memory goes back to the system within two
 // seconds, also while the program is idle. Each further arena keeps free memory of its own, so only a peer with many
-// processors adds some (runtime/platform/allocator_arenas.h).
+// processors adds some (os/allocator_arenas.h).
 extern "C" {
 [[gnu::visibility("default"), gnu::used]] const char* malloc_conf =
     "background_thread:true,max_background_threads:1,dirty_decay_ms:2000,narenas:2";

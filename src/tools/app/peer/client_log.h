@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "app/peer/log_pattern.h"
+#include "operations/log_output.h"
 #include "runtime/configuration_file.h"
-#include "runtime/operations/log_output.h"
 
 namespace grapevine::app {
 

@@ -6,8 +6,8 @@
 #include "base/ascii.h"
 #include "config/source.h"
 #include "config/value.h"
+#include "os/read_file.h"
 #include "runtime/peer_files.h"
-#include "runtime/platform/read_file.h"
 
 namespace grapevine::app {
 

@@ -12,7 +12,7 @@
 #include "app/peer/command_tree.h"
 #include "client/client_connection.h"
 #include "client/client_user.h"
-#include "runtime/platform/worker_pool.h"
+#include "os/worker_pool.h"
 
 namespace grapevine::app {
 

@@ -6,8 +6,8 @@
 #include "client/printable.h"
 #include "dev/check/mistakes.h"
 #include "dev/check/private_leaks.h"
-#include "runtime/platform/processors.h"
-#include "runtime/platform/remove_folder.h"
+#include "os/processors.h"
+#include "os/remove_folder.h"
 
 namespace grapevine::app::check {
 

@@ -5,7 +5,7 @@
 
 #include "dev/dev_files.h"
 #include "dev/dev_nodes.h"
-#include "runtime/platform/remove_folder.h"
+#include "os/remove_folder.h"
 
 namespace grapevine::app::check {
 

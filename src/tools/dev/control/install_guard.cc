@@ -5,9 +5,9 @@
 
 #include <string_view>
 
+#include "base/forwarding_stream.h"
 #include "dev/control/socket_owner.h"
 #include "endorsement/proposal.h"
-#include "base/forwarding_stream.h"
 #include "services/gateway/proposal_request.h"
 #include "services/gateway/relayed_call.h"
 #include "validation/chaincode_definitions.h"

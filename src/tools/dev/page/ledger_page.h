@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "runtime/operations/operations_handler.h"
+#include "operations/operations_handler.h"
 #include "runtime/peer.h"
 
 namespace grapevine::app {

@@ -1,0 +1,125 @@
+#include "runtime/operations_peer.h"
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "node/peer_readiness.h"
+#include "runtime/network_watch.h"
+
+namespace grapevine::runtime {
+
+std::vector<FailedCheck> CheckLiveness(const Peer& peer) {
+  if (peer.running()) return {};
+  return {{.component = "gossip", .reason = "the peer is not running"}};
+}
+
+std::vector<FailedCheck> CheckReadiness(Peer& peer) {
+  return peer.readiness() != nullptr ? peer.readiness()->Check() : CheckLiveness(peer);
+}
+
+std::vector<FailedCheck> CheckHealth(Peer& peer) {
+  if (!peer.running()) return CheckLiveness(peer);
+  std::vector<FailedCheck> failed;
+  for (const PeerCertificate& certificate : peer.certificates().certificates()) {
+    if (!peer.certificates().HasExpired(certificate)) continue;
+    failed.push_back({.component = "certificate", .reason = peer.certificates().Describe(certificate)});
+  }
+  if (std::string trouble = peer.token_trouble(); !trouble.empty()) {
+    failed.push_back({.component = "token", .reason = std::move(trouble)});
+  }
+  for (const auto& name : peer.Channels()) {
+    const node::ChannelPeer* channel = peer.node()->FindChannel(name);
+    if (channel == nullptr) continue;
+    const node::ChannelStatus status = channel->status();
+    if (status.trouble) {
+      failed.push_back({.component = "ledger", .reason = "channel " + name + ": " + status.trouble->message});
+    }
+    if (!status.obstacle.empty()) {
+      failed.push_back({.component = "delivery", .reason = "channel " + name + " gets no blocks: " + status.obstacle});
+    }
+    if (!status.supply.trouble.empty()) {
+      failed.push_back({.component = "delivery",
+                        .reason = "channel " + name + " " + status.supply.trouble,
+                        .subject = "channel " + name + " is behind"});
+    }
+    if (status.judgement && status.judgement->is_trouble()) {
+      failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.judgement->reason});
+    }
+    if (!status.agreement_trouble.empty()) {
+      failed.push_back({.component = "validation", .reason = "channel " + name + ": " + status.agreement_trouble});
+    }
+    if (!status.private_data_trouble.empty()) {
+      failed.push_back({.component = "privatedata", .reason = "channel " + name + ": " + status.private_data_trouble});
+    }
+    if (const std::string rollback = peer.DescribeRollback(name); !rollback.empty()) {
+      failed.push_back({.component = "endorser", .reason = "channel " + name + ": " + rollback});
+    }
+  }
+  for (const auto& [name, reason] : peer.StoppedChannels()) {
+    failed.push_back({.component = "channel", .reason = "channel " + name + " is stopped: " + reason.message});
+  }
+  for (const auto& [name, reason] : peer.LeftOutChannels()) {
+    failed.push_back(
+        {.component = "channel", .reason = "channel " + name + " was not taken over from the Fabric peer: " + reason});
+  }
+  if (const auto docker = peer.chaincode_host().docker_health(); !docker) {
+    failed.push_back({.component = "docker", .reason = docker.error().message});
+  }
+  return failed;
+}
+
+void ShowTroubles(Peer& peer) {
+  const std::vector<FailedCheck> troubles = CheckHealth(peer);
+  for (const char* component : {"certificate", "channel", "delivery", "docker", "endorser", "gossip", "ledger",
+                                "privatedata", "token", "validation"}) {
+    peer.metrics()
+        .GetGauge("grapevine_troubles", "The number of entries that /troubles has for a component",
+                  {{"component", component}})
+        .Set(std::ranges::count(troubles, component, &FailedCheck::component));
+  }
+}
+
+OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program) {
+  const auto network = std::make_shared<NetworkWatch>(loop, peer, log, program.version);
+  return {.metrics = peer.metrics(),
+          .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
+          .log = log,
+          .check_health =
+              [&peer] {
+                std::vector<FailedCheck> failed = CheckLiveness(peer);
+                if (const auto docker = peer.chaincode_host().CheckDocker(); !docker) {
+                  failed.push_back({.component = "docker", .reason = docker.error().message});
+                }
+                return failed;
+              },
+          .version = std::move(program.version),
+          .commit = std::move(program.commit),
+          .network = [network](std::string_view since) { return network->Answer(since); },
+          .find_troubles = [&peer] { return CheckHealth(peer); },
+          .update_metrics = [&peer] { ShowTroubles(peer); },
+          .fabric_release = std::move(program.fabric_release),
+          .check_readiness = [&peer] { return CheckReadiness(peer); }};
+}
+
+OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {
+  OperationsOptions options{.listen_address = config.listen_address, .tls = {}, .limits = {}};
+  options.trust_all_hosts = config.trust_all_hosts;
+  if (config.tls.enabled) {
+    options.tls = OperationsTls{.identity = tls.server,
+                                .client_cas = tls.client_authorities,
+                                .require_client_certificate = config.tls.client_auth_required};
+  }
+  return options;
+}
+
+base::Result<std::unique_ptr<OperationsServer>> ListenForOperations(base::IoLoop& loop, Peer& peer, LogOutput& log,
+                                                                    const TlsMaterial& tls, ProgramVersion program) {
+  const config::OperationsConfig& config = peer.configuration().operations;
+  if (config.listen_address.empty()) return nullptr;
+  return OperationsServer::Listen(loop, OperationsOptionsOf(config, tls),
+                                  ShowPeer(loop, peer, log, std::move(program)));
+}
+
+}  // namespace grapevine::runtime

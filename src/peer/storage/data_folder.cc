@@ -1,0 +1,332 @@
+#include "storage/data_folder.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "database/leveldb_index.h"
+#include "follower/trusted_blocks.h"
+#include "membership/stored_members.h"
+#include "ordering/names.h"
+#include "os/remove_folder.h"
+#include "storage/snapshot_ledger.h"
+
+namespace grapevine::runtime {
+
+namespace fs = std::filesystem;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// These marks are files in the folder of a channel's blocks.
+constexpr const char* kLeftMark = "grapevine_left";
+constexpr const char* kLeftText =
+    "The peer has left this channel on request. Its blocks stay; joining the channel again goes on with them.\n";
+constexpr const char* kIncarnationFile = "incarnation";
+constexpr std::size_t kMaxIncarnationBytes = 32;
+constexpr const char* kMembersFile = "members";
+// This file is in the folder of the world states; no channel has such a name.
+constexpr const char* kRulesFile = "judged_by";
+constexpr const char* kStaleEnd = "_stale";
+constexpr std::size_t kMaxRulesBytes = 100;
+constexpr std::size_t kMaxDeletions = 10'000;  // index entries deleted at a time
+
+Result<bool> Contains(base::FileSystem& files, const std::string& folder, std::string_view name) {
+  const auto names = files.List(folder);
+  if (!names && names.error().code == ErrorCode::kNotFound) return false;
+  if (!names) return std::unexpected(names.error());
+  return std::ranges::binary_search(*names, name);
+}
+
+}  // namespace
+
+bool IsChannelName(std::string_view name) { return ordering::CheckChannelName(name).has_value(); }
+
+Result<std::unique_ptr<DataFolder>> DataFolder::Open(base::FileSystem& files, const std::string& folder) {
+  if (folder.empty()) return Fail(ErrorCode::kInvalid, "peer.fileSystemPath is not set: name a folder for the ledgers");
+  auto data = std::unique_ptr<DataFolder>(new DataFolder(files, folder));
+  if (auto prepared = data->Prepare(); !prepared) return std::unexpected(prepared.error());
+  return data;
+}
+
+Result<void> DataFolder::Prepare() {
+  // A Fabric peer notes its channels there, and validates what it stores: neither of us can go on with the other's.
+  const auto foreign = Contains(files_, folder_ + "/ledgersData", "ledgerProvider");
+  if (!foreign) return std::unexpected(foreign.error());
+  if (*foreign) {
+    return Fail(ErrorCode::kInvalid,
+                "'{}' holds the ledgers of a Fabric peer (ledgersData/ledgerProvider): name another folder in "
+                "peer.fileSystemPath, or set grapevine.sharedDataFolder to true to go on with them",
+                folder_);
+  }
+  for (const std::string& needed : {own_folder(), chains_folder()}) {
+    if (auto made = files_.MakeFolder(needed); !made) return made;
+  }
+  std::error_code error;
+  fs::permissions(own_folder(), fs::perms::owner_all, error);
+  if (error) {
+    return Fail(ErrorCode::kIo, "cannot keep others out of the folder '{}': {}", own_folder(), error.message());
+  }
+  auto lock = files_.LockFolder(own_folder());
+  if (!lock && lock.error().code == ErrorCode::kUnavailable) {
+    return Fail(ErrorCode::kUnavailable,
+                "'{}' is in use by another process: stop the peer that runs there, or name another folder in "
+                "peer.fileSystemPath",
+                folder_);
+  }
+  if (!lock) return std::unexpected(lock.error());
+  lock_ = std::move(*lock);
+  if (auto removed = RemoveDrafts(); !removed) return removed;
+  MoveStates();
+  auto index = LevelDbIndex::Open(folder_ + "/ledgersData/chains/index");
+  if (!index) return std::unexpected(index.error());
+  discarded_index_ = (*index)->discarded();
+  index_ = std::move(*index);
+  return FinishRemovals();
+}
+
+// Earlier releases had the world states elsewhere. What cannot be moved, a mounted folder for one, is built anew from
+// the blocks, and removed at the next start.
+void DataFolder::MoveStates() {
+  const auto is_old = Contains(files_, own_folder(), "state");
+  if (!is_old || !*is_old) return;
+  std::error_code error;
+  if (fs::exists(states_folder(), error)) {
+    fs::remove_all(own_folder() + "/state", error);
+  } else {
+    static_cast<void>(files_.Rename(own_folder() + "/state", states_folder()));
+  }
+}
+
+// What a crash has left of joining by a snapshot.
+Result<void> DataFolder::RemoveDrafts() {
+  const auto names = files_.List(chains_folder());
+  if (!names) return std::unexpected(names.error());
+  for (const std::string& name : *names) {
+    if (!name.ends_with(kDraftEnd)) continue;
+    if (const auto removed = RemoveFolder(LedgerFolder(name)); !removed) LeaveOver(removed.error());
+  }
+  return {};
+}
+
+void DataFolder::LeaveOver(const base::Error& error) {
+  leftovers_.push_back(error.message + "; nothing needs it any more: remove it by hand");
+}
+
+std::string DataFolder::LedgerFolder(const std::string& channel) const { return chains_folder() + "/" + channel; }
+
+Result<std::vector<std::string>> DataFolder::Ledgers() const {
+  auto names = files_.List(chains_folder());
+  if (names) std::erase_if(*names, [](const std::string& name) { return !IsChannelName(name); });
+  return names;
+}
+
+Result<std::vector<std::string>> DataFolder::Channels() const {
+  auto names = Ledgers();
+  if (!names) return names;
+  // What cannot be read is a channel too: opening its ledger tells why.
+  std::erase_if(*names, [this](const std::string& name) {
+    return Contains(files_, LedgerFolder(name), kLeftMark).value_or(false) || IsPaused(name);
+  });
+  return names;
+}
+
+bool DataFolder::HasLedger(const std::string& channel) const {
+  return Contains(files_, chains_folder(), channel).value_or(false);
+}
+
+Result<std::unique_ptr<ledger::Ledger>> DataFolder::OpenLedger(base::Environment environment,
+                                                               const std::string& channel, ledger::ChainStart start) {
+  auto opened = OpenLedger(channel, std::move(start));
+  if (!opened) return std::unexpected(opened.error());
+  return std::make_unique<ledger::Ledger>(std::move(environment), std::move(*opened));
+}
+
+Result<ledger::OpenedLedger> DataFolder::OpenLedger(const std::string& channel, ledger::ChainStart start,
+                                                    const ledger::StopAsked& stop_asked) {
+  if (!IsChannelName(channel)) {
+    return Fail(
+        ErrorCode::kInvalid,
+        "'{}' is not a name of a channel: a lower-case letter first, then such letters, digits, dots and dashes",
+        channel);
+  }
+  if (auto removed = FinishRemoval(channel); !removed) {
+    return base::Wrap(removed.error(), "the channel was unjoined, but is not deleted yet");
+  }
+  if (!HasLedger(channel)) {
+    if (auto cleared = ClearPlace(channel); !cleared) return std::unexpected(cleared.error());
+  }
+  auto opened = ledger::OpenLedger(
+      files_, *index_, {.folder = LedgerFolder(channel), .channel = channel, .limits = {}, .start = std::move(start)},
+      stop_asked);
+  if (!opened) return opened;
+  if (auto checked = DistrustReplacedBlocks(*opened->store); !checked) return std::unexpected(checked.error());
+  return opened;
+}
+
+// The blocks that take the place of lost ones come from the network, with any codes in them.
+Result<void> DataFolder::DistrustReplacedBlocks(const ledger::BlockStore& store) {
+  const auto height = follower::ReadTrustedHeight(store.reader());
+  if (!height) return std::unexpected(height.error());
+  const std::string folder = LedgerFolder(store.channel());
+  if (*height > 0 || !files_.OpenForRead(folder + "/" + follower::kTrustedBlocksNote)) return {};
+  return RemoveIfThere(folder, follower::kTrustedBlocksNote);
+}
+
+// Makes way for a new ledger. An unfinished take-over cannot go on without its part of the index.
+Result<void> DataFolder::ClearPlace(const std::string& channel) {
+  if (auto removed = RemoveFolder(ImportFolder(channel)); !removed) return removed;
+  return ForgetIndex(channel);
+}
+
+Result<void> DataFolder::BeginImport(const std::string& channel) {
+  auto done = FinishRemoval(channel);
+  if (done) done = ClearPlace(channel);
+  return done ? files_.MakeFolder(ImportFolder(channel)) : done;
+}
+
+Result<ledger::OpenedLedger> DataFolder::OpenImport(const std::string& channel, const ledger::StopAsked& stop_asked) {
+  return ledger::OpenLedger(
+      files_, *index_, {.folder = ImportFolder(channel), .channel = channel, .limits = {}, .start = {}}, stop_asked);
+}
+
+LevelDbStateFolder DataFolder::ImportState(const std::string& channel) {
+  return {files_, states_folder(), channel, SnapshotFolderOf(ImportFolder(channel))};
+}
+
+std::optional<follower::SnapshotSource> DataFolder::FindSnapshot(const std::string& channel) const {
+  return LevelDbStateFolder::FindSnapshot(files_, SnapshotFolderOf(LedgerFolder(channel)));
+}
+
+Result<void> DataFolder::BeginLedger(const std::string& channel, FolderDraft& folder) {
+  if (auto removed = FinishRemoval(channel); !removed) return removed;
+  if (auto cleared = ClearPlace(channel); !cleared) return cleared;
+  return folder.Finish(LedgerFolder(channel));
+}
+
+// What the index knows of blocks whose folder an administrator has removed, to begin anew.
+Result<void> DataFolder::ForgetIndex(const std::string& channel) { return DeleteKeys(*index_, channel); }
+
+Result<void> DataFolder::DeleteKeys(base::KeyValueIndex& index, const std::string& channel) {
+  const std::string prefix = channel + '\0';
+  for (;;) {
+    base::IndexBatch batch;
+    const auto scanned = index.Scan(prefix, [&](base::ByteView key, base::ByteView) {
+      batch.Delete(std::string(key));
+      return batch.changes.size() < kMaxDeletions;
+    });
+    if (!scanned) return scanned;
+    if (batch.changes.empty()) return {};
+    if (auto written = index.Write(batch, true); !written) return written;
+  }
+}
+
+Result<void> DataFolder::MarkLeft(const std::string& channel) {
+  const std::lock_guard lock(*marking_);
+  return ledger::WriteFileOnce(files_, LedgerFolder(channel), kLeftMark, kLeftText);
+}
+
+Result<void> DataFolder::UnmarkLeft(const std::string& channel) {
+  const std::lock_guard lock(*marking_);
+  return RemoveIfThere(LedgerFolder(channel), kLeftMark);
+}
+
+Result<void> DataFolder::RemoveIfThere(const std::string& folder, const std::string& name) {
+  auto removed = files_.Remove(folder + "/" + name);
+  if (!removed && removed.error().code == ErrorCode::kNotFound) return {};
+  return removed ? files_.SyncFolder(folder) : removed;
+}
+
+Result<void> DataFolder::UseRules(const std::string& name) {
+  if (!name.empty()) {
+    auto file = files_.OpenForRead(states_folder() + "/" + kRulesFile);
+    if (!file && file.error().code != ErrorCode::kNotFound) return std::unexpected(file.error());
+    if (file && (*file)->ReadAt(0, kMaxRulesBytes).value_or("") == name + "\n") return {};
+  }
+  if (auto removed = RemoveStates(); !removed) return removed;
+  if (name.empty()) return {};
+  if (auto made = files_.MakeFolder(states_folder()); !made) return made;
+  return ledger::WriteFileOnce(files_, states_folder(), kRulesFile, name + "\n");
+}
+
+// The folder itself may be a mount point. A state that cannot be deleted gets a name that no channel has.
+Result<void> DataFolder::RemoveStates() {
+  const auto names = files_.List(states_folder());
+  if (!names) return names.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(names.error());
+  if (std::ranges::binary_search(*names, kRulesFile)) {
+    if (auto removed = files_.Remove(states_folder() + "/" + kRulesFile); !removed) return removed;
+  }
+  for (const std::string& name : *names) {
+    std::string path = states_folder() + "/" + name;
+    if (IsChannelName(name)) {
+      std::string stale = name + kStaleEnd;
+      while (std::ranges::binary_search(*names, stale)) stale += '_';
+      stale.insert(0, states_folder() + "/");
+      if (files_.Rename(path, stale)) path = stale;
+    }
+    std::error_code error;
+    fs::remove_all(path, error);
+    if (!error) continue;
+    const auto failed = Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", path, error.message());
+    if (IsChannelName(fs::path(path).filename().string())) return failed;
+    LeaveOver(failed.error());
+  }
+  std::error_code kept;
+  fs::remove(states_folder(), kept);
+  return {};
+}
+
+// Any thread may call it, unlike state().
+Result<void> DataFolder::RemoveState(const std::string& channel) {
+  return LevelDbStateFolder(files_, states_folder(), channel, SnapshotFolderOf(LedgerFolder(channel))).Remove();
+}
+
+follower::StateFolder& DataFolder::state(const std::string& channel) {
+  return states_.try_emplace(channel, files_, states_folder(), channel, SnapshotFolderOf(LedgerFolder(channel)))
+      .first->second;
+}
+
+Result<std::uint64_t> DataFolder::ReadIncarnation() const {
+  const std::string path = own_folder() + "/" + kIncarnationFile;
+  auto file = files_.OpenForRead(path);
+  if (!file && file.error().code == ErrorCode::kNotFound) return 0;
+  if (!file) return std::unexpected(file.error());
+  const auto text = (*file)->ReadAt(0, kMaxIncarnationBytes);
+  if (!text) return std::unexpected(text.error());
+  std::uint64_t incarnation = 0;
+  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), incarnation);
+  if (error != std::errc() || std::string_view(end, text->data() + text->size()) != "\n") {
+    return Fail(ErrorCode::kCorrupt,
+                "'{}' holds no number: remove it; if the clock is right, the peer's next start is newer all the same",
+                path);
+  }
+  return incarnation;
+}
+
+Result<void> DataFolder::WriteIncarnation(std::uint64_t incarnation) {
+  const std::scoped_lock lock(*incarnation_);
+  return ledger::WriteFileOnce(files_, own_folder(), kIncarnationFile, fmt::format("{}\n", incarnation));
+}
+
+Result<std::string> DataFolder::ReadMembers() const {
+  auto file = files_.OpenForRead(own_folder() + "/" + kMembersFile);
+  if (!file && file.error().code == ErrorCode::kNotFound) return std::string();
+  if (!file) return std::unexpected(file.error());
+  const auto text = (*file)->ReadAt(0, membership::kMaxStoredMembersBytes);
+  if (!text) return std::unexpected(text.error());
+  return std::string(text->data(), text->size());
+}
+
+Result<void> DataFolder::WriteMembers(const std::string& text) {
+  const std::scoped_lock lock(*incarnation_);
+  return ledger::WriteFileOnce(files_, own_folder(), kMembersFile, text);
+}
+
+}  // namespace grapevine::runtime

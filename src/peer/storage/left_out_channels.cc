@@ -1,0 +1,69 @@
+#include "storage/left_out_channels.h"
+
+#include "ledger/chain_start.h"
+
+namespace grapevine::runtime {
+
+using base::Result;
+
+namespace {
+
+// A channel's name may end in ".new", as the draft of a file does, but cannot have an underscore.
+constexpr base::ByteView kLeftOutSuffix = "_reason";
+
+std::string LeftOutFileOf(const std::string& channel) { return channel + std::string(kLeftOutSuffix); }
+
+}  // namespace
+
+Result<void> LeftOutRecords::Record(const Reasons& channels) {
+  const auto before = ReadAll();
+  if (!before) return std::unexpected(before.error());
+  for (const auto& [channel, reason] : *before) {
+    if (channels.contains(channel)) continue;
+    if (auto removed = files_.Remove(folder_ + "/" + LeftOutFileOf(channel)); !removed) return removed;
+    if (auto synced = files_.SyncFolder(folder_); !synced) return synced;
+  }
+  for (const auto& [channel, reason] : channels) {
+    const auto known = before->find(channel);
+    if (known != before->end() && (known->second.empty() || known->second == reason)) continue;
+    if (auto made = files_.MakeFolder(folder_); !made) return made;
+    if (auto written = ledger::WriteFileOnce(files_, folder_, LeftOutFileOf(channel), reason); !written) return written;
+  }
+  return {};
+}
+
+Result<LeftOutRecords::Reasons> LeftOutRecords::Read() const {
+  auto channels = ReadAll();
+  if (channels) std::erase_if(*channels, [](const auto& channel) { return channel.second.empty(); });
+  return channels;
+}
+
+Result<void> LeftOutRecords::Dismiss(const std::string& channel) {
+  return ledger::WriteFileOnce(files_, folder_, LeftOutFileOf(channel), {});
+}
+
+Result<bool> LeftOutRecords::IsDismissed(const std::string& channel) const {
+  const auto channels = ReadAll();
+  if (!channels) return std::unexpected(channels.error());
+  return channels->contains(channel) && channels->at(channel).empty();
+}
+
+Result<LeftOutRecords::Reasons> LeftOutRecords::ReadAll() const {
+  const auto names = files_.List(folder_);
+  if (!names && names.error().code == base::ErrorCode::kNotFound) return Reasons();
+  if (!names) return std::unexpected(names.error());
+  Reasons channels;
+  for (const std::string& name : *names) {
+    if (!name.ends_with(kLeftOutSuffix)) continue;
+    const auto file = files_.OpenForRead(folder_ + "/" + name);
+    if (!file) return std::unexpected(file.error());
+    const auto size = (*file)->Size();
+    if (!size) return std::unexpected(size.error());
+    const auto reason = (*file)->ReadAt(0, *size);
+    if (!reason) return std::unexpected(reason.error());
+    channels[name.substr(0, name.size() - kLeftOutSuffix.size())] = base::ByteView(*reason);
+  }
+  return channels;
+}
+
+}  // namespace grapevine::runtime

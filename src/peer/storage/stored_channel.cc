@@ -1,0 +1,35 @@
+#include "storage/stored_channel.h"
+
+#include <utility>
+
+#include "follower/snapshot_reader.h"
+
+namespace grapevine::runtime {
+
+using base::Result;
+
+Result<msp::ChannelConfigPtr> StoredChannel::ReadConfig(msp::ChannelConfig::Relatives relatives) const {
+  if (ledger.config_block) return msp::ChannelConfig::FromBlock(ledger.config_block->block, relatives);
+  if (snapshot_config) return *snapshot_config;
+  return base::Fail(base::ErrorCode::kCorrupt, "its ledger has no configuration block");
+}
+
+Result<StoredChannel> OpenStoredChannel(DataFolder& data, const std::string& name, ledger::ChainStart start,
+                                        const std::stop_token& stop) {
+  if (data.IsPaused(name)) {
+    return base::Fail(base::ErrorCode::kInvalid,
+                      "ledger [{0}] already exists with state [INACTIVE]: stop the peer, and resume the channel by "
+                      "`grapevine node resume -c {0}`",
+                      name);
+  }
+  auto ledger = data.OpenLedger(name, std::move(start), [&stop] { return stop.stop_requested(); });
+  if (!ledger) return std::unexpected(ledger.error());
+  StoredChannel stored{.ledger = std::move(*ledger), .snapshot_config = {}};
+  if (stored.ledger.config_block) return stored;
+  if (const auto snapshot = data.FindSnapshot(name)) {
+    stored.snapshot_config = follower::ReadSnapshotConfig(*snapshot, name);
+  }
+  return stored;
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,384 @@
+#include "storage/takeover/fabric_folder.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "database/leveldb_index.h"
+#include "ledger/block_files.h"
+#include "ledger/block_index.h"
+#include "ledger/chain_start.h"
+#include "os/copy_file.h"
+#include "os/remove_folder.h"
+#include "storage/takeover/fabric_missing_data.h"
+#include "storage/takeover/mirror_batch.h"
+#include "wire/field_reader.h"
+#include "wire/field_writer.h"
+
+namespace grapevine::runtime {
+
+namespace fs = std::filesystem;
+using base::ByteView;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+constexpr char kLedgerKind = 's';         // channel -> LedgerMetadata
+constexpr char kPrivateSetKind = '\x02';  // block, transaction, chaincode, collection -> CollectionPvtReadWriteSet
+constexpr char kLastBlockKind = '\x01';   // -> the number of the last block, as a varint
+constexpr const char* kFormatKey = "f";
+constexpr const char* kLedgersFormat = "2.0";  // releases 2.0 to 3.1 have it
+constexpr const char* kLedgersPath = "/ledgersData/ledgerProvider";
+constexpr const char* kPrivateDataPath = "/ledgersData/pvtdataStore";
+constexpr const char* kTransientPath = "/transientstore";
+constexpr const char* kBookkeeperPath = "/ledgersData/bookkeeper";
+constexpr const char* kRequestsDatabase = "/2";  // follows the channel's name in the bookkeeper's keys
+constexpr char kRequestKind = 's';               // block -> nothing
+constexpr const char* kHeightBeforeReset = "__preResetHeight";
+constexpr const char* kSnapshotMark = "bootstrappingSnapshot.info";
+
+enum LedgerStatus : std::uint8_t { kLedgerActive, kLedgerPaused, kLedgerJoining, kLedgerLeaving };
+
+// Returns the last value of field 1, which is the status in a LedgerMetadata.
+std::uint64_t FirstNumberIn(ByteView message) {
+  std::uint64_t number = 0;
+  for (wire::FieldReader reader(message); reader.Next();) {
+    if (reader.field().IsVarint(1)) number = reader.field().integer;
+  }
+  return number;
+}
+
+// Writes one value durably into a database, which is made if it is not there.
+Result<void> PutInto(const std::string& database, std::string key, std::string value) {
+  const auto index = LevelDbIndex::Open(database, LevelDbIndex::Damage::kAsFabric);
+  if (!index) return std::unexpected(index.error());
+  base::IndexBatch batch;
+  batch.Put(std::move(key), std::move(value));
+  return (*index)->Write(batch, true);
+}
+
+// A copy gets the modification time of its original, by which a later call knows that it is still good.
+Result<void> CopyUnlessCurrent(base::FileSystem& files, const std::string& from, const std::string& to) {
+  std::error_code error;
+  const auto modified = fs::last_write_time(from, error);
+  const bool is_current =
+      !error && fs::last_write_time(to, error) == modified && fs::file_size(to, error) == fs::file_size(from, error);
+  if (is_current) return {};
+  auto copied = CopyFile(files, from, to);
+  if (copied) fs::last_write_time(to, modified, error);
+  return copied;
+}
+
+// Returns the sizes of a database's manifests and of the files that name the current one.
+std::map<std::string, std::uintmax_t> ManifestsOf(base::FileSystem& files, const std::string& database) {
+  std::map<std::string, std::uintmax_t> sizes;
+  for (const std::string& name : files.List(database).value_or(std::vector<std::string>())) {
+    std::error_code error;
+    if (name.starts_with("MANIFEST") || name.starts_with("CURRENT"))
+      sizes[name] = fs::file_size(database + "/" + name, error);
+  }
+  return sizes;
+}
+
+// Reads only the last file that has a complete block.
+std::uint64_t HeightOfBlockFiles(base::FileSystem& files, const std::string& folder) {
+  const auto numbers = ledger::ListBlockFiles(files, folder).value_or(std::vector<std::uint64_t>());
+  for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {
+    auto file = files.OpenForRead(ledger::BlockFilePath(folder, *number));
+    if (!file) return 0;
+    ledger::RecordReader reader(std::move(*file), 0, ledger::BlockFilesLimits().max_record_bytes);
+    std::uint64_t height = 0;
+    for (auto next = reader.Next(); next && next->state == ledger::ReadState::kRecord; next = reader.Next()) {
+      height = next->block.header.number + 1;
+    }
+    if (height > 0) return height;
+  }
+  return ledger::ReadChainStart(files, folder).value_or(ledger::ChainStart()).first_block;
+}
+
+std::optional<FabricPrivateSet> ParsePrivateSet(ByteView key, ByteView value) {
+  FabricPrivateSet set;
+  const auto block = ledger::TakeOrderPreserving(key);
+  const auto transaction = ledger::TakeOrderPreserving(key);
+  const std::size_t end = key.find('\0');
+  if (!block || !transaction || end == ByteView::npos) return std::nullopt;
+  set.block = *block;
+  set.transaction = *transaction;
+  set.chaincode = key.substr(0, end);
+  set.collection = key.substr(end + 1);
+  wire::FieldReader reader(value);
+  while (reader.Next()) {
+    if (reader.field().IsBytes(2)) set.rwset = reader.field().bytes;
+  }
+  return reader.malformed() ? std::nullopt : std::optional(std::move(set));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<FabricFolder>> FabricFolder::Open(base::FileSystem& files, std::string folder,
+                                                         const std::string& scratch) {
+  const std::string lock_path = folder + "/ledgersData/fileLock/LOCK";
+  const int lock = open(lock_path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (lock < 0) {
+    return Fail(ErrorCode::kInvalid,
+                "'{}' is not the data folder of a Fabric peer, or cannot be read: '{}': {}. Name the folder that was "
+                "its peer.fileSystemPath",
+                folder, lock_path, std::error_code(errno, std::generic_category()).message());
+  }
+  std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), lock));
+  if (flock(lock, LOCK_SH | LOCK_NB) != 0) {
+    return Fail(ErrorCode::kUnavailable, "the Fabric peer of '{}' is running: stop it first", opened->folder_);
+  }
+  auto ledgers = opened->OpenCopy(kLedgersPath, scratch);
+  if (!ledgers) return std::unexpected(ledgers.error());
+  opened->ledgers_ = std::move(*ledgers);
+  auto private_data = opened->OpenCopy(kPrivateDataPath, scratch);
+  if (!private_data) return std::unexpected(private_data.error());
+  opened->private_data_ = std::move(*private_data);
+  for (auto [path, database] :
+       {std::pair(kTransientPath, &opened->uncommitted_), std::pair(kBookkeeperPath, &opened->bookkeeper_)}) {
+    auto copy = opened->OpenCopy(path, scratch);
+    if (!copy && copy.error().code != ErrorCode::kNotFound) return std::unexpected(copy.error());
+    if (copy) *database = std::move(*copy);
+  }
+  return opened;
+}
+
+Result<std::unique_ptr<FabricFolder>> FabricFolder::OpenRunning(base::FileSystem& files, std::string folder,
+                                                                const std::string& scratch) {
+  if (const auto listed = files.List(folder + kLedgersPath); !listed) {
+    return Fail(ErrorCode::kInvalid, "'{}' is not the data folder of a Fabric peer, or cannot be read: {}", folder,
+                listed.error().message);
+  }
+  std::unique_ptr<FabricFolder> opened(new FabricFolder(files, std::move(folder), -1));
+  for (auto [path, database] :
+       {std::pair(kLedgersPath, &opened->ledgers_), std::pair(kPrivateDataPath, &opened->private_data_)}) {
+    auto copy = opened->OpenCopy(path, scratch);
+    if (!copy) return std::unexpected(copy.error());
+    *database = std::move(*copy);
+  }
+  return opened;
+}
+
+FabricFolder::~FabricFolder() {
+  if (lock_ >= 0) close(lock_);
+}
+
+// A database removes a log or table only after it has extended its manifest. So the copy is whole if that has not
+// grown.
+Result<std::unique_ptr<base::KeyValueIndex>> FabricFolder::OpenCopy(const std::string& name,
+                                                                    const std::string& scratch) const {
+  constexpr int kMaxAttempts = 100;
+  const std::string from = folder_ + name;
+  const std::string to = scratch + name;
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    const auto before = ManifestsOf(files_, from);
+    auto copied = CopyDatabase(from, to);
+    if (ManifestsOf(files_, from) == before) {
+      if (!copied) return std::unexpected(copied.error());
+      return LevelDbIndex::Open(to, LevelDbIndex::Damage::kAsFabric);
+    }
+    if (auto removed = RemoveFolder(to); !removed) return std::unexpected(removed.error());
+  }
+  return Fail(ErrorCode::kUnavailable, "'{}' changes too fast to be read: try again under less load", from);
+}
+
+Result<void> FabricFolder::CopyDatabase(const std::string& from, const std::string& to) const {
+  const auto names = files_.List(from);
+  if (!names) return std::unexpected(names.error());
+  if (auto made = files_.MakeFolder(to); !made) return std::unexpected(made.error());
+  for (const std::string& file : *names) {
+    if (file == "LOCK" || file == "LOG") continue;
+    const bool is_table = file.ends_with(".ldb") || file.ends_with(".sst");
+    std::error_code error;
+    if (is_table) fs::create_symlink(fs::absolute(from + "/" + file, error), to + "/" + file, error);
+    if (is_table && !error) continue;
+    if (auto copied = CopyFile(files_, from + "/" + file, to + "/" + file); !copied)
+      return std::unexpected(copied.error());
+  }
+  return {};
+}
+
+Result<std::vector<std::string>> FabricFolder::Channels() const {
+  std::vector<std::string> channels;
+  const auto scanned = ledgers_->Scan(ByteView(&kLedgerKind, 1), [&](ByteView key, ByteView metadata) {
+    if (FirstNumberIn(metadata) < kLedgerJoining) channels.emplace_back(key.substr(1));
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return channels;
+}
+
+Result<std::vector<FabricLedger>> FabricFolder::Ledgers() const {
+  std::vector<FabricLedger> ledgers;
+  auto scanned = ledgers_->Scan(ByteView(&kLedgerKind, 1), [&](ByteView key, ByteView metadata) {
+    std::string channel(key.substr(1));
+    std::string obstacle = ObstacleOf(channel, metadata);
+    ledgers.push_back({.channel = std::move(channel),
+                       .obstacle = std::move(obstacle),
+                       .is_leaving = FirstNumberIn(metadata) >= kLedgerJoining,
+                       .is_paused = FirstNumberIn(metadata) == kLedgerPaused});
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  for (FabricLedger& ledger : ledgers) {
+    const auto last = private_data_->Get(ledger.channel + '\0' + kLastBlockKind);
+    if (!last) return std::unexpected(last.error());
+    if (*last) ledger.private_height = FirstNumberIn("\x08" + **last) + 1;  // with a tag, a varint is a message
+    ledger.height = HeightOfBlockFiles(files_, BlocksOf(ledger.channel));
+    auto missing = ReadMissingSets(*private_data_, ledger.channel);
+    if (!missing) return std::unexpected(missing.error());
+    ledger.missing_sets = std::move(*missing);
+  }
+  return ledgers;
+}
+
+Result<void> FabricFolder::ForEachUncommittedSet(const std::string& channel, const VisitPushedSet& visit) const {
+  if (uncommitted_ == nullptr) return {};
+  const auto has_none = HasOnlyMirrorEntries(*uncommitted_, channel, LastOpeningOf(folder_ + kTransientPath));
+  if (!has_none) return std::unexpected(has_none.error());
+  return *has_none ? Result<void>() : ForEachTransientSet(*uncommitted_, channel, visit);
+}
+
+std::string FabricFolder::ObstacleOf(const std::string& channel, ByteView metadata) const {
+  const std::uint64_t status = FirstNumberIn(metadata);
+  if (status != kLedgerActive && status != kLedgerPaused) return "the peer was joining or leaving it: join it";
+  std::error_code error;
+  if (!fs::exists(BlocksOf(channel) + "/" + kSnapshotMark, error)) return {};
+  return "it begins with a snapshot, of which the Fabric peer has kept no files";
+}
+
+// A hard link would not do even for a complete file: the peer's reset and rollback truncate it in place.
+Result<void> FabricFolder::CopyBlocks(const std::string& channel, const std::string& to,
+                                      const BeforeFile& before_file) const {
+  const std::string from = BlocksOf(channel);
+  const auto numbers = ledger::ListBlockFiles(files_, from);
+  if (!numbers) return std::unexpected(numbers.error());
+  const auto earlier = files_.List(to);
+  if (!earlier) return std::unexpected(earlier.error());
+  std::error_code error;
+  for (const std::string& name : *earlier) {
+    if (fs::exists(from + "/" + name, error)) continue;
+    if (auto removed = files_.Remove(to + "/" + name); !removed) return removed;
+  }
+  for (const std::uint64_t number : *numbers) {
+    auto done = before_file ? before_file(number - numbers->front() + 1, numbers->size()) : Result<void>();
+    if (done) done = CopyUnlessCurrent(files_, ledger::BlockFilePath(from, number), ledger::BlockFilePath(to, number));
+    if (!done) return done;
+  }
+  if (const std::string mark = from + "/" + kHeightBeforeReset; fs::exists(mark, error)) {
+    if (auto copied = CopyFile(files_, mark, to + "/" + kHeightBeforeReset); !copied) return copied;
+  }
+  return files_.SyncFolder(to);
+}
+
+Result<void> FabricFolder::ForEachPrivateSet(const std::string& channel,
+                                             const std::function<Result<void>(const FabricPrivateSet&)>& visit,
+                                             std::uint64_t first_block) const {
+  const std::string prefix = channel + '\0' + kPrivateSetKind;
+  Result<void> visited;
+  std::string start = prefix;
+  ledger::AppendOrderPreserving(start, first_block);
+  auto scanned = private_data_->ScanFrom(prefix, start, [&](ByteView key, ByteView value) {
+    const auto set = ParsePrivateSet(key.substr(prefix.size()), value);
+    if (!set) {
+      visited = Fail(ErrorCode::kCorrupt, "'{}/ledgersData/pvtdataStore' has a record that does not decode: {}",
+                     folder_, base::ToHex(key));
+    } else {
+      visited = visit(*set);
+    }
+    return visited.has_value();
+  });
+  return scanned ? visited : scanned;
+}
+
+Result<std::optional<std::string>> FabricFolder::FindPrivateSet(const std::string& channel,
+                                                                const privatedata::SetPlace& place) const {
+  std::string key;
+  ledger::AppendOrderPreserving(key, place.block);
+  ledger::AppendOrderPreserving(key, place.transaction);
+  key += place.chaincode + '\0' + place.collection;
+  auto value = private_data_->Get(channel + '\0' + kPrivateSetKind + key);
+  if (!value || !*value) return value;
+  const auto set = ParsePrivateSet(key, **value);
+  return set ? std::optional<std::string>(set->rwset) : std::nullopt;
+}
+
+Result<std::set<std::uint64_t>> FabricFolder::SnapshotRequests(const std::string& channel) const {
+  if (!bookkeeper_) return Fail(ErrorCode::kNotFound, "there is no '{}{}'", folder_, kBookkeeperPath);
+  const std::string prefix = channel + kRequestsDatabase + '\0' + kRequestKind;
+  std::set<std::uint64_t> blocks;
+  const auto scanned = bookkeeper_->Scan(prefix, [&](ByteView key, ByteView) {
+    key.remove_prefix(prefix.size());
+    if (const auto block = ledger::TakeOrderPreserving(key)) blocks.insert(*block);
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return blocks;
+}
+
+Result<std::vector<std::string>> FabricFolder::CopyPackages(const std::string& to) const {
+  const std::string from = folder_ + "/lifecycle/chaincodes";
+  auto names = files_.List(from);
+  if (!names && names.error().code == ErrorCode::kNotFound) return std::vector<std::string>();
+  if (!names) return names;
+  if (auto made = files_.MakeFolder(to); !made) return std::unexpected(made.error());
+  std::vector<std::string> copied;
+  for (const std::string& name : *names) {
+    std::error_code error;
+    if (!name.ends_with(".tar.gz") || fs::exists(to + "/" + name, error)) continue;
+    if (auto done = CopyFile(files_, from + "/" + name, to + "/" + name); !done) return std::unexpected(done.error());
+    copied.push_back(name);
+  }
+  if (auto synced = files_.SyncFolder(to); !synced) return std::unexpected(synced.error());
+  return copied;
+}
+
+// The peer makes indexes and state from the block when it starts. The channel counts only after the last step.
+Result<void> JoinFabricPeer(base::FileSystem& files, const std::string& folder, const std::string& channel,
+                            ByteView genesis) {
+  auto block = ledger::ParseBlock(genesis);
+  if (!block) return std::unexpected(block.error());
+  const std::string all_valid(block->transactions.size(), '\0');
+  block->metadata.resize(std::max(block->metadata.size(), ledger::kTransactionsFilterSlot + 1));
+  block->metadata[ledger::kTransactionsFilterSlot] = all_valid;
+  std::string record;
+  ledger::AppendRecord(record, *block);
+  const std::string blocks = folder + "/ledgersData/chains/chains/" + channel;
+  if (HeightOfBlockFiles(files, blocks) > 1) {
+    return Fail(ErrorCode::kInvalid, "'{}' has blocks that it does not list; restore its ledgersData, or remove them",
+                blocks);
+  }
+  Result<void> done = files.MakeFolder(blocks);
+  if (done) done = ledger::WriteFileOnce(files, blocks, fs::path(ledger::BlockFilePath(blocks, 0)).filename(), record);
+  if (done) done = PutInto(folder + kPrivateDataPath, channel + '\0' + kLastBlockKind, std::string(1, '\0'));
+  if (done) done = PutInto(folder + kLedgersPath, kFormatKey, kLedgersFormat);
+  if (done) done = PutInto(folder + kLedgersPath, kLedgerKind + channel, "");
+  return done;
+}
+
+Result<bool> UnjoinFabricPeer(const std::string& folder, const std::string& channel) {
+  std::error_code error;
+  if (!fs::exists(folder + kLedgersPath, error)) return false;
+  const auto ledgers = LevelDbIndex::Open(folder + kLedgersPath, LevelDbIndex::Damage::kAsFabric);
+  if (!ledgers) return std::unexpected(ledgers.error());
+  const auto metadata = (*ledgers)->Get(kLedgerKind + channel);
+  if (!metadata) return std::unexpected(metadata.error());
+  if (!*metadata || FirstNumberIn(**metadata) == kLedgerLeaving) return false;
+  base::IndexBatch batch;
+  batch.Put(kLedgerKind + channel, **metadata + wire::FieldWriter().Integer(1, kLedgerLeaving).Take());
+  if (auto written = (*ledgers)->Write(batch, true); !written) return std::unexpected(written.error());
+  return true;
+}
+
+}  // namespace grapevine::runtime

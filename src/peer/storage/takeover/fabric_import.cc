@@ -1,0 +1,179 @@
+#include "storage/takeover/fabric_import.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "ledger/chain_start.h"
+#include "os/folder_draft.h"
+#include "privatedata/imported_sets.h"
+#include "storage/block_numbers_file.h"
+#include "storage/data_folder.h"
+#include "storage/left_out_channels.h"
+#include "storage/takeover/channel_copy.h"
+#include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/fabric_sets_import.h"
+#include "storage/takeover/shared_folder.h"
+#include "storage/takeover/take_over_check.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+// This file lies beside a channel's blocks, and lists the Fabric peer's snapshot requests as of the last import.
+constexpr const char* kImportedRequestsFile = "grapevine_fabric_requests";
+constexpr std::size_t kMaxPreparedNoteBytes = 32;
+
+class Importer {
+ public:
+  Importer(base::FileSystem& files, const FabricFolder& from, DataFolder& to, const ImportControl& control)
+      : files_(files), from_(from), to_(to), requests_folder_(SnapshotRequestsFolder(to.folder())), control_(control) {}
+
+  Result<ImportedLedger> Import(const FabricLedger& ledger) {
+    const bool was_here = to_.HasLedger(ledger.channel);
+    ImportedLedger imported{.channel = ledger.channel,
+                            .height = ledger.height,
+                            .private_sets = 0,
+                            .left_out = was_here ? "it is here already" : ledger.obstacle,
+                            .was_here = was_here,
+                            .is_leaving = ledger.is_leaving,
+                            .private_height = ledger.private_height,
+                            .is_paused = ledger.is_paused,
+                            .missing_sets = ledger.missing_sets};
+    if (ledger.is_leaving) return imported;
+    if (was_here) {
+      // The node fetches the newer blocks of a channel that it has, as it always does.
+      const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
+      if (!sets) return std::unexpected(sets.error());
+      imported.private_sets = *sets;
+    } else if (auto added = AddChannel(ledger, imported); !added) {
+      return std::unexpected(IsFullDisk(added.error()) ? FreeDisk(ledger.channel, added.error()) : added.error());
+    } else if (!imported.left_out.empty()) {
+      return imported;
+    }
+    if (auto merged = MergeSnapshotRequests(ledger.channel); !merged) return std::unexpected(merged.error());
+    return imported;
+  }
+
+  // A backup of blocks may have been restored into the Fabric peer's part of a shared folder.
+  void WarnOfUnlistedBlocks(const std::vector<FabricLedger>& ledgers) const {
+    for (const std::string& name : files_.List(from_.BlocksOf("")).value_or(std::vector<std::string>())) {
+      const bool is_listed = std::ranges::find(ledgers, name, &FabricLedger::channel) != ledgers.end();
+      if (is_listed || !IsChannelName(name) || to_.HasLedger(name)) continue;
+      control_.log.Warn(
+          "channel {}: the blocks in '{}' are not used, because the Fabric peer does not list this channel; if they "
+          "are a backup, stop this peer and move that folder into '{}'",
+          name, from_.BlocksOf(name), to_.chains_folder());
+    }
+  }
+
+ private:
+  // The copy must not keep a full disk full.
+  base::Error FreeDisk(const std::string& channel, const base::Error& error) {
+    static_cast<void>(DiscardChannelCopy(files_, to_, channel));
+    const DiskNeed need = EstimateDiskNeed(files_, from_.folder(), to_.folder(), {channel}, control_.snapshots_folder);
+    return {error.code, error.message + "; the channel needs " + need.ToString()};
+  }
+
+  // A preparation has read a running peer, which may have reconciled sets below the import's position since. Without
+  // the position, the import begins at the first block whose missing sets are not recorded. The note is then set to 0,
+  // so that an interrupted import keeps its own position.
+  Result<void> ForgetPreparedPosition(const std::string& channel) {
+    const std::string folder = to_.ImportFolder(channel);
+    const auto file = files_.OpenForRead(folder + "/" + kPreparedNote);
+    if (!file) return file.error().code == ErrorCode::kNotFound ? Result<void>() : std::unexpected(file.error());
+    const auto note = (*file)->ReadAt(0, kMaxPreparedNoteBytes);
+    if (!note) return std::unexpected(note.error());
+    if (*note == "0" || *note == kForeignPrivateData) return {};
+    base::IndexBatch batch;
+    privatedata::ImportedSets(to_.private_data(), channel).SetPosition(0, batch);
+    if (auto written = to_.private_data().Write(batch, true); !written) return written;
+    return ledger::WriteFileOnce(files_, folder, kPreparedNote, "0");
+  }
+
+  Result<void> AddChannel(const FabricLedger& ledger, ImportedLedger& imported) {
+    auto copied = UpdateChannelCopy(files_, from_.folder(), to_, ledger.channel, control_);
+    if (!copied) return std::unexpected(copied.error());
+    imported.left_out = std::move(copied->left_out);
+    if (!imported.left_out.empty()) return {};
+    if (auto forgotten = ForgetPreparedPosition(ledger.channel); !forgotten) return forgotten;
+    const auto sets = ImportPrivateSets(from_, ledger, to_.private_data(), control_);
+    if (!sets) return std::unexpected(sets.error());
+    imported.private_sets = *sets;
+    if (auto adopted = AdoptChannelCopy(files_, to_, ledger.channel, ledger.is_paused); !adopted) return adopted;
+    if (ledger.is_paused) {
+      control_.log.Info("channel {0}: paused, as it is at the Fabric peer; `grapevine node resume -c {0}` opens it",
+                        ledger.channel);
+    }
+    return {};
+  }
+
+  // Applies only what the Fabric peer has changed since the last import. Otherwise a request that the node has
+  // fulfilled or cancelled would come back at every start.
+  Result<void> MergeSnapshotRequests(const std::string& channel) {
+    const auto now = from_.SnapshotRequests(channel);
+    if (!now && now.error().code == ErrorCode::kNotFound) return {};
+    if (!now) return std::unexpected(now.error());
+    const auto before = ReadBlockNumbers(files_, to_.LedgerFolder(channel), kImportedRequestsFile);
+    if (!before) return std::unexpected(before.error());
+    if (*now == *before) return {};
+    auto own = ReadBlockNumbers(files_, requests_folder_, channel);
+    if (!own) return std::unexpected(own.error());
+    std::erase_if(*own, [&](std::uint64_t block) { return before->contains(block) && !now->contains(block); });
+    for (const std::uint64_t block : *now) {
+      if (before->contains(block) || !own->insert(block).second) continue;
+      control_.log.Info("channel {}: the Fabric peer's request for a snapshot of block {} is taken over", channel,
+                        block);
+    }
+    if (auto written = WriteBlockNumbers(files_, requests_folder_, channel, *own); !written) return written;
+    return WriteBlockNumbers(files_, to_.LedgerFolder(channel), kImportedRequestsFile, *now);
+  }
+
+  base::FileSystem& files_;
+  const FabricFolder& from_;
+  DataFolder& to_;
+  const std::string requests_folder_;
+  const ImportControl& control_;
+};
+
+}  // namespace
+
+Result<FabricImport> ImportFabricFolder(base::FileSystem& files, const std::string& from, const std::string& to,
+                                        const std::string& organization, const ImportControl& control) {
+  if (organization.empty()) return Fail(ErrorCode::kInvalid, "peer.localMspId is not set: it says whose data this is");
+  auto data = DataFolder::Open(files, to);
+  if (!data) return std::unexpected(data.error());
+  const auto scratch = FolderDraft::Make(files, to + "/grapevine/import" + kDraftEnd);
+  if (!scratch) return std::unexpected(scratch.error());
+  const auto folder = FabricFolder::Open(files, from, (*scratch)->path());
+  if (!folder) return std::unexpected(folder.error());
+  const auto ledgers = (*folder)->Ledgers();
+  if (!ledgers) return std::unexpected(ledgers.error());
+  FabricImport done;
+  Importer importer(files, **folder, **data, control);
+  for (const FabricLedger& ledger : *ledgers) {
+    auto imported = importer.Import(ledger);
+    if (!imported) return base::Wrap(imported.error(), "channel {}", ledger.channel);
+    done.ledgers.push_back(std::move(*imported));
+  }
+  // The Fabric peer no longer has the channels of the remaining copies, or the node has joined them.
+  if (auto removed = DiscardOtherCopies(files, **data, {}); !removed) return std::unexpected(removed.error());
+  importer.WarnOfUnlistedBlocks(*ledgers);
+  std::map<std::string, std::string> left_out;
+  for (const ImportedLedger& ledger : done.ledgers) {
+    if (!ledger.left_out.empty() && !ledger.was_here && !ledger.is_leaving) left_out[ledger.channel] = ledger.left_out;
+  }
+  if (auto recorded = LeftOutRecords(files, to).Record(left_out); !recorded) return std::unexpected(recorded.error());
+  auto packages =
+      (*folder)->CopyPackages(ChaincodeFolder(to, to == OwnPartOf(from) ? from : "", "lifecycle") + "/chaincodes");
+  if (!packages) return std::unexpected(packages.error());
+  done.packages = std::move(*packages);
+  return done;
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,155 @@
+#include "storage/takeover/fabric_sets_import.h"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "privatedata/committed_store.h"
+#include "privatedata/imported_sets.h"
+#include "privatedata/transient_store.h"
+#include "storage/takeover/import_step.h"
+
+namespace grapevine::runtime {
+
+using base::Result;
+
+namespace {
+
+// Sets are written together until one of these bounds is reached.
+constexpr std::size_t kImportGroupBytes = std::size_t{4} << 20;
+constexpr std::size_t kImportGroupSets = 10'000;
+
+class SetImporter {
+ public:
+  SetImporter(const FabricFolder& from, const FabricLedger& ledger, base::KeyValueIndex& store,
+              const ImportControl& control)
+      : from_(from),
+        ledger_(ledger),
+        store_(store),
+        control_(control),
+        committed_(store, ledger.channel),
+        imported_(store, ledger.channel) {}
+
+  Result<std::uint64_t> Run() {
+    const auto first = FirstWantedBlock();
+    if (!first) return std::unexpected(first.error());
+    auto done = ImportFrom(*first);
+    if (done) done = ImportMissingBelow(*first);
+    if (done) done = ImportUncommitted();
+    if (!done) return std::unexpected(done.error());
+    return count_;
+  }
+
+ private:
+  Result<std::uint64_t> FirstWantedBlock() {
+    if (auto loaded = committed_.Load(); !loaded) return std::unexpected(loaded.error());
+    const auto progress = committed_.progress().value_or(privatedata::GatherProgress());
+    auto position = imported_.Position();
+    if (!position) return position;
+    return std::max(*position, progress.older < progress.older_end ? progress.older : progress.next);
+  }
+
+  Result<void> ImportFrom(std::uint64_t first) {
+    ImportStep step(control_, ledger_.channel, "importing the private data of block");
+    std::optional<std::uint64_t> block;  // the one whose sets are being added
+    const auto write = [&] {
+      if (!batch_.changes.empty()) imported_.SetPosition(*block + 1, batch_);
+      return Write();
+    };
+    const auto add = [&](const FabricPrivateSet& set) -> Result<void> {
+      if (set.block != block) {
+        auto goes_on = step.Reach(set.block, std::max(ledger_.private_height, set.block + 1) - 1);
+        if (!goes_on || IsFull(batch_.changes.size())) {
+          if (auto written = write(); !written) return written;
+        }
+        if (!goes_on) return goes_on;
+        block = set.block;
+      }
+      Add({set.block, set.transaction, set.chaincode, set.collection}, set.rwset);
+      return {};
+    };
+    auto read = from_.ForEachPrivateSet(ledger_.channel, add, first);
+    return read ? write() : read;
+  }
+
+  // The Fabric peer may have received a set that the node lacks, at any time after its block.
+  Result<void> ImportMissingBelow(std::uint64_t end) {
+    ImportStep step(control_, ledger_.channel, "searching the Fabric peer's store for missing private data of block");
+    for (std::optional<privatedata::SetPlace> last;;) {
+      const auto missing = committed_.ListMissing(last, kImportGroupSets);
+      if (!missing) return std::unexpected(missing.error());
+      if (missing->empty()) return {};
+      if (auto goes_on = step.Reach(missing->front().first.block); !goes_on) return goes_on;
+      for (const auto& [place, record] : *missing) {
+        if (place.block >= end) continue;
+        const auto rwset = from_.FindPrivateSet(ledger_.channel, place);
+        if (!rwset) return std::unexpected(rwset.error());
+        if (*rwset) Add(place, **rwset);
+        if (!IsFull(batch_.changes.size())) continue;
+        if (auto written = Write(); !written) return written;
+      }
+      if (auto written = Write(); !written) return written;
+      last = missing->back().first;
+    }
+  }
+
+  Result<void> ImportUncommitted() {
+    ImportStep step(control_, ledger_.channel, "importing uncommitted private data, set");
+    privatedata::PrivateDataLimits limits;
+    limits.max_bytes = std::numeric_limits<std::uint64_t>::max();  // the disk holds these sets already
+    privatedata::TransientStore pushed(store_, ledger_.channel, limits);
+    std::vector<privatedata::PushedSet> group;
+    std::uint64_t number = 0;
+    const auto write = [&]() -> Result<void> {
+      bytes_ = 0;
+      for (const auto& added : pushed.Add(std::exchange(group, {}))) {
+        // Other peers may have pushed anything to the Fabric peer.
+        if (!added && added.error().code != base::ErrorCode::kInvalid) return added;
+        if (added) ++count_;
+      }
+      return {};
+    };
+    auto read = from_.ForEachUncommittedSet(ledger_.channel, [&](privatedata::PushedSet set) -> Result<void> {
+      if (auto goes_on = step.Reach(++number); !goes_on) return goes_on;
+      set.height = std::max(ledger_.height, ledger_.private_height);
+      bytes_ += set.size();
+      group.push_back(std::move(set));
+      return IsFull(group.size()) ? write() : Result<void>();
+    });
+    return read ? write() : read;
+  }
+
+  bool IsFull(std::size_t sets) const { return bytes_ >= kImportGroupBytes || sets >= kImportGroupSets; }
+
+  void Add(const privatedata::SetPlace& place, base::ByteView rwset) {
+    imported_.Add(place, rwset, batch_);
+    bytes_ += rwset.size();
+    ++count_;
+  }
+
+  Result<void> Write() {
+    bytes_ = 0;
+    return batch_.changes.empty() ? Result<void>() : store_.Write(std::exchange(batch_, {}), true);
+  }
+
+  const FabricFolder& from_;
+  const FabricLedger& ledger_;
+  base::KeyValueIndex& store_;
+  const ImportControl& control_;
+  privatedata::CommittedStore committed_;
+  privatedata::ImportedSets imported_;
+  base::IndexBatch batch_;
+  std::size_t bytes_ = 0;  // the size of the sets that are not written yet
+  std::uint64_t count_ = 0;
+};
+
+}  // namespace
+
+Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,
+                                        base::KeyValueIndex& store, const ImportControl& control) {
+  return SetImporter(from, ledger, store, control).Run();
+}
+
+}  // namespace grapevine::runtime

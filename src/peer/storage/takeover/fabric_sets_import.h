@@ -1,0 +1,21 @@
+// Copies one channel's private data from a Fabric peer's stores into the node's store.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/files.h"
+#include "base/result.h"
+#include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/fabric_import.h"
+
+namespace grapevine::runtime {
+
+// Imports the committed sets of blocks that the node has not processed, those that it knows to be missing, and the sets
+// of uncommitted transactions. Returns how many were copied. It reads no blocks, and its memory is bounded by the
+// private data of one block. After any error or a crash, the next call continues. The node must not run. Blocks on the
+// disk.
+base::Result<std::uint64_t> ImportPrivateSets(const FabricFolder& from, const FabricLedger& ledger,
+                                              base::KeyValueIndex& store, const ImportControl& control);
+
+}  // namespace grapevine::runtime

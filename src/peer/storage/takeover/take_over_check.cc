@@ -1,0 +1,144 @@
+#include "storage/takeover/take_over_check.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <linux/magic.h>
+#include <sys/file.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <limits>
+#include <system_error>
+
+#include "storage/data_folder.h"
+#include "storage/left_out_channels.h"
+#include "storage/takeover/channel_copy.h"
+#include "storage/takeover/fabric_snapshots.h"
+
+namespace grapevine::runtime {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+// A Fabric peer with CouchDB has its world state elsewhere.
+constexpr double kLeastLedgerPerBlockByte = 1.25;
+
+// Files may vanish meanwhile.
+std::uint64_t BytesBelow(const std::string& folder) {
+  std::uint64_t bytes = 0;
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    std::error_code no_size;
+    const std::uintmax_t size = entry->file_size(no_size);
+    if (!no_size) bytes += size;
+  }
+  return bytes;
+}
+
+bool FindFileSystem(fs::path folder, struct statfs& found) {
+  while (statfs(folder.empty() ? "." : folder.c_str(), &found) != 0) {
+    if (errno != ENOENT || !folder.has_relative_path()) return false;
+    folder = folder.parent_path();
+  }
+  return true;
+}
+
+bool MayReflink(const std::string& folder) {
+  struct statfs found{};
+  if (!FindFileSystem(folder, found)) return false;
+  const auto type = static_cast<std::uint32_t>(found.f_type);
+  return type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC;
+}
+
+}  // namespace
+
+std::string DiskNeed::ToString() const {
+  constexpr std::uint64_t kMegabyte = 1'000'000;
+  return fmt::format("about {} MB of disk space, and {} MB are free", (bytes + kMegabyte - 1) / kMegabyte,
+                     free_bytes / kMegabyte);
+}
+
+std::uint64_t FreeBytesFor(const std::string& folder) {
+  struct statfs found{};
+  if (!FindFileSystem(folder, found) || found.f_blocks == 0) return std::numeric_limits<std::uint64_t>::max();
+  return found.f_bavail * static_cast<std::uint64_t>(found.f_frsize);
+}
+
+bool IsFullDisk(const base::Error& error) {
+  return error.message.contains("No space left") || error.message.contains("Disk quota exceeded");
+}
+
+DiskNeed EstimateDiskNeed(base::FileSystem& files, const std::string& from, const std::string& to,
+                          const std::vector<std::string>& channels, const std::string& snapshots_folder) {
+  std::uint64_t blocks = 0;
+  std::uint64_t snapshots = 0;
+  for (const std::string& channel : channels) {
+    blocks += BlockBytesToCopy(files, from, to, channel);
+    if (!BeginsWithSnapshot(files, from, channel) || HasChannelCopy(files, to, channel)) continue;
+    const auto snapshot = FindFabricSnapshot(files, from, channel, snapshots_folder);
+    if (snapshot) snapshots += BytesBelow(snapshot->folder);
+  }
+  // A snapshot is copied, and the world state that is made of it takes about as much again.
+  double ledgers = static_cast<double>(blocks) * kLeastLedgerPerBlockByte + static_cast<double>(snapshots);
+  if (blocks > 0) {
+    const auto all_blocks = static_cast<double>(std::max(blocks, BytesBelow(ChainsFolder(from))));
+    const double ratio = static_cast<double>(BytesBelow(from + "/ledgersData")) / all_blocks;
+    ledgers = std::max(ledgers, static_cast<double>(blocks) * ratio);
+  }
+  const std::uint64_t bytes = static_cast<std::uint64_t>(ledgers) + snapshots;
+  return {.bytes = bytes, .least_bytes = MayReflink(to) ? bytes - blocks : bytes, .free_bytes = FreeBytesFor(to)};
+}
+
+config::ConfigFindings CheckTakeOver(base::FileSystem& files, const config::Configuration& configuration) {
+  using config::Severity;
+  const std::string& from = configuration.shared_folder;
+  const std::string& to = configuration.data_folder;
+  config::ConfigFindings findings;
+  if (from.empty()) return findings;
+  const auto add = [&](Severity severity, std::string rule, std::string remedy) {
+    findings.push_back({severity, "peer.fileSystemPath", from, std::move(rule), std::move(remedy)});
+  };
+  std::vector<std::string> channels;
+  for (const std::string& channel : files.List(ChainsFolder(from)).value_or(std::vector<std::string>())) {
+    if (!IsChannelName(channel) || files.List(ChainsFolder(to) + "/" + channel)) continue;
+    if (BeginsWithSnapshot(files, from, channel)) {
+      if (LeftOutRecords(files, to).IsDismissed(channel).value_or(false)) continue;
+      const auto snapshot = FindFabricSnapshot(files, from, channel, configuration.snapshots_folder);
+      if (!snapshot) {
+        add(Severity::kWarning, fmt::format("channel {} will be left out", channel), snapshot.error().message);
+        continue;
+      }
+      add(Severity::kNote,
+          fmt::format("channel {} is taken over from the snapshot '{}', without the blocks up to {} and their history",
+                      channel, snapshot->folder, snapshot->info.last_block),
+          "an earlier snapshot in that folder keeps more of them");
+    }
+    channels.push_back(channel);
+  }
+  if (channels.empty()) return findings;
+  const DiskNeed need = EstimateDiskNeed(files, from, to, channels, configuration.snapshots_folder);
+  const std::string rule = fmt::format("taking over {} needs {}", fmt::join(channels, ", "), need.ToString());
+  if (need.free_bytes >= need.bytes) {
+    add(Severity::kNote, rule, "`grapevine node prepare` does most of the work while the Fabric peer runs");
+  } else if (need.free_bytes >= need.least_bytes) {
+    add(Severity::kWarning, rule, "enlarge the volume, unless its file system has reflinks");
+  } else {
+    add(Severity::kError, rule, "enlarge the volume, or import into a folder on another one");
+  }
+  return findings;
+}
+
+bool IsFabricPeerRunning(const std::string& folder) {
+  const int lock = open((folder + "/ledgersData/fileLock/LOCK").c_str(), O_RDONLY | O_CLOEXEC);
+  if (lock < 0) return false;
+  const bool is_running = flock(lock, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  close(lock);
+  return is_running;
+}
+
+}  // namespace grapevine::runtime

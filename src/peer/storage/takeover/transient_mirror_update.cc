@@ -1,0 +1,312 @@
+// Brings a mirror up to date when the node starts. A Fabric peer, an earlier release or a node without the mirror may
+// have run since its last use, and the process may have ended between the two writes of a change.
+#include <algorithm>
+#include <limits>
+
+#include "privatedata/committed_store.h"
+#include "privatedata/imported_sets.h"
+#include "privatedata/index_walk.h"
+#include "privatedata/private_set.h"
+#include "privatedata/pushed_records.h"
+#include "storage/takeover/transient_mirror.h"
+
+namespace grapevine::runtime {
+
+using base::ByteView;
+using base::ErrorCode;
+using base::Result;
+using privatedata::SetPlace;
+
+namespace {
+
+constexpr std::uint64_t kAllBlocks = std::numeric_limits<std::uint64_t>::max();
+// The value of a kRange record ends with this. Release 1eee782d wrote only the two blocks.
+constexpr const char* kMirrorFormat = "3";
+
+// Returns the records below a prefix, by the rest of their keys.
+Result<std::map<std::string, std::string>> RecordsBelow(const base::KeyValueIndex& index, const std::string& prefix) {
+  std::map<std::string, std::string> records;
+  const auto scanned = index.Scan(prefix, [&](ByteView key, ByteView value) {
+    records.emplace(key.substr(prefix.size()), value);
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return records;
+}
+
+}  // namespace
+
+// Every step can be repeated after a crash. The caller holds the mirror's mutex.
+class TransientMirror::Updater {
+ public:
+  Updater(TransientMirror& mirror, const MirrorSource& source, const MirrorTarget& target)
+      : mirror_(mirror), source_(source), target_(target) {}
+
+  Result<void> Run() {
+    Result<void> done = committed_.Load();
+    if (done) done = NarrowRange();
+    if (done) done = RemoveTaken();
+    // A set may be committed on one side and pending on the other, and must have an entry at every moment.
+    if (done) done = AddPending();
+    if (done) done = UpdateCommitted();
+    if (done) done = RemovePending();
+    if (done) done = RemoveOtherEntries();
+    // A killed process may have written entries without syncing them, which the steps above took for granted.
+    if (done) done = store_.Write({}, true);
+    if (done) done = FindGaps();
+    if (done || done.error().code != ErrorCode::kCancelled || copied_to_ == kAllBlocks) return done;
+    return base::Fail(ErrorCode::kUnavailable,
+                      "the copy was stopped before it was complete. Start this peer again, which continues it, before "
+                      "a Fabric peer uses the folder");
+  }
+
+ private:
+  // Call this after each change of the batch in a long loop.
+  Result<void> WriteIfFull() {
+    if (source_.stop_asked && source_.stop_asked()) {
+      if (auto written = batch_.Write(); !written) return written;
+      return base::Fail(ErrorCode::kCancelled, "the peer is stopping");
+    }
+    return batch_.is_full() ? batch_.Write() : Result<void>();
+  }
+
+  Result<void> Walk(MirrorRecord kind, const std::function<Result<void>(ByteView rest)>& visit) {
+    auto walked = privatedata::WalkKeys(store_, MirrorKey(channel_, kind), [&](ByteView rest) {
+      auto visited = visit(rest);
+      return visited ? WriteIfFull() : visited;
+    });
+    return walked ? batch_.Write() : walked;
+  }
+
+  // Removes what is left of the sets of blocks that the Fabric peer has committed. It takes entries in the order of
+  // their blocks, so if the next entry is missing, its ledger was replaced by a shorter one.
+  Result<void> RemoveTaken() {
+    const std::string prefix = MirrorKey(channel_, MirrorRecord::kCommitted);
+    const std::string end = privatedata::VersionKey(target_.first_block, 0);
+    bool has_reached_end = false;
+    auto walked = privatedata::WalkKeys(store_, prefix, [&](ByteView rest) -> Result<void> {
+      if (rest < end) {
+        auto removed = batch_.Remove(MirrorRecord::kCommitted, rest);
+        return removed ? WriteIfFull() : removed;
+      }
+      const auto content = batch_.Read(MirrorRecord::kCommitted, rest);
+      if (!content) return std::unexpected(content.error());
+      if (!*content) copied_to_.reset();
+      has_reached_end = true;
+      return base::Fail(ErrorCode::kCancelled, "only an error ends a walk");
+    });
+    return walked || has_reached_end ? batch_.Write() : walked;
+  }
+
+  void SetCopiedTo(std::uint64_t block) {
+    batch_.PutRecord(MirrorRecord::kRange, {}, privatedata::VersionKey(target_.first_block, block) + kMirrorFormat);
+  }
+
+  // The range must not claim the blocks whose records RemoveTaken is about to remove.
+  Result<void> NarrowRange() {
+    const auto record = store_.Get(MirrorKey(channel_, MirrorRecord::kRange));
+    if (!record) return std::unexpected(record.error());
+    ByteView value = *record ? ByteView(**record) : ByteView();
+    const auto range = privatedata::TakeVersion(value);
+    if (range && value != kMirrorFormat) return DistrustEarlierCopy();
+    if (!range || range->first > target_.first_block) return {};
+    copied_to_ = std::max(range->second, target_.first_block);
+    SetCopiedTo(*copied_to_);
+    return batch_.Write();
+  }
+
+  // A Fabric peer may have skipped any batches of release 1eee782d, which could also forget an erasure. So all sets are
+  // compared, and the node's compactions erase the whole copy.
+  Result<void> DistrustEarlierCopy() {
+    if (!committed_.uses().empty()) {
+      mirror_.log_.Info("channel {}: checking the private data that an earlier release has copied for the Fabric peer",
+                        channel_);
+      committed_.LeaveGarbage(0);
+      if (auto synced = committed_.Sync(); !synced) return synced;
+    }
+    batch_.PutRecord(MirrorRecord::kErase, {}, "");
+    batch_.DeleteRecord(MirrorRecord::kRange, {});
+    return batch_.Write();
+  }
+
+  Result<void> UpdateCommitted() {
+    const auto uses = RecordsBelow(source_.private_data, channel_ + '\0' + privatedata::kUseKind);
+    if (!uses) return std::unexpected(uses.error());
+    const auto copied_uses = RecordsBelow(store_, MirrorKey(channel_, MirrorRecord::kUse));
+    if (!copied_uses) return std::unexpected(copied_uses.error());
+    if (copied_to_ && *uses == *copied_uses) return CopyCommitted(*copied_to_);
+    copied_to_.reset();
+    batch_.DeleteRecord(MirrorRecord::kRange, {});
+    if (auto removed = RemoveGone(); !removed) return removed;
+    for (const auto& [collection, use] : *copied_uses) batch_.DeleteRecord(MirrorRecord::kUse, collection);
+    for (const auto& [collection, use] : *uses) batch_.PutRecord(MirrorRecord::kUse, collection, use);
+    return CopyCommitted(target_.first_block);
+  }
+
+  // Returns whether a set has expired. A set that the node has lost, or has not reached yet, stays in the copy, which
+  // may be the last one.
+  Result<bool> IsGone(const SetPlace& place) const {
+    const auto& progress = committed_.progress();
+    if (!progress || place.block >= progress->next) return false;
+    const auto standing = committed_.StandingOf(place);
+    if (!standing) return std::unexpected(standing.error());
+    return *standing == privatedata::Standing::kUnknown;
+  }
+
+  Result<void> RemoveGone() {
+    auto removed = Walk(MirrorRecord::kCommitted, [&](ByteView rest) -> Result<void> {
+      ByteView key = rest;
+      const auto place = privatedata::TakePlace(key);
+      const auto is_gone = place ? IsGone(*place) : true;
+      if (!is_gone) return std::unexpected(is_gone.error());
+      return *is_gone ? batch_.Remove(MirrorRecord::kCommitted, rest) : Result<void>();
+    });
+    if (!removed) return removed;
+    // CopyCommitted writes the records that still hold again.
+    return Walk(MirrorRecord::kTrimmed, [&](ByteView rest) -> Result<void> {
+      ByteView key = rest;
+      const auto collection = privatedata::TakeCollection(key);
+      key.remove_prefix(collection ? privatedata::CollectionKey(*collection).size() : 0);
+      const auto version = privatedata::TakeVersion(key);
+      if (!version || version->first >= target_.first_block) batch_.DeleteRecord(MirrorRecord::kTrimmed, rest);
+      return {};
+    });
+  }
+
+  Result<void> CopyCommitted(std::uint64_t first) {
+    Result<void> copied;
+    std::uint64_t next = first;
+    std::uint64_t since_report = 0;
+    constexpr std::uint64_t kBytesPerReport = std::uint64_t{256} << 20;
+    SetCopiedTo(next);
+    const auto copy = [&](const SetPlace& place, ByteView rwset) {
+      if (std::exchange(next, place.block) != place.block) SetCopiedTo(next);
+      copied = CopyOne(place, rwset);
+      if (copied) copied = WriteIfFull();
+      since_report += rwset.size();
+      if (since_report >= kBytesPerReport) {
+        since_report = 0;
+        mirror_.log_.Info("channel {}: private data up to block {} is copied for the Fabric peer", channel_, next);
+      }
+      return copied && mirror_.unreadable_.empty();
+    };
+    if (first != kAllBlocks) {
+      if (auto read = committed_.ForEachHeld(first, kAllBlocks, copy); !read) return read;
+    }
+    if (!copied) return copied;
+    if (mirror_.unreadable_.empty()) SetCopiedTo(copied_to_.emplace(kAllBlocks));
+    return batch_.Write();
+  }
+
+  Result<void> CopyOne(const SetPlace& place, ByteView rwset) {
+    const auto copy = batch_.Read(MirrorRecord::kCommitted, privatedata::PlaceKey(place));
+    if (!copy) return std::unexpected(copy.error());
+    if (*copy == rwset) return {};
+    const auto added = batch_.AddCommitted(place, rwset);
+    if (added) return {};
+    if (added.error().code == ErrorCode::kCancelled) return std::unexpected(added.error());
+    // One damaged or shortened ledger must not keep the other channels from starting.
+    mirror_.NoteUnreadable(place, added.error());
+    return {};
+  }
+
+  Result<void> CopyPending(const std::string& id) {
+    const auto copy = batch_.Read(MirrorRecord::kPending, id);
+    if (!copy) return std::unexpected(copy.error());
+    if (*copy) return {};
+    const auto set = privatedata::ReadPushedSet(source_.private_data, channel_, id);
+    if (!set) return std::unexpected(set.error());
+    if (*set) batch_.AddPending(id, **set);
+    return WriteIfFull();
+  }
+
+  Result<void> RemovePending() {
+    const privatedata::TransientReader pending(source_.private_data, channel_);
+    return Walk(MirrorRecord::kPending, [&](ByteView id) -> Result<void> {
+      const auto content = pending.Read(std::string(id));
+      if (!content) return std::unexpected(content.error());
+      return *content ? Result<void>() : batch_.Remove(MirrorRecord::kPending, id);
+    });
+  }
+
+  Result<void> AddPending() {
+    const auto ids = privatedata::ListPushedSets(source_.private_data, channel_);
+    if (!ids) return std::unexpected(ids.error());
+    for (const std::string& id : *ids) {
+      if (auto copied = CopyPending(id); !copied) return copied;
+    }
+    return batch_.Write();
+  }
+
+  // Entries of the Fabric peer and of release 873c6478 have no records, so a purge would not reach them. The steps
+  // before this one have written entries in their place.
+  Result<void> RemoveOtherEntries() {
+    auto has_none = HasOnlyMirrorEntries(store_, channel_, target_.previous_opening);
+    if (has_none && !*has_none) has_none = HasOnlyMirrorEntries(store_, channel_, target_.opening);
+    if (!has_none) return std::unexpected(has_none.error());
+    Result<std::vector<TransientEntry>> entries;
+    if (!*has_none) entries = ListTransientEntries(store_, channel_, kMirrorEntry);
+    if (!entries) return std::unexpected(entries.error());
+    std::size_t left = entries->size();
+    for (const TransientEntry& entry : *entries) {
+      const bool is_replaced =
+          entry.name.starts_with(kOwnTransientEntry) ? mirror_.unreadable_.empty() : target_.has_imported_entries;
+      if (!is_replaced) continue;
+      batch_.Remove(entry);
+      --left;
+      if (auto written = WriteIfFull(); !written) return written;
+    }
+    if (left == 0) batch_.PutRecord(MirrorRecord::kOnlyOwn, {}, target_.opening);
+    return batch_.Write();
+  }
+
+  Result<void> FindGaps() {
+    // The Fabric peer had these sets once, and has lost its ledger since.
+    const privatedata::ImportedSets imported(source_.private_data, channel_);
+    for (std::uint64_t next = target_.first_block;;) {
+      const auto block = imported.FindBlock(next);
+      if (!block) return std::unexpected(block.error());
+      if (!*block) break;
+      mirror_.unvalidated_.insert(**block);
+      next = **block + 1;
+    }
+    for (const auto& [collection, use] : committed_.uses()) {
+      const auto block = mirror_.FindTrimmed(collection);
+      if (!block) return std::unexpected(block.error());
+      if (*block) mirror_.trimmed_.emplace(collection, **block);
+    }
+    for (const SetPlace& place : target_.missing) {
+      const auto held = committed_.Read(place);
+      if (!held) return std::unexpected(held.error());
+      if (!*held) mirror_.missing_in_both_.insert(place);
+      if (!*held || privatedata::NamedKeyHashes(**held).empty()) continue;
+      // The operator was told about a trimmed set before the Fabric peer's turn, and nothing helps any more.
+      const auto trimmed = store_.Get(MirrorKey(channel_, MirrorRecord::kTrimmed, TrimmedKey(place)));
+      if (!trimmed) return std::unexpected(trimmed.error());
+      if (!*trimmed) mirror_.passed_.try_emplace({place.chaincode, place.collection}, place.block);
+    }
+    return {};
+  }
+
+  TransientMirror& mirror_;
+  const MirrorSource& source_;
+  const MirrorTarget& target_;
+  base::KeyValueIndex& store_ = mirror_.store_;
+  const std::string& channel_ = mirror_.channel_;
+  privatedata::CommittedStore committed_{source_.private_data, channel_};
+  MirrorBatch batch_{store_, channel_, source_.read_block};
+  std::optional<std::uint64_t> copied_to_;  // The sets from the target's first block up to this one have entries.
+};
+
+Result<void> TransientMirror::Update(const MirrorSource& source, const MirrorTarget& target) {
+  const std::scoped_lock lock(mutex_);
+  first_block_ = target.first_block;
+  unreadable_.clear();
+  missing_in_both_.clear();
+  unvalidated_.clear();
+  trimmed_.clear();
+  passed_.clear();
+  return Updater(*this, source, target).Run();
+}
+
+}  // namespace grapevine::runtime

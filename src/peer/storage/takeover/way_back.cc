@@ -1,0 +1,163 @@
+#include "storage/takeover/way_back.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <system_error>
+
+#include "ledger/chain_start.h"
+#include "storage/takeover/fabric_folder.h"
+#include "storage/takeover/shared_folder.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Result;
+
+namespace {
+
+std::string TransientStoreOf(const std::string& folder) { return folder + "/transientstore"; }
+
+std::unique_ptr<TransientMirror> MakeMirror(LevelDbIndex& store, const std::string& channel, base::Logger log) {
+  const auto erase = [&store](const privatedata::KeyRange& keys) { return store.Erase(keys.first, keys.second); };
+  const auto measure = [&store](const privatedata::KeyRange& keys) { return store.SizeOf(keys.first, keys.second); };
+  return std::make_unique<TransientMirror>(store, erase, measure, channel, std::move(log));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<WayBack>> WayBack::Open(base::FileSystem& files, const std::string& folder,
+                                               std::vector<ImportedLedger> fabric_ledgers, base::Logger log) {
+  std::string previous_opening = LastOpeningOf(TransientStoreOf(folder));
+  auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
+  if (!store) return std::unexpected(store.error());
+  if (auto synced = files.SyncFolder(folder); !synced) return std::unexpected(synced.error());
+  std::unique_ptr<WayBack> way(new WayBack(files, folder, std::move(*store), std::move(log)));
+  way->previous_opening_ = std::move(previous_opening);
+  for (ImportedLedger& ledger : fabric_ledgers) {
+    const std::string channel = ledger.channel;
+    way->fabric_ledgers_[channel] = std::move(ledger);
+  }
+  return way;
+}
+
+WayBack::Channel& WayBack::ChannelOf(const std::string& name) {
+  const std::scoped_lock lock(mutex_);
+  Channel& channel = channels_[name];
+  if (channel.mirror == nullptr) channel.mirror = MakeMirror(*store_, name, log_);
+  return channel;
+}
+
+Result<void> WayBack::Prepare(DataFolder& data, const std::function<bool()>& stop_asked) {
+  const auto running = data.Channels();
+  if (!running) return std::unexpected(running.error());
+  std::set<std::string> channels(running->begin(), running->end());
+  std::ranges::copy(data.PausedChannels(), std::inserter(channels, channels.end()));
+  {
+    // The Fabric peer is still in a channel that the node has left.
+    const std::scoped_lock preparing(preparing_);
+    for (const auto& [channel, theirs] : fabric_ledgers_) {
+      if (theirs.was_here && !theirs.is_leaving) channels.insert(channel);
+    }
+  }
+  for (const std::string& channel : channels) {
+    // Opening a ledger can take minutes, and most starts need no block.
+    std::optional<Result<ledger::OpenedLedger>> opened;
+    const auto read_block = [&](std::uint64_t number) -> Result<base::Bytes> {
+      if (!opened) opened = data.OpenLedger(channel, {}, stop_asked);
+      return *opened ? (*opened)->store->reader().Read(number) : std::unexpected(opened->error());
+    };
+    auto prepared =
+        Prepare(channel, {.private_data = data.private_data(), .read_block = read_block, .stop_asked = stop_asked});
+    if (!prepared) return base::Wrap(prepared.error(), "channel {}", channel);
+  }
+  return {};
+}
+
+// Returns why the Fabric peer cannot get the channel, or an empty text.
+Result<std::string> WayBack::Join(const std::string& channel, const MirrorSource& source, std::uint64_t first_block) {
+  if (const auto known = fabric_ledgers_.find(channel); known != fabric_ledgers_.end()) {
+    return known->second.is_leaving ? "it deletes the channel when it starts; join it there afterwards" : "";
+  }
+  if (first_block > 0) return "the genesis block is not here; join the channel there with the same snapshot or block";
+  const auto genesis = source.read_block(0);
+  if (!genesis && genesis.error().code == ErrorCode::kCancelled) return std::unexpected(genesis.error());
+  if (!genesis) return fmt::format("the genesis block cannot be read ({}); join it there", genesis.error().message);
+  if (auto joined = JoinFabricPeer(files_, folder_, channel, *genesis); !joined) {
+    if (joined.error().code == ErrorCode::kInvalid) return joined.error().message;
+    return std::unexpected(joined.error());
+  }
+  fabric_ledgers_[channel] = {.channel = channel, .height = 1, .left_out = {}, .private_height = 1};
+  return "";
+}
+
+Result<void> WayBack::Prepare(const std::string& channel, const MirrorSource& source) {
+  const std::scoped_lock preparing(preparing_);
+  const std::string blocks = ChainsFolder(OwnPartOf(folder_)) + "/" + channel;
+  const std::uint64_t first_block = ledger::ReadChainStart(files_, blocks).value_or(ledger::ChainStart()).first_block;
+  MirrorTarget target{.first_block = std::max<std::uint64_t>(first_block, 1),
+                      .previous_opening = previous_opening_,
+                      .opening = LastOpeningOf(TransientStoreOf(folder_))};
+  if (const auto known = fabric_ledgers_.find(channel); known != fabric_ledgers_.end() && !known->second.is_leaving) {
+    const ImportedLedger& theirs = known->second;
+    // A Fabric peer takes the private data of a block from its private store if that is ahead of its blocks.
+    target.first_block = std::max(target.first_block, theirs.private_height);
+    target.missing = theirs.missing_sets;
+    target.has_imported_entries = theirs.was_here || theirs.left_out.empty();
+  }
+  Channel& own = ChannelOf(channel);
+  if (auto updated = own.mirror->Update(source, target); !updated) {
+    return base::Wrap(updated.error(), "cannot copy private data for the Fabric peer");
+  }
+  // The Fabric peer gets the channel last, so that it cannot commit blocks whose private data is not copied yet.
+  auto obstacle = Join(channel, source, first_block);
+  if (!obstacle) return base::Wrap(obstacle.error(), "cannot add the channel to the Fabric peer");
+  const std::scoped_lock lock(mutex_);
+  own.is_prepared = true;
+  own.obstacle = std::move(*obstacle);
+  WarnOfGaps(channel, own);
+  return {};
+}
+
+std::unique_ptr<base::KeyValueIndex> WayBack::Wrap(const std::string& channel, MirrorSource source) {
+  return ChannelOf(channel).mirror->Wrap(std::move(source));
+}
+
+// Returns whether there are any. The caller holds mutex_.
+bool WayBack::WarnOfGaps(const std::string& name, const Channel& channel) const {
+  std::vector<std::string> gaps = channel.mirror->Gaps();
+  if (!channel.obstacle.empty()) gaps.push_back("a Fabric peer cannot go on with this folder: " + channel.obstacle);
+  for (const std::string& gap : gaps) log_.Warn("channel {}: {}", name, gap);
+  return !gaps.empty();
+}
+
+Result<void> WayBack::Report() const {
+  const std::scoped_lock lock(mutex_);
+  std::vector<std::string> incomplete;
+  for (const auto& [name, channel] : channels_) {
+    if (!channel.is_prepared) continue;  // Joining it has failed.
+    if (WarnOfGaps(name, channel)) {
+      incomplete.push_back(name);
+    } else {
+      log_.Info("channel {}: a Fabric peer can go on with this folder, and finds all its private data", name);
+    }
+  }
+  if (incomplete.empty()) return {};
+  return base::Fail(ErrorCode::kIo,
+                    "a Fabric peer would not find everything of channel {}; the warnings above have the remedies. "
+                    "This peer's own data is complete",
+                    fmt::join(incomplete, ", "));
+}
+
+Result<void> RemoveWayBack(const std::string& folder, const std::string& channel) {
+  std::error_code error;
+  if (!IsChannelName(channel) || !std::filesystem::exists(TransientStoreOf(folder), error)) return {};
+  const auto store = LevelDbIndex::Open(TransientStoreOf(folder), LevelDbIndex::Damage::kAsFabric);
+  if (!store) return std::unexpected(store.error());
+  return MakeMirror(**store, channel, {})->Clear();
+}
+
+}  // namespace grapevine::runtime

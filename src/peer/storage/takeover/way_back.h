@@ -1,0 +1,66 @@
+// Keeps the Fabric peer's part of a shared folder ready for its next turn: it has every channel of the node, and a
+// TransientMirror of its private data.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "base/files.h"
+#include "base/log.h"
+#include "base/result.h"
+#include "database/leveldb_index.h"
+#include "storage/data_folder.h"
+#include "storage/takeover/fabric_import.h"
+#include "storage/takeover/transient_mirror.h"
+
+namespace grapevine::runtime {
+
+// Any thread. The Fabric peer must not run meanwhile. `files` and the log's sink must outlive it.
+class WayBack {
+ public:
+  // `fabric_ledgers` are the Fabric peer's channels, as ImportFabricFolder has just found them. Blocks on the disk.
+  static base::Result<std::unique_ptr<WayBack>> Open(base::FileSystem& files, const std::string& folder,
+                                                     std::vector<ImportedLedger> fabric_ledgers, base::Logger log);
+
+  // Prepares all channels of a node that does not run, paused ones included. Blocks on the disk.
+  base::Result<void> Prepare(DataFolder& data, const std::function<bool()>& stop_asked);
+  // Gives the Fabric peer the channel if it lacks it, and updates its mirror. Blocks on the disk. What the Fabric peer
+  // cannot take is no error: it is logged, and Report repeats it.
+  base::Result<void> Prepare(const std::string& channel, const MirrorSource& source);
+  // Returns the index that the node must use for the channel's private data. It must not outlive this object.
+  std::unique_ptr<base::KeyValueIndex> Wrap(const std::string& channel, MirrorSource source);
+  // Logs for each channel whether a Fabric peer finds everything. kIo if it does not. It writes nothing.
+  base::Result<void> Report() const;
+
+ private:
+  struct Channel {
+    std::unique_ptr<TransientMirror> mirror;
+    bool is_prepared = false;
+    std::string obstacle;  // It says why the Fabric peer does not have the channel, if so.
+  };
+
+  WayBack(base::FileSystem& files, std::string folder, std::unique_ptr<LevelDbIndex> store, base::Logger log)
+      : files_(files), folder_(std::move(folder)), store_(std::move(store)), log_(std::move(log)) {}
+  Channel& ChannelOf(const std::string& name);
+  base::Result<std::string> Join(const std::string& channel, const MirrorSource& source, std::uint64_t first_block);
+  bool WarnOfGaps(const std::string& name, const Channel& channel) const;
+
+  base::FileSystem& files_;
+  const std::string folder_;
+  const std::unique_ptr<LevelDbIndex> store_;
+  const base::Logger log_;
+  std::string previous_opening_;                          // Only Open sets it.
+  std::mutex preparing_;                                  // It guards fabric_ledgers_, and is locked before mutex_.
+  std::map<std::string, ImportedLedger> fabric_ledgers_;  // The keys are channels.
+  mutable std::mutex mutex_;                              // It guards channels_.
+  std::map<std::string, Channel> channels_;
+};
+
+// Removes the copy of a channel's private data from a shared folder in which neither peer runs. Blocks on the disk.
+base::Result<void> RemoveWayBack(const std::string& folder, const std::string& channel);
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,334 @@
+#include "database/leveldb_index.h"
+
+#include <leveldb/db.h>
+#include <leveldb/filter_policy.h>
+#include <leveldb/iterator.h>
+#include <leveldb/write_batch.h>
+
+#include <algorithm>
+#include <chrono>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "database/empty_ranges.h"
+#include "database/leveldb_cache.h"
+#include "database/leveldb_environment.h"
+#include "database/leveldb_scan.h"
+#include "database/leveldb_write_buffer.h"
+#include "database/storage_memory.h"
+#include "os/throwaway_data.h"
+
+namespace grapevine::runtime {
+namespace {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+// Tells of most keys that a table does not have them, without reading it. Tables without filters are read as well.
+const leveldb::FilterPolicy* Filter() {
+  constexpr int kBitsPerKey = 10;
+  static const leveldb::FilterPolicy* const kFilter = leveldb::NewBloomFilterPolicy(kBitsPerKey);
+  return kFilter;
+}
+
+// An open table keeps its index and its filter in memory, some 30 KiB. LevelDB cannot share this bound among databases.
+int MaxOpenTables() {
+  constexpr std::size_t kMemoryPerTable = std::size_t{64} << 10;
+  constexpr std::size_t kMostThatLevelDbTakes = 50'000;
+  return static_cast<int>(std::min(StorageMemory::total_bytes() / kMemoryPerTable, kMostThatLevelDbTakes));
+}
+
+// An entry of a write buffer takes so much beside what it takes in a batch.
+constexpr std::size_t kBufferBytesPerEntry = 32;
+
+// When this thread's write to a database began; nothing outside a write.
+thread_local std::optional<std::chrono::steady_clock::time_point> leveldb_write_began;
+
+// A write that finds its buffer full waits until the previous one is on the disk, and then begins a new one.
+void NoteWaitForNewBuffer() {
+  if (leveldb_write_began) LevelDbWriteBuffer::NoteWait(std::chrono::steady_clock::now() - *leveldb_write_began);
+}
+
+leveldb::Slice ToSlice(base::ByteView bytes) { return {bytes.data(), bytes.size()}; }
+base::ByteView ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
+
+std::unexpected<base::Error> Closed(const std::string& folder) {
+  return Fail(ErrorCode::kIo, "the index '{}' could not be opened again after a failed write", folder);
+}
+
+}  // namespace
+
+std::unexpected<base::Error> LevelDbIndex::Refused(const char* what, const leveldb::Status& status) const {
+  if (!status.IsCorruption()) {
+    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, status.ToString());
+  }
+  const char* const remedy =
+      damage_ == Damage::kDiscard
+          ? "; stop the peer and delete this folder, the index is rebuilt from the block files at the next start"
+      : damage_ == Damage::kRepair ? "; restart the peer, which keeps what can be read"
+                                   : "";
+  return Fail(ErrorCode::kCorrupt, "cannot {} the index '{}': {}{}", what, folder_, status.ToString(), remedy);
+}
+
+Result<std::unique_ptr<LevelDbIndex>> LevelDbIndex::Open(const std::string& folder, Damage damage) {
+  std::unique_ptr<LevelDbIndex> index(new LevelDbIndex(folder, damage));
+  const std::unique_lock lock(index->mutex_);
+  auto opened = index->OpenDatabase();
+  if (!opened && opened.error().code == ErrorCode::kCorrupt &&
+      (damage == Damage::kDiscard || damage == Damage::kRepair)) {
+    index->discarded_ = opened.error().message;
+    const bool repairs = damage == Damage::kRepair;
+    const leveldb::Status cleared =
+        repairs ? leveldb::RepairDB(folder, leveldb::Options()) : leveldb::DestroyDB(folder, leveldb::Options());
+    if (!cleared.ok()) return index->Refused(repairs ? "repair" : "remove", cleared);
+    opened = index->OpenDatabase();
+  }
+  if (!opened) return std::unexpected(opened.error());
+  return index;
+}
+
+LevelDbIndex::LevelDbIndex(std::string folder, Damage damage)
+    : folder_(std::move(folder)),
+      damage_(damage),
+      empty_ranges_(std::make_unique<EmptyRanges>()),
+      environment_(std::make_unique<LevelDbEnvironment>([this] {
+        NoteWaitForNewBuffer();
+        write_buffer_->Clear();
+      })),
+      write_buffer_(std::make_unique<LevelDbWriteBuffer>([this] { return FlushWriteBuffer(); })) {}
+
+LevelDbIndex::~LevelDbIndex() {
+  const std::unique_lock lock(mutex_);  // The writer of another database may be flushing this one.
+  CloseDatabase();
+}
+
+void LevelDbIndex::CloseDatabase() {
+  const LevelDbEnvironment::Unhindered unhindered(*environment_);
+  database_.reset();
+  environment_->WaitUntilIdle();
+  write_buffer_->Clear();
+}
+
+Result<void> LevelDbIndex::OpenDatabase() {
+  for (const leveldb::Snapshot* snapshot : snapshots_) database_->ReleaseSnapshot(snapshot);
+  snapshots_.clear();
+  ++openings_;
+  empty_ranges_->Clear();
+  CloseDatabase();
+  leveldb::Options options;
+  options.create_if_missing = true;
+  // A damaged index must be noticed: silently skipping entries would make blocks disappear.
+  options.paranoid_checks = damage_ != Damage::kAsFabric;
+  options.comparator = CountingComparator();
+  options.filter_policy = Filter();
+  options.env = environment_.get();
+  options.block_cache = &LevelDbCache::Shared();
+  options.write_buffer_size = StorageMemory::write_buffer_bytes();
+  options.max_open_files = MaxOpenTables();
+  leveldb::DB* database = nullptr;
+  const leveldb::Status status = leveldb::DB::Open(options, folder_, &database);
+  if (!status.ok()) return Refused("open", status);
+  database_.reset(database);
+  return {};
+}
+
+Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key) const {
+  const std::shared_lock lock(mutex_);
+  return Get(key, nullptr);
+}
+
+Result<std::optional<std::string>> LevelDbIndex::Get(base::ByteView key, const leveldb::Snapshot* snapshot) const {
+  if (database_ == nullptr) return Closed(folder_);
+  leveldb::ReadOptions options;
+  options.verify_checksums = true;
+  options.snapshot = snapshot;
+  std::string value;
+  const LevelDbEnvironment::Reading reading(*environment_);
+  const leveldb::Status status = database_->Get(options, ToSlice(key), &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) return Refused("read", status);
+  return std::optional<std::string>(std::move(value));
+}
+
+Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
+                                    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  const std::shared_lock lock(mutex_);
+  return ScanFrom(prefix, start, visit, nullptr, empty_ranges_->finished_writes());
+}
+
+Result<void> LevelDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
+                                    const std::function<bool(base::ByteView key, base::ByteView value)>& visit,
+                                    const leveldb::Snapshot* snapshot, std::uint64_t view) const {
+  if (database_ == nullptr) return Closed(folder_);
+  leveldb::ReadOptions options;
+  options.verify_checksums = true;
+  options.snapshot = snapshot;
+  const LevelDbEnvironment::Reading reading(*environment_);
+  const std::unique_ptr<leveldb::Iterator> iterator(database_->NewIterator(options));
+  if (damage_ == Damage::kAsFabric) {
+    // An iterator skips a table that it cannot read, such as one that a running Fabric peer has removed.
+    const auto without_gap = [&](base::ByteView key, base::ByteView value) {
+      return iterator->status().ok() && visit(key, value);
+    };
+    empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, without_gap);
+  } else {
+    empty_ranges_->Scan(*iterator, KeyComparisonsOfThisThread, view, prefix, start, visit);
+  }
+  if (!iterator->status().ok()) return Refused("scan", iterator->status());
+  return {};
+}
+
+Result<void> LevelDbIndex::OpenAfterFailure() {
+  const std::unique_lock lock(mutex_);
+  if (!write_failed_) return {};
+  auto opened = OpenDatabase();
+  write_failed_ = !opened;
+  return opened;
+}
+
+Result<void> LevelDbIndex::Write(const base::IndexBatch& batch, bool sync) {
+  leveldb::WriteBatch writes;
+  for (const auto& [key, value] : batch.changes) {
+    if (value) {
+      writes.Put(key, *value);
+    } else {
+      writes.Delete(key);
+    }
+  }
+  leveldb::WriteOptions options;
+  options.sync = sync && !ThrowawayData::is_declared();
+  std::shared_lock lock(mutex_);
+  if (write_failed_) {
+    lock.unlock();
+    if (auto opened = OpenAfterFailure(); !opened) return opened;
+    lock.lock();
+    if (database_ == nullptr) return Closed(folder_);
+  }
+  empty_ranges_->BeginWrite(batch);
+  leveldb_write_began = std::chrono::steady_clock::now();
+  const leveldb::Status status = database_->Write(options, &writes);
+  leveldb_write_began.reset();
+  empty_ranges_->EndWrite();
+  write_buffer_->Add(writes.ApproximateSize() + kBufferBytesPerEntry * batch.changes.size());
+  lock.unlock();
+  if (status.ok()) {
+    LevelDbWriteBuffer::EnforceBound();
+    return {};
+  }
+  const std::unique_lock exclusive(mutex_);
+  write_failed_ = true;
+  return Refused("write to", status);
+}
+
+// A write without a batch begins a new buffer. CompactRange does the same, but then waits for the disk. The cause of a
+// failure is reported by the next write to this database.
+bool LevelDbIndex::FlushWriteBuffer() {
+  const std::shared_lock lock(mutex_, std::try_to_lock);
+  return lock && database_ != nullptr && !write_failed_ && database_->Write({}, nullptr).ok();
+}
+
+// LevelDB rewrites a table of its lowest level only when a table above overlaps it. The first pass moves everything
+// down, and the two deletions make a table that spans the range for the second pass.
+Result<void> LevelDbIndex::Erase(base::ByteView first, base::ByteView end) {
+  base::IndexBatch span;
+  span.Delete(std::string(first));
+  span.Delete(std::string(end));
+  const leveldb::Slice from = ToSlice(first);
+  const leveldb::Slice to = ToSlice(end);
+  for (int pass = 0; pass < 2; ++pass) {
+    if (auto written = Write(span, false); !written) return written;
+    const std::shared_lock lock(mutex_);
+    if (database_ == nullptr) return Closed(folder_);
+    const LevelDbEnvironment::Unhindered unhindered(*environment_);
+    database_->CompactRange(&from, &to);
+  }
+  return Write({}, false);  // A failed compaction shows only in the next write.
+}
+
+std::uint64_t LevelDbIndex::SizeOf(base::ByteView first, base::ByteView end) const {
+  const leveldb::Range range(ToSlice(first), ToSlice(end));
+  std::uint64_t bytes = 0;
+  const std::shared_lock lock(mutex_);
+  if (database_ != nullptr) database_->GetApproximateSizes(&range, 1, &bytes);
+  return bytes;
+}
+
+// The index as it was at one moment.
+class LevelDbIndex::SnapshotIndex final : public base::KeyValueIndex {
+ public:
+  // The caller holds the index's lock.
+  SnapshotIndex(const LevelDbIndex& index, const leveldb::Snapshot* snapshot, std::uint64_t view)
+      : index_(index), snapshot_(snapshot), view_(view), opening_(index.openings_) {}
+  ~SnapshotIndex() override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return;
+    const std::scoped_lock snapshots_lock(index_.snapshots_mutex_);
+    index_.snapshots_.erase(snapshot_);
+    index_.database_->ReleaseSnapshot(snapshot_);
+  }
+  SnapshotIndex(const SnapshotIndex&) = delete;
+  SnapshotIndex& operator=(const SnapshotIndex&) = delete;
+
+  Result<std::optional<std::string>> Get(base::ByteView key) const override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return Lost();
+    return index_.Get(key, snapshot_);
+  }
+  Result<void> Scan(base::ByteView prefix,
+                    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
+    return ScanFrom(prefix, prefix, visit);
+  }
+  Result<void> ScanFrom(base::ByteView prefix, base::ByteView start,
+                        const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return Lost();
+    return index_.ScanFrom(prefix, start, visit, snapshot_, view_);
+  }
+  Result<void> ScanBackward(base::ByteView first, base::ByteView end,
+                            const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const override {
+    const std::shared_lock lock(index_.mutex_);
+    if (!IsCurrent()) return Lost();
+    leveldb::ReadOptions options;
+    options.verify_checksums = true;
+    options.snapshot = snapshot_;
+    const LevelDbEnvironment::Reading reading(*index_.environment_);
+    const std::unique_ptr<leveldb::Iterator> iterator(index_.database_->NewIterator(options));
+    iterator->Seek(ToSlice(end));
+    iterator->Valid() ? iterator->Prev() : iterator->SeekToLast();
+    for (; iterator->Valid() && iterator->status().ok(); iterator->Prev()) {
+      const base::ByteView key = ToView(iterator->key());
+      if (key < first || !visit(key, ToView(iterator->value()))) break;
+    }
+    if (!iterator->status().ok()) return index_.Refused("scan", iterator->status());
+    return {};
+  }
+  Result<void> Write(const base::IndexBatch& /*batch*/, bool /*sync*/) override {
+    return Fail(ErrorCode::kInternal, "a snapshot of the index '{}' cannot be written to", index_.folder_);
+  }
+
+ private:
+  bool IsCurrent() const { return index_.openings_ == opening_; }
+  std::unexpected<base::Error> Lost() const {
+    return Fail(ErrorCode::kUnavailable, "the index '{}' was reopened after a failed write: begin again",
+                index_.folder_);
+  }
+
+  const LevelDbIndex& index_;
+  const leveldb::Snapshot* const snapshot_;
+  const std::uint64_t view_;
+  const std::uint64_t opening_;
+};
+
+Result<std::unique_ptr<base::KeyValueIndex>> LevelDbIndex::TakeSnapshot() const {
+  const std::shared_lock lock(mutex_);
+  if (database_ == nullptr) return Closed(folder_);
+  const std::uint64_t view = empty_ranges_->finished_writes();
+  const leveldb::Snapshot* const snapshot = database_->GetSnapshot();
+  const std::scoped_lock snapshots_lock(snapshots_mutex_);
+  snapshots_.insert(snapshot);
+  return std::make_unique<SnapshotIndex>(*this, snapshot, view);
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,108 @@
+#include "database/on_demand_index.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "database/leveldb_migration.h"
+
+namespace grapevine::runtime {
+
+using base::Result;
+
+Result<RocksDbIndex*> OnDemandIndex::Open(bool create) const {
+  const std::scoped_lock lock(mutex_);
+  if (index_ != nullptr) {
+    if (index_->is_damaged()) {
+      if (auto repaired = index_->Repair(); !repaired) return std::unexpected(repaired.error());
+    }
+    return index_.get();
+  }
+  if (move_failure_) return std::unexpected(*move_failure_);
+  if (auto moved = MoveToRocksDb(folder_, stop_); !moved) {
+    move_failure_ = moved.error();
+    return std::unexpected(moved.error());
+  }
+  std::error_code error;
+  if (!create && !std::filesystem::exists(folder_, error) && !error) return nullptr;
+  auto opened = RocksDbIndex::Open(folder_);
+  if (!opened) return std::unexpected(opened.error());
+  index_ = std::move(*opened);
+  return index_.get();
+}
+
+Result<std::string> OnDemandIndex::OpenExisting(std::stop_token stop) {
+  {
+    const std::scoped_lock lock(mutex_);
+    stop_ = std::move(stop);
+  }
+  const auto index = Open(false);
+  is_open_ = true;
+  if (!index) return std::unexpected(index.error());
+  return *index == nullptr ? std::string() : (*index)->repaired();
+}
+
+Result<std::string> OnDemandIndex::FindDamage(const std::stop_token& stop) {
+  // The scan goes in parts, so that a write that must reopen the database does not wait for all of it.
+  constexpr std::size_t kPartBytes = 64UL << 20;
+  std::string next;
+  for (bool more = true; more && !stop.stop_requested();) {
+    more = false;
+    std::size_t bytes = 0;
+    const auto read = ScanFrom({}, next, [&](base::ByteView key, base::ByteView value) {
+      more = bytes > kPartBytes;
+      if (more) next = key;
+      bytes += key.size() + value.size();
+      return !more && !stop.stop_requested();
+    });
+    if (read) continue;
+    if (read.error().code != base::ErrorCode::kCorrupt) return std::unexpected(read.error());
+    const auto repaired = Open(false);
+    if (!repaired) return std::unexpected(repaired.error());
+    return read.error().message;
+  }
+  return std::string();
+}
+
+Result<std::optional<std::string>> OnDemandIndex::Get(base::ByteView key) const {
+  const auto index = Open(false);
+  if (!index) return std::unexpected(index.error());
+  if (*index == nullptr) return std::nullopt;
+  return (*index)->Get(key);
+}
+
+Result<void> OnDemandIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
+                                     const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  const auto index = Open(false);
+  if (!index) return std::unexpected(index.error());
+  if (*index == nullptr) return {};
+  return (*index)->ScanFrom(prefix, start, visit);
+}
+
+Result<void> OnDemandIndex::ScanBackward(
+    base::ByteView first, base::ByteView end,
+    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  const auto index = Open(false);
+  if (!index) return std::unexpected(index.error());
+  if (*index == nullptr) return {};
+  return (*index)->ScanBackward(first, end, visit);
+}
+
+Result<void> OnDemandIndex::Compact(base::ByteView first, base::ByteView end) {
+  const auto index = Open(false);
+  if (!index) return std::unexpected(index.error());
+  if (*index == nullptr) return {};
+  return (*index)->Compact(first, end);
+}
+
+std::uint64_t OnDemandIndex::EstimateBytes(base::ByteView first, base::ByteView end) const {
+  const auto index = Open(false);
+  return index && *index != nullptr ? (*index)->EstimateBytes(first, end) : 0;
+}
+
+Result<void> OnDemandIndex::Write(const base::IndexBatch& batch, bool sync) {
+  const auto index = Open(true);
+  if (!index) return std::unexpected(index.error());
+  return (*index)->Write(batch, sync);
+}
+
+}  // namespace grapevine::runtime

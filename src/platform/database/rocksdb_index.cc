@@ -1,0 +1,429 @@
+#include "database/rocksdb_index.h"
+
+#include <rocksdb/cache.h>
+#include <rocksdb/db.h>
+#include <rocksdb/env.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/iterator.h>
+#include <rocksdb/perf_context.h>
+#include <rocksdb/sst_file_reader.h>
+#include <rocksdb/table.h>
+#include <rocksdb/write_batch.h>
+#include <rocksdb/write_buffer_manager.h>
+#include <unistd.h>
+
+// Newer releases of RocksDB define Cache here.
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>
+#endif
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstdarg>
+#include <cstdint>
+#include <cstring>
+#include <filesystem>
+#include <mutex>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "base/damage_mark.h"
+#include "base/handle.h"
+#include "database/empty_ranges.h"
+#include "database/fail_stop_files.h"
+#include "database/storage_memory.h"
+#include "database/storage_usage.h"
+#include "os/throwaway_data.h"
+
+// ThreadSanitizer defines these; they are null in other builds.
+extern "C" [[gnu::weak]] void AnnotateIgnoreReadsBegin(const char* file, int line);
+extern "C" [[gnu::weak]] void AnnotateIgnoreReadsEnd(const char* file, int line);
+
+namespace grapevine::runtime {
+namespace {
+
+namespace fs = std::filesystem;
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+// The least free space with which opening for writing is tried: each attempt reads the whole write-ahead log.
+constexpr std::uintmax_t kRoomToOpen = 1UL << 20;
+// A larger write buffer only makes a start read a longer write-ahead log.
+constexpr std::size_t kMaxWriteBufferBytes = 16UL << 20;
+
+// The index that this thread is scanning, and whose lock it therefore holds.
+thread_local const RocksDbIndex* scanned_index = nullptr;
+
+// RocksDB's own log file asserts that the disk has room. Failures reach the caller as errors.
+class NoInfoLog final : public rocksdb::Logger {
+ public:
+  void Logv(const char* /*format*/, va_list /*arguments*/) override {}
+  void Logv(rocksdb::InfoLogLevel /*level*/, const char* /*format*/, va_list /*arguments*/) override {}
+};
+
+// Accounts for all databases of the process. It is never destroyed, because RocksDB's threads may outlive main.
+struct AllRocksDatabases {
+  static AllRocksDatabases& Instance() {
+    static auto* const kInstance = new AllRocksDatabases();
+    return *kInstance;
+  }
+
+  std::shared_ptr<rocksdb::Cache> MakeCache(std::size_t capacity) {
+    std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(capacity);
+    const std::scoped_lock lock(mutex);
+    std::erase_if(caches, [](const auto& earlier) { return earlier.expired(); });
+    caches.push_back(cache);
+    return cache;
+  }
+
+  // RocksDB counts only if there is a bound. This one is never reached.
+  const std::shared_ptr<rocksdb::WriteBufferManager> write_buffers =
+      std::make_shared<rocksdb::WriteBufferManager>(SIZE_MAX / 16);
+  std::atomic<std::uint64_t> waited_nanoseconds = 0;
+  std::mutex mutex;  // guards `caches`
+  std::vector<std::weak_ptr<rocksdb::Cache>> caches;
+};
+
+// Tables without filters, or with an index in one piece, are read as well.
+rocksdb::BlockBasedTableOptions MakeTableOptions() {
+  rocksdb::BlockBasedTableOptions table;
+  // Each opening has its own cache. A shared one would answer for a damaged copy of a table that it has read before.
+  table.block_cache = AllRocksDatabases::Instance().MakeCache(StorageMemory::private_data_bytes() / 2);
+  // Most keys that are looked up do not exist, and a filter tells so without a search.
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  // Indexes and filters grow with the data, so they are read in small parts and kept only in the cache.
+  table.cache_index_and_filter_blocks = true;
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
+  return table;
+}
+
+// A manifest names the first and last key of each table that it has ever listed, and keys can be private data. So each
+// change begins a new manifest. Only newer releases of RocksDB have the second option.
+void KeepNoManifestHistory(auto& options) {
+  options.max_manifest_file_size = 1;
+  if constexpr (requires { options.max_manifest_space_amp_pct; }) options.max_manifest_space_amp_pct = 0;
+}
+
+rocksdb::Options MakeOptions(rocksdb::Env& environment) {
+  rocksdb::Options options;
+  options.env = &environment;
+  options.create_if_missing = true;
+  options.compression = rocksdb::kSnappyCompression;
+  // One write buffer fills while another one goes to the disk. The cache has the other half of the memory.
+  options.write_buffer_size = std::min(StorageMemory::private_data_bytes() / 4, kMaxWriteBufferBytes);
+  options.write_buffer_manager = AllRocksDatabases::Instance().write_buffers;
+  // Keys are hashes, so each compaction of level 0 rewrites all of level 1, which must not be much larger.
+  options.max_bytes_for_level_base = 4 * options.write_buffer_size;
+  options.target_file_size_base = options.write_buffer_size;
+  options.target_file_size_multiplier = 2;
+  options.max_open_files = 256;
+  KeepNoManifestHistory(options);
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeTableOptions()));
+  options.memtable_whole_key_filtering = true;
+  options.memtable_prefix_bloom_size_ratio = 0.02;
+  options.info_log = std::make_shared<NoInfoLog>();
+  options.stats_dump_period_sec = 0;
+  options.stats_persist_period_sec = 0;
+  return options;
+}
+
+rocksdb::Slice AsSlice(base::ByteView bytes) { return {bytes.data(), bytes.size()}; }
+base::ByteView ToView(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
+
+// Returns the work of this thread's iterators on deleted keys, as EmptyRanges counts it.
+std::uint64_t WorkOnDeletedKeys() {
+  constexpr std::uint64_t kComparisonsPerKey = 8;
+  return kComparisonsPerKey * rocksdb::get_perf_context()->internal_delete_skipped_count;
+}
+
+bool HasEntry(const std::string& folder, const char* name) {
+  std::error_code ignored;
+  return fs::exists(folder + name, ignored);
+}
+
+// Classifies the status of a read: an unreadable sector or a missing file is damage, like wrong bytes.
+rocksdb::Status WithDamage(const rocksdb::Status& status) {
+  const bool is_damage =
+      status.IsPathNotFound() || (status.IsIOError() && status.ToString().contains(std::strerror(EIO)));
+  return is_damage ? rocksdb::Status::Corruption(status.ToString()) : status;
+}
+
+// Where RocksDB puts what a repair leaves out.
+constexpr const char* kLeftOut = "/lost";
+
+// A table is left out for one byte that is wrong: what stands before and behind it is taken over, unless the database
+// has something newer.
+rocksdb::Status SaveLeftOut(rocksdb::DB& database, const std::string& folder) {
+  std::error_code error;
+  for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    rocksdb::SstFileReader table(MakeOptions(*database.GetEnv()));
+    if (entry->path().extension() != ".sst" || !table.Open(entry->path()).ok()) continue;
+    rocksdb::Status saved;
+    const auto save = [&](const rocksdb::Iterator& at) {
+      std::string known;
+      const auto found = database.Get({}, at.key(), &known);
+      if (found.IsNotFound()) saved = database.Put({}, at.key(), at.value());
+    };
+    std::string last;  // before the damage
+    const std::unique_ptr<rocksdb::Iterator> forward(table.NewIterator({}));
+    for (forward->SeekToFirst(); forward->Valid() && saved.ok(); forward->Next()) {
+      last = forward->key().ToString();
+      save(*forward);
+    }
+    const std::unique_ptr<rocksdb::Iterator> back(table.NewIterator({}));
+    for (back->SeekToLast(); back->Valid() && back->key().compare(last) > 0 && saved.ok(); back->Prev()) save(*back);
+    if (!saved.ok()) return saved;
+  }
+  return {};
+}
+
+// One of the writers that meet copies the batches of all. RocksDB hands them over by atomics that ThreadSanitizer does
+// not see, and the copy is made by the standard library, so tests/tsan.supp finds no frame of RocksDB in the report.
+rocksdb::Status WriteUnwatched(rocksdb::DB& database, const rocksdb::WriteOptions& options,
+                               rocksdb::WriteBatch& batch) {
+  if (AnnotateIgnoreReadsBegin != nullptr) AnnotateIgnoreReadsBegin(__FILE__, __LINE__);
+  const rocksdb::PerfLevel level = rocksdb::GetPerfLevel();
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableTimeExceptForMutex);
+  rocksdb::Status status = database.Write(options, &batch);
+  rocksdb::SetPerfLevel(level);
+  AllRocksDatabases::Instance().waited_nanoseconds += std::exchange(rocksdb::get_perf_context()->write_delay_time, 0);
+  if (AnnotateIgnoreReadsEnd != nullptr) AnnotateIgnoreReadsEnd(__FILE__, __LINE__);
+  return status;
+}
+
+// A new manifest has the state before a change, and then the change. So it names the tables that a compaction has
+// removed until there is another change. This makes one, by flushing the deletion of a key that is never used.
+rocksdb::Status ForgetRemovedTables(rocksdb::DB& database) {
+  rocksdb::WriteBatch batch;
+  batch.Delete("\xff\xff new manifest");
+  const rocksdb::Status written = WriteUnwatched(database, {}, batch);
+  return written.ok() ? database.Flush({}) : written;
+}
+
+bool IsDiskFull(const std::string& folder) {
+  std::error_code error;
+  const fs::space_info space = fs::space(folder, error);
+  return !error && (geteuid() == 0 ? space.free : space.available) < kRoomToOpen;
+}
+
+}  // namespace
+
+StorageUsage StorageUsage::OfRocksDb() {
+  AllRocksDatabases& all = AllRocksDatabases::Instance();
+  StorageUsage usage{.write_buffer_bytes = all.write_buffers->memory_usage(),
+                     .write_wait = std::chrono::nanoseconds(all.waited_nanoseconds.load())};
+  const std::scoped_lock lock(all.mutex);
+  for (const auto& known : all.caches) {
+    if (const auto cache = known.lock()) usage.cache_bytes += cache->GetUsage();
+  }
+  return usage;
+}
+
+std::unexpected<base::Error> RocksDbIndex::Refused(const char* what, const rocksdb::Status& status) const {
+  // After a failed write RocksDB misses what it believes to have written: that is no damage.
+  if (files_->has_failed()) {
+    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, files_->failure().ToString());
+  }
+  if (!status.IsCorruption()) {
+    return Fail(ErrorCode::kIo, "cannot {} the index '{}': {}", what, folder_, status.ToString());
+  }
+  is_damaged_ = true;
+  return Fail(ErrorCode::kCorrupt, "cannot {} the index '{}': {}", what, folder_, status.ToString());
+}
+
+Result<std::unique_ptr<RocksDbIndex>> RocksDbIndex::Open(const std::string& folder) {
+  std::unique_ptr<RocksDbIndex> index(new RocksDbIndex(folder));
+  const bool is_half_repaired = HasEntry(folder, kLeftOut);
+  auto opened = is_half_repaired ? Fail(ErrorCode::kCorrupt, "a repair has left out parts of the index '{}'", folder)
+                                 : index->OpenDatabase(Access::kWrite);
+  if (!opened && opened.error().code == ErrorCode::kCorrupt) opened = index->RepairDatabase(opened.error().message);
+  if (!opened) return std::unexpected(opened.error());
+  return index;
+}
+
+Result<void> RocksDbIndex::Repair() {
+  const std::unique_lock lock(mutex_);
+  return is_damaged_ ? RepairDatabase("something in it could not be read") : Result<void>();
+}
+
+std::string RocksDbIndex::repaired() const {
+  const std::shared_lock lock(mutex_);
+  return repaired_;
+}
+
+// RocksDB begins with an empty database, which would make it delete the tables after a crash: as long as the folder of
+// what was left out is there, the repair is done again.
+Result<void> RocksDbIndex::RepairDatabase(std::string reason) {
+  database_.reset();
+  files_->Resume();
+  const std::string left_out = folder_ + kLeftOut;
+  std::error_code error;
+  fs::create_directories(left_out, error);
+  if (error) return Fail(ErrorCode::kIo, "cannot make the folder '{}': {}", left_out, error.message());
+  if (const auto repaired = rocksdb::RepairDB(folder_, MakeOptions(*environment_));
+      !repaired.ok() || files_->has_failed()) {
+    return Refused("repair", repaired);
+  }
+  if (auto opened = OpenDatabase(Access::kWrite); !opened) return opened;
+  if (auto saved = SaveLeftOut(*database_, left_out); !saved.ok()) return Refused("repair", saved);
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  rocksdb::WriteOptions durable;
+  durable.sync = true;
+  const auto marked = database_->Put(durable, AsSlice(base::kDamageMark), std::to_string(now.count()));
+  if (!marked.ok() || files_->has_failed()) return Refused("write to", marked);
+  fs::remove_all(left_out, error);
+  if (error) return Fail(ErrorCode::kIo, "cannot remove the folder '{}': {}", left_out, error.message());
+  repaired_ = std::move(reason);
+  is_damaged_ = false;
+  return {};
+}
+
+RocksDbIndex::RocksDbIndex(std::string folder)
+    : folder_(std::move(folder)),
+      files_(std::make_shared<FailStopFiles>()),
+      environment_(rocksdb::NewCompositeEnv(files_)),
+      empty_ranges_(std::make_unique<EmptyRanges>()) {}
+
+RocksDbIndex::~RocksDbIndex() = default;
+
+Result<void> RocksDbIndex::OpenDatabase(Access access) const {
+  database_.reset();
+  files_->Resume();
+  empty_ranges_->Clear();
+#if ROCKSDB_MAJOR >= 10
+  std::unique_ptr<rocksdb::DB> opened;
+#else
+  rocksdb::DB* opened = nullptr;
+#endif
+  const rocksdb::Options options = MakeOptions(*environment_);
+  const rocksdb::Status status = access == Access::kWrite ? rocksdb::DB::Open(options, folder_, &opened)
+                                                          : rocksdb::DB::OpenForReadOnly(options, folder_, &opened);
+  std::unique_ptr<rocksdb::DB> database(std::exchange(opened, nullptr));
+  if (!status.ok() || files_->has_failed()) {
+    // A missing CURRENT file means that there is no database, and perhaps no place for one either.
+    return Refused("open", HasEntry(folder_, "/CURRENT") ? WithDamage(status) : status);
+  }
+  database_ = std::move(database);
+  access_ = access;
+  return {};
+}
+
+// Reads need a new database, too: the old one shows the batch that did not reach the disk.
+Result<std::shared_lock<std::shared_mutex>> RocksDbIndex::Use(Access access) const {
+  const auto is_usable = [&] { return database_ != nullptr && !files_->has_failed() && access <= access_; };
+  if (scanned_index == this) {  // opening anew would wait for the caller's own scan
+    if (is_usable()) return std::shared_lock<std::shared_mutex>();
+    return Fail(ErrorCode::kIo, "the index '{}' cannot be reopened during a scan", folder_);
+  }
+  while (true) {
+    if (std::shared_lock lock(mutex_); is_usable()) return lock;
+    if (access == Access::kWrite && IsDiskFull(folder_)) {
+      return Fail(ErrorCode::kIo, "cannot write to the index '{}': {}", folder_, std::strerror(ENOSPC));
+    }
+    const std::unique_lock lock(mutex_);
+    if (is_usable()) continue;
+    // Opening what a repair has left half done would delete its tables.
+    if (is_damaged_ && HasEntry(folder_, kLeftOut)) {
+      return Fail(ErrorCode::kIo, "the repair of the index '{}' is not complete", folder_);
+    }
+    if (auto opened = OpenDatabase(access); !opened) return std::unexpected(opened.error());
+  }
+}
+
+Result<std::optional<std::string>> RocksDbIndex::Get(base::ByteView key) const {
+  const auto lock = Use(Access::kRead);
+  if (!lock) return std::unexpected(lock.error());
+  std::string value;
+  const rocksdb::Status status = database_->Get({}, AsSlice(key), &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) return Refused("read", WithDamage(status));
+  return std::optional<std::string>(std::move(value));
+}
+
+Result<void> RocksDbIndex::ScanFrom(base::ByteView prefix, base::ByteView start,
+                                    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  const auto lock = Use(Access::kRead);
+  if (!lock) return std::unexpected(lock.error());
+  const base::Handle scanning([outer = std::exchange(scanned_index, this)] { scanned_index = outer; });
+  // An upper bound keeps the iterator from going through removed entries behind the last key.
+  const std::string behind = EmptyRanges::EndOf(prefix).value_or("");
+  const rocksdb::Slice end(behind);
+  rocksdb::ReadOptions options;
+  if (!behind.empty()) options.iterate_upper_bound = &end;
+  const std::uint64_t view = empty_ranges_->finished_writes();
+  const std::unique_ptr<rocksdb::Iterator> iterator(database_->NewIterator(options));
+  empty_ranges_->Scan(*iterator, WorkOnDeletedKeys, view, prefix, start, visit);
+  if (!iterator->status().ok()) return Refused("scan", WithDamage(iterator->status()));
+  return {};
+}
+
+Result<void> RocksDbIndex::ScanBackward(
+    base::ByteView first, base::ByteView end,
+    const std::function<bool(base::ByteView key, base::ByteView value)>& visit) const {
+  if (first >= end) return {};
+  const auto lock = Use(Access::kRead);
+  if (!lock) return std::unexpected(lock.error());
+  const base::Handle scanning([outer = std::exchange(scanned_index, this)] { scanned_index = outer; });
+  const rocksdb::Slice from = AsSlice(first);
+  const rocksdb::Slice to = AsSlice(end);
+  rocksdb::ReadOptions options;
+  options.iterate_lower_bound = &from;
+  options.iterate_upper_bound = &to;
+  const std::unique_ptr<rocksdb::Iterator> iterator(database_->NewIterator(options));
+  iterator->SeekToLast();
+  while (iterator->Valid() && visit(ToView(iterator->key()), ToView(iterator->value()))) iterator->Prev();
+  if (!iterator->status().ok()) return Refused("scan", WithDamage(iterator->status()));
+  return {};
+}
+
+Result<void> RocksDbIndex::Write(const base::IndexBatch& batch, bool sync) {
+  rocksdb::WriteBatch writes;
+  for (const auto& [key, value] : batch.changes) {
+    if (value) {
+      writes.Put(key, *value);
+    } else {
+      writes.Delete(key);
+    }
+  }
+  rocksdb::WriteOptions options;
+  options.sync = sync && !ThrowawayData::is_declared();
+  const auto lock = Use(Access::kWrite);
+  if (!lock) return std::unexpected(lock.error());
+  empty_ranges_->BeginWrite(batch);
+  const rocksdb::Status status = WriteUnwatched(*database_, options, writes);
+  empty_ranges_->EndWrite();
+  if (status.ok() && !files_->has_failed()) return {};
+  auto refusal = Refused("write to", status);
+  files_->Check(status);  // RocksDB takes no more writes after an error
+  return refusal;
+}
+
+Result<void> RocksDbIndex::Compact(base::ByteView first, base::ByteView end) {
+  const auto lock = Use(Access::kWrite);
+  if (!lock) return std::unexpected(lock.error());
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  const rocksdb::Slice from = AsSlice(first);
+  const rocksdb::Slice to = AsSlice(end);
+  rocksdb::Status status = database_->CompactRange(options, &from, &to);
+  if (status.ok() && !files_->has_failed()) {
+    status = ForgetRemovedTables(*database_);
+    files_->Check(status);  // RocksDB takes no more writes after an error
+  }
+  if (!status.ok() || files_->has_failed()) return Refused("compact", status);
+  return {};
+}
+
+std::uint64_t RocksDbIndex::EstimateBytes(base::ByteView first, base::ByteView end) const {
+  const auto lock = Use(Access::kRead);
+  const rocksdb::Range range(AsSlice(first), AsSlice(end));
+  std::uint64_t bytes = 0;
+  return lock && first < end && database_->GetApproximateSizes(&range, 1, &bytes).ok() ? bytes : 0;
+}
+
+}  // namespace grapevine::runtime
