@@ -48,6 +48,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} validates the blocks of {{ $labels.channel }} more than five minutes late."
+      - alert: GrapevineChannelNotServing
+        expr: sum without (state) (grapevine_serving_state{state!="serving"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready for the applications of {{ $labels.channel }}."
+          description: "`grapevine node status` gives the channel's state and its cause."
       - alert: GrapevinePrivateDataMissing
         expr: min_over_time(gossip_privdata_missing[30m]) > gossip_privdata_missing offset 1h
         labels: {severity: warning}

@@ -76,6 +76,18 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{alertname="GrapevineValidationBehind", instance="bad"}', value: 1}]
 
+  - name: A channel that does not serve for changing reasons, and one that has caught up
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_serving_state{instance="bad", channel="a", state="catchingUp"}', values: 1x9 0x10}
+      - {series: 'grapevine_serving_state{instance="bad", channel="a", state="stalled"}', values: 0x9 1x10}
+      - {series: 'grapevine_serving_state{instance="good", channel="a", state="catchingUp"}', values: 1x2 0x17}
+      - {series: 'grapevine_serving_state{instance="good", channel="a", state="serving"}', values: 0x2 1x17}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="GrapevineChannelNotServing", instance="bad"}', value: 1}]
+
   - name: Private data that stays missing, and old gaps
     interval: 1m
     input_series:

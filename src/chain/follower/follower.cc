@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "follower/collection_changes.h"
 #include "follower/index_writer.h"
 
 namespace grapevine::follower {
@@ -78,6 +79,22 @@ void Follower::HeightChanged() {
   if (read_ahead_ == nullptr) return;
   Measure();
   read_ahead_->SetEnd(ledger_.height());
+}
+
+void Follower::BlockStored(std::uint64_t number, base::ByteView block) {
+  constexpr std::size_t kMaxChangedChaincodes = 64;  // Further changes count for all chaincodes.
+  for (const std::string& name : FindCollectionChanges(block)) {
+    collections_heights_[collections_heights_.size() < kMaxChangedChaincodes ? name : std::string()] = number + 1;
+  }
+  HeightChanged();
+}
+
+std::uint64_t Follower::collections_height(const std::string& chaincode) const {
+  std::uint64_t needed = 0;
+  for (const auto& [name, after] : collections_heights_) {
+    if (name == chaincode || name.empty() || chaincode.empty()) needed = std::max(needed, after);
+  }
+  return needed;
 }
 
 void Follower::HoldAt(std::uint64_t height) {
@@ -232,8 +249,8 @@ void Follower::BuildAnew(const std::string& reason) {
   state_of_work_ = FollowerState::kBuilding;
   reason_ = "the world state is rebuilt from the blocks: " + reason;
   environment_.log.Warn("channel {}: {}", channel_, reason_);
+  first_height_ = shown_height();
   chain_ = {};
-  first_height_ = ledger_.height();
   codes_ = {};
   metrics_.SetHeight(0);
   job_ = environment_.workers.Run(
@@ -265,14 +282,14 @@ void Follower::Close() {
 bool Follower::is_near() const { return ledger_.height() - chain_.height <= config_.near_blocks; }
 
 bool Follower::fell_behind_within(base::Duration time) const {
-  // A peer that returns from an outage is further behind, and should send its clients to others at once.
-  constexpr std::uint64_t kLargestBurst = 500;
-  return state_of_work_ == FollowerState::kBuilding && !is_rebuilding() && behind_from_ > 0 &&
-         ledger_.height() - chain_.height <= kLargestBurst && environment_.executor.Now() - behind_since_ < time;
+  return chain_.height < ledger_.height() && (!waiting_since_ || environment_.executor.Now() - *waiting_since_ < time);
 }
 
 // Switches between kCurrent and kBuilding according to the distance from the ledger's height.
 void Follower::Measure() {
+  std::erase_if(collections_heights_, [this](const auto& entry) { return entry.second <= chain_.height; });
+  if (!waiting_since_) waiting_since_ = environment_.executor.Now();
+  if (chain_.height >= ledger_.height()) waiting_since_.reset();
   if (state_of_work_ == FollowerState::kCurrent && !is_near()) {
     state_of_work_ = FollowerState::kBuilding;
     behind_since_ = environment_.executor.Now();

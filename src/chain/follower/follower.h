@@ -80,6 +80,8 @@ class Follower {
 
   // Reports that the ledger has grown.
   void HeightChanged();
+  // Reports the same, and lets collections_height take the stored block into account.
+  void BlockStored(std::uint64_t number, base::ByteView block);
 
   // Returns the number of blocks that are validated, with durable results. It is 0 until the state is open, and
   // decreases only when the state is rebuilt.
@@ -100,8 +102,11 @@ class Follower {
   // the state is opened. The callback may destroy the follower.
   base::Handle OnGrowth(std::function<void()> grown) { return observers_.Add(std::move(grown)); }
   FollowerStatus status() const;
-  // Returns whether it is still validating blocks that the ledger already had when the state was opened or removed, as
-  // after taking over a Fabric peer's data.
+  FollowerState work_state() const { return state_of_work_; }
+  // Returns the greatest height that applications may have seen. Any block that was stored before the start counts,
+  // because an earlier process or a Fabric peer may have validated it.
+  std::uint64_t shown_height() const { return std::max(chain_.height, first_height_); }
+  // Returns whether validation is on its way to shown_height().
   bool is_rebuilding() const { return chain_.height < first_height_ && state_of_work_ != FollowerState::kStopped; }
 
   // These read a validated block with this peer's validation codes and commit hash; JudgedState lists the errors.
@@ -119,11 +124,13 @@ class Follower {
   // Returns a view of the blocks that are validated now, for use in worker jobs.
   JudgedBlocks blocks() const { return {ledger_.reader(), state_, chain_.height, ledger_.first_block()}; }
   // Returns the height of the ledger, or that of the ordering service if it is known and greater.
-  std::uint64_t known_height() const {
-    return std::max(ledger_.height(), config_.ordered_height ? config_.ordered_height(channel_) : 0);
-  }
-  // Returns whether a burst of blocks has put validation behind less than `time` ago, so that it may soon be up to
-  // date.
+  std::uint64_t known_height() const { return std::max(ledger_.height(), ordered_height()); }
+  // Returns the height of an ordering service in the same process, or 0.
+  std::uint64_t ordered_height() const { return config_.ordered_height ? config_.ordered_height(channel_) : 0; }
+  // Returns the height after the last stored block that may change the collections of `chaincode`, or of any chaincode
+  // if that is empty. It returns 0 if all such blocks are validated.
+  std::uint64_t collections_height(const std::string& chaincode) const;
+  // Returns whether stored blocks wait for validation, and none did less than `time` ago.
   bool fell_behind_within(base::Duration time) const;
   const ledger::Ledger& ledger() const { return ledger_; }
   const base::Environment& environment() const { return environment_; }
@@ -200,7 +207,9 @@ class Follower {
   base::Observers<> observers_;
   const msp::ChannelConfigPtr relative_;
   msp::ChannelConfigPtr stored_config_;
-  std::uint64_t first_height_ = ledger_.height();  // the ledger's height when the state was opened or removed
+  std::uint64_t first_height_ = ledger_.height();  // the shown height at the start, or when the state was removed
+  std::optional<base::SteadyTime> waiting_since_;  // empty while all stored blocks are validated
+  std::map<std::string, std::uint64_t> collections_heights_;          // by chaincode
   std::shared_ptr<const std::vector<IndexedFields>> wanted_indexes_;  // null until KeepIndexes is called
   bool has_index_work_ = false;
   base::Handle index_retry_;

@@ -101,6 +101,15 @@ base::Handle JudgedChannel::OpenState(UseState use, base::Task done) {
 }
 
 std::optional<base::Handle> JudgedChannel::AwaitHeight(std::optional<std::uint64_t> wanted, Reached done) {
+  return WaitFor(wanted, !wanted || !answers_while_behind() || wanted > current_height(), std::move(done));
+}
+
+std::optional<base::Handle> JudgedChannel::RequireHeight(std::uint64_t wanted, Reached done) {
+  return WaitFor(wanted, /*is_required=*/true, std::move(done));
+}
+
+std::optional<base::Handle> JudgedChannel::WaitFor(std::optional<std::uint64_t> wanted, bool is_required,
+                                                   Reached done) {
   if (!current_height_ || (wanted && tip_.height >= *wanted)) return std::nullopt;
   struct Wait {
     Reached done;
@@ -116,8 +125,13 @@ std::optional<base::Handle> JudgedChannel::AwaitHeight(std::optional<std::uint64
   };
   auto owned = std::make_unique<Wait>(std::move(done));
   Wait* const wait = owned.get();
-  wait->timeout = executor_->After(wanted ? kMaxWait : base::Duration::zero(),
-                                   [wait, error = NotCurrent()] { wait->End(std::unexpected(error)); });
+  const base::Duration timeout = is_required ? kMaxWait : kCommitWait;
+  wait->timeout = executor_->After(wanted ? timeout : base::Duration::zero(),
+                                   [this, alive = lifetime_.Watch(), wait, is_required, error = NotCurrent()] {
+                                     if (!is_required && !alive.expired() && answers_while_behind())
+                                       return wait->End({});
+                                     wait->End(std::unexpected(error));
+                                   });
   if (wanted) {
     wait->growth = observers_.Add([this, wait, wanted] {
       if (is_disputed()) return wait->End(std::unexpected(NotCurrent()));

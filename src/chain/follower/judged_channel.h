@@ -25,8 +25,10 @@ struct SnapshotBlock {
 // Its owner moves it forward; node::FollowedChannel does so behind a follower. One executor.
 class JudgedChannel : public ChannelBlocks {
  public:
-  // OpenState waits so long for the blocks that are stored to be judged.
+  // A request waits so long for a height without which it fails.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(5);
+  // A request waits so long for blocks that are being committed, which its client may have heard of from another peer.
+  static constexpr base::Duration kCommitWait = std::chrono::seconds(1);
 
   struct Tip {
     std::uint64_t height = 0;
@@ -58,6 +60,11 @@ class JudgedChannel : public ChannelBlocks {
   virtual bool is_config_validated() const { return true; }
   // Returns whether the world state may be older than one that this peer has answered from before.
   virtual bool is_rebuilding() const { return false; }
+  // Returns whether requests may be answered at height() even if current_height() is greater.
+  virtual bool answers_while_behind() const { return false; }
+  // Returns the height below which the members of the chaincode's collections may be outdated. An empty name stands
+  // for all chaincodes.
+  virtual std::uint64_t collections_height(const std::string& /*chaincode*/) const { return 0; }
   // Returns the first block for which other peers have another outcome; the greatest number if there is none.
   virtual std::uint64_t first_disputed() const { return UINT64_MAX; }
   bool is_disputed() const { return first_disputed() != UINT64_MAX; }
@@ -94,24 +101,24 @@ class JudgedChannel : public ChannelBlocks {
         [value, done = std::move(done)]() mutable { done(std::move(**value)); });
   }
 
-  // Gives `use` a frozen state, on a worker, once the blocks that are stored now are judged: a client that knows of one
-  // of them sees its changes. Otherwise `use` gets kUnavailable on the executor, since other endorsers would read other
-  // versions. Then `done` runs.
+  // Awaits current_height(), and gives `use` a frozen state on a worker. If that wait fails, `use` gets its error on
+  // the executor. Then `done` runs.
   using UseState = std::move_only_function<void(base::Result<std::shared_ptr<const JudgedState>>)>;
   virtual base::Handle OpenState(UseState use, base::Task done);
 
-  // Returns the height at which the world state is up to date as of now; nothing if validation is far behind, has
-  // stopped or is in dispute.
+  // Returns the height that a request should wait for now, or nothing if the channel refuses requests.
   std::optional<std::uint64_t> current_height() const {
     if (is_disputed()) return std::nullopt;
     return current_height_ ? current_height_() : height();
   }
   // Returns the error with which a request fails if there is no such height.
   base::Error NotCurrent() const;
-  // Waits until the blocks below `wanted`, a result of current_height, are validated. Returns nothing if they are
-  // already, and `done` does not run then. Otherwise it runs once, in a later event, with kUnavailable if they are not
-  // validated within kMaxWait. Destroying the handle suppresses it; the handle may outlive this object.
+  // Waits until the blocks below `wanted` are validated. Returns nothing if they are already, and `done` does not run
+  // then. Otherwise it runs once, in a later event, with kUnavailable if they are not validated within kMaxWait.
+  // Destroying the handle suppresses it; the handle may outlive this object.
   using Reached = std::move_only_function<void(base::Result<void>)>;
+  std::optional<base::Handle> RequireHeight(std::uint64_t wanted, Reached done);
+  // Waits likewise for a result of current_height, but succeeds after kCommitWait if answers_while_behind().
   std::optional<base::Handle> AwaitHeight(std::optional<std::uint64_t> wanted, Reached done);
 
  protected:
@@ -128,6 +135,7 @@ class JudgedChannel : public ChannelBlocks {
   static base::Result<base::Bytes> StateIsNotOpen();
   base::Handle ReadOne(std::move_only_function<base::Result<base::Bytes>(const JudgedState&)> read,
                        BlockDone done) const;
+  std::optional<base::Handle> WaitFor(std::optional<std::uint64_t> wanted, bool is_required, Reached done);
   base::Handle Freeze(UseState use, base::Task done) const;
 
   base::Executor* executor_ = nullptr;
@@ -136,6 +144,7 @@ class JudgedChannel : public ChannelBlocks {
   GetCurrentHeight current_height_;
   Tip tip_;
   base::Observers<> observers_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::follower

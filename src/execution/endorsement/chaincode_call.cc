@@ -79,6 +79,12 @@ void ChaincodeCall::CheckAccess() {
   const auto allowed =
       endorsement::CheckAccess(*scope_->config, "peer/ChaincodeToChaincode", "Writers", scope_->signers);
   if (!allowed) return respond_(std::unexpected(allowed.error()));
+  // The state is frozen already, so waiting would not bring the newer members of the called chaincode's collections.
+  const Channel* const channel = context_.Find(scope_->config->channel_id());
+  if (channel != nullptr && channel->collections_height(chaincode_) > scope_->simulation->state().height()) {
+    scope_->SetUnavailable(channel->NotCurrent().message);
+    return respond_(std::unexpected(channel->NotCurrent()));
+  }
   invocation_ = std::make_unique<Invocation>(context_, proposal_, scope_, chaincode_, std::move(input_),
                                              [this](Result<Message> message) {
                                                if (message) return respond_(message->SerializeAsString());

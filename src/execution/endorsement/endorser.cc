@@ -47,7 +47,6 @@ void Endorser::SetQueriedChannel(const std::string& name, Channel* channel) {
 }
 
 void Endorser::Leave(const std::string& channel) {
-  context_->overdue_heights.erase(channel);
   context_->creators.Forget(channel);
   context_->chaincodes.Forget(channel);
   context_->values.Forget(channel);

@@ -59,8 +59,7 @@ struct EndorserConfig {
   EnabledSystemChaincodes system_chaincodes{};
   bool answers_history = true;   // whether chaincodes and `_state` may read the history of a key
   std::size_t max_searches = 4;  // jobs of rich queries that run at a time
-  // An evaluation waits at most so long for the validation of stored blocks, and then reads the state before them, as
-  // it would on a Fabric peer. Zero: it waits as an endorsement does.
+  // This has no effect: evaluations read the validated state at once.
   base::Duration evaluation_patience{};
 };
 

@@ -49,7 +49,6 @@ struct EndorserContext {
   mutable Searches searches{config.max_searches};
   mutable Searches collection_scans{1};  // A collection without an index takes long to read, and tens of megabytes.
   mutable std::set<std::string> told_of_index{};  // the chaincodes whose missing index the log has named
-  mutable std::map<std::string, std::uint64_t> overdue_heights{};  // by channel, what an evaluation did not wait for
   std::map<std::string, Channel*> channels{};
   std::map<std::string, Channel*> queried_channels{};
   std::map<std::string, SystemChaincode*> system_chaincodes{};

@@ -90,7 +90,7 @@ void PackageCall::FindReferences() {
     if (!invocable->empty()) invocable_[name] = std::move(*invocable);
     FindReferences();
   };
-  // A channel that catches up is described at its height, as by a Fabric peer.
+  // A stopped or disputed channel is described at its height, so that it does not hide the packages of others.
   if (!channel.current_height() && !channel.is_rebuilding()) {
     pending_ = channel.ReadState(list, listed);
     return;

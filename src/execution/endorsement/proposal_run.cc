@@ -94,7 +94,7 @@ void ProposalRun::Check(const ProposalTarget& target) {
     return std::make_shared<const Proposal>(std::move(*proposal));
   };
   // Only for clients that are known the state is opened before the signature is verified: one job does both.
-  if (known_ != nullptr) return OpenState(target.chaincode, std::move(check));
+  if (known_ != nullptr) return AwaitCollections(target.chaincode, std::move(check));
   pending_ = context_.environment.workers.Run(base::WorkKind::kVerify, std::move(check),
                                               [this](CheckedProposal proposal) { Checked(std::move(proposal)); });
 }
@@ -128,13 +128,23 @@ bool ProposalRun::Accept(CheckedProposal proposal) {
 void ProposalRun::Checked(CheckedProposal proposal) {
   if (!Accept(std::move(proposal))) return;
   if (config_ != nullptr) {
-    return OpenState(proposal_->chaincode, [checked = proposal_]() -> CheckedProposal { return checked; });
+    return AwaitCollections(proposal_->chaincode, [checked = proposal_]() -> CheckedProposal { return checked; });
   }
   if (IsSystemChaincode(proposal_->chaincode)) return Invoke();
   Fail(
       fmt::format("make sure the chaincode {} has been successfully defined on channel  and try again: could not get "
                   "channel config for channel ''",
                   proposal_->chaincode));
+}
+
+// The members of a collection decide which clients may read it, and which peers get its new values.
+void ProposalRun::AwaitCollections(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
+  const std::uint64_t needed = judged_->collections_height(chaincode);
+  if (needed <= judged_->height() || IsSystemChaincode(chaincode)) return OpenState(chaincode, std::move(check));
+  auto reached = [this, chaincode, check = std::move(check)](const Result<void>& outcome) mutable {
+    outcome ? OpenState(chaincode, std::move(check)) : Refuse(StatusCode::kUnavailable, outcome.error().message);
+  };
+  pending_ = judged_->RequireHeight(needed, std::move(reached)).value_or(base::Handle());
 }
 
 void ProposalRun::OpenState(const std::string& chaincode, std::move_only_function<CheckedProposal()> check) {
@@ -154,41 +164,17 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
     found->proposal = check();
     if (found->proposal) LookUpIn(std::move(*state), *found);
   };
-  const bool is_impatient =
-      is_evaluation_ && !IsSystemChaincode(chaincode) && context_.config.evaluation_patience > base::Duration::zero();
-  const auto wanted = is_impatient ? judged_->current_height() : std::nullopt;
-  if (wanted && *wanted > judged_->height()) return OpenStateSoon(*wanted, std::move(use), found);
-  pending_ = judged_->OpenState(std::move(use), [this, found] { LookedUp(std::move(*found)); });
-}
-
-// Other clients' large blocks must not delay a read. This peer has told nobody of the blocks that it leaves out, unless
-// the state is being rebuilt.
-void ProposalRun::OpenStateSoon(std::uint64_t wanted, UseState use, const std::shared_ptr<LookUp>& found) {
-  const auto open = [this, wanted, found, use = std::make_shared<UseState>(std::move(use))] {
-    const auto looked_up = [this, found](auto...) { LookedUp(std::move(*found)); };
-    const bool is_usable = judged_->height() >= wanted || (judged_->is_config_validated() && !judged_->is_rebuilding());
-    if (!is_usable || !judged_->current_height()) {
-      pending_ = judged_->OpenState(std::move(*use), looked_up);
-      return;
-    }
+  // An evaluation waits for no block, so that other clients' large blocks do not delay it.
+  if (is_evaluation_ && !IsSystemChaincode(chaincode) && judged_->answers_while_behind()) {
     pending_ = judged_->ReadState(
-        [use](const follower::JudgedState& state) {
-          (*use)(state.Freeze());
+        [use = std::move(use)](const follower::JudgedState& state) mutable {
+          use(state.Freeze());
           return true;
         },
-        looked_up);
-  };
-  // Blocks that have outlasted the patience of one evaluation would outlast that of the next.
-  if (judged_->height() < context_.overdue_heights[channel_]) return open();
-  base::Handle timer = context_.environment.executor.After(context_.config.evaluation_patience, [this, wanted, open] {
-    context_.overdue_heights[channel_] = wanted;
-    open();
-  });
-  auto growth = judged_->AwaitHeight(wanted, [open](const Result<void>&) { open(); });
-  pending_ = base::Handle([timer = std::move(timer), growth = std::move(growth)]() mutable {
-    timer.Reset();
-    growth.reset();
-  });
+        [this, found](bool) { LookedUp(std::move(*found)); });
+    return;
+  }
+  pending_ = judged_->OpenState(std::move(use), [this, found] { LookedUp(std::move(*found)); });
 }
 
 // What is not simulated neither waits for the newest block nor freezes the state.

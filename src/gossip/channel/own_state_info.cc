@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "channel/withdrawal.h"
 #include "msp/channel_mac.h"
 
 namespace grapevine::channel {
@@ -96,9 +97,12 @@ void OwnStateInfo::Sign(bool publish) {
   signing_ = true;
   const bool urgent = publish && std::exchange(urgent_, false);
   if (publish) dirty_ = !has_audience_();
-  const base::Bytes payload = wire::EncodeMessage(wire::NewMessage(state_, {}, nonce_));
+  if (left()) std::erase_if(properties().chaincodes, IsWithdrawalMark);
+  wire::StateInfo state = state_;
+  state.properties->left_channel = left() || IsWithdrawn(properties());
+  const base::Bytes payload = wire::EncodeMessage(wire::NewMessage(state, {}, nonce_));
   signature_ = crypto_.Sign(
-      payload, [this, state = state_, payload, publish, urgent](const base::Result<base::Bytes>& signature) {
+      payload, [this, state = std::move(state), payload, publish, urgent](const base::Result<base::Bytes>& signature) {
         Signed(state, payload, publish, urgent, signature);
       });
 }

@@ -5,6 +5,7 @@
 #include "channel/block_announcer.h"
 #include "channel/site_relay.h"
 #include "channel/state_info_schedule.h"
+#include "channel/withdrawal.h"
 #include "crypto/hash.h"
 #include "gossip/select_peers.h"
 #include "msp/channel_mac.h"
@@ -164,6 +165,7 @@ void StateInfoExchange::Add(const wire::StateInfo& info, const wire::Envelope& e
                        .properties = info.properties.value_or(wire::Properties()),
                        .timestamp = info.timestamp,
                        .state_info = envelope};
+  if (record.properties.left_channel && IsWithdrawn(record.properties)) record.properties.left_channel = false;
   const ChannelMember* before = cache_.Find(info.pki_id);
   const bool was_member = before != nullptr && !before->properties.left_channel;
   const bool is_member = !record.properties.left_channel;

@@ -12,6 +12,7 @@
 #include "node/judged_chain.h"
 #include "node/lag_watch.h"
 #include "node/leader_watch.h"
+#include "node/serving_rule.h"
 
 namespace grapevine::node {
 
@@ -68,12 +69,14 @@ ChannelPeer::ChannelPeer(base::Environment environment, ChannelPeerParts parts, 
                   .refused =
                       [this](std::uint64_t number) {
                         if (auto* channel = parts_.gossip.FindChannel(setup_.name)) channel->blocks().Discard(number);
-                      }}) {
+                      }}),
+      serving_rule_(std::make_unique<ServingRule>(config_.listing, environment_.executor.Now())) {
   committer_.SetEpoch(setup_.configuration.join.sequence);
   parts_.gossip.JoinChannel(setup_.name, setup_.configuration.join, committer_);
   Advertise();
+  UpdateWithdrawal();
   if (setup_.state != nullptr) {
-    parts_.gossip.UpdateChaincodes(setup_.name, {services::LifecycleOfNode()});
+    AdvertiseChaincodes({services::LifecycleOfNode()});
     follower_ =
         std::make_unique<follower::Follower>(base::WithLogger(environment_, "committer"), setup_.ledger, *setup_.state,
                                              setup_.name, config_.follower, setup_.configuration.config);
@@ -175,8 +178,7 @@ void ChannelPeer::OfferToApplications() {
                                                                .private_data = private_data_.get(),
                                                                .advertise =
                                                                    [this](std::vector<wire::Chaincode> chaincodes) {
-                                                                     parts_.gossip.UpdateChaincodes(
-                                                                         setup_.name, std::move(chaincodes));
+                                                                     AdvertiseChaincodes(std::move(chaincodes));
                                                                    }},
                                      .orderers = [this] { return FindOrderers(); }});
 }
@@ -313,43 +315,12 @@ void ChannelPeer::Committed(std::uint64_t number, const base::Bytes& block, bool
     }
   }
   Advertise();
-  if (follower_) follower_->HeightChanged();
+  if (follower_) follower_->BlockStored(number, block);
   // If validation is on, the private data component is told later, when the block has been validated.
   if (private_data_ && !follower_) private_data_->HeightChanged();
   if (ordered_) ordered_->HeightChanged();
   const auto committed = setup_.committed;  // Call a copy, because the callback may destroy this object.
   if (committed) committed(number);
-}
-
-void ChannelPeer::Advertise() {
-  const std::uint64_t height = setup_.ledger.height();
-  parts_.gossip.UpdateLedgerHeight(setup_.name, height, advertises_judged_ ? follower_->height() : height);
-}
-
-void ChannelPeer::AdvertiseJudged(bool judged) {
-  if (std::exchange(advertises_judged_, judged) != judged) Advertise();
-}
-
-ChannelProgress ChannelPeer::progress() const {
-  ChannelProgress progress{.known = setup_.ledger.height()};
-  if (follower_ == nullptr) {
-    progress.trouble = "this peer only passes blocks on";
-    return progress;
-  }
-  const channel::Channel* channel = parts_.gossip.FindChannel(setup_.name);
-  std::size_t known = 0;
-  std::size_t silent = 0;
-  for (const gossip::Peer& peer : parts_.gossip.Peers()) {
-    if (channel == nullptr || !parts_.gossip.IsInMyOrg(peer)) continue;
-    const auto height = channel->HeightOf(peer.pki_id);
-    ++(height ? known : silent);
-    progress.known = std::max(progress.known, height.value_or(0));
-  }
-  progress.is_compared = (known > 0 && silent == 0) || (deliver_ && deliver_->state().has_all);
-  const follower::FollowerStatus status = follower_->status();
-  progress.judged = status.height;
-  if (status.state == follower::FollowerState::kNotJudged || status.is_trouble()) progress.trouble = status.reason;
-  return progress;
 }
 
 base::Result<void> ChannelPeer::ApplyConfiguration(const base::Bytes& block) {

@@ -27,6 +27,7 @@
 #include "node/listing.h"
 #include "node/ordered_ledger.h"
 #include "node/orderer_services.h"
+#include "node/serving_state.h"
 #include "node/supply_monitor.h"
 #include "privatedata/private_data.h"
 #include "statetransfer/state_responder.h"
@@ -37,6 +38,7 @@ namespace grapevine::node {
 class HandOver;
 class LagWatch;
 class LeaderWatch;
+class ServingRule;
 
 // The parts of a channel configuration that gossip and block delivery need.
 struct AppliedConfiguration {
@@ -90,6 +92,7 @@ struct ChannelPeerConfig {
   follower::FollowerConfig follower{};
   AgreementConfig agreement{};
   SupplyConfig supply{};
+  ListingConfig listing{};  // Node sets this to its own.
 };
 
 // The components that a channel uses. They are borrowed and must outlive it.
@@ -159,12 +162,19 @@ class ChannelPeer {
   void PrivateDataWasRepaired() {
     if (private_data_) private_data_->StoreWasRepaired();
   }
-  // Returns the progress of validation, from which Listing decides whether discovery may list this peer.
+  // Returns the progress of validation.
   ChannelProgress progress() const;
+  // Returns what the channel does for applications, as of the last UpdateServing.
+  const ServingStatus& serving() const { return serving_; }
+  // Finds the serving state anew. `peer_fault` is empty unless the whole peer has a fault.
+  void UpdateServing(const std::string& peer_fault);
+  // Tells other peers whether discovery may list this one in the channel, if that has changed.
+  void UpdateWithdrawal();
+  // Skips the waits of a start, because an earlier node of this process has served the channel.
+  void ResumeServing();
   // Returns whether new blocks reach this peer.
   bool is_supplied() const { return ordered_ ? ordered_->is_supplied() : supply_->is_supplied(); }
-  // Sets whether other peers are told the validated height instead of the stored height. Precondition for true:
-  // follower() is not null.
+  // Sets whether other peers are told the validated height, as by default, or the stored height.
   void AdvertiseJudged(bool judged);
   // Lets another peer be elected, and pulls blocks until then. Returns false unless that has begun with this call.
   bool Resign() { return election_->Resign(); }
@@ -178,6 +188,7 @@ class ChannelPeer {
   void PassOn(std::uint64_t number, const msp::Block& block, ledger::BlockOrigin origin);
   void Committed(std::uint64_t number, const base::Bytes& block, bool is_config);
   void Advertise();
+  void AdvertiseChaincodes(std::vector<wire::Chaincode> chaincodes);
   base::Result<void> ApplyConfiguration(const base::Bytes& block);
   // Starts pulling blocks from an orderer. `term` is empty if this peer is not the leader and pulls only for itself.
   void StartDelivery(std::optional<election::Term> term);
@@ -197,7 +208,12 @@ class ChannelPeer {
   BlockCommitter committer_;
   std::unique_ptr<follower::Follower> follower_;  // null if validation is off
   base::Handle growth_;
-  bool advertises_judged_ = false;
+  bool advertises_judged_ = true;
+  std::unique_ptr<ServingRule> serving_rule_;
+  ServingStatus serving_;
+  base::Handle serving_gauge_;               // sets the gauge of the present state back to 0
+  std::vector<wire::Chaincode> chaincodes_;  // those that are advertised
+  bool is_withdrawn_ = false;
   std::unique_ptr<AgreementCheck> agreement_;               // null if validation is off
   std::unique_ptr<privatedata::PrivateData> private_data_;  // null without a store for private data
   std::unique_ptr<HeldPrivateBlocks> private_blocks_;       // null without private data or validation

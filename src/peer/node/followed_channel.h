@@ -1,12 +1,15 @@
 // Keeps a judged channel where its follower stands.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "follower/follower.h"
 #include "follower/judged_channel.h"
+#include "node/serving_state.h"
 #include "privatedata/committed_values.h"
 #include "services/judged_state.h"
 
@@ -50,6 +53,12 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
     return validated != nullptr && (stored == nullptr || validated->sequence() >= stored->sequence());
   }
   bool is_rebuilding() const override { return follower_.is_rebuilding(); }
+  bool answers_while_behind() const override {
+    return !FindRefusingState(follower_) && !is_rebuilt() && follower_.height() >= follower_.ordered_height();
+  }
+  std::uint64_t collections_height(const std::string& chaincode) const override {
+    return follower_.collections_height(chaincode);
+  }
   std::uint64_t first_disputed() const override { return follower_.first_disputed(); }
   // The block stays known while the state is not open.
   std::optional<follower::SnapshotBlock> snapshot_block() const override {
@@ -67,10 +76,13 @@ class FollowedChannel : public follower::JudgedChannel, public services::Channel
  private:
   bool is_rebuilt() const { return follower_.height() < JudgedChannel::height(); }
   std::optional<std::uint64_t> CurrentHeight() const {
-    const std::uint64_t known = follower_.known_height();
-    const bool is_near = follower_.height() >= known || follower_.status().state == follower::FollowerState::kCurrent ||
-                         follower_.fell_behind_within(kMaxWait);
-    return is_near && !is_rebuilt() ? std::optional(known) : std::nullopt;
+    const std::optional<ServingState> refusal = FindRefusingState(follower_);
+    // Calls wait for a recovery that has only a few blocks left, as after a restart.
+    const bool ends_soon =
+        refusal == ServingState::kRecovering && follower_.work_state() == follower::FollowerState::kCurrent;
+    if ((refusal && !ends_soon) || is_rebuilt()) return std::nullopt;
+    if (follower_.fell_behind_within(kCommitWait)) return follower_.known_height();
+    return std::max(follower_.shown_height(), follower_.ordered_height());
   }
 
   follower::Follower& follower_;

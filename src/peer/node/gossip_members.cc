@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "channel/withdrawal.h"
 #include "wire/message.h"
 
 namespace grapevine::node {
@@ -13,6 +14,11 @@ services::Member WithStateInfo(services::Member member, const wire::Properties& 
   member.height = properties.ledger_height;
   member.chaincodes = properties.chaincodes;
   member.state_info = state_info.encoded();
+  // Discovery omits a withdrawn peer, and the gateways of other peers ask it only as a last resort.
+  if (channel::IsWithdrawn(properties)) {
+    member.external_endpoint.clear();
+    if (!member.is_self) member.chaincodes = {services::LifecycleOfNode()};
+  }
   return member;
 }
 

@@ -1,9 +1,7 @@
-// Decides whether Fabric's discovery service may list this peer to applications. Discovery lists every peer that
-// publishes an external endpoint, so the peer publishes its endpoint only while it should be listed.
+// The settings that decide when discovery lists this peer in a channel (see serving_state.h).
 //
-// Applications expect a listed peer to report which transactions are valid, up to the height that it advertises. At
-// each submit, the fabric-network SDK waits for that from every listed peer of its organisation, and fails if one
-// refuses. A peer is therefore listed only while validation is up to date in all its channels.
+// Applications expect a listed peer to report which transactions are valid. At each submit, the fabric-network SDK
+// waits for that from every listed peer of its organisation. A peer is therefore listed only once it has caught up.
 #pragma once
 
 #include <cstdint>
@@ -16,15 +14,15 @@
 namespace grapevine::node {
 
 struct ListingConfig {
-  std::string endpoint{};  // the external endpoint that is published while the peer is listed
-  bool always = false;     // lists the peer even while validation is behind
+  std::string endpoint{};  // the external endpoint that is published once a channel is listed
+  bool always = false;     // lists the peer in every state
   base::Duration interval = std::chrono::seconds(1);  // the time between checks
   // A channel must be up to date for this long before the peer is listed. By then the peer knows whether others are
   // ahead of it.
   base::Duration settling = std::chrono::seconds(10);
   // The shorter settling time, used once the heights of the organisation's other peers are known.
   base::Duration settling_compared = std::chrono::seconds(2);
-  // A listed peer is withdrawn if validation has failed, or has not advanced despite waiting blocks, for this long.
+  // A listed peer is withdrawn if its height stands still for this long, behind a peer of its organisation.
   base::Duration stuck_after = std::chrono::seconds(30);
   std::uint64_t near_blocks = 20;  // A channel at most this far behind counts as up to date.
 };
@@ -39,7 +37,7 @@ struct ChannelProgress {
   bool is_compared = false;
 };
 
-// A state machine without timers, I/O or errors. Node owns it, and calls Look on its executor once per interval.
+// A rule for all channels together, which only released programs use. It is implemented in src/compat.
 class Listing {
  public:
   explicit Listing(const ListingConfig& config) : config_(config) {}

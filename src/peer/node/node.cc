@@ -1,5 +1,8 @@
 #include "node/node.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
 namespace grapevine::node {
@@ -7,6 +10,7 @@ namespace grapevine::node {
 namespace {
 
 NodeConfig WithListing(NodeConfig config) {
+  config.channel.listing = config.listing;
   if (config.listing.endpoint.empty()) return config;
   config.gossip.membership.external_endpoint = config.listing.endpoint;
   config.gossip.membership.hidden = !config.listing.always;
@@ -25,10 +29,8 @@ Node::Node(base::Environment environment, NodeParts parts, base::Bytes identity,
       arrival_survey_(environment_,
                       {.gossip = gossip_, .transport = parts_.transport, .crypto = parts_.crypto, .log = arrivals_},
                       identity_),
-      listing_(config_.listing),
       listed_(environment_.metrics.GetGauge("grapevine_listed",
-                                            "1 while the external endpoint is published, so that discovery lists the "
-                                            "peer, else 0")) {
+                                            "1 while discovery lists the peer in any channel, else 0")) {
   config_.channel.state_limits.small_gap_blocks = config_.gossip.channel.block_window;
   stray_pushes_ = privatedata::RefuseStrayPushes(environment_.metrics, gossip_);
 }
@@ -42,27 +44,47 @@ void Node::Start() {
   }
   if (parts_.services != nullptr) parts_.services->ShowPeers(members_);
   listed_.Set(gossip_.Self().has_external_endpoint() ? 1 : 0);
-  if (!config_.listing.endpoint.empty()) UpdateListing();
+  UpdateServing();
 }
 
-void Node::UpdateListing() {
-  std::map<std::string, ChannelProgress> progress;
-  for (const auto& [name, channel] : channels_) progress[name] = channel->progress();
-  const bool is_current = listing_.Look(environment_.executor.Now(), progress);
-  for (const auto& [name, channel] : channels_) channel->AdvertiseJudged(is_current);
-  const bool is_listed = is_current || config_.listing.always;
-  listing_obstacle_ = is_listed ? std::string() : listing_.obstacle();
-  if (is_listed != gossip_.Self().has_external_endpoint()) {
-    gossip_.membership().UpdateExternalEndpoint(is_listed ? config_.listing.endpoint : std::string());
-    listed_.Set(is_listed ? 1 : 0);
-    if (is_listed) {
-      environment_.log.Info("{} is published: discovery lists this peer", config_.listing.endpoint);
-    } else {
-      environment_.log.Warn("{} is withdrawn, discovery lists this peer no more: {}", config_.listing.endpoint,
-                            listing_obstacle_);
-    }
+void Node::UpdatePeriodically(base::Duration delay) {
+  next_update_ = environment_.executor.After(delay, [this] {
+    UpdateServing();
+    UpdatePeriodically(config_.listing.interval);
+  });
+}
+
+void Node::UpdateServing() {
+  const std::string fault = FindPeerFault();
+  for (const auto& [name, channel] : channels_) channel->UpdateServing(fault);
+  if (!config_.listing.endpoint.empty() && !config_.listing.always) UpdateListing();
+}
+
+// All channels share the disk, and a quiet one would notice its failure only with its next block. A disk that is merely
+// slow is no fault, because load causes that on all peers.
+std::string Node::FindPeerFault() const {
+  for (const auto& [name, channel] : channels_) {
+    const base::Result<void>& health = channel->ledger().health();
+    if (!health && health.error().code != base::ErrorCode::kTimeout) return health.error().message;
   }
-  next_look_ = environment_.executor.After(config_.listing.interval, [this] { UpdateListing(); });
+  return host_fault_;
+}
+
+// The endpoint is published with the first listed channel, and then stays. Without it the peer would lose the other
+// organisations, which it needs for private data and to compare its world state.
+void Node::UpdateListing() {
+  const bool has_listed =
+      std::ranges::any_of(channels_, [](const auto& entry) { return IsListed(entry.second->serving().state); });
+  if (has_listed && !gossip_.Self().has_external_endpoint()) {
+    gossip_.membership().UpdateExternalEndpoint(config_.listing.endpoint);
+    environment_.log.Info("{} is published: discovery lists this peer", config_.listing.endpoint);
+  }
+  for (const auto& [name, channel] : channels_) channel->UpdateWithdrawal();
+  listed_.Set(has_listed ? 1 : 0);
+  listing_obstacle_ = channels_.empty() ? "no channel is joined" : "";
+  if (has_listed || channels_.empty()) return;
+  const auto& [name, channel] = *channels_.begin();
+  listing_obstacle_ = fmt::format("channel {}: {}", name, channel->serving().reason);
 }
 
 base::Result<void> Node::JoinChannel(ChannelSetup setup) {
@@ -85,9 +107,8 @@ base::Result<void> Node::JoinChannel(ChannelSetup setup) {
                                                         std::move(setup), config_.channel));
   // Check soon, because the time for which a channel is up to date counts from its first check. The short delay lets
   // channels that are joined together share one check.
-  if (!config_.listing.endpoint.empty()) {
-    next_look_ = environment_.executor.After(config_.listing.interval / 10, [this] { UpdateListing(); });
-  }
+  if (!config_.listing.endpoint.empty() || parts_.services != nullptr)
+    UpdatePeriodically(config_.listing.interval / 10);
   return {};
 }
 

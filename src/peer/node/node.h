@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/environment.h"
@@ -57,8 +58,13 @@ class Node {
   ChannelPeer* FindChannel(const std::string& channel);
   std::vector<std::string> Channels() const;
 
-  // Explains to an operator why the discovery service does not list this peer (see listing.h). It is empty if the peer
-  // is listed, or if the configuration alone decides that.
+  // Updates the serving states of all channels, and what follows from them. The node also does so periodically.
+  void UpdateServing();
+  // Reports a fault of the whole peer that only its host can see, for the next update. An empty text ends it.
+  void SetHostFault(std::string fault) { host_fault_ = std::move(fault); }
+
+  // Explains to an operator why the discovery service lists this peer in no channel. It is empty if the peer is listed,
+  // or if the configuration alone decides that.
   const std::string& listing_obstacle() const { return listing_obstacle_; }
   const wire::PkiId& pki_id() const { return gossip_.Self().pki_id; }
   channel::GossipService& gossip() { return gossip_; }
@@ -66,6 +72,8 @@ class Node {
   ArrivalSurvey& arrival_survey() { return arrival_survey_; }
 
  private:
+  void UpdatePeriodically(base::Duration delay);
+  std::string FindPeerFault() const;
   void UpdateListing();
   void StopChannel(const std::string& channel, const ChannelSetup::OnStopped& stopped, const base::Error& reason);
 
@@ -80,10 +88,10 @@ class Node {
   ArrivalSurvey arrival_survey_;
   std::map<std::string, std::unique_ptr<ChannelPeer>> channels_;
   base::Handle stray_pushes_;
-  Listing listing_;
+  std::string host_fault_;
   std::string listing_obstacle_;
   base::Gauge& listed_;
-  base::Handle next_look_;
+  base::Handle next_update_;
 };
 
 }  // namespace grapevine::node

@@ -24,9 +24,6 @@ constexpr base::Duration kLeavingTime = std::chrono::milliseconds(200);
 // A peer that is up to date has discovered the other organisations this long after its start.
 constexpr base::Duration kWarmUp = std::chrono::seconds(20);
 
-// Ordinary blocks are validated within this time after they are stored, so evaluations wait for them.
-constexpr base::Duration kEvaluationPatience = std::chrono::milliseconds(20);
-
 // Converts a configured limit, in which 0 means unlimited.
 std::size_t CallLimit(std::uint64_t limit) { return limit == 0 ? std::numeric_limits<std::size_t>::max() : limit; }
 
@@ -48,7 +45,7 @@ PeerAssembly::PeerAssembly(base::Environment environment, AssemblyHost host)
       endorse_gate_(environment_.executor, host_.server, {"/gateway.Gateway/Endorse"}),
       gate_(environment_.executor, endorse_gate_, GatedMethods()) {
   if (host_.wrap_server) application_server_ = host_.wrap_server(gate_);
-  if (host_.condition) readiness_ = std::make_unique<PeerReadiness>(environment_, *this, host_.server);
+  if (host_.condition) readiness_ = std::make_unique<PeerReadiness>(environment_, *this, host_.server, host_.control);
   host_.control.ExpectMethods([this] {
     return node_ == nullptr || !host_condition().opening.empty() || (services_ && services_->is_starting());
   });
@@ -99,7 +96,6 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
                     .snapshots = given.snapshots,
                     .opens_ledgers = [this] { return !host_condition().opening.empty(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_.processors);
-  more.chaincode_support.endorsing.evaluation_patience = kEvaluationPatience;
   const MemoryBudget memory(configuration);
   more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
   delivery::DeliverServiceConfig events{

@@ -6,10 +6,8 @@
 #include <chrono>
 #include <map>
 #include <set>
-#include <string_view>
 #include <utility>
 
-#include "follower/judged_channel.h"
 #include "node/peer_assembly.h"
 
 namespace grapevine::node {
@@ -18,61 +16,43 @@ namespace {
 
 constexpr base::Duration kBetweenReadinessChecks = std::chrono::seconds(1);
 
-// Returns why the gateway may not find all endorsers yet. A peer without an external endpoint never does.
-std::string FindUnconnected(PeerAssembly& peer, const std::string& channel) {
-  const msp::ChannelConfigPtr config = peer.node()->FindChannel(channel)->follower()->config();
-  if (peer.configuration().gossip.external_endpoint.empty() || config == nullptr) return {};
-  if (!peer.node()->gossip().Self().has_external_endpoint()) return "discovery does not list this peer yet";
-  std::set<std::string> missing;
-  for (const auto& [organization, unused] : config->application_organizations()) missing.insert(organization);
-  missing.erase(peer.configuration().organization);
-  for (const auto& member : peer.node()->gossip().PeersOfChannel(channel)) missing.erase(member.peer.organization);
-  return missing.empty() ? std::string() : fmt::format("no peer of {} is known yet", fmt::join(missing, ", "));
+// Returns whether a channel leaves this state by itself.
+bool IsOnItsWay(ServingState state) {
+  return state == ServingState::kRecovering || state == ServingState::kCatchingUp || state == ServingState::kConnecting;
 }
 
-// An outage of the orderers is none of these reasons: the channel still answers queries.
-ChannelReadiness FindChannelReadiness(PeerAssembly& peer, const std::string& name, ChannelPeer& channel) {
-  const ChannelProgress progress = channel.progress();
-  const ChannelStatus status = channel.status();
-  if (!progress.trouble.empty()) return {.broken = progress.trouble};
-  if (status.trouble) return {.broken = "it stores no blocks: " + status.trouble->message};
-  if (!status.obstacle.empty()) return {.broken = "it gets no blocks: " + status.obstacle};
-  const bool is_current = status.judgement && status.judgement->state == follower::FollowerState::kCurrent;
-  if (!is_current || progress.known > progress.judged + ListingConfig().near_blocks) {
-    if (is_current && !status.supply.trouble.empty()) return {.broken = "it " + status.supply.trouble};
-    return {.behind = fmt::format("{} of {} blocks are validated", progress.judged, progress.known),
-            .is_in_burst = channel.follower()->fell_behind_within(follower::JudgedChannel::kMaxWait)};
-  }
-  if (peer.chaincodes() != nullptr && peer.chaincodes()->Find(name) == nullptr) {
-    return {.behind = "its chaincodes are not known yet"};
-  }
-  return {.is_compared = progress.is_compared, .unconnected = FindUnconnected(peer, name)};
-}
-
-std::map<std::string, ChannelReadiness> FindChannelsReadiness(PeerAssembly& peer, const HostCondition& host) {
-  std::map<std::string, ChannelReadiness> channels;
-  for (const auto& [name, reason] : host.stopped) channels[name] = {.broken = reason};
-  for (const std::string& name : host.opening) channels[name] = {.behind = "its ledger is being opened"};
-  for (const std::string& name : peer.node()->Channels()) {
-    channels[name] = FindChannelReadiness(peer, name, *peer.node()->FindChannel(name));
-  }
+std::map<std::string, ServingStatus> FindServingStates(Node& node, const HostCondition& host) {
+  node.SetHostFault(host.faults.empty() ? std::string() : host.faults.front().reason);
+  node.UpdateServing();
+  std::map<std::string, ServingStatus> channels;
+  for (const auto& [name, reason] : host.stopped) channels[name] = {ServingState::kStopped, reason};
+  for (const std::string& name : host.opening)
+    channels[name] = {ServingState::kRecovering, "its ledger is being opened"};
+  for (const std::string& name : node.Channels()) channels[name] = node.FindChannel(name)->serving();
   return channels;
 }
 
 }  // namespace
 
-PeerReadiness::PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server)
+PeerReadiness::PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server,
+                             base::ServerControl& control)
     : environment_(std::move(environment)),
       peer_(peer),
+      control_(control),
       gauge_(environment_.metrics.GetGauge("grapevine_ready", "1 while the peer can serve applications, else 0")),
       health_(server, [this] { return FindPublicReason(); }),
       next_check_(environment_.executor.After(kBetweenReadinessChecks, [this] { CheckPeriodically(); })) {
   gauge_.Set(0);
 }
 
-// The rule measures its waits from these checks, so its result does not depend on how often others ask.
+// A load balancer routes only new connections, and gRPC's clients keep theirs for ever. A drain has its own schedule.
 void PeerReadiness::CheckPeriodically() {
-  Check();
+  const bool keeps_clients = Check().empty() || !was_ready_ || peer_.is_draining() || peer_.node() == nullptr;
+  const base::SteadyTime now = environment_.executor.Now();
+  if (keeps_clients || now >= next_redirect_) {
+    next_redirect_ = now + kRedirectInterval;
+    if (!keeps_clients) control_.RedirectClients();
+  }
   next_check_ = environment_.executor.After(kBetweenReadinessChecks, [this] { CheckPeriodically(); });
 }
 
@@ -82,6 +62,7 @@ std::vector<FailedCheck> PeerReadiness::Check() {
   gauge_.Set(is_ready_ ? 1 : 0);
   health_.SetServing(is_ready_);
   if (is_ready_) {
+    was_ready_ = true;
     environment_.log.Info("ready for applications");
   } else {
     environment_.log.Info("not ready for applications: {}", reasons.front().reason);
@@ -92,11 +73,26 @@ std::vector<FailedCheck> PeerReadiness::Check() {
 std::vector<FailedCheck> PeerReadiness::FindReasons() {
   if (peer_.is_draining()) return {{.component = "drain", .reason = "the peer is stopping"}};
   if (peer_.node() == nullptr) return {{.component = "gossip", .reason = "the peer is not running"}};
-  const HostCondition host = peer_.host_condition();
-  std::vector<FailedCheck> reasons = host.faults;
-  for (FailedCheck& reason : rule_.Look(environment_.executor.Now(), FindChannelsReadiness(peer_, host))) {
-    reasons.push_back(std::move(reason));
+  for (const std::string& name : served_) {
+    if (ChannelPeer* const channel = peer_.node()->FindChannel(name)) channel->ResumeServing();
   }
+  const HostCondition host = peer_.host_condition();
+  const std::map<std::string, ServingStatus> channels = FindServingStates(*peer_.node(), host);
+  std::erase_if(served_, [&](const std::string& name) { return !channels.contains(name); });
+  if (!host.faults.empty()) return host.faults;
+  if (channels.empty()) return {{.component = "channel", .reason = "no channel is joined"}};
+  std::vector<FailedCheck> reasons;
+  bool is_starting = false;
+  for (const auto& [name, channel] : channels) {
+    if (channel.state == ServingState::kServing) {
+      served_.insert(name);
+      continue;
+    }
+    is_starting = is_starting || (!was_ready_ && IsOnItsWay(channel.state));
+    reasons.push_back({.component = IsOnItsWay(channel.state) ? "catchup" : "channel",
+                       .reason = fmt::format("channel {}: {}", name, channel.reason)});
+  }
+  if (reasons.size() < channels.size() && !is_starting) reasons.clear();
   return reasons;
 }
 

@@ -1,26 +1,34 @@
 // Keeps track of whether a peer can serve applications, for /readyz, `node status` and gRPC's health service.
 #pragma once
 
+#include <chrono>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/environment.h"
+#include "base/server_control.h"
+#include "node/failed_check.h"
 #include "node/health_service.h"
-#include "node/readiness.h"
 
 namespace grapevine::node {
 
 class PeerAssembly;
 
-// One executor, the peer's.
+// A peer first becomes ready when all its channels serve, except those with a fault, so that a rolling update waits for
+// them. It then stays ready while any channel serves, because all peers often join a channel at the same time. Use it
+// only on the peer's executor.
 class PeerReadiness {
  public:
-  // `peer` and `server` must outlive it.
-  PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server);
+  // A peer that is no longer ready sends GOAWAY this often, because a load balancer may notice only later.
+  static constexpr base::Duration kRedirectInterval = std::chrono::seconds(5);
+
+  // `peer`, `server` and `control` must outlive it.
+  PeerReadiness(base::Environment environment, PeerAssembly& peer, base::Server& server, base::ServerControl& control);
   PeerReadiness(const PeerReadiness&) = delete;
   PeerReadiness& operator=(const PeerReadiness&) = delete;
 
-  // Looks at the peer now, and returns why it is not ready; the list is empty if it is.
+  // Updates the serving states, and returns why the peer is not ready; the list is empty if it is.
   std::vector<FailedCheck> Check();
 
  private:
@@ -30,7 +38,10 @@ class PeerReadiness {
 
   base::Environment environment_;
   PeerAssembly& peer_;
-  ReadinessRule rule_;
+  base::ServerControl& control_;
+  std::set<std::string> served_;  // the joined channels that have served, also with an earlier node
+  base::SteadyTime next_redirect_{};
+  bool was_ready_ = false;
   bool is_ready_ = false;
   base::Gauge& gauge_;
   HealthService health_;

@@ -125,6 +125,9 @@ void PrintChannel(const json& channel, std::ostream& out) {
   if (channel.contains("trouble")) fmt::print(out, ", stores nothing: {}", channel.value("trouble", ""));
   fmt::print(out, "\n");
   PrintSupply(channel.value("supply", json::object()), channel.value("height", std::uint64_t{0}), out);
+  if (const json serving = channel.value("serving", json::object()); !serving.value("reason", "").empty()) {
+    fmt::print(out, "    state {}: {}\n", serving.value("state", ""), Printable(serving.value("reason", "")));
+  }
   if (channel.contains("rollback")) fmt::print(out, "    {}\n", Printable(channel.value("rollback", "")));
   for (const json& warning : channel.value("warnings", json::array())) {
     fmt::print(out, "    {}\n", Printable(warning.get<std::string>()));

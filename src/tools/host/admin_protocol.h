@@ -24,6 +24,7 @@ inline constexpr const char* kAdminStatus = "/grapevine.Admin/Status";
 inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 // {"channel"} -> {"channel", "height", "currentBlockHash", "previousBlockHash" (base64, as Fabric has them), "leader",
 //                 "leaderPkiId", "delivery", "stateTransfer", "trouble",
+//                 "serving": {"state": the name of a node::ServingState, "reason"},
 //                 "obstacle": why no block can come, and what would help; absent if one can,
 //                 "supply": {"knownHeight", "source", "bytesPerSecond", "trouble": only while it does not advance},
 //                 "peers": how many others of the channel it sees, "warnings": [why they refuse it or differ from it],

@@ -159,6 +159,7 @@ json DescribeChannel(runtime::Peer& peer, const std::string& name) {
   node::ChannelPeer* channel = peer.node() != nullptr ? peer.node()->FindChannel(name) : nullptr;
   if (channel == nullptr) return info;
   const auto status = channel->status();
+  info["serving"] = {{"state", node::NameOf(channel->serving().state)}, {"reason", channel->serving().reason}};
   info["leader"] = status.leader;
   info["leaderPkiId"] = HexOrEmpty(status.leader_pki_id);
   if (status.deliver) info["delivery"] = DescribeDelivery(*status.deliver);

@@ -40,21 +40,21 @@ class EndorsedChannelTest : public ::testing::Test {
 TEST_F(EndorsedChannelTest, TheStateHasEveryBlockThatWasThere) {
   StoreLast();
   const base::Handle opening = Open();
-  world_.scheduler.RunFor(std::chrono::seconds(1));
+  world_.scheduler.RunFor(std::chrono::milliseconds(500));
   EXPECT_EQ(outcome_, "");
   channel_.follower().HeightChanged();
   world_.scheduler.RunFor(std::chrono::seconds(1));
   EXPECT_EQ(outcome_, std::to_string(last_ + 1));
 }
 
-TEST_F(EndorsedChannelTest, NobodyWaitsForEver) {
+TEST_F(EndorsedChannelTest, AfterAShortWaitTheValidatedStateIsRead) {
   StoreLast();
   const base::Handle opening = Open();
-  world_.scheduler.RunFor(std::chrono::seconds(6));
-  EXPECT_EQ(outcome_, "the world state is not up to date: ask another peer");
+  world_.scheduler.RunFor(2 * follower::JudgedChannel::kCommitWait);
+  EXPECT_EQ(outcome_, std::to_string(last_));
   channel_.follower().HeightChanged();  // too late
   world_.scheduler.RunFor(std::chrono::seconds(1));
-  EXPECT_EQ(outcome_, "the world state is not up to date: ask another peer");
+  EXPECT_EQ(outcome_, std::to_string(last_));
 }
 
 TEST_F(EndorsedChannelTest, WhoGivesUpIsForgotten) {

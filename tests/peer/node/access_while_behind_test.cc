@@ -16,7 +16,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
   struct Service {
     std::string name;
     std::string resource;  // The name of its ACL is empty if it has none.
-    bool needs_state;      // It cannot answer from a state that is behind.
+    bool needs_state;      // It cannot answer from a state that is being rebuilt.
     std::function<Outcome()> call;
   };
 
@@ -176,7 +176,7 @@ class AccessWhileBehind : public ::testing::TestWithParam<AccessChange>, public 
       EXPECT_THAT(outcomes[i](), expected(services[i])) << services[i].name;
     }
   }
-  void ExpectWhileBehind() {
+  void ExpectDuringRebuild() {
     ExpectOfAll([&](const Service& service) -> ::testing::Matcher<std::string> {
       if (IsAdmittedAfterwards(service)) return service.needs_state ? "unavailable" : "served";
       // An ACL is checked in the same job that reads the state.
@@ -199,7 +199,7 @@ TEST_P(AccessWhileBehind, TheNewestStoredConfigurationDecides) {
   StoreChange();
   {
     SCOPED_TRACE("the configuration block is stored, and not validated");
-    ExpectWhileBehind();
+    ExpectOfAll([&](const Service& service) { return IsAdmittedAfterwards(service) ? "served" : "refused"; });
   }
   ReleaseValidation();
   RunFor(1s);
@@ -207,7 +207,7 @@ TEST_P(AccessWhileBehind, TheNewestStoredConfigurationDecides) {
   SCOPED_TRACE("the world state is rebuilt");
   Rejoin(before);
   RunFor(1s);
-  ExpectWhileBehind();
+  ExpectDuringRebuild();
 }
 
 TEST_P(AccessWhileBehind, AClientIsCheckedAgainAfterAWait) {
@@ -219,9 +219,10 @@ TEST_P(AccessWhileBehind, AClientIsCheckedAgainAfterAWait) {
   HoldValidation();
   transaction_ = Store(blocks.Invoke({Emitting()}))[0];
   block_ = height() - 1;
-  const std::vector<Service> services = WaitingServices();
+  std::vector<Service> services = WaitingServices();
+  std::erase_if(services, [](const Service& service) { return service.name == "Evaluate"; });  // It does not wait.
   const std::vector<Outcome> outcomes = CallAll(services);
-  RunFor(1s);
+  RunFor(500ms);
   for (std::size_t i = 0; i < services.size(); ++i) EXPECT_EQ(outcomes[i](), "silent") << services[i].name;
   StoreChange();
   ReleaseValidation();
@@ -261,90 +262,85 @@ TEST_F(AnswersInDispute, NothingThatDependsOnTheDifferingBlockIsAnswered) {
   expect_of_waiting([](const Service&) { return "served"; });
 }
 
-// The world state says who must endorse, and which organisations may see transient data.
-TEST(AnswersWhileBehind, TheGatewayChoosesNoEndorsersAndPackagesDoNotLookUnused) {
-  ServingNode node;
-  const auto endorse = [&] {
-    const std::string proposal = node.Proposal(testing::kChaincode, {"get"}, node.own.users[1]);
-    const auto call =
-        node.Stream("/gateway.Gateway/Endorse", wire::FieldWriter().Bytes(2, kChannel).Bytes(3, proposal).Take());
-    node.RunFor(10s);
-    return call().status.value();
+class AnswersWhileBehind : public AnswersInDispute {
+ protected:
+  void FallFarBehind() {
+    HoldValidation();
+    for (std::uint64_t i = 0; i <= follower::FollowerConfig().near_blocks; ++i) Store(blocks.Next({.value_bytes = 1}));
+    RunFor(1min);
+  }
+  std::string OutcomeAfter(base::Duration time, const Service& service) {
+    const Outcome outcome = service.call();
+    RunFor(time);
+    return outcome();
+  }
+};
+
+TEST_F(AnswersWhileBehind, EveryServiceAnswersAtOnceAtTheValidatedHeight) {
+  const std::uint64_t validated = height();
+  FallFarBehind();
+  for (const Service& service : WaitingServices()) EXPECT_EQ(OutcomeAfter(100ms, service), "served") << service.name;
+  channel().follower()->Rebuild("a test wants it");
+  ASSERT_TRUE(RunUntil([&] { return channel().follower()->height() == validated; }));
+  RunFor(1s);
+  EXPECT_EQ(OutcomeAfter(100ms, CallingGateway("Evaluate")), "served") << "no greater height was shown";
+}
+
+TEST_F(AnswersWhileBehind, OnlyEndorsementsWaitForABlockThatIsBeingCommitted) {
+  HoldValidation();
+  Store(blocks.Invoke({PublicWrite()}));
+  const Outcome endorsement = CallingGateway("Endorse").call();
+  EXPECT_EQ(OutcomeAfter(100ms, CallingGateway("Evaluate")), "served");
+  EXPECT_EQ(endorsement(), "silent");
+  ReleaseValidation();
+  RunFor(100ms);
+  EXPECT_EQ(endorsement(), "served");
+}
+
+TEST_F(AnswersWhileBehind, TheMembersOfCollectionsNeverComeFromAnOutdatedState) {
+  const Service members = Discovering("members", true, [](discovery::Query& query) {
+    auto& call = *query.mutable_cc_query()->add_interests()->add_chaincodes();
+    call.set_name(testing::kChaincode);
+    call.add_collection_names(testing::kCollection);
+  });
+  const auto define = [&](const std::string& chaincode) {
+    Store(blocks.Invoke(
+        {testnet::CommitDefinition(chaincode, {"Org1MSP"}, testing::ConfigsFor({"Org1MSP"}, testing::kCollection))}));
   };
+  FallFarBehind();
+  EXPECT_EQ(OutcomeAfter(100ms, members), "served");
+  define("another");
+  EXPECT_EQ(OutcomeAfter(100ms, CallingGateway("Evaluate")), "served");
+  define(testing::kChaincode);
+  for (const Service& service : {members, CallingGateway("Evaluate"), CallingGateway("Endorse")}) {
+    EXPECT_EQ(OutcomeAfter(6s, service), "unavailable") << service.name;
+  }
+  const Outcome waiting = CallingGateway("Evaluate").call();
+  RunFor(2s);
+  ReleaseValidation();
+  RunFor(1s);
+  EXPECT_EQ(waiting(), "served");
+}
+
+TEST_F(AnswersWhileBehind, DuringARebuildNoEndorsersAreChosenAndNoPackageLooksUnused) {
   const auto list_packages = [&] {
-    const auto call = node.Propose("_lifecycle", {"QueryInstalledChaincodes", ""}, node.own.admin(), "");
-    node.RunFor(10s);
+    const auto call = Propose("_lifecycle", {"QueryInstalledChaincodes", ""}, own.admin(), "");
+    RunFor(10s);
     protos::ProposalResponse response;
     EXPECT_TRUE(response.ParseFromString(call().messages.at(0)));
     return response.response().message();
   };
-  node.HoldValidation();
-  for (std::uint64_t i = 0; i <= follower::FollowerConfig().near_blocks; ++i) {
-    node.Store(node.blocks.Next({.value_bytes = 1}));
-  }
-  node.RunFor(follower::JudgedChannel::kMaxWait);
-  const base::Status status = endorse();
-  EXPECT_EQ(status.code, base::StatusCode::kUnavailable);
-  EXPECT_THAT(status.message, ::testing::HasSubstr("the endorsers are not known"));
+  FallFarBehind();
   EXPECT_EQ(list_packages(), "") << "a channel that catches up is described at its height";
-  node.Rejoin(1);
+  Rejoin(1);
+  const std::string proposal = Proposal(testing::kChaincode, {"get"}, own.users[1]);
+  const auto endorse =
+      Stream("/gateway.Gateway/Endorse", wire::FieldWriter().Bytes(2, kChannel).Bytes(3, proposal).Take());
   EXPECT_THAT(list_packages(), ::testing::HasSubstr("the chaincodes of channel mychannel are not known"));
-  node.ReleaseValidation();
+  EXPECT_EQ(endorse().status.value().code, base::StatusCode::kUnavailable);
+  EXPECT_THAT(endorse().status.value().message, ::testing::HasSubstr("the endorsers are not known"));
+  ReleaseValidation();
   EXPECT_EQ(list_packages(), "");
-}
-
-TEST(AnswersWhileBehind, AnEndorsementOutlastsABurstOfBlocks) {
-  ServingNode node;
-  node.RunFor(5s);
-  node.HoldValidation();
-  for (std::uint64_t i = 0; i <= follower::FollowerConfig().near_blocks; ++i) {
-    node.Store(node.blocks.Next({.value_bytes = 1}));
-  }
-  const auto call = node.Propose(testing::kChaincode, {"get"}, node.own.users[1]);
-  node.RunFor(1s);
-  EXPECT_FALSE(call().status.has_value());
-  node.ReleaseValidation();
-  node.RunFor(1s);
-  EXPECT_EQ(call().messages.size(), 1U);
-}
-
-TEST(EvaluationWhileBehind, WaitsOnlyBrieflyUnlessTheStateIsRebuilt) {
-  ServingNode node(60s, /*evaluation_patience=*/1s);
-  const auto call = [&](const std::string& method) {
-    const std::string proposal = node.Proposal(testing::kChaincode, {"get"}, node.own.users[1]);
-    return node.Stream("/gateway.Gateway/" + method,
-                       wire::FieldWriter().Bytes(2, kChannel).Bytes(3, proposal).Bytes(4, "Org1MSP").Take());
-  };
-  node.RunFor(5s);
-  node.HoldValidation();
-  node.Store(node.blocks.Invoke({ServingNode::PublicWrite()}));
-  const auto evaluation = call("Evaluate");
-  const auto endorsement = call("Endorse");
-  node.RunFor(900ms);
-  EXPECT_FALSE(evaluation().status.has_value());
-  node.RunFor(1s);
-  EXPECT_EQ(evaluation().messages.size(), 1U);
-  EXPECT_FALSE(endorsement().status.has_value());
-  const auto next = call("Evaluate");
-  node.RunFor(100ms);
-  EXPECT_EQ(next().messages.size(), 1U) << "the same block is not waited for again";
-  node.ReleaseValidation();
-  node.RunFor(100ms);
-  EXPECT_EQ(endorsement().messages.size(), 1U);
-
-  node.HoldValidation();
-  node.Store(node.blocks.Next({.value_bytes = 1}));
-  const auto later = call("Evaluate");
-  node.RunFor(100ms);
-  EXPECT_FALSE(later().status.has_value());
-  node.ReleaseValidation();
-  node.RunFor(100ms);
-  EXPECT_EQ(later().messages.size(), 1U) << "it goes on as soon as the block is validated";
-
-  node.Rejoin(node.height() - 1);
-  const auto during_rebuild = call("Evaluate");
-  node.RunFor(10s);
-  EXPECT_THAT(during_rebuild().status.value().details, ::testing::HasSubstr("the world state is not up to date"));
 }
 
 }  // namespace

@@ -36,6 +36,9 @@ class ListedNodeTest : public ::testing::Test {
     std::unique_ptr<base::KeyValueIndex> index;
     std::unique_ptr<ledger::Ledger> ledger;
     follower::testing::SimulatedStateFolder state{disk};
+    std::unique_ptr<base::KeyValueIndex> side_index = disk.OpenIndex("side_index").value();
+    std::unique_ptr<ledger::Ledger> side_ledger =
+        ledger::Ledger::Open(host.environment(), disk, *side_index, {"side_chain", kChannel, {}, {}}).value();
     std::unique_ptr<Node> node;
   };
 
@@ -74,10 +77,31 @@ class ListedNodeTest : public ::testing::Test {
                                            .committed = {},
                                            .state = state}));
   }
-  // What the other organisation knows of the node in the channel; 0: nothing.
-  std::uint64_t HeightSeen() {
-    for (const auto& member : foreign_.node->gossip().PeersOfChannel(kChannel)) {
-      if (member.peer.has_external_endpoint()) return member.properties.ledger_height;
+  // Joins a second channel, which never serves because it is not validated.
+  void JoinSide(Machine& machine) {
+    authority_.SetReaders("side", {"Org1MSP", "Org2MSP"});
+    const base::Handle commit = machine.side_ledger->Commit(golden_.blocks()[0], [](const auto&) {});
+    ASSERT_TRUE(world_.scheduler().RunUntil([&] { return machine.side_ledger->height() == 1; }, 1min));
+    const channel::JoinMessage join{.organizations = {"Org1MSP", "Org2MSP"}, .anchor_peers = {}};
+    ASSERT_TRUE(machine.node->JoinChannel({.name = "side",
+                                           .ledger = *machine.side_ledger,
+                                           .configuration = {.join = join, .orderers = {}},
+                                           .apply = {},
+                                           .committed = {}}));
+  }
+  void StartBoth() {
+    Start(own_, {.endpoint = own_.host.endpoint()}, &own_.state);
+    Start(foreign_, {.endpoint = foreign_.host.endpoint(), .always = true}, nullptr);
+  }
+  // Returns the height at which the other organisation's discovery lists the node, or 0 if it does not. A Fabric peer
+  // goes by the signed state info, and must come to the same result.
+  std::uint64_t HeightSeen(const std::string& name = kChannel) {
+    for (const services::Member& member : GossipMembers(foreign_.node->gossip()).OfChannel(name)) {
+      if (member.is_self) continue;
+      const wire::Envelope info = foreign_.node->gossip().PeersOfChannel(name).at(0).state_info;
+      const bool has_left = wire::DecodeMessage(info.payload())->As<wire::StateInfo>()->properties->left_channel;
+      EXPECT_EQ(member.external_endpoint.empty(), has_left);
+      if (!has_left) return member.height;
     }
     return 0;
   }
@@ -92,21 +116,45 @@ class ListedNodeTest : public ::testing::Test {
   Machine foreign_{*this, "Org2MSP", "foreign"};
 };
 
-TEST_F(ListedNodeTest, OthersSeeItWhileItJudges) {
-  Start(own_, {.endpoint = own_.host.endpoint()}, &own_.state);
-  Start(foreign_, {.endpoint = foreign_.host.endpoint(), .always = true}, nullptr);
+TEST_F(ListedNodeTest, StaysListedAtItsValidatedHeightWhileItIsBehind) {
+  StartBoth();
   EXPECT_FALSE(own_.node->gossip().Self().has_external_endpoint());
   follower::Follower& follower = *own_.node->FindChannel(kChannel)->follower();
   ASSERT_TRUE(world_.scheduler().RunUntil([&] { return follower.height() == 10; }, 1min));
-  // The follower does not hear of them. They are few, so the node is listed, but not for long.
   Store(own_, 12);
   EXPECT_NE(own_.node->listing_obstacle(), "");
   ASSERT_TRUE(Sees(10));
   EXPECT_EQ(own_.node->listing_obstacle(), "");
-  ASSERT_TRUE(Sees(0));
-  EXPECT_THAT(own_.node->listing_obstacle(), HasSubstr("10 of 12 blocks are validated"));
+  EXPECT_FALSE(Sees(0));
   follower.HeightChanged();
   EXPECT_TRUE(Sees(12));
+}
+
+TEST_F(ListedNodeTest, AChannelThatDoesNotServeIsWithdrawnAlone) {
+  StartBoth();
+  JoinSide(foreign_);
+  ASSERT_TRUE(Sees(10));
+  JoinSide(own_);
+  EXPECT_FALSE(world_.scheduler().RunUntil([&] { return HeightSeen() != 10 || HeightSeen("side") != 0; }, 1min));
+  EXPECT_EQ(GossipMembers(own_.node->gossip()).OfChannel("side").at(0).external_endpoint, "");
+  const auto gossips = [&] { return !foreign_.node->gossip().PeersOfChannel("side").empty(); };
+  EXPECT_TRUE(gossips());
+  own_.node->LeaveChannel("side");
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return !gossips(); }, 10s));
+}
+
+TEST_F(ListedNodeTest, AWithdrawnPeerKeepsItsMembersAndReturns) {
+  StartBoth();
+  ASSERT_TRUE(Sees(10));
+  follower::Follower& follower = *own_.node->FindChannel(kChannel)->follower();
+  const ServingStatus& serving = own_.node->FindChannel(kChannel)->serving();
+  ASSERT_TRUE(world_.scheduler().RunUntil([&] { return serving.state == ServingState::kServing; }, 1min));
+  follower.SetDispute("others differ", 5);
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 0; }, 2s));
+  EXPECT_THAT(own_.node->listing_obstacle(), HasSubstr("others differ"));
+  EXPECT_FALSE(world_.scheduler().RunUntil([&] { return own_.node->gossip().PeersOfChannel(kChannel).empty(); }, 2min));
+  follower.SetDispute({});
+  EXPECT_TRUE(world_.scheduler().RunUntil([&] { return HeightSeen() == 10; }, 2s));
 }
 
 TEST_F(ListedNodeTest, ApplicationsHearOfItTogetherWithTheSignedMessageThatSaysWhereItIs) {

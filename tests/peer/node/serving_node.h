@@ -115,8 +115,7 @@ class ServingNode {
     std::vector<std::string> sets;  // that it has received
   };
 
-  explicit ServingNode(base::Duration pull_retry_threshold = 60s, base::Duration evaluation_patience = {})
-      : support_(SupportWith(evaluation_patience)) {
+  explicit ServingNode(base::Duration pull_retry_threshold = 60s) {
     const base::Handle genesis = ledger_->Commit(base::Bytes(blocks.genesis()), [](const auto&) {});
     EXPECT_TRUE(RunUntil([&] { return ledger_->height() == 1; }));
     NodeConfig config;
@@ -253,11 +252,6 @@ class ServingNode {
   simulation::SimulatedDisk private_disk;  // has only the store of private data
 
  private:
-  static ChaincodeSupportConfig SupportWith(base::Duration evaluation_patience) {
-    ChaincodeSupportConfig config;
-    config.endorsing.evaluation_patience = evaluation_patience;
-    return config;
-  }
   static testnet::Invocation HashedWrites(const std::string& chaincode, const std::string& collection,
                                           const std::vector<testing::PrivateWrite>& writes) {
     ::kvrwset::HashedRWSet hashes;
@@ -337,16 +331,13 @@ class ServingNode {
   CountingChaincode chaincode_{host.executor()};
   chaincode::InstalledPackages packages_{
       host.environment(), disk_, "packages", chaincode::PackageList().InDevelopment(), {}};
-  const ChaincodeSupportConfig support_;
   ApplicationServices services_{
       host.environment(),
       host.server(),
       {.msp = local_.msp, .identity = local_.serialized_identity, .crypto = crypto_, .sign = msp::SignerOf(local_)},
       {},
       {},
-      {.transport = &host.transport(),
-       .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_},
-       .chaincode_support = support_}};
+      {.transport = &host.transport(), .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_}}};
   OrdererServices relay_{host.environment(), host.server(), dialer_};
   std::optional<Node> node_;
   std::list<OtherPeer> others_;

@@ -1,10 +1,8 @@
 // When a peer says that it can serve applications, and how it says so.
-#include "node/readiness.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "follower/judged_channel.h"
+#include "node/serving_rule.h"
 #include "rpc/stream_probe.h"
 #include "runtime/operations_peer.h"
 #include "runtime/peer_world.h"
@@ -12,8 +10,6 @@
 namespace grapevine::runtime {
 namespace {
 
-using node::ChannelReadiness;
-using node::ReadinessRule;
 using namespace std::chrono_literals;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -24,59 +20,6 @@ std::vector<std::string> ReadinessReasons(const std::vector<FailedCheck>& checks
   reasons.reserve(checks.size());
   for (const FailedCheck& check : checks) reasons.push_back(check.reason);
   return reasons;
-}
-
-class ReadinessRuleTest : public ::testing::Test {
- protected:
-  std::vector<std::string> At(base::Duration time) {
-    return ReadinessReasons(rule_.Look(base::SteadyTime() + time, channels_));
-  }
-
-  ReadinessRule rule_;
-  std::map<std::string, ChannelReadiness> channels_;
-};
-
-TEST_F(ReadinessRuleTest, AStartingPeerWaitsForEveryChannelThatIsNotBroken) {
-  EXPECT_THAT(At(0s), ElementsAre("no channel is joined"));
-  channels_ = {{"a", {}}, {"b", {.behind = "slow"}}, {"c", {.broken = "stopped"}}};
-  EXPECT_THAT(At(1h), ElementsAre("channel b: slow", "channel c: stopped"));
-  channels_["b"] = {};
-  EXPECT_THAT(At(2h), IsEmpty());
-}
-
-TEST_F(ReadinessRuleTest, AReadyPeerStaysSoWhileAnyChannelServes) {
-  channels_ = {{"a", {}}};
-  EXPECT_THAT(At(0s), IsEmpty());
-  channels_["joined"] = {.behind = "slow"};
-  EXPECT_THAT(At(1s), IsEmpty());
-  channels_["a"] = {.broken = "disputed"};
-  EXPECT_THAT(At(2s), ElementsAre("channel a: disputed", "channel joined: slow"));
-  channels_["joined"] = {};
-  EXPECT_THAT(At(3s), IsEmpty());
-}
-
-TEST_F(ReadinessRuleTest, ABurstOfBlocksOnlyDelaysTheStart) {
-  const ChannelReadiness in_burst{.behind = "slow", .is_in_burst = true};
-  channels_ = {{"a", in_burst}};
-  EXPECT_THAT(At(0s), ElementsAre("channel a: slow"));
-  channels_["a"] = {};
-  EXPECT_THAT(At(1s), IsEmpty());
-  channels_["a"] = in_burst;
-  EXPECT_THAT(At(2s), IsEmpty());
-}
-
-TEST_F(ReadinessRuleTest, OrderersAndOrganisationsThatAreDownOnlyDelayTheStart) {
-  channels_ = {{"a", {.behind = "slow"}}};
-  EXPECT_THAT(At(0s), ElementsAre("channel a: slow"));
-  EXPECT_THAT(At(100s), ElementsAre("channel a: slow"));
-  channels_["a"] = {.is_compared = false, .unconnected = "no peer of Org2"};
-  EXPECT_THAT(At(109s), ElementsAre(HasSubstr("whether others have more blocks")));
-  EXPECT_THAT(At(119s), ElementsAre("channel a: no peer of Org2"));
-  EXPECT_THAT(At(120s), IsEmpty());
-  channels_["a"].behind = "slow";
-  EXPECT_THAT(At(121s), ElementsAre("channel a: slow"));
-  channels_["a"].behind.clear();
-  EXPECT_THAT(At(122s), IsEmpty());
 }
 
 // The peer has no TLS, its time is the test's, and its orderer is down.
@@ -99,9 +42,9 @@ class PeerReadinessTest : public ::testing::Test {
     ASSERT_TRUE(world_.Join(*peer_, world_.blocks.genesis()));
     ASSERT_TRUE(Until([&] { return peer_->chaincodes()->Find("mychannel") != nullptr; }));
     EXPECT_THAT(Reasons(), ElementsAre(HasSubstr("whether others have more blocks")));
-    world_.manual_time.Advance(ReadinessRule::kComparisonWait);
+    world_.manual_time.Advance(node::ListingConfig().settling);
     EXPECT_THAT(Reasons(), ElementsAre("channel mychannel: no peer of Org2MSP is known yet"));
-    world_.manual_time.Advance(ReadinessRule::kOrganizationsWait - ReadinessRule::kComparisonWait);
+    world_.manual_time.Advance(node::ServingRule::kOrganizationsWait - node::ListingConfig().settling);
     ASSERT_THAT(Reasons(), IsEmpty());
   }
   base::UnaryResult CheckHealthService(const std::string& request) {
@@ -121,24 +64,21 @@ class PeerReadinessTest : public ::testing::Test {
   std::unique_ptr<base::Connection> connection_;
 };
 
-TEST_F(PeerReadinessTest, APeerThatValidatesItsChainIsNotReady) {
+TEST_F(PeerReadinessTest, TheMetricsFollowTheServingState) {
   ASSERT_NO_FATAL_FAILURE(BecomeReady());
-  follower::Follower& follower = *peer_->node()->FindChannel("mychannel")->follower();
-  follower.HoldAt(1);
-  for (std::uint64_t number = 1; number <= 22; ++number) world_.Offer(*peer_, number, world_.blocks.Next());
-  ASSERT_TRUE(world_.Reaches(*peer_, 23));
-  ASSERT_TRUE(Until([&] { return follower.status().state == follower::FollowerState::kBuilding; }));
-  EXPECT_THAT(Reasons(), IsEmpty()) << "proposals wait for the burst";
-  world_.manual_time.Advance(follower::JudgedChannel::kMaxWait);
-  EXPECT_THAT(Reasons(), ElementsAre("channel mychannel: 1 of 23 blocks are validated"));
-  EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 0);
-  EXPECT_THAT(CheckLiveness(*peer_), IsEmpty());
-  follower.HoldAt(100);
-  ASSERT_TRUE(Until([&] { return follower.height() == 23; }));
-  EXPECT_THAT(Reasons(), IsEmpty());
+  const auto gauge = [&](const char* state) {
+    return peer_->metrics()
+        .GetGauge("grapevine_serving_state", "", {{"channel", "mychannel"}, {"state", state}})
+        .value();
+  };
   EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 1);
-  follower.SetDispute("another world state");
+  EXPECT_EQ(gauge("serving"), 1);
+  peer_->node()->FindChannel("mychannel")->follower()->SetDispute("another world state", 0);
   EXPECT_THAT(Reasons(), ElementsAre("channel mychannel: another world state"));
+  EXPECT_EQ(peer_->metrics().Snapshot().at("grapevine_ready"), 0);
+  EXPECT_EQ(gauge("serving"), 0);
+  EXPECT_EQ(gauge("disputed"), 1);
+  EXPECT_THAT(CheckLiveness(*peer_), IsEmpty());
 }
 
 TEST_F(PeerReadinessTest, TheHealthServiceFollowsIt) {

@@ -47,6 +47,15 @@ std::vector<Member> Listed(std::vector<Member> members) {
   return members;
 }
 
+// Returns the height from which the members of the named collections are known.
+std::uint64_t CollectionsHeight(const protos::ChaincodeInterest& interest, const follower::JudgedChannel& channel) {
+  std::uint64_t height = 0;
+  for (const protos::ChaincodeCall& call : interest.chaincodes()) {
+    if (!call.collection_names().empty()) height = std::max(height, channel.collections_height(call.name()));
+  }
+  return height;
+}
+
 void AddPeer(const Member& member, discovery::QueryResult& result) {
   auto& organizations = *result.mutable_members()->mutable_peers_by_org();
   *organizations[member.organization].add_peers() = DescribePeer(member);
@@ -139,10 +148,15 @@ void DiscoveryCall::AnswerWhenCurrent(const discovery::Query& query, DiscoveryCh
   const bool needs_current = query.has_cc_query() || !query.peer_query().filter().chaincodes().empty() ||
                              (query.has_config_query() && !channel.judged.is_config_validated());
   if (!needs_current) return AnswerAboutChannel(query, channel);
-  auto waiting = channel.judged.AwaitHeight(
-      channel.judged.current_height(), [this, &query, &channel](const Result<void>& reached) {
-        reached ? AnswerAboutChannel(query, channel) : Refuse(StatusCode::kUnavailable, reached.error().message);
-      });
+  const auto answer = [this, &query, &channel](const Result<void>& reached) {
+    reached ? AnswerAboutChannel(query, channel) : Refuse(StatusCode::kUnavailable, reached.error().message);
+  };
+  follower::JudgedChannel& judged = channel.judged;
+  std::uint64_t needed = CollectionsHeight(query.peer_query().filter(), judged);
+  for (const auto& interest : query.cc_query().interests())
+    needed = std::max(needed, CollectionsHeight(interest, judged));
+  auto waiting = needed > judged.height() ? judged.RequireHeight(needed, answer)
+                                          : judged.AwaitHeight(judged.current_height(), answer);
   if (!waiting) return AnswerAboutChannel(query, channel);
   pending_ = std::move(*waiting);
 }

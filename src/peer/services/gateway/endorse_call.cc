@@ -145,10 +145,16 @@ void EndorseCall::Guess(StatusCode code, std::string message) {
 }
 
 void EndorseCall::FindOthersWhenCurrent() {
-  auto waiting = channel_.judged.AwaitHeight(current_height_, [this](const Result<void>& reached) {
+  const auto find = [this](const Result<void>& reached) {
     if (!reached) return Fail(StatusCode::kUnavailable, "the endorsers are not known: " + reached.error().message);
     FindOthers();
-  });
+  };
+  // Transient data goes only to the members of collections.
+  follower::JudgedChannel& judged = channel_.judged;
+  const std::uint64_t needed = request_.has_transient_data ? judged.collections_height({}) : 0;
+  auto waiting = needed > judged.height()
+                     ? judged.RequireHeight(needed, find)
+                     : judged.AwaitHeight(std::min(current_height_, judged.current_height()), find);
   if (!waiting) return FindOthers();
   asked_.clear();
   search_ = std::move(*waiting);

@@ -222,7 +222,7 @@ base::Handle SystemChaincodes::AskChannel(const endorsement::Proposal& proposal,
                                        : denied + fmt::format("Failed to get policy manager for channel [{}]", name));
   }
   if (query == nullptr) return Refuse(std::move(done), fmt::format("{}[Unmapped policy for {}]", denied, resource));
-  // Validated blocks never change, so qscc answers at any height. The answers of cscc must be the newest configuration.
+  // Validated blocks never change, so qscc answers at any height. cscc waits for a stored configuration block.
   const bool needs_current = !is_qscc && !channel->second->is_config_validated();
   return Reading::Start(
       *this, channel->first, needs_current,

@@ -1,0 +1,158 @@
+// When a peer with several channels is ready, and when it sends its clients elsewhere.
+#include "node/peer_readiness.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "node/peer_assembly.h"
+#include "node/serving_node.h"
+#include "simulation/server_control.h"
+#include "simulation/simulated_crypto.h"
+
+namespace grapevine::node {
+namespace {
+
+class ReadyPeerTest : public ::testing::Test {
+ protected:
+  struct StoredChannel {
+    StoredChannel(ReadyPeerTest& test, const std::string& name)
+        : blocks(test.network_,
+                 [&] {
+                   auto described = testnet::LoopbackChannel(test.network_, 17050);
+                   described.name = name;
+                   return described;
+                 }()),
+          ledger(ledger::Ledger::Open(test.host_.environment(), disk, *index, {"chain", name, {}, {}}).value()) {}
+
+    testnet::BlockMaker blocks;
+    simulation::SimulatedDisk disk;
+    simulation::SimulatedStateFolder state{disk, "state"};
+    std::unique_ptr<base::KeyValueIndex> index = disk.OpenIndex("index").value();
+    std::unique_ptr<ledger::Ledger> ledger;
+  };
+
+  ReadyPeerTest() {
+    StartNode();
+    Join("a");
+  }
+  void StartNode() {
+    NodeConfig config;
+    config.gossip.membership.endpoint = config.listing.endpoint = host_.endpoint();
+    peer_
+        .CreateNode({.transport = host_.transport(),
+                     .orderers = dialer_,
+                     .crypto = crypto_,
+                     .identity = identity_,
+                     .config = config})
+        .Start();
+  }
+  void Join(const std::string& name) {
+    StoredChannel& stored = channels_.try_emplace(name, *this, name).first->second;
+    if (stored.ledger->height() == 0) Store(name, stored.blocks.genesis());
+    const channel::JoinMessage join{.organizations = {"Org1MSP"}, .anchor_peers = {}};
+    ASSERT_TRUE(peer_.node()->JoinChannel({.name = name,
+                                           .ledger = *stored.ledger,
+                                           .configuration = {.join = join, .orderers = {}},
+                                           .apply = {},
+                                           .committed = {},
+                                           .state = &stored.state}));
+  }
+  void Store(const std::string& name, const std::string& block) {
+    const base::Handle commit = channels_.at(name).ledger->Commit(base::Bytes(block), [](const auto&) {});
+    world_.scheduler().RunFor(100ms);
+  }
+  follower::Follower& FollowerOf(const std::string& name) { return *peer_.node()->FindChannel(name)->follower(); }
+  std::string StateOf(const std::string& name) { return NameOf(peer_.node()->FindChannel(name)->serving().state); }
+  bool IsReadyAfter(base::Duration time) {
+    world_.scheduler().RunFor(time);
+    return peer_.readiness()->Check().empty();
+  }
+  // Returns whether a new connection still takes calls after ten seconds.
+  bool KeepsClient() {
+    std::unique_ptr<base::Connection> connection;
+    const base::Handle dial =
+        client_.transport().Dial(host_.endpoint(), 3s, [&](auto made) { connection = std::move(made.value()); });
+    world_.scheduler().RunFor(10s);
+    bool is_answered = false;
+    const base::Handle call =
+        connection->Unary("/grpc.health.v1.Health/Check", {}, {},
+                          [&](const base::UnaryResult& result) { is_answered = result.status.ok(); });
+    world_.scheduler().RunFor(1s);
+    return is_answered;
+  }
+
+  const testnet::Network network_{{.organizations = 1}};
+  simulation::World world_{1};
+  simulation::Host& host_ = world_.AddHost("peer");
+  simulation::Host& client_ = world_.AddHost("client");
+  simulation::Authority authority_{1};
+  const base::Bytes identity_ = authority_.Issue("Org1MSP", "peer");
+  simulation::SimulatedCrypto crypto_{host_.environment(), authority_, identity_};
+  simulation::OrdererDialer dialer_{host_};
+  simulation::SimulatedServerControl control_{world_.network(), host_};
+  std::map<std::string, StoredChannel> channels_;
+  const config::Configuration configuration_{};
+  HostCondition condition_;
+  PeerAssembly peer_{
+      host_.environment(),
+      {.configuration = configuration_, .server = host_.server(), .control = control_, .condition = [this] {
+         return condition_;
+       }}};
+};
+
+TEST_F(ReadyPeerTest, AStartWaitsForAllChannelsWithoutAFaultAndThenOneSuffices) {
+  condition_ = {.stopped = {{"c", "paused"}}, .opening = {"b"}};
+  EXPECT_FALSE(IsReadyAfter(1min));
+  condition_.opening.clear();
+  Join("b");
+  EXPECT_FALSE(IsReadyAfter(1s));
+  EXPECT_TRUE(IsReadyAfter(1min));
+  Join("d");
+  FollowerOf("a").SetDispute("others differ", 0);
+  EXPECT_TRUE(IsReadyAfter(1s));
+  FollowerOf("b").SetDispute("others differ", 0);
+  EXPECT_FALSE(IsReadyAfter(1s));
+}
+
+TEST_F(ReadyPeerTest, LoadMakesNoPeerUnready) {
+  ASSERT_TRUE(IsReadyAfter(1min));
+  FollowerOf("a").HoldAt(1);
+  for (int i = 0; i < 25; ++i) Store("a", channels_.at("a").blocks.Next({.value_bytes = 1}));
+  FollowerOf("a").HeightChanged();
+  EXPECT_TRUE(IsReadyAfter(1min));
+  EXPECT_TRUE(KeepsClient());
+}
+
+TEST_F(ReadyPeerTest, AFailingDiskCountsForAQuietChannelToo) {
+  Join("quiet");
+  ASSERT_TRUE(IsReadyAfter(1min));
+  StoredChannel& busy = channels_.at("a");
+  busy.disk.SetReadOnly(true);
+  const base::Handle storing =
+      busy.ledger->Store(base::Bytes(busy.blocks.Next({.value_bytes = 1})), [](const auto&...) {});
+  EXPECT_FALSE(IsReadyAfter(2s));
+  EXPECT_EQ(StateOf("quiet"), "peerFault");
+  busy.disk.SetReadOnly(false);
+  EXPECT_TRUE(IsReadyAfter(1min));
+}
+
+TEST_F(ReadyPeerTest, ClientsAreSentElsewhereForAsLongAsAFaultLasts) {
+  ASSERT_TRUE(IsReadyAfter(1min));
+  condition_.faults = {{.component = "certificate", .reason = "expired"}};
+  EXPECT_FALSE(KeepsClient());
+  EXPECT_FALSE(KeepsClient());
+  EXPECT_EQ(peer_.node()->listing_obstacle(), "channel a: expired");
+  condition_.faults.clear();
+  EXPECT_TRUE(KeepsClient());
+}
+
+TEST_F(ReadyPeerTest, ARenewedIdentityDoesNotRepeatTheWaitsOfAStart) {
+  ASSERT_TRUE(IsReadyAfter(1min));
+  peer_.DestroyNode();
+  StartNode();
+  Join("a");
+  EXPECT_TRUE(IsReadyAfter(1s));
+}
+
+}  // namespace
+}  // namespace grapevine::node
