@@ -18,6 +18,7 @@
 #include "crypto/keys.h"
 #include "database/leveldb_index.h"
 #include "ledger/block_files.h"
+#include "ledger/transaction_codes.h"
 #include "ledger/varint.h"
 #include "os/posix_files.h"
 #include "os/read_file.h"
@@ -32,7 +33,6 @@ using wire::FieldWriter;
 
 constexpr std::uint64_t kBlockTransactions = 100;
 constexpr std::size_t kValueBytes = 200;
-constexpr std::size_t kCommitHashSlot = 4;
 // So few transactions stay in the last file, where a Fabric peer finds them without a new index.
 constexpr std::uint64_t kFewTransactions = 10'000;
 
@@ -139,9 +139,9 @@ std::string MakeRecord(const Plan& plan, Tip& tip) {
   }
   const std::string codes(transactions.size(), '\0');
   const std::string commit_hash =
-      state::CommitHash(codes, updates, ledger::BytesField(tip.metadata.at(kCommitHashSlot), 1));
+      state::CommitHash(codes, updates, ledger::BytesField(tip.metadata.at(ledger::kCommitHashSlot), 1));
   tip.metadata[ledger::kTransactionsFilterSlot] = codes;
-  tip.metadata[kCommitHashSlot] = FieldWriter().Bytes(1, commit_hash).Take();
+  tip.metadata[ledger::kCommitHashSlot] = FieldWriter().Bytes(1, commit_hash).Take();
   ledger::BlockView block{.has_header = true,
                           .header = {.number = number, .previous_hash = tip.hash, .data_hash = {}},
                           .transactions = {transactions.begin(), transactions.end()},

@@ -21,8 +21,14 @@ groups:
         expr: grapevine_state_disputed == 1
         labels: {severity: critical}
         annotations:
-          summary: "Other peers have computed another world state of {{ $labels.channel }} than {{ $labels.instance }}."
+          summary: "{{ $labels.instance }} refuses applications in {{ $labels.channel }}: most others have another world state."
           description: "`grapevine node status` names the first transaction that differs."
+      - alert: GrapevineStateDiffers
+        expr: grapevine_state_differing_peers > 0 unless grapevine_state_disputed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "A peer has another world state of {{ $labels.channel }} than {{ $labels.instance }}, which still serves."
+          description: "Either may be wrong. `grapevine node status` names the peer and the first block that differs."
       - alert: GrapevineCertificateExpires
         expr: grapevine_certificate_expiration_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}

@@ -20,12 +20,16 @@ tests:
       - {series: 'grapevine_troubles{instance="good", component="ledger"}', values: 0 0 0 1 1}
       - {series: 'grapevine_state_disputed{instance="bad", channel="a"}', values: 0 0 0 0 1}
       - {series: 'grapevine_state_disputed{instance="good", channel="a"}', values: 0x4}
+      - {series: 'grapevine_state_differing_peers{instance="bad", channel="a"}', values: 0 0 0 0 2}
+      - {series: 'grapevine_state_differing_peers{instance="bad", channel="b"}', values: 0 0 0 0 1}
+      - {series: 'grapevine_state_differing_peers{instance="good", channel="a"}', values: 0x4}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 4m
         exp_samples:
           - {labels: '{alertname="GrapevineTrouble", instance="bad"}', value: 1}
           - {labels: '{alertname="GrapevineStateDisputed", instance="bad"}', value: 1}
+          - {labels: '{alertname="GrapevineStateDiffers", instance="bad"}', value: 1}
 
   - name: Certificates with six and with eight days left
     interval: 1m

@@ -6,6 +6,7 @@
 
 #include "follower/collection_history.h"
 #include "ledger/block.h"
+#include "ledger/transaction_codes.h"
 #include "wire/field_writer.h"
 
 namespace grapevine::follower {
@@ -16,8 +17,6 @@ using base::Fail;
 using base::Result;
 
 namespace {
-
-constexpr std::size_t kCommitHashSlot = 4;
 
 std::unexpected<base::Error> NotOpen() {
   return Fail(ErrorCode::kUnavailable, "the world state cannot be read at the moment");
@@ -33,7 +32,7 @@ Bytes Serialize(ledger::BlockView& block, const state::BlockVerdict& verdict) {
   // The slot holds a common.Metadata, which is empty if it has no value.
   const std::string commit_hash = wire::FieldWriter().Bytes(1, verdict.commit_hash).Take();
   SetSlot(block.metadata, ledger::kTransactionsFilterSlot, verdict.codes);
-  SetSlot(block.metadata, kCommitHashSlot, commit_hash);
+  SetSlot(block.metadata, ledger::kCommitHashSlot, commit_hash);
   return Bytes(ledger::SerializeBlock(block));
 }
 

@@ -1,17 +1,11 @@
 #include "ledger/ordered_block.h"
 
 #include <algorithm>
-#include <cstddef>
 
 #include "ledger/block.h"
+#include "ledger/transaction_codes.h"
 
 namespace grapevine::ledger {
-
-namespace {
-
-constexpr std::size_t kCommitHashSlot = 4;
-
-}  // namespace
 
 base::Result<base::Bytes> AsOrdered(const base::Bytes& block) {
   auto view = ParseBlock(block);

@@ -10,4 +10,11 @@ base::Result<base::ByteView> TransactionCodes(const BlockView& block) {
                     codes.size(), block.transactions.size());
 }
 
+base::Result<base::ByteView> RecordedCommitHash(const BlockView& block) {
+  if (block.metadata.size() <= kCommitHashSlot) return base::ByteView();
+  const auto slot = msp::ParseBlockMetadata(block.metadata[kCommitHashSlot]);
+  if (!slot) return std::unexpected(slot.error());
+  return slot->value;
+}
+
 }  // namespace grapevine::ledger

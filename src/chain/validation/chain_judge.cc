@@ -8,6 +8,7 @@
 #include "common/common.pb.h"
 #include "ledger/transaction_codes.h"
 #include "msp/idemix.h"
+#include "validation/ambiguous_hash.h"
 #include "validation/endorsement_judge.h"
 #include "validation/legacy_judge.h"
 
@@ -37,14 +38,18 @@ void MarkDuplicates(const ParsedBlock& block, std::vector<Code>& codes) {
   }
 }
 
-// A peer that joined before Fabric 1.4.2 records no commit hashes, and none can be computed after its snapshot.
-Result<void> CheckRecordedHash(const ParsedBlock& block, const std::string& computed) {
-  constexpr std::size_t kRecordedHashSlot = 4;
-  if (computed.empty() || block.view.metadata.size() <= kRecordedHashSlot) return {};
-  const auto slot = msp::ParseBlockMetadata(block.view.metadata[kRecordedHashSlot]);
-  if (slot && (slot->value.empty() || slot->value == computed)) return {};
-  return Fail(ErrorCode::kInvalid, "block {} has the commit hash {}, but its valid transactions give {}",
-              block.number(), slot ? base::ToHex(slot->value) : "(damaged)", base::ToHex(computed));
+// Checks the commit hash of `changes` against the block's. If both can be right, `changes` gets the block's, from which
+// the recorded hashes of the later blocks continue.
+Result<void> MatchRecordedHash(const ParsedBlock& block, state::StateDatabase database, state::BlockChanges& changes) {
+  const auto recorded = ledger::RecordedCommitHash(block.view);
+  // A peer that joined before Fabric 1.4.2 records no commit hashes, and none can be computed after its snapshot.
+  if (changes.commit_hash.empty() || (recorded && (recorded->empty() || *recorded == changes.commit_hash))) return {};
+  if (!recorded || !HasAmbiguousCommitHash(block, changes.codes, database)) {
+    return Fail(ErrorCode::kInvalid, "block {} has the commit hash {}, but its valid transactions give {}",
+                block.number(), recorded ? base::ToHex(*recorded) : "(damaged)", base::ToHex(changes.commit_hash));
+  }
+  changes.commit_hash = *recorded;
+  return {};
 }
 
 }  // namespace
@@ -287,7 +292,7 @@ Result<state::BlockChanges> ChainJudge::Replay(const ParsedBlock& block) {
   }
   auto changes = ChangesOf(checked);
   if (!changes) return changes;
-  if (auto same = CheckRecordedHash(block, changes->commit_hash); !same) return std::unexpected(same.error());
+  if (auto same = MatchRecordedHash(block, database_, *changes); !same) return std::unexpected(same.error());
   Advance(*changes);
   if (next_config != nullptr) Use(std::move(next_config));
   return changes;

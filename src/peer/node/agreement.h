@@ -27,7 +27,7 @@ struct AgreementConfig {
   // A block is compared this long after its commit, by when other peers have advertised it. This is also the shortest
   // time between rounds.
   base::Duration delay = std::chrono::seconds(10);
-  // This is the time between rounds while a peer differs, even if no new blocks arrive.
+  // A peer that differs is asked again after this time. It is also the time between rounds if no new blocks arrive.
   base::Duration recheck_interval = std::chrono::minutes(1);
 };
 
@@ -38,11 +38,10 @@ struct Agreement {
 };
 
 // Runs from construction until destruction, on one executor; ChannelPeer owns it. After a commit, it starts a round: it
-// asks one peer for the newest block, preferring a Fabric peer, and asks further peers if that one differs or cannot
-// tell.
+// asks the next peer in turn for the newest block, and further peers if that one differs or cannot tell.
 //
-// If the answers outvote this peer, the channel is in dispute: the peer refuses applications from that block on
-// (Follower::SetDispute), and rebuilds its world state, but only the first time.
+// Any difference raises an alarm. While other organisations outvote this peer, the channel is in dispute: the peer
+// refuses applications from that block on (Follower::SetDispute). The check changes nothing on the disk.
 // docs/operate/operations.md#agreement-with-other-peers has the rules.
 class AgreementCheck {
  public:
@@ -56,9 +55,11 @@ class AgreementCheck {
 
   // Returns the newest comparison with equal commit hashes, or nullopt if there has been none since construction.
   const std::optional<Agreement>& last() const;
-  // Describes a difference that no other peer refutes, but that is not enough for a dispute. It is empty if there is
-  // none.
+  // Describes a difference despite which this peer serves. It is empty if there is none, and in a dispute.
   const std::string& trouble() const;
+  // Turns the dispute into an alarm; its block cannot be disputed again while this object lives. Returns false, and
+  // changes nothing, if there is no dispute.
+  bool DismissDispute();
 
  private:
   class Rounds;

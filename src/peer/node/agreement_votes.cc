@@ -1,52 +1,46 @@
 #include "node/agreement_votes.h"
 
-#include <set>
+#include <algorithm>
+#include <iterator>
 #include <string_view>
+#include <tuple>
+#include <utility>
 
 namespace grapevine::node {
 
-namespace {
-
-// Counts the peers that differ in the same block as `dissenter`, and those that confirm this peer there.
-AgreementVote VoteOnBlock(const ComparedPeers& peers, const ComparedPeer& dissenter, std::uint64_t block,
-                          const std::string& own_organization, std::size_t organizations) {
-  AgreementVote vote{.dissenter = &dissenter};
-  std::set<std::string_view> against;
-  std::size_t dissenters = 0;
-  for (const auto& [id, peer] : peers) {
-    if (!peer.results.difference || peer.results.difference->block != block) continue;
-    against.insert(peer.organization);
-    ++dissenters;
-    vote.has_fabric_dissenter = vote.has_fabric_dissenter || peer.is_fabric;
-  }
-  std::set<std::string_view> confirming;
-  bool is_confirmed_by_fabric = false;
-  for (const auto& [id, peer] : peers) {
-    if (!peer.results.Confirms(block) || (vote.has_fabric_dissenter && !peer.is_fabric)) continue;
-    confirming.insert(peer.organization);
-    is_confirmed_by_fabric = is_confirmed_by_fabric || peer.is_fabric;
-  }
-  if (confirming.size() >= against.size() || (is_confirmed_by_fabric && !vote.has_fabric_dissenter)) return vote;
-  const bool is_credible =
-      against.contains(own_organization) || against.size() > 1 || (organizations <= 2 && dissenters > 1);
-  vote.outcome = is_credible ? AgreementVote::Outcome::kDisputed : AgreementVote::Outcome::kUnconfirmed;
-  return vote;
-}
-
-}  // namespace
-
 AgreementVote CountAgreementVotes(const ComparedPeers& peers, const std::string& own_organization,
-                                  std::size_t organizations) {
-  std::map<std::uint64_t, const ComparedPeer*> by_block;
+                                  const std::set<std::uint64_t>& dismissed) {
+  struct Side {
+    AgreementVote vote;
+    std::set<std::string_view> organizations;
+  };
+  std::map<std::pair<std::uint64_t, std::string_view>, Side> sides;
   for (const auto& [id, peer] : peers) {
-    if (!peer.results.difference) continue;
-    const ComparedPeer*& named = by_block[peer.results.difference->block];
-    if (named == nullptr || (peer.is_fabric && !named->is_fabric)) named = &peer;
+    const auto& difference = peer.results.difference;
+    if (!difference) continue;
+    Side& side = sides[{difference->block, difference->their_result}];
+    side.vote = {AgreementState::kAlarm, *difference, peer.address};
+    side.organizations.insert(peer.address.organization);
   }
   AgreementVote worst;
-  for (const auto& [block, dissenter] : by_block) {
-    const AgreementVote vote = VoteOnBlock(peers, *dissenter, block, own_organization, organizations);
-    if (worst.dissenter == nullptr || vote.outcome > worst.outcome) worst = vote;
+  std::tuple<AgreementState, bool, std::ptrdiff_t> worst_rank{};
+  for (auto& [result, side] : sides) {
+    const std::uint64_t block = result.first;
+    std::set<std::string_view> confirming = {own_organization};
+    // Unasked peers count for this peer, or a minority that happens to be asked first would stop it.
+    std::set<std::string_view> may_confirm = confirming;
+    for (const auto& [id, peer] : peers) {
+      if (peer.results.Confirms(block)) confirming.insert(peer.address.organization);
+      if (peer.results.Confirms(block) || peer.IsUnasked(block)) may_confirm.insert(peer.address.organization);
+    }
+    const bool counts = !dismissed.contains(block);
+    if (counts && side.organizations.size() > may_confirm.size()) side.vote.state = AgreementState::kDisputed;
+    // All majorities rank alike, so that the earliest block wins among them.
+    const std::ptrdiff_t lead = std::min<std::ptrdiff_t>(std::ssize(side.organizations) - std::ssize(confirming), 1);
+    if (const std::tuple rank(side.vote.state, counts, lead); rank > worst_rank) {
+      worst_rank = rank;
+      worst = side.vote;
+    }
   }
   return worst;
 }

@@ -1,8 +1,10 @@
-// Decides what the differences of other peers mean for this one. Nothing proves what a peer claims.
+// Decides what the differences of other peers mean for this one. Nothing proves what a peer claims, so no single
+// organisation can stop this peer, and a tie stops neither side.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "node/peer_comparison.h"
@@ -11,29 +13,37 @@
 namespace grapevine::node {
 
 struct ComparedPeer {
-  std::string name;  // its endpoint and organisation
-  std::string organization;
-  bool is_fabric = false;  // It does not call itself a Grapevine peer.
-  std::uint64_t last_round = 0;
+  gossip::Peer address{};
+  std::uint64_t height = 0;  // 0 if gossip no longer lists it in the channel
+  PeerComparison::Question last_question{};
+  base::SteadyTime asked_at{};
   PeerResults results{};
+
+  // Returns whether the peer has the differing block, and has still to be asked about it.
+  bool IsUnasked(std::uint64_t block) const {
+    return block != 0 && height > block && last_question.disputed != block && !results.difference &&
+           !results.Confirms(block);
+  }
 };
 using ComparedPeers = std::map<wire::PkiId, ComparedPeer>;
 
-struct AgreementVote {
-  enum class Outcome : std::uint8_t {
-    kAgreed,       // No peer differs, or as many organisations confirm this peer.
-    kUnconfirmed,  // A peer differs, but its word is not enough to take this one out of service.
-    kDisputed,
-  };
-  Outcome outcome = Outcome::kAgreed;
-  const ComparedPeer* dissenter = nullptr;  // the one to name; null if no peer differs
-  bool has_fabric_dissenter = false;
+enum class AgreementState : std::uint8_t {
+  kAgreed,    // No peer is known to differ.
+  kAlarm,     // A peer differs, and this peer serves.
+  kDisputed,  // This peer is outvoted, and refuses applications.
 };
 
-// Each organisation has one vote. Grapevine peers share their faults, so they confirm nothing against a Fabric peer. A
-// dispute needs a peer of the own organisation, or two other organisations; if the channel has only one other, two of
-// its peers. The result points into `peers`.
+struct AgreementVote {
+  AgreementState state = AgreementState::kAgreed;
+  // These describe the difference that is nearest to outvoting this peer. The block is 0 in the state kAgreed.
+  StateDifference difference{};
+  gossip::Peer dissenter{};
+};
+
+// This peer is outvoted if the organisations with one same other result outnumber those that confirm it. Its own always
+// confirms it, so that takes at least two. An organisation whose peers differ from each other counts on both sides. A
+// difference in one of the `dismissed` blocks is only an alarm.
 AgreementVote CountAgreementVotes(const ComparedPeers& peers, const std::string& own_organization,
-                                  std::size_t organizations);
+                                  const std::set<std::uint64_t>& dismissed);
 
 }  // namespace grapevine::node

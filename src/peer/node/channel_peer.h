@@ -178,6 +178,8 @@ class ChannelPeer {
   void AdvertiseJudged(bool judged);
   // Lets another peer be elected, and pulls blocks until then. Returns false unless that has begun with this call.
   bool Resign() { return election_->Resign(); }
+  // Ends a dispute about the world state on the operator's command. Returns false if there is none.
+  bool DismissDispute() { return agreement_ && agreement_->DismissDispute(); }
   // Returns the component that validates the blocks and keeps the world state, or null if validation is off.
   follower::Follower* follower() { return follower_.get(); }
   // Reads like Ledger::ReadBlocks. The blocks carry this node's validation results, never another peer's.

@@ -3,20 +3,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "endorsement/proposal_log.h"
 #include "ledger/block.h"
+#include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 #include "statetransfer/nonces.h"
-#include "validation/transaction.h"
+#include "validation/ambiguous_hash.h"
 #include "validation/validation_code.h"
 
 namespace grapevine::node {
 
 namespace {
 
-constexpr std::size_t kSlotOfCommitHash = 4;
 // The timeout allows for a line of so many bytes a second, so that a large block is not requested twice.
 constexpr std::size_t kSlowestComparison = 4UL << 10;
 // An answer that is still arriving at the timeout is waited for, in steps, up to a bound.
@@ -25,37 +26,17 @@ constexpr base::Duration kLongestArrivingAnswer = std::chrono::minutes(10);
 
 bool IsValidCode(char code) { return code == static_cast<char>(validation::Code::kValid); }
 
-std::string CodesIn(const ledger::BlockView& block) {
-  if (block.metadata.size() <= ledger::kTransactionsFilterSlot) return {};
-  return std::string(block.metadata[ledger::kTransactionsFilterSlot]);
-}
-
-bool SetsPolicyAlone(const state::NamespaceSet& set) {
-  return std::ranges::any_of(set.metadata_writes, [&](const state::MetadataWrite& policy) {
-    return std::ranges::find(set.writes, policy.key, &state::KeyWrite::key) == set.writes.end();
-  });
-}
-
-// Returns whether a valid transaction of the block sets the policy of a public key and not its value.
-bool HasPolicyAlone(const base::Bytes& block) {
+std::string CommitHashIn(const base::Bytes& block) {
   const auto view = ledger::ParseBlock(block);
-  if (!view) return false;
-  const std::string codes = CodesIn(*view);
-  for (std::size_t i = 0; i < std::min(codes.size(), view->transactions.size()); ++i) {
-    if (!IsValidCode(codes[i])) continue;
-    const auto results = validation::ParseTransaction(view->transactions[i]).results;
-    if (results && std::ranges::any_of(results->namespaces, SetsPolicyAlone)) return true;
-  }
-  return false;
+  return std::string(view ? ledger::RecordedCommitHash(*view).value_or("") : "");
 }
 
 }  // namespace
 
-std::string CommitHashIn(const base::Bytes& block) {
-  const auto view = ledger::ParseBlock(block);
-  if (!view || view->metadata.size() <= kSlotOfCommitHash) return {};
-  const auto slot = msp::ParseBlockMetadata(view->metadata[kSlotOfCommitHash]);
-  return slot ? std::string(slot->value) : std::string();
+const char* ComparisonLabel(ComparisonOutcome outcome) {
+  constexpr std::array kLabels = {"equal",       "equal_codes", "different",  "timeout",       "no_block",
+                                  "other_block", "malformed",   "not_judged", "not_known_here"};
+  return kLabels.at(std::to_underlying(outcome));
 }
 
 PeerComparison::PeerComparison(const Parts& parts, gossip::Peer peer, PeerResults& results, const Question& question,
@@ -76,7 +57,7 @@ void PeerComparison::Fetch(std::uint64_t number, Fetched next) {
   next_ = next;
   step_ = parts_.follower.ReadBlock(number, [this](base::Result<base::Bytes> block) {
     if (block) fetched_.own_hash = CommitHashIn(*block);
-    if (fetched_.own_hash.empty()) return End("not_known_here");
+    if (fetched_.own_hash.empty()) return End(ComparisonOutcome::kNoHashHere);
     Request(std::move(*block));
   });
 }
@@ -97,11 +78,11 @@ void PeerComparison::Overdue() {
   const bool is_arriving =
       std::ranges::any_of(parts_.gossip.comm().ArrivalsFrom(peer_.pki_id),
                           [](const comm::Arrival& arrival) { return arrival.cargo == comm::Cargo::kStateResponse; });
-  if (!is_arriving) return End("timeout");
+  if (!is_arriving) return End(ComparisonOutcome::kTimeout);
   const base::Duration waited = parts_.environment.executor.Now() - since_;
   if (waited >= kLongestArrivingAnswer) {
     transfer_time_ += waited;
-    return End("timeout");
+    return End(ComparisonOutcome::kTimeout);
   }
   step_ = parts_.environment.executor.After(kArrivingAnswerStep, [this] { Overdue(); });
 }
@@ -117,13 +98,13 @@ void PeerComparison::Answered(const comm::ReceivedMessage& message) {
   if (found == payloads.end()) return (this->*next_)(std::nullopt);
   const auto own = ledger::ParseBlock(fetched_.own_block);
   const auto theirs = ledger::ParseBlock(found->block);
-  if (!own || !theirs) return End("malformed");
-  if (theirs->header.Hash() != own->header.Hash()) return End("other_block");
-  fetched_.own_codes = CodesIn(*own);
-  fetched_.their_codes = CodesIn(*theirs);
+  if (!own || !theirs) return End(ComparisonOutcome::kMalformed);
+  if (theirs->header.Hash() != own->header.Hash()) return End(ComparisonOutcome::kOtherBlock);
+  fetched_.own_codes = ledger::TransactionCodes(*own).value_or("");
+  fetched_.their_codes = ledger::TransactionCodes(*theirs).value_or("");
   fetched_.their_hash = CommitHashIn(found->block);
-  if (fetched_.their_hash.empty()) return End("not_judged");
-  if (fetched_.their_codes.size() != fetched_.own_codes.size()) return End("malformed");
+  if (fetched_.their_hash.empty()) return End(ComparisonOutcome::kNoHashThere);
+  if (fetched_.their_codes.size() != fetched_.own_codes.size()) return End(ComparisonOutcome::kMalformed);
   (this->*next_)(fetched_);
 }
 
@@ -133,7 +114,7 @@ void PeerComparison::Answered(const comm::ReceivedMessage& message) {
 void PeerComparison::Rechecked(const std::optional<Versions>& versions) {
   const auto& known = results_.difference;
   if (versions && known && versions->their_hash == known->their_hash && versions->own_hash != known->their_hash) {
-    return End("different");
+    return End(ComparisonOutcome::kDifferent);
   }
   results_ = {};
   CompareNewest();
@@ -142,17 +123,17 @@ void PeerComparison::Rechecked(const std::optional<Versions>& versions) {
 void PeerComparison::CompareNewest() { Fetch(question_.block, &PeerComparison::NewestFetched); }
 
 void PeerComparison::NewestFetched(const std::optional<Versions>& versions) {
-  if (!versions) return End("no_block");
+  if (!versions) return End(ComparisonOutcome::kNoBlock);
   if (versions->own_hash == versions->their_hash) {
     results_ = {.equal_to = versions->number};
-    return End("equal");
+    return End(ComparisonOutcome::kEqual);
   }
   upper_ = *versions;
   if (!results_.other_hashes.empty()) return CompareCodes(question_.first_new);
   // Block 0 has no commit hash, and is the same for all.
   lower_ = std::max<std::uint64_t>(parts_.follower.first_block(), 1) - 1;
   is_lower_equal_ = lower_ == 0;
-  results_.equal_to = 0;
+  results_ = {};
   Search();
 }
 
@@ -177,21 +158,24 @@ void PeerComparison::Searched(const std::optional<Versions>& versions) {
 // The block of upper_ is the first one with different hashes.
 void PeerComparison::Classify() {
   const std::uint64_t first = upper_.number;
+  if (is_lower_equal_) results_.equal_to = lower_;
   results_.difference = FindOtherValidity(upper_);
-  if (results_.difference) return End("different");
+  if (results_.difference) return End(ComparisonOutcome::kDifferent);
   if (upper_.own_codes != upper_.their_codes) {
     results_.other_hashes =
         fmt::format("both find the same transactions of block {} invalid, for other reasons", first);
   } else if (!is_lower_equal_) {
     results_.other_hashes = fmt::format("the cause lies before block {}, with which one of the ledgers begins", first);
-  } else if (parts_.config.database == state::StateDatabase::kCouchDb && HasPolicyAlone(upper_.own_block)) {
+  } else if (const auto block = validation::ParsedBlock::Parse(upper_.own_block);
+             block && validation::HasAmbiguousCommitHash(*block, upper_.own_codes, parts_.config.database)) {
     results_.other_hashes =
         fmt::format("with CouchDB both can be right, since block {} sets a key's policy without its value", first);
   } else {
     results_.difference = {.block = first,
                            .their_hash = upper_.their_hash,
+                           .their_result = upper_.their_hash,
                            .description = "the codes are the same, but the commit hashes are not"};
-    return End("different");
+    return End(ComparisonOutcome::kDifferent);
   }
   CompareCodes(first + 1);
 }
@@ -208,7 +192,7 @@ void PeerComparison::CompareCodes(std::uint64_t first) {
 }
 
 void PeerComparison::NextCodes() {
-  if (code_blocks_.empty()) return End("equal_codes");
+  if (code_blocks_.empty()) return End(ComparisonOutcome::kEqualCodes);
   const std::uint64_t number = code_blocks_.front();
   code_blocks_.pop_front();
   number == upper_.number ? CodesFetched(upper_) : Fetch(number, &PeerComparison::CodesFetched);
@@ -217,7 +201,7 @@ void PeerComparison::NextCodes() {
 void PeerComparison::CodesFetched(const std::optional<Versions>& versions) {
   if (!versions) return NextCodes();
   results_.difference = FindOtherValidity(*versions);
-  if (results_.difference) return End("different");
+  if (results_.difference) return End(ComparisonOutcome::kDifferent);
   if (versions->number == question_.disputed) results_.equal_codes_at = versions->number;
   NextCodes();
 }
@@ -230,17 +214,20 @@ std::optional<StateDifference> PeerComparison::FindOtherValidity(const Versions&
   const auto block = ledger::ParseBlock(versions.own_block);
   const std::string id =
       block && index < block->transactions.size() ? ledger::TransactionId(block->transactions[index]) : "";
+  std::string validity;
+  for (const char code : versions.their_codes) validity += IsValidCode(code) ? '1' : '0';
   return StateDifference{
       .block = versions.number,
       .their_hash = versions.their_hash,
+      .their_result = std::move(validity),
       .description = fmt::format("transaction {} ({}) is {} there, and {} here", index, endorsement::ShortenForLog(id),
                                  validation::CodeName(static_cast<std::uint8_t>(*theirs)),
                                  validation::CodeName(static_cast<std::uint8_t>(*own)))};
 }
 
-void PeerComparison::End(const char* result) {
+void PeerComparison::End(ComparisonOutcome outcome) {
   nonce_ = 0;
-  step_ = parts_.environment.executor.After({}, [this, result] { std::exchange(done_, nullptr)(result); });
+  step_ = parts_.environment.executor.After({}, [this, outcome] { std::exchange(done_, nullptr)(outcome); });
 }
 
 }  // namespace grapevine::node

@@ -17,8 +17,11 @@ namespace grapevine::node {
 // A block whose validation has led to different world states.
 struct StateDifference {
   std::uint64_t block = 0;
-  std::string their_hash;   // the other peer's commit hash of that block
-  std::string description;  // names the transaction and both codes, if these differ
+  std::string their_hash{};  // the other peer's commit hash of that block
+  // Peers that agree with each other have the same value here: which transactions are valid, or the commit hash if only
+  // that differs.
+  std::string their_result{};
+  std::string description{};  // names the transaction and both codes, if these differ
 };
 
 // What comparisons have shown of one peer.
@@ -30,11 +33,22 @@ struct PeerResults {
   std::string other_hashes{};
   std::uint64_t equal_codes_at = 0;  // a block that other peers dispute, and in which this one has the same codes
 
-  bool Confirms(std::uint64_t block) const { return !difference && (equal_to >= block || equal_codes_at == block); }
+  bool Confirms(std::uint64_t block) const { return equal_to >= block || equal_codes_at == block; }
 };
 
-// Returns the commit hash in a serialised common.Block; empty if it has none.
-std::string CommitHashIn(const base::Bytes& block);
+enum class ComparisonOutcome : std::uint8_t {
+  kEqual,
+  kEqualCodes,  // See PeerResults::other_hashes.
+  kDifferent,
+  kTimeout,
+  kNoBlock,
+  kOtherBlock,  // The answer has another header than this peer's block.
+  kMalformed,
+  kNoHashThere,
+  kNoHashHere,
+};
+// Returns the outcome's label in the metric grapevine_state_comparisons.
+const char* ComparisonLabel(ComparisonOutcome outcome);
 
 // Asks one peer for one block at a time. Equal commit hashes need one block; a search for the first difference needs
 // about twice the logarithm of its distance. One executor; destroying it stops it.
@@ -56,8 +70,8 @@ class PeerComparison {
     std::uint64_t block = 0;      // the newest one to compare
     std::uint64_t disputed = 0;   // a block in which other peers differ; 0 if there is none
   };
-  // Runs once, as an event of its own, and may destroy this object. `result` is the label of the metric.
-  using Done = std::function<void(const char* result)>;
+  // Runs once, as an event of its own, and may destroy this object.
+  using Done = std::function<void(ComparisonOutcome outcome)>;
 
   // `results` is borrowed, and is updated.
   PeerComparison(const Parts& parts, gossip::Peer peer, PeerResults& results, const Question& question, Done done);
@@ -94,7 +108,7 @@ class PeerComparison {
   void CodesFetched(const std::optional<Versions>& versions);
   // Returns the difference if a transaction is valid for only one of the peers.
   static std::optional<StateDifference> FindOtherValidity(const Versions& versions);
-  void End(const char* result);
+  void End(ComparisonOutcome outcome);
 
   const Parts parts_;
   const gossip::Peer peer_;

@@ -1,4 +1,4 @@
-// `grapevine channel join | list | getinfo | fetch | leave`, as `peer channel` of Fabric.
+// `grapevine channel join | list | getinfo | fetch | leave`, as `peer channel` of Fabric, and `dismiss-dispute`.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -100,6 +100,16 @@ Result<void> Leave(const ChannelOptions& options, std::ostream& out) {
   });
 }
 
+Result<void> DismissDispute(const ChannelOptions& options, std::ostream& out) {
+  return PrintAnswer(options.target, CallNode(options.target, kAdminDismissDispute, ForChannel(options)), out,
+                     [&](const json& answer) {
+                       fmt::print(out, "channel {} {}\n", options.target.channel,
+                                  answer.value("dismissed", false)
+                                      ? "serves again; the dispute can return after a restart"
+                                      : "is not in dispute");
+                     });
+}
+
 }  // namespace
 
 void AddChannelCommand(CLI::App& app, CommandContext& context) {
@@ -135,10 +145,13 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
   fetch->add_option("BLOCK", options->position, "newest, oldest, config or a number")->required();
   fetch->add_option("FILE", options->output, "File to write (default: CHANNEL_BLOCK.block)");
   AddTailCommand(*channel, context);
-  add("leave", "Leave a channel: the ledger stays on the disk", Leave)
-      ->add_option("-c,--channelID", options->target.channel, "Name of the channel")
-      ->required()
-      ->type_name("CHANNEL");
+  for (CLI::App* command :
+       {add("leave", "Leave a channel: the ledger stays on the disk", Leave),
+        add("dismiss-dispute", "Serve although most others have another world state", DismissDispute)}) {
+    command->add_option("-c,--channelID", options->target.channel, "Name of the channel")
+        ->required()
+        ->type_name("CHANNEL");
+  }
   channel->footer(
       "Examples:\n"
       "  grapevine channel join -b mychannel.block\n"

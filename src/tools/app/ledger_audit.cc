@@ -15,11 +15,14 @@
 #include "app/temporary_folder.h"
 #include "client/printable.h"
 #include "database/leveldb_index.h"
+#include "ledger/transaction_codes.h"
 #include "ledger/transaction_id.h"
 #include "msp/block_verifier.h"
 #include "os/processors.h"
+#include "state/commit_hash.h"
 #include "state/memory_state.h"
 #include "state/state_store.h"
+#include "validation/ambiguous_hash.h"
 #include "validation/chain_judge.h"
 #include "validation/validation_code.h"
 
@@ -31,8 +34,6 @@ using base::ByteView;
 using base::Result;
 using validation::PreparedBlock;
 
-constexpr std::size_t kCodesSlot = 2;
-constexpr std::size_t kCommitHashSlot = 4;
 // Blocks that are prepared together, and then written together.
 constexpr std::size_t kMaxBatchBlocks = 200;
 constexpr std::size_t kMaxBatchBytes = 32 * 1024 * 1024;
@@ -109,10 +110,6 @@ struct Lane {
   msp::BlockSigners signers;
 };
 
-std::string SlotOf(const msp::BlockView& block, std::size_t slot) {
-  return block.metadata.size() > slot ? std::string(block.metadata[slot]) : std::string();
-}
-
 std::string DescribeCode(char code) {
   const auto number = static_cast<std::uint8_t>(code);
   return fmt::format("{} {}", number, validation::CodeName(number));
@@ -182,7 +179,7 @@ class Auditor {
     if (!block) return {};
     block->CheckSignatures(lanes_.front().checker);
     // Some never were in good order, and every peer found them invalid for that.
-    const std::string codes = SlotOf(block->block.view, kCodesSlot);
+    const ByteView codes = ledger::TransactionCodes(block->block.view).value_or("");
     const auto never_was = [&](std::size_t i) {
       constexpr auto kLastOfForm = static_cast<char>(validation::Code::kBadProposalId);
       return i < codes.size() && codes[i] > 0 && codes[i] <= kLastOfForm;
@@ -258,8 +255,8 @@ class Auditor {
     return {};
   }
 
-  void Compare(const validation::ParsedBlock& block, const state::BlockChanges& changes) {
-    const std::string codes = SlotOf(block.view, kCodesSlot);
+  void Compare(const validation::ParsedBlock& block, state::BlockChanges& changes) {
+    const ByteView codes = ledger::TransactionCodes(block.view).value_or("");
     const auto judged = [](char code) { return static_cast<std::uint8_t>(code) != 254; };
     if (codes.size() == changes.codes.size() && std::ranges::all_of(codes, judged)) {
       ++report_.blocks_with_codes;
@@ -275,15 +272,21 @@ class Auditor {
         return;
       }
     }
-    const std::string metadata = SlotOf(block.view, kCommitHashSlot);
-    const auto slot = msp::ParseBlockMetadata(metadata);
-    if (!slot || slot->value.empty() || changes.commit_hash.empty()) return;
+    if (has_adopted_hash_) changes.commit_hash = state::CommitHash(changes.codes, changes.updates, report_.commit_hash);
+    const ByteView recorded = ledger::RecordedCommitHash(block.view).value_or("");
+    if (recorded.empty() || changes.commit_hash.empty()) return;
+    if (recorded != changes.commit_hash &&
+        validation::HasAmbiguousCommitHash(block, changes.codes, options_.database)) {
+      changes.commit_hash = recorded;
+      has_adopted_hash_ = true;
+      return;
+    }
     ++report_.blocks_with_hash;
-    if (slot->value == changes.commit_hash) return;
+    if (recorded == changes.commit_hash) return;
     report_.difference = fmt::format(
         "block {}: the ledger has commit hash {}, but it is {}: the codes are the same, so the peer has written "
         "something else into its world state, or the hash was altered",
-        changes.number, base::ToHex(slot->value), base::ToHex(changes.commit_hash));
+        changes.number, base::ToHex(recorded), base::ToHex(changes.commit_hash));
   }
 
   void Count(const state::BlockChanges& changes) {
@@ -300,6 +303,7 @@ class Auditor {
   std::vector<Lane> lanes_;
   msp::ChannelConfigPtr lanes_config_;  // the configuration whose signers they remember
   std::string damage_;                  // damage in the files, behind what was read
+  bool has_adopted_hash_ = false;  // The commit hashes continue from a recorded one that the validator does not have.
   AuditReport report_;
 };
 

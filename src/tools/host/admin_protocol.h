@@ -34,7 +34,7 @@ inline constexpr const char* kAdminChannels = "/grapevine.Admin/Channels";
 //                 "privateData": {"sets", "bytes": pushed and not committed yet, "missing": committed sets that should
 //                                 be here, "trouble": why more may be missing; absent if nothing is wrong},
 //                 "validation": {"state": building, current, failing, stopped or notJudged, "height", "secondsLeft",
-//                                "reason", "disputed": true if others have come to another world state,
+//                                "reason", "disputed": true while peers with another world state outvote it,
 //                                "transactions": {"firstBlock", "valid", "invalid", "codes": {name: number}}:
 //                                those that were judged since the start, all of them from "firstBlock" on};
 //                 absent if the node does not judge transactions,
@@ -46,6 +46,8 @@ inline constexpr const char* kAdminJoin = "/grapevine.Admin/Join";
 inline constexpr const char* kAdminJoinBySnapshot = "/grapevine.Admin/JoinBySnapshot";
 // {"channel"} -> {}
 inline constexpr const char* kAdminLeave = "/grapevine.Admin/Leave";
+// {"channel"} -> {"dismissed": false if the channel was not in dispute}
+inline constexpr const char* kAdminDismissDispute = "/grapevine.Admin/DismissDispute";
 // {"channel", "position": "oldest", "newest", "config" or a number} -> serialised common.Block
 inline constexpr const char* kAdminFetch = "/grapevine.Admin/Fetch";
 // {"channel": optional} -> {"peers": [{"pkiId", "mspId", "endpoint", "externalEndpoint", "alive", "self",

@@ -110,6 +110,7 @@ AdminService::AdminService(base::IoLoop& loop, runtime::Peer& peer, std::string 
   Serve(kAdminJoin, &AdminService::Join);
   Serve(kAdminJoinBySnapshot, &AdminService::JoinBySnapshot);
   Serve(kAdminLeave, &AdminService::Leave);
+  Serve(kAdminDismissDispute, &AdminService::DismissDispute);
   Serve(kAdminFetch, &AdminService::Fetch);
   Serve(kAdminPeers, &AdminService::Peers);
   Serve(kAdminTransaction, &AdminService::Transaction);
@@ -214,6 +215,13 @@ void AdminService::Leave(const CallPtr& call) {
     if (!left) return Refuse(*call, left.error());
     Answer(*call, json::object());
   }));
+}
+
+void AdminService::DismissDispute(const CallPtr& call) {
+  const std::string channel = TextOf(*call, "channel");
+  node::ChannelPeer* joined = peer_.node() != nullptr ? peer_.node()->FindChannel(channel) : nullptr;
+  if (joined == nullptr) return Refuse(*call, NotInChannel(peer_, channel));
+  Answer(*call, json{{"dismissed", joined->DismissDispute()}});
 }
 
 void AdminService::Fetch(const CallPtr& call) {

@@ -47,6 +47,7 @@ class AdminService {
   void JoinBySnapshot(const CallPtr& call);
   runtime::Peer::Joined AnswerJoined(const CallPtr& call);
   void Leave(const CallPtr& call);
+  void DismissDispute(const CallPtr& call);
   void Fetch(const CallPtr& call);
   void Peers(const CallPtr& call);
   void Transaction(const CallPtr& call);

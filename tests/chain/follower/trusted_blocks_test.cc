@@ -12,6 +12,7 @@
 
 #include "follower/follower_world.h"
 #include "ledger/block.h"
+#include "validation/ambiguous_chain.h"
 
 namespace grapevine::follower {
 namespace {
@@ -115,6 +116,20 @@ TEST(TrustedBlocksTest, StopAtACodeThatContradictsTheCommitHash) {
   world.Run();
   ASSERT_EQ(world.follower->height(), world.stored.size());
   EXPECT_EQ(world.Compare(), "");
+}
+
+TEST(TrustedBlocksTest, KeepAnotherCommitHashOnlyWhereCouchDbAllowsTwo) {
+  using validation::testing::kAmbiguousBlock;
+  const auto height_reached = [](state::StateDatabase database, std::uint64_t parting) {
+    TakenOverChain world("state");
+    world.config.database = database;
+    world.stored = validation::testing::ChainWithOtherHashAt(parting);
+    world.TakeOver(world.stored.size());
+    return world.follower->height();
+  };
+  EXPECT_EQ(height_reached(state::StateDatabase::kCouchDb, kAmbiguousBlock), kAmbiguousBlock + 5);
+  EXPECT_EQ(height_reached(state::StateDatabase::kCouchDb, 20), 20U);
+  EXPECT_EQ(height_reached(state::StateDatabase::kLevelDb, kAmbiguousBlock), kAmbiguousBlock);
 }
 
 }  // namespace

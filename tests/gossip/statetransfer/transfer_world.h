@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -156,18 +157,29 @@ class TransferWorld : public ::testing::Test {
  protected:
   // Servers of Org1MSP, then of Org2MSP; afterwards all know each other and that everybody's height is 1.
   void Build(std::size_t own, std::size_t foreign = 0) {
+    std::vector<std::string> organizations(own, kOrg1);
+    organizations.resize(own + foreign, kOrg2);
+    BuildServers(organizations);
+  }
+  // Builds one server for each entry.
+  void BuildServers(const std::vector<std::string>& organizations) {
     world_.network().SetDefaultLink({.latency_min = latency_, .latency_max = latency_});
-    authority_.SetReaders(kChannel, {kOrg1, kOrg2});
-    join_.organizations = {kOrg1, kOrg2};
+    std::set<std::string> all(organizations.begin(), organizations.end());
+    all.insert({std::string(kOrg1), std::string(kOrg2)});
+    authority_.SetReaders(kChannel, {all.begin(), all.end()});
+    join_.organizations = {all.begin(), all.end()};
     node_ = std::make_unique<simulation::GossipPeer>(world_, authority_, Options("node", kOrg1));
     join_.anchor_peers = {{.endpoint = node_->endpoint(), .organization = kOrg1}};
     node_->Join(kChannel, join_);
     node_->Start();
     crypto_ = std::make_unique<simulation::SimulatedCrypto>(node_->host().environment(), authority_, node_->identity());
     sink_ = std::make_unique<PlayedSink>(node_->host().environment());
-    for (std::size_t i = 0; i < own + foreign; ++i) {
+    for (std::size_t i = 0; i < organizations.size(); ++i) {
       servers_.push_back(
-          std::make_unique<Server>(world_, authority_, Options("server" + std::to_string(i), i < own ? kOrg1 : kOrg2)));
+          std::make_unique<Server>(world_, authority_, Options("server" + std::to_string(i), organizations[i])));
+      if (all.size() > 2) {
+        join_.anchor_peers.push_back({.endpoint = servers_.back()->peer.endpoint(), .organization = organizations[i]});
+      }
       servers_.back()->peer.Join(kChannel, join_);
       servers_.back()->peer.Start();
       servers_.back()->Listen();

@@ -25,7 +25,7 @@ case_collections() {
   esac
   report collections "500 sets of 10 kB that only the endorser has: time from missing to there" pulled $one peer1.org1
   report collections "CPU of the node for a transaction without and with private data that it gets by push" costs $one peer1.org1
-  report collections "the node has compared its state with that of a Fabric peer: equal" agrees $one
+  report collections "the node has compared its state with that of another peer: equal" agrees $one
   for name in $one peer1.org1; do
     report collections "$(kind $name): ${MISSED:-1000} private transactions while it is away, with data that only the endorser has" missed $name
   done

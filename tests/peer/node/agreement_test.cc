@@ -10,7 +10,6 @@
 #include "follower/follower_world.h"
 #include "ledger/block.h"
 #include "node/agreement_votes.h"
-#include "services/members.h"
 #include "statetransfer/transfer_world.h"
 #include "support/kept_log.h"
 
@@ -58,9 +57,12 @@ void Disagree(const Server::Request& request) { ForkedAt(10, 0)(request); }
 
 class AgreementTest : public statetransfer::TransferWorld {
  protected:
-  // The last `foreign` peers belong to another organisation. All call themselves Fabric's until CallGrapevine.
-  void Start(std::vector<Server::Play> plays, std::size_t foreign = 0) {
-    Build(plays.size() - foreign, foreign);
+  // Each digit of `organizations` is that of a peer. The node, and the peers without a digit, belong to Org1MSP.
+  void Start(std::vector<Server::Play> plays, std::string organizations = "") {
+    organizations.resize(plays.size(), '1');
+    std::vector<std::string> names;
+    for (const char digit : organizations) names.push_back(fmt::format("Org{}MSP", digit));
+    BuildServers(names);
     for (std::size_t i = 0; i < plays.size(); ++i) {
       server(i).play = [this, play = plays[i]](const Server::Request& request) {
         EXPECT_EQ(request.range.size(), 1U);
@@ -76,8 +78,15 @@ class AgreementTest : public statetransfer::TransferWorld {
         std::make_unique<follower::Follower>(environment, *ledger_, folder_, kChannel, follower::FollowerConfig());
     agreement_ = std::make_unique<AgreementCheck>(environment, node_->gossip(), *follower_, kChannel, config_);
   }
-  void CallGrapevine(std::size_t index) {
-    server(index).peer.gossip().UpdateChaincodes(kChannel, {services::LifecycleOfNode()});
+  // Two organisations do the same, which is enough to outvote the node.
+  void StartMajority(const Server::Play& play) { Start({play, play}, "23"); }
+  void Remove(std::size_t index) {
+    server(index).play = nullptr;
+    server(index).peer.gossip().LeaveChannel(kChannel);
+  }
+  void ExpectOnlyAnAlarm() {
+    EXPECT_FALSE(RunUntil([&] { return follower_->status().is_trouble(); }, 5min));
+    EXPECT_THAT(agreement_->trouble(), HasSubstr("has another world state from block 10 on"));
   }
   bool IsDisputed() { return follower_->first_disputed() != UINT64_MAX; }
   // Everybody has so many blocks.
@@ -126,15 +135,17 @@ class AgreementTest : public statetransfer::TransferWorld {
   std::vector<std::uint64_t> asked_;  // blocks, in the order of the questions
 };
 
-TEST_F(AgreementTest, ComparesTheNewestBlockSoonAndIsThenQuiet) {
+TEST_F(AgreementTest, ComparesTheNewestBlockSoonAndIsQuietOnceAllWereAsked) {
   Start({SayTheTruth, SayTheTruth});
   for (const std::uint64_t height : {3, 4, 9}) {
     asked_.clear();
     Grow(height);
     ASSERT_TRUE(RunUntil([&] { return agreement_->last() && agreement_->last()->block == height - 1; }, 30s));
     asked_.clear();
-    RunFor(15min);
+    RunFor(config_.recheck_interval - 1s);
     EXPECT_TRUE(asked_.empty());
+    RunFor(15min);
+    EXPECT_THAT(asked_, ::testing::ElementsAre(height - 1));
   }
 }
 
@@ -177,7 +188,7 @@ TEST_F(AgreementTest, WaitsForAnAnswerWithMuchPrivateDataAndAsksNobodyElse) {
   EXPECT_EQ(asked_.size(), 1U);
 }
 
-TEST_F(AgreementTest, AsksOnePeerAboutOneBlockOfSoMany) {
+TEST_F(AgreementTest, AsksEachPeerAboutOneBlockOfSoMany) {
   config_.interval_blocks = 10;
   Start({SayTheTruth, SayTheTruth});
   Grow(9);
@@ -190,10 +201,10 @@ TEST_F(AgreementTest, AsksOnePeerAboutOneBlockOfSoMany) {
   EXPECT_THAT(agreement_->last()->peer, HasSubstr(" of Org1MSP"));
   EXPECT_EQ(Gauge("grapevine_state_agreed_block"), 10);
   RunFor(15min);
-  EXPECT_EQ(asked_, (std::vector<std::uint64_t>{10}));
+  EXPECT_EQ(asked_, (std::vector<std::uint64_t>{10, 10}));
   Grow(21);
   ASSERT_TRUE(RunUntil([&] { return agreement_->last()->block == 20; }, 60s));
-  EXPECT_EQ(asked_, (std::vector<std::uint64_t>{10, 20}));
+  EXPECT_EQ(asked_, (std::vector<std::uint64_t>{10, 10, 20}));
   EXPECT_EQ(Refused("nonce"), 0U);
 }
 
@@ -220,32 +231,19 @@ TEST_F(AgreementTest, GoesOnToWhoeverCanTell) {
   EXPECT_LE(asked_.size(), 3U);
 }
 
-TEST_F(AgreementTest, BuildsTheStateAnewIfItDiffersAndNobodyElseCanTell) {
-  Start({[this](const Server::Request& request) { folder_.removals == 0 ? Disagree(request) : SayTheTruth(request); }});
-  GrowFirst(11);
-  ASSERT_TRUE(RunUntil([&] { return folder_.removals == 1; }, 60s));
-  EXPECT_TRUE(follower_->status().is_trouble());
-  EXPECT_THAT(follower_->status().reason, HasSubstr("has another world state from block 10 on"));
-  EXPECT_EQ(Gauge("grapevine_state_disputed"), 1);
-  ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
-  EXPECT_FALSE(IsDisputed());
-  EXPECT_EQ(follower_->status().reason, "");
-  EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
-}
-
-TEST_F(AgreementTest, NamesTheFirstDifferingTransactionAndEndsWhenTheOtherIsRepaired) {
+TEST_F(AgreementTest, NamesTheFirstDifferingTransactionAndEndsWhenTheOthersAreRepaired) {
   bool right = false;
-  Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : Disagree(request); }});
+  StartMajority([&](const Server::Request& request) { right ? SayTheTruth(request) : Disagree(request); });
   GrowFirst(41);
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
-  EXPECT_LE(asked_.size(), 12U);
+  EXPECT_LE(server(0).requests.size(), 12U);
   RunFor(15min);
   EXPECT_EQ(follower_->first_disputed(), 10U);
   EXPECT_THAT(
       follower_->status().reason,
       ::testing::ContainsRegex(R"(transaction 0 \([0-9a-f]{64}\) is VALID there, and MVCC_READ_CONFLICT here)"));
   EXPECT_EQ(follower_->status().state, follower::FollowerState::kCurrent);
-  EXPECT_EQ(folder_.removals, 1);
+  EXPECT_EQ(folder_.removals, 0);
   right = true;
   ASSERT_TRUE(RunUntil([&] { return !IsDisputed(); }, 2 * config_.recheck_interval));
   EXPECT_FALSE(follower_->status().is_trouble());
@@ -253,15 +251,16 @@ TEST_F(AgreementTest, NamesTheFirstDifferingTransactionAndEndsWhenTheOtherIsRepa
 
 TEST_F(AgreementTest, TwoKindsOfInvalidCodeAreNoDisputeAndALaterForkStillIs) {
   std::uint64_t fork = UINT64_MAX;
-  Start({[&](const Server::Request& request) {
+  StartMajority([&](const Server::Request& request) {
     (request.range.first == fork ? ForkedAt(fork, 10) : ForkedAt(10, 12))(request);
-  }});
+  });
   GrowFirst(21);
   RunFor(15min);
   EXPECT_FALSE(follower_->status().is_trouble());
   EXPECT_EQ(agreement_->trouble(), "");
-  EXPECT_EQ(Count("equal_codes"), 1U);
-  EXPECT_THAT(warnings_.With("another commit hash"), ::testing::ElementsAre(HasSubstr("block 10 invalid")));
+  EXPECT_EQ(Count("equal_codes"), 2U);
+  EXPECT_THAT(warnings_.With("another commit hash"),
+              ::testing::ElementsAre(HasSubstr("block 10 invalid"), HasSubstr("block 10 invalid")));
   fork = 24;
   Grow(27);
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
@@ -277,6 +276,7 @@ TEST_F(AgreementTest, WithCouchDbOnlyWarnsAfterAPolicyWasSetWithoutItsValue) {
     RunFor(5min);
     EXPECT_THAT(asked_, ::testing::Contains(height - 1));
     EXPECT_FALSE(follower_->status().is_trouble());
+    EXPECT_EQ(agreement_->trouble(), "");
   }
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
   EXPECT_EQ(folder_.removals, 0);
@@ -285,7 +285,7 @@ TEST_F(AgreementTest, WithCouchDbOnlyWarnsAfterAPolicyWasSetWithoutItsValue) {
 
 TEST_F(AgreementTest, WithCouchDbADifferenceBeforeSuchATransactionIsADispute) {
   config_.database = state::StateDatabase::kCouchDb;
-  Start({ForkedAt(20)});
+  StartMajority(ForkedAt(20));
   GrowFirst(31);
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
   EXPECT_THAT(follower_->status().reason, HasSubstr("from block 20 on: the codes are the same"));
@@ -293,13 +293,13 @@ TEST_F(AgreementTest, WithCouchDbADifferenceBeforeSuchATransactionIsADispute) {
 
 TEST_F(AgreementTest, WithCouchDbOtherCodesAreADispute) {
   config_.database = state::StateDatabase::kCouchDb;
-  Start({ForkedAt(24, 11)});
+  StartMajority(ForkedAt(24, 11));
   GrowFirst(31);
   EXPECT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
 }
 
 TEST_F(AgreementTest, WithLevelDbSuchATransactionExcusesNothing) {
-  Start({ForkedAt(24)});
+  StartMajority(ForkedAt(24));
   GrowFirst(31);
   EXPECT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
 }
@@ -316,19 +316,86 @@ TEST_F(AgreementTest, BelievesNoSinglePeerAgainstAnother) {
   EXPECT_EQ(folder_.removals, 0);
 }
 
-TEST_F(AgreementTest, GrapevinePeersDoNotOutvoteAFabricPeer) {
-  Start({Disagree, SayTheTruth, SayTheTruth}, 1);
-  CallGrapevine(1);
-  CallGrapevine(2);
-  GrowFirst(21);
+TEST_F(AgreementTest, ADamagedPeerOfTheOwnOrganisationRaisesAnAlarmUntilItIsGone) {
+  Start({ForkedAt(10)});
+  GrowFirst(11);
+  ExpectOnlyAnAlarm();
+  Remove(0);
+  EXPECT_TRUE(RunUntil([&] { return agreement_->trouble().empty(); }, 2 * config_.recheck_interval));
+}
+
+TEST_F(AgreementTest, TheOnlyOtherOrganisationCannotStopThisPeer) {
+  Start({Disagree, Disagree}, "22");
+  GrowFirst(11);
+  ExpectOnlyAnAlarm();
+}
+
+TEST_F(AgreementTest, ConfirmationsHideNoDifferenceInAQuietChannel) {
+  Start({SayTheTruth, Disagree}, "12");
+  Commit(11);
+  RunFor(1min);
+  Advertise({11, 1});
+  ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 30s));
+  Advertise({11, 11});
+  ExpectOnlyAnAlarm();
+}
+
+TEST_F(AgreementTest, OrganisationsThatDifferFromEachOtherAreNoMajority) {
+  Start({Disagree, ForkedAt(10)}, "23");
+  GrowFirst(11);
+  ExpectOnlyAnAlarm();
+}
+
+// The confirming peer lags, so it is asked last, and about an older block.
+TEST_F(AgreementTest, ATieIsNoDisputeBeforeAllWereAskedNorAfterAConfirmingPeerHasGone) {
+  config_.max_asked = 1;
+  Start({Disagree, Disagree, SayTheTruth}, "234");
+  Commit(15);
+  RunFor(1min);
+  Advertise({1, 1, 11});
+  Advertise({15, 15, 11});
+  ExpectOnlyAnAlarm();
+  Remove(2);
+  ExpectOnlyAnAlarm();
+}
+
+TEST_F(AgreementTest, ADisputeEndsWhenTheMajorityIsGone) {
+  StartMajority(Disagree);
+  GrowFirst(11);
   ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
-  EXPECT_FALSE(RunUntil([&] { return !IsDisputed(); }, 15min));
-  EXPECT_GE(Count("equal"), 2U);
+  EXPECT_FALSE(RunUntil([&] { return !IsDisputed(); }, 5min));
+  Remove(0);
+  EXPECT_TRUE(RunUntil([&] { return !IsDisputed(); }, 2 * config_.recheck_interval));
+}
+
+TEST_F(AgreementTest, ADisputeEndsWhenADifferingPeerIsReset) {
+  StartMajority(Disagree);
+  GrowFirst(11);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
+  server(0).play = nullptr;
+  Advertise({1, 11});
+  EXPECT_TRUE(RunUntil([&] { return !IsDisputed(); }, 2 * config_.recheck_interval));
+}
+
+TEST_F(AgreementTest, TheOperatorDismissesOneDisputeAndTheAlarmStays) {
+  Server::Play play = Disagree;
+  StartMajority([&](const Server::Request& request) { play(request); });
+  EXPECT_FALSE(agreement_->DismissDispute());
+  GrowFirst(11);
+  ASSERT_TRUE(RunUntil([&] { return IsDisputed(); }, 30s));
+  EXPECT_TRUE(agreement_->DismissDispute());
+  EXPECT_FALSE(IsDisputed());
+  Grow(21);
+  ExpectOnlyAnAlarm();
+  EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
+  EXPECT_EQ(Gauge("grapevine_state_differing_peers"), 2);
+  play = ForkedAt(15);
+  EXPECT_TRUE(RunUntil([&] { return follower_->first_disputed() == 15; }, 2 * config_.recheck_interval));
 }
 
 TEST_F(AgreementTest, OnePeerOfAnotherOrganisationOnlyRaisesATrouble) {
   bool right = false;
-  Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : Disagree(request); }}, 1);
+  Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : Disagree(request); }}, "2");
   GrowFirst(21);
   EXPECT_FALSE(RunUntil([&] { return IsDisputed(); }, 15min));
   EXPECT_THAT(agreement_->trouble(), HasSubstr("of Org2MSP has another world state from block 10 on"));
@@ -351,14 +418,13 @@ TEST_F(AgreementTest, ComparesAsSoonAsAnotherPeerHasTheBlock) {
 
 // The only ones there were wrong, and then the channel stands still for a year.
 TEST_F(AgreementTest, ADisputeEndsWhenSomebodyElseComesBack) {
-  Start({Disagree, SayTheTruth});
+  Start({Disagree, Disagree, SayTheTruth}, "234");
   Commit(11);
   RunFor(1min);
-  Advertise({11, 1});
-  ASSERT_TRUE(RunUntil([&] { return Count("different") == 2; }, 5min));
+  Advertise({11, 11, 1});
   RunFor(15min);
   EXPECT_TRUE(follower_->status().is_trouble());
-  Advertise({11, 11});
+  Advertise({11, 11, 11});
   ASSERT_TRUE(RunUntil([&] { return !IsDisputed(); }, 60s));
   EXPECT_FALSE(follower_->status().is_trouble());
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
@@ -367,7 +433,7 @@ TEST_F(AgreementTest, ADisputeEndsWhenSomebodyElseComesBack) {
 // A channel that was left is nobody's trouble any more.
 TEST_F(AgreementTest, NoAlarmOutlivesIt) {
   bool right = true;
-  Start({[&](const Server::Request& request) { right ? SayTheTruth(request) : ForkedAt(15)(request); }});
+  StartMajority([&](const Server::Request& request) { right ? SayTheTruth(request) : ForkedAt(15)(request); });
   GrowFirst(11);
   ASSERT_TRUE(RunUntil([&] { return agreement_->last().has_value(); }, 60s));
   right = false;
@@ -376,6 +442,7 @@ TEST_F(AgreementTest, NoAlarmOutlivesIt) {
   EXPECT_GE(Gauge("grapevine_state_agreed_block"), 10);
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 1);
   agreement_.reset();
+  EXPECT_EQ(Gauge("grapevine_state_differing_peers"), 0);
   EXPECT_EQ(Gauge("grapevine_state_disputed"), 0);
   EXPECT_EQ(Gauge("grapevine_state_agreed_block"), 0);
 }
@@ -392,31 +459,41 @@ TEST_F(AgreementTest, ALateAnswerIsNone) {
   EXPECT_FALSE(agreement_->last());
 }
 
-// Each word is a peer: its organisation's letter, F or G for its kind, and + if it confirms this peer or - if it
-// differs. This peer belongs to organisation a.
-AgreementVote::Outcome OutcomeOfVotes(const std::vector<std::string>& words, std::size_t organizations) {
+// Each word is a peer: its organisation's letter, and + if it confirms this peer, ? if it was not asked yet, ! if it
+// did not answer, or the number of the block in which it differs. This peer belongs to organisation a.
+AgreementVote VoteOf(std::initializer_list<std::string> words) {
   ComparedPeers peers;
   for (const std::string& word : words) {
     ComparedPeer& peer = peers[wire::PkiId::From(std::string(32, static_cast<char>('a' + peers.size()))).value()];
-    peer.organization = word.substr(0, 1);
-    peer.is_fabric = word[1] == 'F';
-    if (word[2] == '+') peer.results.equal_to = 9;
-    if (word[2] == '-') peer.results.difference = {.block = 5, .their_hash = "x", .description = ""};
+    peer.address.organization = word.substr(0, 1);
+    peer.height = 10;
+    if (word[1] == '+') peer.results.equal_to = 9;
+    if (word[1] == '!') peer.last_question.disputed = 5;
+    if (word[1] < '1' || word[1] > '9') continue;
+    const auto block = static_cast<std::uint64_t>(word[1] - '0');
+    peer.results = {.equal_to = block - 1, .difference = StateDifference{.block = block}};
   }
-  return CountAgreementVotes(peers, "a", organizations).outcome;
+  return CountAgreementVotes(peers, "a", {});
 }
 
-TEST(AgreementVotes, EachOrganisationHasOne) {
-  using enum AgreementVote::Outcome;
-  EXPECT_EQ(OutcomeOfVotes({"bF+"}, 50), kAgreed);
-  EXPECT_EQ(OutcomeOfVotes({"bF-", "bF-", "bF-"}, 50), kUnconfirmed);
-  EXPECT_EQ(OutcomeOfVotes({"bF-", "bF-", "cF+"}, 50), kAgreed);
-  EXPECT_EQ(OutcomeOfVotes({"bF-", "cF-", "dF+"}, 50), kDisputed);
-  EXPECT_EQ(OutcomeOfVotes({"bF-", "cF-", "aG+", "dG+", "eG+"}, 50), kDisputed);
-  EXPECT_EQ(OutcomeOfVotes({"bG-", "cG-", "dF+"}, 50), kAgreed);
-  EXPECT_EQ(OutcomeOfVotes({"aG-"}, 50), kDisputed);
-  EXPECT_EQ(OutcomeOfVotes({"bF-"}, 2), kUnconfirmed);
-  EXPECT_EQ(OutcomeOfVotes({"bF-", "bF-"}, 2), kDisputed);
+TEST(AgreementVotes, ADisputeNeedsTwoOrganisationsThatOutnumberTheConfirmingOnes) {
+  using enum AgreementState;
+  EXPECT_EQ(VoteOf({"b+", "c?"}).state, kAgreed);
+  EXPECT_EQ(VoteOf({"a5", "a5"}).state, kAlarm);
+  EXPECT_EQ(VoteOf({"b5", "b5", "b5"}).state, kAlarm);
+  EXPECT_EQ(VoteOf({"b5", "c+", "d+"}).state, kAlarm);
+  EXPECT_EQ(VoteOf({"b5", "c6"}).state, kAlarm);
+  EXPECT_EQ(VoteOf({"b5", "c5", "d+"}).state, kAlarm);
+  EXPECT_EQ(VoteOf({"b5", "c5", "c+"}).state, kAlarm);
+  EXPECT_EQ(VoteOf({"b5", "c5", "d?"}).state, kAlarm);
+  EXPECT_EQ(VoteOf({"b5", "c5", "d!"}).state, kDisputed);
+  EXPECT_EQ(VoteOf({"a5", "b5", "a+"}).state, kDisputed);
+  EXPECT_EQ(VoteOf({"b5", "c5", "d5", "e+"}).state, kDisputed);
+}
+
+TEST(AgreementVotes, AnEarlierDifferenceOfOnePeerDoesNotHideALaterOne) {
+  EXPECT_EQ(VoteOf({"b2", "c5", "d?"}).difference.block, 5U);
+  EXPECT_EQ(VoteOf({"b2", "c5", "d5"}).state, AgreementState::kDisputed);
 }
 
 }  // namespace

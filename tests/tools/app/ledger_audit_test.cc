@@ -15,6 +15,7 @@
 #include "app/ledger_command.h"
 #include "ledger/block.h"
 #include "os/posix_files.h"
+#include "validation/ambiguous_chain.h"
 
 namespace grapevine::app {
 namespace {
@@ -111,6 +112,17 @@ TEST_F(LedgerAuditTest, NamesAnotherCommitHash) {
     if (block.header.number == 3) block.metadata[kHashSlot] = other;
   });
   EXPECT_THAT(Audit().out, HasSubstr("rules: block 3: the ledger has commit hash 7878"));
+}
+
+TEST_F(LedgerAuditTest, AcceptsAnotherCommitHashWhereCouchDbAllowsTwo) {
+  std::string records;
+  for (const base::Bytes& block : validation::testing::ChainWithOtherHashAt(validation::testing::kAmbiguousBlock)) {
+    ledger::AppendRecord(records, ledger::ParseBlock(block).value());
+  }
+  std::ofstream(folder_ / "blockfile_000000", std::ios::binary) << records;
+  const Outcome outcome = Audit();
+  EXPECT_EQ(outcome.status, 0) << outcome.out << outcome.err;
+  EXPECT_THAT(outcome.out, HasSubstr("the codes of 29 blocks, the commit hashes of 27\n"));
 }
 
 TEST_F(LedgerAuditTest, JudgesWhatNobodyHasJudged) {

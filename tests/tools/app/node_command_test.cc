@@ -258,6 +258,10 @@ TEST_F(NodeCommandTest, JoinsShowsFetchesAndLeavesAChannel) {
   EXPECT_EQ(RunCommand({"channel", "join", "-b", Genesis(), "--config", config}).err,
             "Error: the peer is in channel 'mychannel' already\n");
 
+  EXPECT_EQ(RunCommand({"channel", "dismiss-dispute", "-c", "mychannel", "--config", config}).out,
+            "channel mychannel is not in dispute\n");
+  EXPECT_EQ(RunCommand({"channel", "dismiss-dispute", "-c", "other", "--config", config}).status, 1);
+
   EXPECT_EQ(RunCommand({"channel", "leave", "-c", "mychannel", "--config", config}).status, 0);
   EXPECT_EQ(RunCommand({"channel", "list", "--json", "--config", config}).out, "{\n  \"channels\": []\n}\n");
 }
