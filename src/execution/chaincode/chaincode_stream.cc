@@ -115,8 +115,8 @@ void ChaincodeStream::Over(const std::string& reason) {
   state_ = State::kOver;
   stream_.reset();
   keepalive_.Reset();
-  overdue_.clear();
   const auto running = TakeRunning();
+  abandoned_.clear();
   const auto over = std::move(observer_.over);
   over(reason);
   for (const std::shared_ptr<Ended>& slot : running) {
@@ -141,13 +141,19 @@ void ChaincodeStream::Handle(base::Bytes bytes) {
   if (state_ == State::kReady && (type == Message::COMPLETED || type == Message::ERROR)) {
     auto message = wire::Decode<Message>(std::exchange(bytes, {}));
     if (!message) return Over(kNoMessage + message.error().message);
-    if (!overdue_.empty()) overdue_.erase({message->channel_id(), message->txid()});
-    const auto transaction = Remove({message->channel_id(), message->txid()});
-    if (transaction != nullptr) transaction->End(std::move(message));
-    return;
+    return Completed(std::move(*message));
   }
   Over(fmt::format("it sent {} {}", NameOf(type),
                    state_ == State::kReady ? "to a peer that takes requests and results" : "before it was registered"));
+}
+
+void ChaincodeStream::Completed(Message message) {
+  const Key key(message.channel_id(), message.txid());
+  if (!abandoned_.empty() && abandoned_.erase({message.channel_id(), message.txid()}) > 0) {
+    if (const auto repeated = transactions_.find(key); repeated != transactions_.end()) Begin(*repeated->second);
+  } else if (const auto transaction = Remove(key)) {
+    transaction->End(std::move(message));
+  }
 }
 
 void ChaincodeStream::Register(base::ByteView payload) {
@@ -189,16 +195,12 @@ base::Handle ChaincodeStream::Execute(Invocation invocation, base::Duration time
   transaction->stream = this;
   transaction->channel = std::move(invocation.channel);
   transaction->id = std::move(invocation.transaction_id);
-  transaction->deadline = environment_.executor.Now() + timeout;
+  transaction->unsent = std::move(message);
   transaction->timeout = timeout;
   transaction->answer = std::move(answer);
   transaction->ended = std::move(ended);
-  transaction->timer = environment_.executor.After(timeout, [this, late = transaction.get()] {
-    GiveUp(*late);
-    Remove(late->key())->End(Fail(ErrorCode::kTimeout, "timeout expired while executing transaction"));
-  });
   transactions_.emplace(transaction->key(), transaction);
-  stream_->Send(base::Bytes(std::move(message)));
+  Begin(*transaction);
   return base::Handle([transaction = std::move(transaction)] {
     transaction->ended = nullptr;
     ChaincodeStream* const stream = transaction->stream;
@@ -206,6 +208,17 @@ base::Handle ChaincodeStream::Execute(Invocation invocation, base::Duration time
     stream->GiveUp(*transaction);
     stream->Remove(transaction->key());
   });
+}
+
+// Starts the transaction's timeout, and invokes the chaincode unless an abandoned execution has the id.
+void ChaincodeStream::Begin(Transaction& transaction) {
+  transaction.deadline = environment_.executor.Now() + transaction.timeout;
+  transaction.timer = environment_.executor.After(transaction.timeout, [this, late = &transaction] {
+    GiveUp(*late);
+    Remove(late->key())->End(Fail(ErrorCode::kTimeout, "timeout expired while executing transaction"));
+  });
+  if (!abandoned_.empty() && abandoned_.contains({transaction.channel, transaction.id})) return;
+  stream_->Send(base::Bytes(std::exchange(transaction.unsent, {})));
 }
 
 std::shared_ptr<ChaincodeStream::Transaction> ChaincodeStream::Remove(const Key& key) {
@@ -230,6 +243,7 @@ std::vector<std::shared_ptr<Ended>> ChaincodeStream::TakeRunning() {
   for (const auto& [key, transaction] : taken) transaction->stream = nullptr;
   std::vector<std::shared_ptr<Ended>> running;
   for (const auto& [key, transaction] : taken) {
+    abandoned_.try_emplace({transaction->channel, transaction->id});
     transaction->timer.Reset();
     transaction->request.Reset();
     transaction->answer = nullptr;
@@ -238,29 +252,33 @@ std::vector<std::shared_ptr<Ended>> ChaincodeStream::TakeRunning() {
   return running;
 }
 
-// Answers the open request of a transaction that the peer gives up: chaincodes wait for each answer, Java chaincodes
-// for ever.
+// Keeps the id of an execution that the peer gives up, and answers its open request: chaincodes wait for each answer,
+// Java chaincodes for ever.
 void ChaincodeStream::GiveUp(Transaction& transaction) {
-  if (config_.monitor != nullptr && observer_.stuck) {
-    // A chaincode that waits for the peer is not stuck so far, and its time begins again.
-    const base::Duration left =
-        transaction.asking ? transaction.timeout : transaction.deadline - environment_.executor.Now();
-    const std::pair name(transaction.channel, transaction.id);
-    overdue_[name] = environment_.executor.After(std::max(left, base::Duration::zero()), [this, name] {
-      const auto over = overdue_.extract(name);
-      const auto stuck = observer_.stuck;  // may destroy this object
-      stuck(over.key().second);
-    });
-  }
+  if (!transaction.unsent.empty()) return;
+  // A chaincode that waits for the peer is not stuck so far, and its time begins again.
+  const base::Duration left =
+      transaction.asking ? transaction.timeout : transaction.deadline - environment_.executor.Now();
+  abandoned_[{transaction.channel, transaction.id}] =
+      environment_.executor.After(std::max(left, base::Duration::zero()), [this, id = transaction.id] { Overdue(id); });
   transaction.request.Reset();
   if (const auto request = std::exchange(transaction.asking, std::nullopt)) {
     Respond(transaction.key(), *request, Fail(ErrorCode::kNotFound, "no ledger context"));
   }
 }
 
+void ChaincodeStream::Overdue(const std::string& transaction_id) {
+  if (abandoned_.size() > config_.max_abandoned) {
+    return Over(fmt::format("it has not ended {} transactions that were cancelled or timed out", abandoned_.size()));
+  }
+  if (config_.monitor == nullptr || !observer_.stuck) return;
+  const auto stuck = observer_.stuck;  // may destroy this object
+  stuck(transaction_id);
+}
+
 void ChaincodeStream::Ask(const Key& key, const Request& request) {
   const auto found = transactions_.find(key);
-  if (found == transactions_.end()) {
+  if (found == transactions_.end() || !found->second->unsent.empty()) {
     if (config_.monitor != nullptr) config_.monitor->AskedLate(request.Decode());
     const bool is_call = request.type == Message::INVOKE_CHAINCODE;
     return Respond(key, request.type,

@@ -34,6 +34,8 @@ struct StreamConfig {
   // The largest message to the chaincode. A larger one fails its transaction, where gRPC would end the whole stream.
   std::size_t max_message_bytes = std::size_t{100} << 20;
   ChaincodeMonitor* monitor = nullptr;  // borrowed; only a development network has one
+  // The stream ends if the chaincode has more abandoned executions than this when one of them exceeds its timeout.
+  std::size_t max_abandoned = 10'000;
 };
 
 // A transaction, or part of one, for the chaincode.
@@ -89,7 +91,10 @@ class ChaincodeStream final : private base::StreamHandler {
 
   // Runs the chaincode; is_ready() must hold. `ended` runs once: kExhausted if the same transaction runs here already,
   // kTimeout, kUnavailable if the stream ends; their texts are those that gateways look for. Destroying the handle
-  // forgets the transaction; the chaincode is told when it waits for an answer, or asks again.
+  // abandons the execution, as the timeout does; the chaincode is told when it waits for an answer, or asks again.
+  //
+  // Messages name only the channel and the id, so two executions of a transaction cannot be told apart. A repeated
+  // transaction therefore first waits, for at most `timeout`, until the chaincode has ended the abandoned execution.
   base::Handle Execute(Invocation invocation, base::Duration timeout, ServeRequest answer, Ended ended);
   // Does the same, and decodes each request.
   base::Handle Invoke(Invocation invocation, base::Duration timeout, AnswerRequest answer, Ended ended);
@@ -117,6 +122,7 @@ class ChaincodeStream final : private base::StreamHandler {
     ChaincodeStream* stream = nullptr;  // null once the stream has let it go
     std::string channel;
     std::string id;
+    std::string unsent;  // The invocation stays here while an abandoned execution has the id.
     base::SteadyTime deadline;
     base::Duration timeout{};
     ServeRequest answer;
@@ -133,6 +139,9 @@ class ChaincodeStream final : private base::StreamHandler {
 
   void Register(base::ByteView payload);
   void Handle(base::Bytes bytes);
+  void Begin(Transaction& transaction);
+  void Completed(Message message);
+  void Overdue(const std::string& transaction_id);
   void Ask(const Key& key, const Request& request);
   void Respond(const Key& key, Message::Type request, base::Result<std::string> payload);
   void GiveUp(Transaction& transaction);
@@ -150,8 +159,9 @@ class ChaincodeStream final : private base::StreamHandler {
   State state_ = State::kCreated;
   bool reading_ = false;                                      // credit is granted
   std::map<Key, std::shared_ptr<Transaction>> transactions_;  // Each key borrows from its transaction.
-  // The timers of transactions that the peer has given up, but not the chaincode; by channel and id.
-  std::map<std::pair<std::string, std::string>, base::Handle> overdue_;
+  // The peer has given up these executions, and the chaincode has not ended them. The key is the channel and the id,
+  // and the value is the timer that calls Overdue.
+  std::map<std::pair<std::string, std::string>, base::Handle> abandoned_;
   base::Handle keepalive_;
   base::Lifetime lifetime_;
 };

@@ -124,6 +124,51 @@ TEST_F(ChaincodeStreamTest, ATransactionRunsOnceAtATime) {
   EXPECT_EQ(stream_->running(), 1U);
 }
 
+TEST_F(ChaincodeStreamTest, ARepeatedTransactionGetsNothingOfAnAbandonedExecution) {
+  OpenAndRegister();
+  for (const std::string id : {"cancelled", "timed out"}) {
+    Invoke(id, 4s);
+    if (id == "timed out") world_.scheduler.RunFor(1h);
+    invocations_.clear();
+    outcomes_.clear();
+    chaincode_.heard.clear();
+    Invoke(id);
+    chaincode_.Send(MessageOf(Message::PUT_STATE, id));
+    chaincode_.Send(MessageOf(Message::COMPLETED, id, "first"));
+    chaincode_.Send(MessageOf(Message::PUT_STATE, id));
+    chaincode_.Send(MessageOf(Message::COMPLETED, id, "second"));
+    world_.Run();
+    EXPECT_THAT(Heard(), ElementsAre(EndsWith("no ledger context"), HasSubstr("TRANSACTION"), HasSubstr("RESPONSE")));
+    EXPECT_EQ(outcomes_[id], "second");
+  }
+}
+
+TEST_F(ChaincodeStreamTest, ARepetitionThatEndsWhileItWaitsNeitherFreesNorKeepsTheId) {
+  OpenAndRegister();
+  for (int i = 0; i < 3; ++i) {
+    Invoke("t1", 4s);
+    world_.scheduler.RunFor(5s);
+    EXPECT_EQ(std::exchange(outcomes_["t1"], ""), "timeout expired while executing transaction");
+  }
+  chaincode_.Send(MessageOf(Message::ERROR, "t1"));
+  world_.Run();
+  EXPECT_EQ(Heard().size(), 1U);
+  Invoke("t1");
+  EXPECT_EQ(Heard().size(), 2U);
+}
+
+TEST_F(ChaincodeStreamTest, TooManyExecutionsThatNeverEndCloseTheStream) {
+  OpenAndRegister();
+  for (std::size_t i = 0; i < 10'000; ++i) Invoke(std::to_string(i));
+  world_.scheduler.RunFor(1h);
+  Invoke("one more");
+  invocations_.clear();
+  world_.scheduler.RunFor(29s);
+  EXPECT_EQ(over_, "") << "a cancellation alone does not close it";
+  world_.scheduler.RunFor(2s);
+  EXPECT_THAT(over_, HasSubstr("has not ended 10001 transactions"));
+}
+
 TEST_F(ChaincodeStreamTest, SilenceEndsOneTransactionOnly) {
   OpenAndRegister();
   Invoke("slow", 4s);
