@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <utility>
 
 #include "common/common.pb.h"
+#include "endorsement/system_chaincode.h"
 #include "services/gateway/peer_choice.h"
 #include "validation/system_chaincodes.h"
 
@@ -22,6 +24,10 @@ constexpr base::Duration kOrderersAvoided = std::chrono::minutes(5);
 
 bool IsAnsweredHereOnly(const std::string& chaincode) {
   return validation::FindSystemName(chaincode).answered_by == validation::AnsweredBy::kThisPeer;
+}
+
+bool RunsChaincode(const RankedPeer& peer, const std::string& chaincode) {
+  return peer.has_chaincode || endorsement::IsSystemChaincode(chaincode);
 }
 
 // The peer was not asked, or has nobody else to ask: the next one may.
@@ -101,22 +107,27 @@ void RelayedCall::ChoosePeers() {
 
 std::vector<RankedPeer> RelayedCall::FindPeers(std::size_t max) const {
   std::vector<RankedPeer> found;
-  const auto choose = [&](const std::vector<RankedPeer>& peers, bool takes_gateways) {
+  const auto choose = [&](const std::vector<RankedPeer>& peers, bool is_own) {
     for (auto peer = peers.begin(); peer != peers.end() && found.size() < max; ++peer) {
       const bool executes = method_.is_query && peer->has_chaincode && MayAsk(peer->member->organization);
-      if (executes || (takes_gateways && peer->takes_calls)) found.push_back(*peer);
+      if (IsOwn(*peer) == is_own && (executes || (is_own && peer->takes_calls))) found.push_back(*peer);
     }
   };
-  choose(members_->Of(context_.identity.msp->id()), /*takes_gateways=*/true);
-  // Gateways of the own organisation would have asked the peers of others.
-  if (found.empty() && method_.is_query) choose(members_->others, /*takes_gateways=*/false);
+  choose(members_->Of(context_.identity.msp->id()), /*is_own=*/true);
+  // A gateway of the own organisation asks the peers of others itself.
+  if (method_.is_query && std::ranges::none_of(found, &RankedPeer::takes_calls)) {
+    choose(members_->others, /*is_own=*/false);
+  }
   return found;
 }
 
 bool RelayedCall::IsBestHere() const {
   if (peers_.empty()) return true;
   if (!method_.has_proposal) return context_.environment.executor.Now() >= channel_->orderers_avoided_until;
-  return IsAnsweredHereOnly(request_.chaincode) || !KnowsMore(peers_.back(), channel_->judged.height());
+  // Heights decide only within the organisation, because other organisations hold other private data.
+  const RankedPeer& best = peers_.back();
+  return IsAnsweredHereOnly(request_.chaincode) || !IsOwn(best) || !RunsChaincode(best, request_.chaincode) ||
+         !KnowsMore(best, channel_->judged.height());
 }
 
 void RelayedCall::AskHere() {
@@ -183,13 +194,16 @@ void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) 
 
 void RelayedCall::AskNext() {
   if (!std::exchange(has_all_peers_, true)) {
-    peers_ = InOrder(FindPeers(SIZE_MAX), context_.environment.random);
-    std::ranges::reverse(peers_);
+    const std::vector<RankedPeer> ranked = InOrder(FindPeers(SIZE_MAX), context_.environment.random);
+    peers_.clear();
+    for (const bool is_own : {false, true}) {
+      std::copy_if(ranked.rbegin(), ranked.rend(), std::back_inserter(peers_),
+                   [&](const RankedPeer& peer) { return IsOwn(peer) == is_own; });
+    }
   }
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
-  const bool is_gateway =
-      peers_.back().takes_calls && peers_.back().member->organization == context_.identity.msp->id();
-  if (is_gateway) return AskGateway();
+  if (may_answer_ && method_.is_query && IsBestHere()) return AskHere();
+  if (peers_.back().takes_calls && IsOwn(peers_.back())) return AskGateway();
   const Member& endorser = *peers_.back().member;
   peers_.pop_back();
   AskEndorser(endorser);

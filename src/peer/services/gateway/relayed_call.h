@@ -75,6 +75,8 @@ class RelayedCall final : public GatewayTask {
   std::vector<RankedPeer> FindPeers(std::size_t max) const;
   // Whether the client lets this organisation see its proposal.
   bool MayAsk(const std::string& organization) const;
+  bool IsOwn(const RankedPeer& peer) const { return peer.member->organization == context_.identity.msp->id(); }
+  // Returns whether this peer is asked before the best of the others.
   bool IsBestHere() const;
 
   void AskHere();
