@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <iterator>
 #include <utility>
@@ -28,6 +29,15 @@ bool IsAnsweredHereOnly(const std::string& chaincode) {
 
 bool RunsChaincode(const RankedPeer& peer, const std::string& chaincode) {
   return peer.has_chaincode || endorsement::IsSystemChaincode(chaincode);
+}
+
+// Returns whether an evaluation that has failed at this peer must stay in the peer's organisation. A peer outside a
+// collection would answer a range over it with no rows and no error. Failures have no codes for these causes.
+bool MayConcernCollection(const Member& endorser, const base::Status& failure) {
+  if (endorser.is_self && failure.code == StatusCode::kUnavailable) return true;
+  // An execution that has timed out, or still has the id, may have been waiting for a private value.
+  constexpr std::array kCauses = {"private data", "private collection", "timeout expired while executing", "txid: "};
+  return std::ranges::any_of(kCauses, [&](const char* cause) { return failure.message.contains(cause); });
 }
 
 // The peer was not asked, or has nobody else to ask: the next one may.
@@ -189,6 +199,7 @@ void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) 
   if (answer.status.ok() || answer.is_final || IsAnsweredHereOnly(request_.chaincode)) {
     return call_.Finish(EvaluationResult(std::move(answer), FailureOf(endorser, {})));
   }
+  if (MayConcernCollection(endorser, answer.status)) only_organization_ = endorser.organization;
   TryNext(endorser, std::move(answer.status));
 }
 
@@ -200,6 +211,11 @@ void RelayedCall::AskNext() {
       std::copy_if(ranked.rbegin(), ranked.rend(), std::back_inserter(peers_),
                    [&](const RankedPeer& peer) { return IsOwn(peer) == is_own; });
     }
+  }
+  if (!only_organization_.empty()) {
+    std::erase_if(peers_, [this](const RankedPeer& peer) {
+      return peer.member->organization != only_organization_ || !RunsChaincode(peer, request_.chaincode);
+    });
   }
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
   if (may_answer_ && method_.is_query && IsBestHere()) return AskHere();

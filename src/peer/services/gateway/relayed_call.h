@@ -106,6 +106,7 @@ class RelayedCall final : public GatewayTask {
   // These are to be asked, the best last. Most calls ask none, so until AskNext only the best one is here.
   std::vector<RankedPeer> peers_;
   bool has_all_peers_ = false;
+  std::string only_organization_;  // If it is set, only this organisation's peers with the chaincode are still asked.
   std::optional<base::Status> refusal_;  // the first gateway's that has answered
   std::vector<PeerFailure> failures_;
   std::unique_ptr<EndorserQuestion> endorser_;
