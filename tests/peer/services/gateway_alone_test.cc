@@ -153,6 +153,67 @@ TEST(GatewayAlone, EvaluateAsksTheOrganisationThatTheClientNames) {
   EXPECT_EQ(world.Ask("Evaluate", world.EndorseRequest({"Org3MSP"}))->code(), StatusCode::kFailedPrecondition);
 }
 
+TEST(GatewayAlone, HeightsChooseTheEvaluatorOnlyWithinTheOrganisation) {
+  EndorseWorld world;
+  const OtherEndorser& other = world.AddEndorser(1, 0);
+  world.members.members.back().height += 9;
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of own");
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.EndorseRequest({"Org2MSP", "Org1MSP"}))), "result of own");
+  OtherEndorser& sibling = world.AddEndorser(0, 1);
+  world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+  ++world.members.members.back().height;
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of peer1.org1");
+  sibling.answers.LackChaincode();
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of own");
+  EXPECT_THAT(other.answers.asked, IsEmpty());
+  world.own.answers.LackChaincode();
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of peer0.org2");
+}
+
+// A peer outside a collection would answer a range over it with no rows.
+TEST(GatewayAlone, AnEvaluationThatThisPeerRefusesStaysInTheOrganisation) {
+  EndorseWorld world;
+  const OtherEndorser& other = world.AddEndorser(1, 0);
+  world.own.answers.LackChaincode();
+  world.own.answers.message = "error sending: timeout expired while executing transaction";
+  EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kAborted);
+  world.own.answers.failure = {.code = StatusCode::kUnavailable, .message = "it is being rebuilt", .details = {}};
+  EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(other.answers.asked, IsEmpty());
+  const FabricPeer& fabric = world.AddFabricPeer("fabric", 9);
+  world.members.members.back().chaincodes.clear();
+  EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(fabric.asked, IsEmpty()) << "without the chaincode it would ask another organisation";
+  world.AddFabricPeer("able", world.chain.height());
+  EXPECT_THAT(world.Ask("Evaluate", world.ProposalRequest())->messages(), ElementsAre("answer of able"));
+}
+
+TEST(GatewayAlone, ASiblingsRefusalKeepsAnEvaluationInTheOrganisationIfItConcernsPrivateData) {
+  EndorseWorld world;
+  world.members.members[0].chaincodes = {LifecycleOfNode()};
+  world.AddEndorser(1, 0);
+  OtherEndorser& sibling = world.AddEndorser(0, 1);
+  world.members.members.back().chaincodes.push_back(LifecycleOfNode());
+  sibling.answers.failure = {.code = StatusCode::kUnavailable, .message = "private data is late", .details = {}};
+  EXPECT_EQ(world.Ask("Evaluate", world.ProposalRequest())->code(), StatusCode::kUnavailable);
+  sibling.answers.failure.message = "the peer stops";
+  EXPECT_EQ(ResultOf(*world.Ask("Evaluate", world.ProposalRequest())), "result of peer0.org2");
+}
+
+TEST(GatewayAlone, NamedOrganisationsAnswerForSystemChaincodes) {
+  EndorseWorld world;
+  world.AddEndorser(1, 0);
+  ++world.members.members.back().height;
+  for (const char* chaincode : {"qscc", "cscc", "_lifecycle", "lscc", "_state"}) {
+    const auto ask = [&](const std::vector<std::string>& organizations) {
+      return world.Ask("Evaluate", world.ProposalRequest(chaincode, "mychannel", organizations));
+    };
+    EXPECT_EQ(ResultOf(*ask({"Org2MSP"})), "result of peer0.org2") << chaincode;
+    EXPECT_EQ(ResultOf(*ask({"Org2MSP", "Org1MSP"})), "result of own") << chaincode;
+    EXPECT_EQ(ask({"Org3MSP"})->code(), StatusCode::kFailedPrecondition) << chaincode;
+  }
+}
+
 // Each would pass the call on to the other for ever: a node is asked as an endorser, never by its gateway.
 TEST(GatewayAlone, NodesDoNotPassCallsToEachOther) {
   EndorseWorld world;

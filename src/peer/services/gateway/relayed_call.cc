@@ -106,8 +106,7 @@ void RelayedCall::ChoosePeers() {
   members_ = ListPeers(context_, *channel_, chaincode);
   peers_ = FindPeers(1);
   if (method_.is_query) {
-    const bool has_it =
-        is_shared || IsAnsweredHereOnly(request_.chaincode) || (members_->self.has_chaincode && MayAsk(own));
+    const bool has_it = RunsChaincode(members_->self, request_.chaincode) && MayAsk(own);
     is_guess_ = !has_it && peers_.empty() && MayAsk(own);
     may_answer_ = context_.queries != nullptr && (has_it || is_guess_);
   } else {
@@ -117,13 +116,17 @@ void RelayedCall::ChoosePeers() {
 
 std::vector<RankedPeer> RelayedCall::FindPeers(std::size_t max) const {
   std::vector<RankedPeer> found;
+  // Other organisations answer for a system chaincode only if the client names them instead of this one.
+  const bool is_named_system =
+      !MayAsk(context_.identity.msp->id()) && endorsement::IsSystemChaincode(request_.chaincode);
   const auto choose = [&](const std::vector<RankedPeer>& peers, bool is_own) {
     for (auto peer = peers.begin(); peer != peers.end() && found.size() < max; ++peer) {
-      const bool executes = method_.is_query && peer->has_chaincode && MayAsk(peer->member->organization);
+      const bool executes =
+          method_.is_query && (peer->has_chaincode || is_named_system) && MayAsk(peer->member->organization);
       if (IsOwn(*peer) == is_own && (executes || (is_own && peer->takes_calls))) found.push_back(*peer);
     }
   };
-  choose(members_->Of(context_.identity.msp->id()), /*is_own=*/true);
+  if (!is_named_system) choose(members_->Of(context_.identity.msp->id()), /*is_own=*/true);
   // A gateway of the own organisation asks the peers of others itself.
   if (method_.is_query && std::ranges::none_of(found, &RankedPeer::takes_calls)) {
     choose(members_->others, /*is_own=*/false);
@@ -196,7 +199,7 @@ void RelayedCall::AskEndorser(const Member& endorser) {
 
 void RelayedCall::TakeEvaluation(const Member& endorser, EndorserAnswer answer) {
   if (answer.status.code == StatusCode::kUnimplemented) return AskNext();
-  if (answer.status.ok() || answer.is_final || IsAnsweredHereOnly(request_.chaincode)) {
+  if (answer.status.ok() || answer.is_final || (endorser.is_self && IsAnsweredHereOnly(request_.chaincode))) {
     return call_.Finish(EvaluationResult(std::move(answer), FailureOf(endorser, {})));
   }
   if (MayConcernCollection(endorser, answer.status)) only_organization_ = endorser.organization;
