@@ -326,26 +326,6 @@ TEST(GatewayEndorse, AConfigurationThatChangesMeanwhile) {
   EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer1.org2"));
 }
 
-// Endorsers that have yet to commit what the client knows of would read another state.
-TEST(GatewayEndorse, EndorsersCatchUpFirst) {
-  EndorseWorld world;
-  OtherEndorser& other = world.AddEndorser(1, 0);
-  std::unique_ptr<base::UnaryCall> question;
-  const base::Handle status = other.host.server().ServeUnary(
-      "/gateway.Gateway/CommitStatus", [&](std::unique_ptr<base::UnaryCall> call) { question = std::move(call); });
-  world.AddTransactions({{.id = "written"}});
-  EXPECT_EQ(world.Ask("CommitStatus", world.StatusRequest("written"))->code(), StatusCode::kOk);
-  const auto call = world.Call("Endorse", world.EndorseRequest());
-  ASSERT_TRUE(world.world.scheduler().RunUntil([&] { return question != nullptr; }, 5s));
-  EXPECT_THAT(other.answers.asked, IsEmpty());
-  question->Respond({});
-  world.Settle();
-  EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer0.org2"));
-  question.reset();
-  EXPECT_THAT(world.Endorse(), SizeIs(2));
-  EXPECT_EQ(question, nullptr) << "it is known to be up to date";
-}
-
 // What is asked may be private.
 TEST(GatewayEndorse, AnImpostorOfAnotherOrganizationIsNotAsked) {
   EndorseWorld world;

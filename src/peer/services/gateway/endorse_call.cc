@@ -225,19 +225,51 @@ void EndorseCall::Continue() {
     const bool is_settled = !request_.organizations.empty() || config_ == channel_.judged.config();
     return is_settled ? Finish() : FindOthersWhenCurrent();
   }
-  for (const std::size_t endorser : plan_->Ask()) Ask(endorser);
+  EndorsementPlan::Endorsers next = plan_->Ask();
+  std::ranges::sort(next, {}, [this](std::size_t i) { return std::pair(channel_.IsBehind(*endorsers_[i].member), i); });
+  for (const std::size_t endorser : next) {
+    const Member& peer = *endorsers_[endorser].member;
+    // An observer would report a lagging peer's result as a fault of the chaincode.
+    const bool is_compared = context_.config.observer == nullptr && (!payload_.empty() || AwaitsCurrentAnswer());
+    Ask(endorser, is_compared && !peer.is_self && channel_.IsBehind(peer));
+  }
 }
 
-void EndorseCall::Ask(std::size_t endorser) {
-  asked_[endorser] = std::make_unique<EndorserQuestion>(
-      context_, channel_, *endorsers_[endorser].member, request_.signed_proposal, EndorserQuestion::Need::kEndorsement,
+void EndorseCall::Ask(std::size_t endorser, bool may_lag) {
+  auto pending = std::make_unique<EndorserQuestion>(
+      context_, channel_, *endorsers_[endorser].member, request_.signed_proposal,
+      may_lag ? EndorserQuestion::Need::kSameEndorsement : EndorserQuestion::Need::kEndorsement,
       [this, endorser](EndorserAnswer answer) { TakeAnswer(endorser, std::move(answer)); }, call_.admitted());
+  asked_[endorser] = {.pending = std::move(pending), .may_lag = may_lag};
+}
+
+bool EndorseCall::AwaitsCurrentAnswer() const {
+  return std::ranges::any_of(asked_, [](const auto& asked) { return !asked.second.may_lag; });
 }
 
 void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
-  const auto over = asked_.extract(endorser);
+  const StatusCode code = answer.status.code;
+  if (code == StatusCode::kUnimplemented && can_pass_on_ && endorsements_.empty()) return PassOn();
+  Question& question = asked_.at(endorser);
+  question.pending.reset();
+  question.answer = std::move(answer);
+  if (!question.may_lag || code == StatusCode::kUnavailable) Record(endorser);
+  CompareLaggingAnswers();
+  Continue();
+}
+
+void EndorseCall::CompareLaggingAnswers() {
+  for (auto next = asked_.begin(); next != asked_.end();) {
+    const auto& [endorser, question] = *next++;
+    if (!question.answer || (payload_.empty() && AwaitsCurrentAnswer())) continue;
+    const bool is_same = !payload_.empty() && question.answer->response.payload() == payload_;
+    is_same ? Record(endorser) : Ask(endorser, /*may_lag=*/false);
+  }
+}
+
+void EndorseCall::Record(std::size_t endorser) {
+  EndorserAnswer answer = std::move(*asked_.extract(endorser).mapped().answer);
   const Member& peer = *endorsers_[endorser].member;
-  if (answer.status.code == StatusCode::kUnimplemented && can_pass_on_ && endorsements_.empty()) return PassOn();
   if (answer.is_final) refusal_.reset();  // the client needs to hear this reason
   if (base::Status failure = Check(peer, answer); failure.ok()) {
     endorsements_[AddressOf(peer)] = std::move(*answer.response.mutable_endorsement());
@@ -252,7 +284,6 @@ void EndorseCall::TakeAnswer(std::size_t endorser, EndorserAnswer answer) {
     failed_.insert(AddressOf(peer));
     plan_->Failed(endorser);
   }
-  Continue();
 }
 
 base::Status EndorseCall::Check(const Member& peer, EndorserAnswer& answer) {

@@ -21,6 +21,9 @@ namespace grapevine::services {
 // One peer of the own organisation endorses first, this one if it can; that tells who else must, under the policies of
 // what the transaction touches. The others are asked in parallel. If the client names organisations, one peer of each
 // endorses instead. Passes the call on if this peer does not run the chaincode and another gateway takes it.
+//
+// All endorsers must have the same result, so a client reads its own writes if one of them is current. The others are
+// asked at once. One that may lag and has another result is asked again when it has caught up.
 class EndorseCall final : public GatewayTask {
  public:
   // The channel has members and a state; `queries` of the context is not null.
@@ -31,6 +34,12 @@ class EndorseCall final : public GatewayTask {
   bool Concerns(const std::string& channel) const override { return channel == request_.channel; }
 
  private:
+  struct Question {
+    std::unique_ptr<EndorserQuestion> pending;
+    bool may_lag = false;                    // The endorser may lack a commit that a client knows of.
+    std::optional<EndorserAnswer> answer{};  // It waits here for a current answer to be compared with.
+  };
+
   void PassOn();
   // Makes these the endorsers, in the order in which they are asked.
   void SetEndorsers(std::vector<RankedPeer> others, bool with_self);
@@ -42,11 +51,15 @@ class EndorseCall final : public GatewayTask {
   // Waits for the world state, which says who must endorse and who may see transient data.
   void FindOthersWhenCurrent();
   void FindOthers(bool is_guess = false);
-  // Asks who is still missing, or ends the call.
   void GuessWithoutPlan(const std::string& reason);
+  // Asks the endorsers that are still missing, or ends the call.
   void Continue();
-  void Ask(std::size_t endorser);
+  void Ask(std::size_t endorser, bool may_lag);
+  bool AwaitsCurrentAnswer() const;
   void TakeAnswer(std::size_t endorser, EndorserAnswer answer);
+  // Enters the answer in the plan, and forgets the question.
+  void Record(std::size_t endorser);
+  void CompareLaggingAnswers();
   // Returns why the answer is no endorsement of the transaction; OK if it is one.
   base::Status Check(const Member& peer, EndorserAnswer& answer);
   void Finish();
@@ -67,7 +80,7 @@ class EndorseCall final : public GatewayTask {
   std::vector<RankedPeer> endorsers_;    // by index, as the plan has them
   std::optional<EndorsementPlan> plan_;  // first for one endorser, then for all
   msp::ChannelConfigPtr config_;         // by whose policies they are chosen; null: by none yet
-  std::map<std::size_t, std::unique_ptr<EndorserQuestion>> asked_;
+  std::map<std::size_t, Question> asked_;
   protos::ChaincodeInterest interest_;  // the first answer's interest
   std::string payload_;                 // the first answer's payload: all must endorse the same
   base::Endpoint first_endorser_;

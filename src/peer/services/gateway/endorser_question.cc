@@ -21,7 +21,7 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
       context, channel, endorser,
       PeerConnections::Request{
           .method = "/protos.Endorser/ProcessProposal", .message = signed_proposal, .deadline = executor.Now() + limit},
-      [this](const PeerConnections::Answer& answer) { End(answer); });
+      [this](const PeerConnections::Answer& answer) { End(answer); }, need == Need::kSameEndorsement);
   timeout_ = executor.After(limit, [this, limit] {
     End(base::Fail(base::ErrorCode::kTimeout, "it has not answered within {} ms",
                    std::chrono::duration_cast<std::chrono::milliseconds>(limit).count()));

@@ -18,7 +18,11 @@ namespace grapevine::services {
 class EndorserQuestion {
  public:
   using Done = std::move_only_function<void(EndorserAnswer)>;
-  enum class Need : std::uint8_t { kEndorsement, kResponse };
+  enum class Need : std::uint8_t {
+    kEndorsement,
+    kResponse,
+    kSameEndorsement,  // The caller compares it with a current one, so another peer need not catch up first.
+  };
 
   // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise. Another peer
   // that has not answered in GatewayConfig::endorsement_timeout has failed.

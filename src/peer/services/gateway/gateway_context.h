@@ -37,6 +37,10 @@ struct GatewayChannel {
         commits(channel, outcomes),
         settled(environment.executor, channel) {}
 
+  // Returns whether a peer may lack a commit that this gateway has told a client of.
+  bool IsBehind(const Member& peer) const { return peer.is_self ? is_behind() : progress.IsBehind(peer); }
+  bool is_behind() const { return judged.height() < progress.height(); }
+
   JudgedChannel& judged;
   const Members* members;                          // null: nothing is passed on
   std::unique_ptr<JudgedChannel> adapter;          // null unless the program implements the channel or its state

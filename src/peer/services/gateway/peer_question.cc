@@ -14,13 +14,13 @@ constexpr char kCommitStatusPath[] = "/gateway.Gateway/CommitStatus";
 }  // namespace
 
 PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer,
-                           PeerConnections::Request request, Done done)
+                           PeerConnections::Request request, Done done, bool may_lag)
     : context_(context),
       channel_(channel),
       address_(AddressOf(peer)),
       request_(std::move(request)),
       done_(std::move(done)) {
-  channel_.progress.IsBehind(peer) ? LetCatchUp() : Ask();
+  !may_lag&& channel_.progress.IsBehind(peer) ? LetCatchUp() : Ask();
 }
 
 void PeerQuestion::LetCatchUp() {

@@ -15,9 +15,10 @@ class PeerQuestion {
  public:
   using Done = std::move_only_function<void(PeerConnections::Answer)>;
 
-  // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise.
+  // `done` runs once, as an event of its own, and may destroy this object, which gives up otherwise. With `may_lag` the
+  // peer is asked at once, and the caller must compare its answer with a current one.
   PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer, PeerConnections::Request request,
-               Done done);
+               Done done, bool may_lag = false);
   PeerQuestion(const PeerQuestion&) = delete;
   PeerQuestion& operator=(const PeerQuestion&) = delete;
 
