@@ -65,13 +65,14 @@ struct OwnEndorser final : LocalQueries {
     ++running;
     base::Handle event;
     if (!answers.is_silent) {
-      event = executor->After({}, [this, done = std::move(done)]() mutable { done(answers.Answer()); });
+      event = executor->After(delay, [this, done = std::move(done)]() mutable { done(answers.Answer()); });
     }
     return base::Handle([this, event = std::move(event)] { --running; });
   }
 
   GivenAnswers answers{.name = "own"};
   base::Executor* executor = nullptr;
+  base::Duration delay{};
   int running = 0;
 };
 

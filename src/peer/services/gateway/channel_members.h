@@ -59,14 +59,15 @@ class RecentMembers {
                                           const MakeList& make_list, const Rank& rank) {
     if (list_ == nullptr) {
       list_ = std::make_shared<const MemberList>(make_list());
-      expiry_ = executor.After(std::ssize(list_->others) * kAgePerMember, [this] {
-        list_ = nullptr;
-        rankings_.clear();
-      });
+      expiry_ = executor.After(std::ssize(list_->others) * kAgePerMember, [this] { Clear(); });
     }
     std::shared_ptr<const ChannelPeers>& peers = rankings_[chaincode];
     if (peers == nullptr) peers = std::make_shared<const ChannelPeers>(rank(list_));
     return peers;
+  }
+  void Clear() {
+    list_ = nullptr;
+    rankings_.clear();
   }
 
  private:

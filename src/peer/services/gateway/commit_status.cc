@@ -1,6 +1,9 @@
 #include "services/gateway/commit_status.h"
 
 #include "gateway/gateway.pb.h"
+#include "services/gateway/peer_choice.h"
+#include "services/gateway/peer_question.h"
+#include "wire/decode.h"
 
 namespace grapevine::services {
 
@@ -40,7 +43,45 @@ void CommitStatus::Start() {
 void CommitStatus::Wait() {
   waiting_ = channel_->commits.Wait(transaction_, [this](const base::Result<Commit>& commit) {
     if (!commit) return call_.Fail(StatusCode::kUnavailable, commit.error().message);
+    forwarding_.Reset();
     AwaitPrivateData(*commit);
+  });
+  if (channel_->submitter) AskSibling(*channel_->submitter);
+}
+
+void CommitStatus::AskSibling(const PeerAddress& sibling) {
+  auto place = context_.forwarded_statuses.Take(call_.client());
+  if (!place) return AskSiblingLater();
+  base::Handle question = context_.peers.Call(
+      sibling, {.method = kCommitStatusPath, .message = call_.request(), .deadline = call_.deadline()},
+      [this, sibling](const PeerConnections::Answer& answer) { TakeSiblingsAnswer(sibling, answer); });
+  forwarding_ = base::Handle([place = std::move(place), question = std::move(question)]() mutable {
+    question.Reset();
+    place.reset();
+  });
+}
+
+void CommitStatus::AskSiblingLater() {
+  forwarding_ = context_.environment.executor.After(context_.config.state_wait, [this] {
+    const auto peers = ListPeers(context_, *channel_, {});
+    for (const RankedPeer& peer : peers->Of(context_.identity.msp->id())) {
+      if (peer.takes_calls) return AskSibling(AddressOf(*peer.member));
+    }
+    AskSiblingLater();
+  });
+}
+
+void CommitStatus::TakeSiblingsAnswer(const PeerAddress& sibling, const PeerConnections::Answer& answer) {
+  if (!answer || !answer->status.ok()) return AskSiblingLater();
+  const auto status = wire::Decode<::gateway::CommitStatusResponse>(answer->response);
+  if (!status) return AskSiblingLater();
+  const Commit commit{.block = status->block_number(), .code = static_cast<std::uint8_t>(status->result())};
+  committed_at_ = sibling.endpoint;
+  // A peer that still gets blocks answers by itself meanwhile, so that it can go on serving proposals.
+  const base::Duration delay = channel_->is_behind() ? base::Duration::zero() : context_.config.state_wait;
+  forwarding_ = context_.environment.executor.After(delay, [this, commit] {
+    waiting_.Reset();
+    Answer(commit);
   });
 }
 
@@ -72,6 +113,10 @@ void CommitStatus::Answer(const Commit& commit) {
     });
   }
   channel_->progress.Told(transaction_, commit);
+  if (!committed_at_.empty() && channel_->is_behind()) {
+    channel_->progress.Confirmed(committed_at_, commit.block + 1);
+    channel_->recent_members.Clear();
+  }
   ::gateway::CommitStatusResponse response;
   response.set_result(commit.code);
   response.set_block_number(commit.block);

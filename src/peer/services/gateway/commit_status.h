@@ -10,6 +10,8 @@
 
 namespace grapevine::services {
 
+// A peer that reaches no orderer may get no blocks either. So while a sibling submits the transactions, that sibling is
+// asked too. After its answer the gateway lets no peer that lacks the block answer a proposal.
 class CommitStatus final : public GatewayTask {
  public:
   CommitStatus(GatewayContext& context, GatewayCall& call) : context_(context), call_(call) {}
@@ -20,6 +22,9 @@ class CommitStatus final : public GatewayTask {
  private:
   void Wait();
   void AwaitPrivateData(const Commit& commit);
+  void AskSibling(const PeerAddress& sibling);
+  void AskSiblingLater();
+  void TakeSiblingsAnswer(const PeerAddress& sibling, const PeerConnections::Answer& answer);
   void Answer(const Commit& commit);
 
   GatewayContext& context_;
@@ -29,6 +34,8 @@ class CommitStatus final : public GatewayTask {
   GatewayChannel* channel_ = nullptr;
   std::optional<Permission> permission_;
   base::Handle waiting_;
+  base::Handle forwarding_;
+  base::Endpoint committed_at_;  // the sibling that has reported the commit, if one has
 };
 
 }  // namespace grapevine::services

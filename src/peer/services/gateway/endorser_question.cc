@@ -11,8 +11,11 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
                                    std::weak_ptr<endorsement::AdmittedCall> call)
     : is_own_(endorser.is_self), done_(std::move(done)), call_(std::move(call)) {
   if (is_own_) {  // its chaincodes have only their own limits, as in Fabric's gateways
-    own_ = context.queries->Ask(signed_proposal, need == Need::kResponse, call_,
-                                [this](base::UnaryResult answer) { End(std::move(answer)); });
+    const auto ask = [this, &context, signed_proposal, need] {
+      own_ = context.queries->Ask(signed_proposal, need == Need::kResponse, call_,
+                                  [this](base::UnaryResult answer) { End(std::move(answer)); });
+    };
+    channel.is_behind() ? CatchUp(context, channel, ask) : ask();
     return;
   }
   base::Executor& executor = context.environment.executor;
@@ -25,6 +28,21 @@ EndorserQuestion::EndorserQuestion(GatewayContext& context, GatewayChannel& chan
   timeout_ = executor.After(limit, [this, limit] {
     End(base::Fail(base::ErrorCode::kTimeout, "it has not answered within {} ms",
                    std::chrono::duration_cast<std::chrono::milliseconds>(limit).count()));
+  });
+}
+
+void EndorserQuestion::CatchUp(GatewayContext& context, GatewayChannel& channel, std::function<void()> ask) {
+  const std::uint64_t height = channel.progress.height();
+  timeout_ = context.environment.executor.After(context.config.state_wait, [this, height] {
+    growth_.Reset();
+    End(base::Fail(base::ErrorCode::kUnavailable,
+                   "this peer lacks block {}, whose commit it has reported: ask another peer", height - 1));
+  });
+  growth_ = channel.judged.OnGrowth([this, &channel, height, ask = std::move(ask)] {
+    if (channel.judged.height() < height) return;
+    timeout_.Reset();
+    ask();
+    growth_.Reset();
   });
 }
 

@@ -33,6 +33,8 @@ class EndorserQuestion {
   EndorserQuestion& operator=(const EndorserQuestion&) = delete;
 
  private:
+  // Runs `ask` when this peer has the commits that it has told clients of, or fails after GatewayConfig::state_wait.
+  void CatchUp(GatewayContext& context, GatewayChannel& channel, std::function<void()> ask);
   void End(const base::Result<base::UnaryResult>& answer);
 
   bool is_own_;
@@ -40,6 +42,7 @@ class EndorserQuestion {
   std::weak_ptr<endorsement::AdmittedCall> call_;
   std::optional<PeerQuestion> other_;
   base::Handle own_;
+  base::Handle growth_;
   base::Handle timeout_;
 };
 

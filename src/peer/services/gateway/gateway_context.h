@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -55,7 +56,11 @@ struct GatewayChannel {
   std::shared_ptr<const MemberIdentities> identities = std::make_shared<const MemberIdentities>();  // Workers read it.
   endorsement::KnownCreators clients{};       // clients that were allowed to wait or listen
   base::SteadyTime orderers_avoided_until{};  // others come first, since they did not answer
+  std::optional<PeerAddress> submitter{};     // the sibling that submitted the last transaction, unless this peer did
 };
+
+// Waits for a commit count towards the limit of a Fabric peer's gateway, which is 500 calls by default.
+inline constexpr std::size_t kMaxForwardedStatuses = 100;
 
 // Outlives the calls.
 struct GatewayContext {
@@ -72,6 +77,7 @@ struct GatewayContext {
   SharedLimit submissions{config.max_waiting};
   SharedLimit waiting{config.max_waiting};
   SharedLimit event_streams{config.max_event_streams};
+  SharedLimit forwarded_statuses{kMaxForwardedStatuses};
   Turns checks{environment.executor, 100};  // access checks of clients that wait and listen
 
   // Ends a call about a channel that is not served: with `status`, unless it may be served soon.

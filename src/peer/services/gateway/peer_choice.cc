@@ -36,6 +36,9 @@ MemberList ListMembers(const GatewayContext& context, const GatewayChannel& chan
     list.others = channel.members->OfChannel(channel.judged.config()->channel_id());
     list.self = TakeSelf(*channel.members, list.others);
   }
+  if (channel.is_behind()) {
+    for (Member& member : list.others) member.height = channel.progress.HeightOf(member);
+  }
   list.self.organization = context.identity.msp->id();
   list.self.identity = context.identity.identity;
   list.self.is_self = true;

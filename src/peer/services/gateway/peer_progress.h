@@ -22,11 +22,12 @@ class PeerProgress {
     transaction_ = transaction;
     confirmed_.clear();  // nobody has said so much yet
   }
-  // Whether the peer is behind, going by the higher of its announced height and the height that its answers confirm.
-  bool IsBehind(const Member& peer) const {
+  // Returns the higher of the peer's announced height and the height that its answers confirm.
+  std::uint64_t HeightOf(const Member& peer) const {
     const auto confirmed = confirmed_.find(peer.endpoint);
-    return std::max(peer.height, confirmed == confirmed_.end() ? 0 : confirmed->second) < height_;
+    return std::max(peer.height, confirmed == confirmed_.end() ? 0 : confirmed->second);
   }
+  bool IsBehind(const Member& peer) const { return HeightOf(peer) < height_; }
   // A peer that has committed this transaction is not behind.
   const std::string& transaction() const { return transaction_; }
   std::uint64_t height() const { return height_; }

@@ -7,12 +7,6 @@
 
 namespace grapevine::services {
 
-namespace {
-
-constexpr char kCommitStatusPath[] = "/gateway.Gateway/CommitStatus";
-
-}  // namespace
-
 PeerQuestion::PeerQuestion(GatewayContext& context, GatewayChannel& channel, const Member& peer,
                            PeerConnections::Request request, Done done, bool may_lag)
     : context_(context),
@@ -38,18 +32,21 @@ void PeerQuestion::LetCatchUp() {
   });
 }
 
-// Whatever it says, it can be asked then.
+// A peer that has not caught up in time is asked all the same, as by Fabric's gateway. That does not hold after a
+// sibling's commit status, because the peer may be cut off from the orderers as this one is.
 void PeerQuestion::AskForStatus(base::Bytes signed_request) {
   const base::SteadyTime limit = context_.environment.executor.Now() + context_.config.state_wait;
-  pending_ = context_.peers.Call(address_,
-                                 {.method = kCommitStatusPath,
-                                  .message = std::move(signed_request),
-                                  .deadline = std::min(limit, request_.deadline.value_or(limit))},
-                                 [this, height = channel_.progress.height()](const PeerConnections::Answer& answer) {
-                                   if (!answer) return End(std::unexpected(answer.error()));
-                                   if (answer->status.ok()) channel_.progress.Confirmed(address_.endpoint, height);
-                                   Ask();
-                                 });
+  pending_ = context_.peers.Call(
+      address_,
+      {.method = kCommitStatusPath,
+       .message = std::move(signed_request),
+       .deadline = std::min(limit, request_.deadline.value_or(limit))},
+      [this, height = channel_.progress.height()](const PeerConnections::Answer& answer) {
+        if (!answer) return End(std::unexpected(answer.error()));
+        if (answer->status.ok()) channel_.progress.Confirmed(address_.endpoint, height);
+        if (answer->status.code != base::StatusCode::kDeadlineExceeded || !channel_.is_behind()) return Ask();
+        End(base::Fail(base::ErrorCode::kUnavailable, "it has not committed block {} yet", height - 1));
+      });
 }
 
 void PeerQuestion::Ask() {

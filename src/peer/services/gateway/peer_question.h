@@ -9,6 +9,8 @@
 
 namespace grapevine::services {
 
+inline constexpr char kCommitStatusPath[] = "/gateway.Gateway/CommitStatus";
+
 // A client that has been told of a commit reads what it wrote: a peer that may be behind is asked for the status of
 // that transaction first, which it gives as soon as it has committed it. One executor.
 class PeerQuestion {

@@ -174,6 +174,7 @@ void RelayedCall::TakeOrderersAnswer(const base::Result<BroadcastAnswer>& answer
   pending_.Reset();
   if (answer && answer->status == common::SUCCESS) {
     channel_->orderers_avoided_until = {};
+    channel_->submitter.reset();
     return call_.Finish({});
   }
   PeerFailure failure{.address = "ordering service", .organization = {}, .status = {}};
@@ -244,6 +245,7 @@ void RelayedCall::TakeGatewaysAnswer(PeerConnections::Answer answer) {
   if (answer && answer->status.code == StatusCode::kFailedPrecondition && !method_.has_proposal && !failures_.empty()) {
     answer->status.code = StatusCode::kUnavailable;
   }
+  if (answer && answer->status.ok() && !method_.has_proposal) channel_->submitter = AddressOf(*peers_.back().member);
   if (answer && !IsWorthAnother(answer->status)) return call_.Finish(std::move(*answer));
   if (answer && answer->status.code == StatusCode::kUnavailable && !refusal_) refusal_ = answer->status;
   const Member& peer = *peers_.back().member;

@@ -1,0 +1,149 @@
+// A client reads its own writes, and waits no longer than that needs, while an endorser or the gateway's peer lags.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "services/endorse_world.h"
+
+namespace grapevine::services {
+namespace {
+
+using base::StatusCode;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+using ::testing::UnorderedElementsAre;
+
+// The client knows of a commit that the other organisation's peer lacks until CatchUp.
+struct LaggingEndorserWorld : EndorseWorld {
+  LaggingEndorserWorld() {
+    AddTransactions({{.id = "written"}});
+    EXPECT_EQ(Ask("CommitStatus", StatusRequest("written"))->code(), StatusCode::kOk);
+    own.delay = 100ms;  // The other peer answers first.
+  }
+
+  void CatchUp() {
+    ASSERT_TRUE(world.scheduler().RunUntil([&] { return question != nullptr; }, 1s));
+    other.answers.payload = own.answers.payload;
+    other.answers.status = 200;
+    question->Respond({});
+    Settle();
+  }
+
+  OtherEndorser& other = AddEndorser(1, 0);
+  std::unique_ptr<base::UnaryCall> question;
+  base::Handle statuses = other.host.server().ServeUnary(
+      "/gateway.Gateway/CommitStatus", [this](std::unique_ptr<base::UnaryCall> call) { question = std::move(call); });
+};
+
+TEST(GatewayLag, ALaggingEndorserWithTheSameResultDelaysNothing) {
+  LaggingEndorserWorld world;
+  for (const std::string& request : {world.EndorseRequest(), world.EndorseRequest({"Org1MSP", "Org2MSP"})}) {
+    const auto call = world.Call("Endorse", request);
+    world.world.scheduler().RunFor(200ms);
+    EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer0.org2"));
+  }
+  EXPECT_THAT(world.other.answers.asked, SizeIs(2));
+}
+
+TEST(GatewayLag, ALaggingEndorserWithAnotherResultIsAskedAgainWhenItHasCaughtUp) {
+  for (const auto& organizations : {std::vector<std::string>{}, {"Org1MSP", "Org2MSP"}}) {
+    for (const int status : {200, 404}) {
+      LaggingEndorserWorld world;
+      world.other.answers.payload = GivenAnswers::PayloadOf("\x08\x01");
+      world.other.answers.status = status;
+      const auto call = world.Call("Endorse", world.EndorseRequest(organizations));
+      world.CatchUp();
+      EXPECT_THAT(EndorseWorld::EndorsersOf(*call), UnorderedElementsAre("own", "peer0.org2"));
+      EXPECT_THAT(world.log.With("WARN"), IsEmpty());
+    }
+  }
+}
+
+TEST(GatewayLag, AnEndorserThatNeverCatchesUpIsAskedOnlyTwice) {
+  LaggingEndorserWorld world;
+  world.other.answers.payload = GivenAnswers::PayloadOf("\x08\x01");
+  EXPECT_EQ(world.Ask("Endorse", world.EndorseRequest())->code(), StatusCode::kAborted);
+  EXPECT_THAT(world.other.answers.asked, SizeIs(2));
+}
+
+TEST(GatewayLag, TheOnlyEndorserCatchesUpFirst) {
+  LaggingEndorserWorld world;
+  const auto call = world.Call("Endorse", world.EndorseRequest({"Org2MSP"}));
+  world.world.scheduler().RunFor(1s);
+  EXPECT_THAT(world.other.answers.asked, IsEmpty());
+  world.CatchUp();
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*call), ElementsAre("peer0.org2"));
+  world.question.reset();
+  EXPECT_THAT(world.Endorse(world.EndorseRequest({"Org2MSP"})), SizeIs(1));
+  EXPECT_EQ(world.question, nullptr) << "it is known to be up to date";
+}
+
+// This peer reaches no orderer. Its sibling has submitted a transaction, and has it in the next block.
+struct CutOffGatewayWorld : EndorseWorld {
+  CutOffGatewayWorld() {
+    ::gateway::SubmitRequest request;
+    request.set_channel_id("mychannel");
+    request.mutable_prepared_transaction()->set_payload("payload");
+    request.mutable_prepared_transaction()->set_signature("signature");
+    EXPECT_THAT(Ask("Submit", request.SerializeAsString())->messages(), ElementsAre("answer of fabric"));
+    sibling.answer = [this](std::unique_ptr<base::UnaryCall> call) {
+      ::gateway::CommitStatusResponse status;
+      status.set_block_number(block);
+      const bool is_status = sibling.asked.back() == "CommitStatus";
+      call->Respond({.status = {}, .response = base::Bytes(is_status ? status.SerializeAsString() : "new value")});
+    };
+  }
+
+  const std::uint64_t block = chain.height();
+  FabricPeer& sibling = AddFabricPeer("fabric", block);
+};
+
+TEST(GatewayLag, TheSiblingThatSubmitsGivesTheStatusAndLaterReadsAreAsNew) {
+  CutOffGatewayWorld world;
+  const auto status = world.Ask("CommitStatus", world.StatusRequest("t"));
+  EXPECT_EQ(status->Parsed<::gateway::CommitStatusResponse>().block_number(), world.block);
+  EXPECT_THAT(world.Ask("Evaluate", world.ProposalRequest())->messages(), ElementsAre("new value"));
+
+  world.sibling.host.Crash(simulation::CrashKind::kProcess);
+  world.AddFabricPeer("cut-off", world.block).answer =
+      Failing({.code = StatusCode::kDeadlineExceeded, .message = "no such transaction yet", .details = {}});
+  const auto refused = world.Call("Evaluate", world.ProposalRequest());
+  world.world.scheduler().RunFor(20s);
+  EXPECT_EQ(refused->code(), StatusCode::kUnavailable);
+  EXPECT_THAT(world.fabric.back()->asked, ElementsAre("CommitStatus"));
+
+  const auto waiting = world.Call("Endorse", world.EndorseRequest({"Org1MSP"}));
+  world.world.scheduler().RunFor(1s);
+  EXPECT_THAT(world.own.answers.asked, IsEmpty());
+  world.AddTransactions({{.id = "t"}});
+  world.Settle();
+  EXPECT_THAT(EndorseWorld::EndorsersOf(*waiting), ElementsAre("own"));
+}
+
+TEST(GatewayLag, APeerThatStillGetsBlocksGivesTheStatusItself) {
+  CutOffGatewayWorld world;
+  const auto status = world.Call("CommitStatus", world.StatusRequest("t"));
+  world.world.scheduler().RunFor(1s);
+  EXPECT_FALSE(status->end());
+  world.AddTransactions({{.id = "t"}});
+  world.world.scheduler().RunFor(100ms);
+  EXPECT_THAT(status->messages(), SizeIs(1));
+}
+
+TEST(GatewayLag, ASiblingIsAskedForFewStatusesAtATimeAndAgainAfterAFailure) {
+  CutOffGatewayWorld world;
+  std::vector<std::unique_ptr<base::UnaryCall>> held;
+  const auto answer = std::exchange(world.sibling.answer, [&](auto call) { held.push_back(std::move(call)); });
+  const std::string request = world.StatusRequest("t");
+  std::vector<std::unique_ptr<ClientCall>> calls;
+  while (calls.size() < 110) calls.push_back(world.Call("CommitStatus", request));
+  world.Settle();
+  EXPECT_THAT(held, SizeIs(90));
+  world.sibling.answer = answer;
+  held.clear();
+  world.world.scheduler().RunFor(10s);
+  EXPECT_TRUE(std::ranges::all_of(calls, [](const auto& call) { return call->messages().size() == 1; }));
+}
+
+}  // namespace
+}  // namespace grapevine::services
