@@ -1,6 +1,7 @@
 #include "base/fair_queue.h"
 
 #include <algorithm>
+#include <optional>
 
 namespace grapevine::base {
 
@@ -8,8 +9,8 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
   State(Executor& on, Limits bounds) : executor(on), limits(bounds) {}
 
   Node& RootOf(Kind kind) { return roots[static_cast<std::size_t>(kind)]; }
-  std::size_t held() const { return roots[0].held + roots[1].held; }
-  std::size_t waiting() const { return roots[0].waiting + roots[1].waiting; }
+  std::size_t held() const { return roots[0].held + roots[1].held + roots[2].held; }
+  std::size_t waiting() const { return roots[0].waiting + roots[1].waiting + roots[2].waiting; }
 
   Node& Join(const ClientPath& client, Kind kind) {
     const SteadyTime now = executor.Now();
@@ -26,6 +27,7 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
       ++child->shares;
       node = child.get();
     }
+    if (++RootOf(kind).shares > node->shares) contended_until = now + 2 * kClientMemory;
     return *node;
   }
 
@@ -61,8 +63,9 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
     return node->share;
   }
 
-  // A client competes at the highest level at which it has siblings.
-  std::size_t LimitOf(const Share& share) const {
+  // Returns the higher limit of a client that holds nothing. A client competes at the highest level at which it has
+  // siblings.
+  std::optional<std::size_t> IdleLimitOf(const Share& share) const {
     const Node* competitor = share.node_.parent;
     const Node* host = competitor;
     for (const Node* node = competitor; node->parent != nullptr; node = node->parent) {
@@ -71,21 +74,47 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
     }
     if (host->held == 0) return limits.idle_host;
     if (competitor->held == 0) return limits.idle_client;
-    return share.kind_ == Kind::kNew ? limits.new_work : limits.continuing_work;
+    return std::nullopt;
   }
 
   // New work may wait for continuing work at another peer, and may have grown beyond every limit. So continuing work
-  // always has the difference between the two limits, and one request of any size.
-  bool FitsReserve(const Share& share, std::size_t amount) {
-    const std::size_t continuing = RootOf(Kind::kContinuing).held;
-    return share.kind_ == Kind::kContinuing &&
-           (continuing == 0 || continuing + amount + limits.new_work <= limits.continuing_work);
+  // always has the difference between the two limits, and reads have their reserve, or one request of any size.
+  bool FitsReserve(Kind kind, std::size_t amount) {
+    const std::size_t same_kind = RootOf(kind).held;
+    if (kind == Kind::kNew) return held() == (amount > limits.idle_host ? RootOf(Kind::kRead).held : 0);
+    if (kind == Kind::kRead) return same_kind == 0 || same_kind + amount <= limits.read_reserve;
+    return same_kind == 0 || same_kind + amount + limits.new_work <= limits.continuing_work;
   }
 
-  // Grants the request of a share that is served next, if its limit allows that.
+  bool Fits(const Share& share, std::size_t amount) {
+    if (FitsReserve(share.kind_, amount)) return true;
+    if (const auto limit = IdleLimitOf(share)) return held() + amount <= *limit;
+    if (share.kind_ == Kind::kRead && RootOf(Kind::kNew).waiting > 0) return false;
+    return held() + amount <= (share.kind_ == Kind::kContinuing ? limits.continuing_work : limits.new_work);
+  }
+
+  // A client that makes small calls one after the other is soon charged more than one whose large call waits. It would
+  // then wait for room that it does not need.
+  bool IsNextOrPasses(Share& share) {
+    Share& next = *Next(share.kind_);
+    return &next == &share ||
+           (IdleLimitOf(share) && !IdleLimitOf(next) && share.amount_() <= next.amount_() / kPassingRatio);
+  }
+
+  // Does what Enqueue and Grant would do while no share waits, without their allocations.
+  bool GrantAtOnce(Share& share, std::size_t amount) {
+    if (!Fits(share, amount)) return false;
+    for (Node* node = &share.node_; node->parent != nullptr; node = node->parent) {
+      node->parent->clock = node->charged = std::max(node->charged, node->parent->clock);
+    }
+    share.Hold(amount);
+    return true;
+  }
+
+  // Grants the request of a share that waits, if its limit allows that.
   bool Grant(Share& share) {
     const std::size_t amount = share.amount_();
-    if (held() > 0 && held() + amount > LimitOf(share) && !FitsReserve(share, amount)) return false;
+    if (!Fits(share, amount)) return false;
     Dequeue(share.node_);
     share.Hold(amount);
     for (Node* node = &share.node_; node->parent != nullptr; node = node->parent) {
@@ -106,7 +135,7 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
 
   void Serve() {
     is_serving_soon = false;
-    for (const Kind kind : {Kind::kContinuing, Kind::kNew}) {
+    for (const Kind kind : {Kind::kContinuing, Kind::kNew, Kind::kRead}) {
       for (Share* next = Next(kind); next != nullptr && Grant(*next); next = Next(kind)) {
         std::exchange(next->granted_, nullptr)();
       }
@@ -115,7 +144,8 @@ struct FairQueue::State : std::enable_shared_from_this<State> {
 
   Executor& executor;
   const Limits limits;
-  std::array<Node, 2> roots;  // by kind
+  std::array<Node, 3> roots;  // by kind
+  SteadyTime contended_until = SteadyTime::min();
   std::uint64_t arrivals = 0;
   SteadyTime next_sweep = SteadyTime::min();
   bool is_serving_soon = false;
@@ -135,17 +165,18 @@ FairQueue::Share::Share(FairQueue& queue, const ClientPath& client, Kind kind, s
 FairQueue::Share::~Share() {
   CancelRequest();
   Hold(0);
-  for (Node* node = node_.parent; node->parent != nullptr; node = node->parent) --node->shares;
+  for (Node* node = node_.parent; node != nullptr; node = node->parent) --node->shares;
 }
 
 bool FairQueue::Share::Request(std::move_only_function<std::size_t()> amount) {
   CancelRequest();
   Hold(0);
+  if (state_->waiting() == 0 && state_->GrantAtOnce(*this, amount())) return true;
   amount_ = std::move(amount);
   state_->Enqueue(node_);
   // What has just become free belongs to continuing work, if that waits.
   const bool must_yield = kind_ == Kind::kNew && state_->is_serving_soon && state_->Next(Kind::kContinuing) != nullptr;
-  if (must_yield || state_->Next(kind_) != this || !state_->Grant(*this)) return false;
+  if (must_yield || !state_->IsNextOrPasses(*this) || !state_->Grant(*this)) return false;
   state_->ServeSoon();  // The grant may have brought another share to the front.
   return true;
 }
@@ -169,10 +200,7 @@ void FairQueue::Share::Charge(std::size_t cost) {
 }
 
 bool FairQueue::Share::has_rivals() const {
-  for (const Node* node = node_.parent->parent; node != nullptr; node = node->parent) {
-    if (node->children.size() > 1) return true;
-  }
-  return false;
+  return state_->RootOf(kind_).shares > node_.parent->shares || state_->executor.Now() < state_->contended_until;
 }
 
 bool FairQueue::Share::delays_others() const { return state_->waiting() > node_.parent->waiting; }

@@ -29,10 +29,12 @@ class FairQueue {
   struct State;
 
  public:
-  // Each kind of work has its own limit and its own order. Work that continues a transaction is served first.
-  enum class Kind : std::uint8_t { kContinuing, kNew };
+  // Each kind of work has its own limit and its own order. Work that continues a transaction is served first. Reads
+  // have the limits of new work, and give way to it beyond their reserve.
+  enum class Kind : std::uint8_t { kContinuing, kNew, kRead };
 
-  // A request is granted if all shares together then hold no more than its limit, or if nothing is held.
+  // A request is granted if all shares together then hold no more than its limit, or if only reads hold anything and
+  // it exceeds every limit, or if nothing is held.
   // Whatever new work holds, continuing work may hold what its limit exceeds that of new work by.
   struct Limits {
     std::size_t new_work = 0;
@@ -40,10 +42,13 @@ class FairQueue {
     // These higher limits are for a client that holds nothing, so that it need not wait for those that hold much.
     std::size_t idle_client = 0;
     std::size_t idle_host = 0;
+    std::size_t read_reserve = 0;  // Reads may hold this much, whatever other work holds.
   };
 
   // A client is remembered for at least this long after its last call has begun.
   static constexpr Duration kClientMemory = std::chrono::seconds(1);
+  // A client that holds nothing passes a busy client's waiting request that is at least this many times as large.
+  static constexpr std::size_t kPassingRatio = 8;
 
   class Share;
 
@@ -99,7 +104,7 @@ class FairQueue::Share {
 
   std::size_t held() const { return node_.held; }
   bool is_waiting() const { return node_.waiting > 0; }
-  // Whether another client with this kind of work is remembered.
+  // Returns whether another client has a share of this kind, or two clients had shares at the same time recently.
   bool has_rivals() const;
   // Whether a share of another client or of the other kind waits.
   bool delays_others() const;

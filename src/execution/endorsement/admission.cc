@@ -13,7 +13,11 @@ using QueueKind = base::FairQueue::Kind;
 // A gateway's calls wait for other peers' endorsements. They leave memory free for those, or two peers could wait for
 // each other.
 base::FairQueue::Limits CallMemoryLimits(std::size_t bytes) {
-  return {.new_work = bytes / 2, .continuing_work = bytes / 4 * 3, .idle_client = bytes / 8 * 7, .idle_host = bytes};
+  return {.new_work = bytes / 2,
+          .continuing_work = bytes / 4 * 3,
+          .idle_client = bytes / 8 * 7,
+          .idle_host = bytes,
+          .read_reserve = bytes / 8};
 }
 
 base::FairQueue::Limits TurnLimits(std::size_t processors) {
@@ -29,13 +33,25 @@ base::Gauge& WaitingGauge(base::Metrics& metrics, const char* resource) {
 
 // Endorsements for others get four times the turns of a gateway's client. They have no absolute priority, because the
 // applications of older SDKs call that service too.
-std::uint32_t TurnWeight(AdmittedCall::Kind kind) { return kind == AdmittedCall::Kind::kNew ? 4 : 1; }
+std::uint32_t TurnWeight(AdmittedCall::Kind kind) { return kind == AdmittedCall::Kind::kEndorsement ? 1 : 4; }
+
+QueueKind MemoryKind(AdmittedCall::Kind kind, std::size_t request_bytes) {
+  using Kind = AdmittedCall::Kind;
+  if (kind == Kind::kEndorsement || kind == Kind::kSubmit) return QueueKind::kContinuing;
+  return kind == Kind::kEvaluation && request_bytes <= AdmittedCall::kSmallRequest ? QueueKind::kRead : QueueKind::kNew;
+}
+
+// A connection's large requests count as those of a second connection, with their own order and their own guess.
+base::ClientPath MemoryPath(base::ClientPath client, std::size_t request_bytes) {
+  if (request_bytes > AdmittedCall::kSmallRequest) client.back() = ~client.back();
+  return client;
+}
 
 }  // namespace
 
 Admission::Admission(base::Executor& executor, base::Metrics& metrics, const AdmissionConfig& config)
     : executor_(executor),
-      most_for_one_call_(config.memory_bytes / 4),
+      memory_bytes_(config.memory_bytes),
       memory_(executor, CallMemoryLimits(config.memory_bytes)),
       turns_(executor, TurnLimits(config.processors)),
       memory_held_(
@@ -52,9 +68,11 @@ void Admission::UpdateMetrics() {
 AdmittedCall::AdmittedCall(Admission& admission, const base::ClientPath& client, Kind kind, std::size_t request_bytes)
     : admission_(admission),
       kind_(kind),
-      memory_(admission.memory_, client, kind == Kind::kNew ? QueueKind::kNew : QueueKind::kContinuing),
+      memory_(admission.memory_, MemoryPath(client, request_bytes), MemoryKind(kind, request_bytes)),
       request_bytes_(request_bytes),
-      needed_(request_bytes * (kind == Kind::kSubmit ? kEnvelopeCopies : kProposalCopies)) {
+      needed_(request_bytes * (kind == Kind::kSubmit ? kEnvelopeCopies : kProposalCopies)),
+      most_needed_(needed_),
+      runs_alone_(kind != Kind::kSubmit && request_bytes > admission.memory_bytes_ / 2) {
   if (kind != Kind::kSubmit) turn_.emplace(admission.turns_, client, QueueKind::kNew, TurnWeight(kind));
   ++admission_.calls_;
   admission_.in_use_until_ = admission.executor_.Now() + base::FairQueue::kClientMemory;
@@ -70,12 +88,16 @@ AdmittedCall::~AdmittedCall() {
 
 std::size_t AdmittedCall::Guess() {
   const std::size_t usual = memory_.note() == 0 ? kFirstGuess : memory_.note();
-  return std::min(std::max(needed_, usual), admission_.most_for_one_call_);
+  return Counted(std::max(most_needed_, usual));
 }
 
-// One call never counts as more than a part of the memory, so that a very large one does not stop all others.
+// A call that can share the memory counts as at most a part of it, so that it does not stop all others.
+std::size_t AdmittedCall::Counted(std::size_t bytes) const {
+  return runs_alone_ ? bytes : std::min(bytes, admission_.memory_bytes_ / 4);
+}
+
 void AdmittedCall::HoldMemory(std::size_t bytes) {
-  memory_.Hold(std::min(bytes, admission_.most_for_one_call_));
+  memory_.Hold(Counted(bytes));
   admission_.UpdateMetrics();
 }
 
@@ -99,28 +121,37 @@ void AdmittedCall::AwaitMemory(base::Task begin) {
 
 void AdmittedCall::Begin() {
   has_begun_ = true;
-  guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] { HoldMemory(needed_); });
+  holds_guess_ = kind_ != Kind::kEvaluation || memory_.held() > kLeastGuess;  // A small read is not worth a timer.
+  if (holds_guess_) {
+    guess_timeout_ = admission_.executor_.After(kLongestGuess, [this] {
+      holds_guess_ = false;
+      HoldMemory(needed_);
+    });
+  }
   admission_.UpdateMetrics();
 }
 
 void AdmittedCall::AddMemory(std::size_t bytes) {
   if (!has_begun_) return;
   needed_ += bytes;
+  most_needed_ = std::max(most_needed_, needed_);
   if (needed_ <= memory_.held()) return;
   HoldMemory(needed_);
   memory_.note() = Guess();
 }
 
 void AdmittedCall::KeepMemory(std::size_t bytes) {
+  runs_alone_ = false;
   needed_ = bytes;
-  HoldMemory(bytes);
+  if (!holds_guess_) HoldMemory(bytes);
 }
 
 // The guess follows a larger call at once, and smaller ones by a quarter of the difference.
 void AdmittedCall::Answered(std::size_t response_bytes) {
+  runs_alone_ = false;
   if (std::exchange(has_begun_, false)) {
     const std::size_t guess = Guess();
-    memory_.note() = std::max(kLeastGuess, guess - (guess - std::min(needed_, guess)) / 4);
+    memory_.note() = std::max(kLeastGuess, guess - (guess - std::min(most_needed_, guess)) / 4);
   }
   guess_timeout_.Reset();
   memory_.CancelRequest();
@@ -149,7 +180,8 @@ base::Handle AdmittedCall::AwaitTurn(base::Task step) {
     step();
   });
   admission_.UpdateMetrics();
-  return base::Handle(lifetime_.Guard([this, number = turn_number_] {
+  if (!lifetime_) lifetime_.emplace();
+  return base::Handle(lifetime_->Guard([this, number = turn_number_] {
     if (number == turn_number_ && turn_->is_waiting()) EndTurn();
   }));
 }

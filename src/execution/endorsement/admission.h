@@ -34,7 +34,7 @@ class Admission {
   void UpdateMetrics();
 
   base::Executor& executor_;
-  const std::size_t most_for_one_call_;
+  const std::size_t memory_bytes_;
   base::FairQueue memory_;
   base::FairQueue turns_;
   std::size_t calls_ = 0;
@@ -62,21 +62,25 @@ struct StepCost {
 class AdmittedCall {
  public:
   enum class Kind : std::uint8_t {
-    kNew,          // an evaluation or endorsement through this peer's gateway
+    kNew,          // an endorsement through this peer's gateway
     kEndorsement,  // a proposal to the Endorser service, which is how other peers collect endorsements
     kSubmit,       // never waits; its envelope makes new calls wait
+    kEvaluation,   // an evaluation through this peer's gateway
   };
 
   // A turn ends by itself after a multiple of its cost, within these bounds, so that chaincodes which are far away or
   // wait for something else do not block others.
   static constexpr int kTurnTimePerCost = 10;
   static constexpr base::Duration kShortestTurn = std::chrono::milliseconds(2);
-  static constexpr base::Duration kLongestTurn = std::chrono::milliseconds(10);
+  static constexpr base::Duration kLongestTurn = std::chrono::milliseconds(100);
   // How much memory a call needs is known only when its chaincode has written. Until then, but no longer than
   // kLongestGuess, it holds what the last calls of its client have needed.
   static constexpr std::size_t kFirstGuess = std::size_t{2} << 20;
   static constexpr std::size_t kLeastGuess = std::size_t{64} << 10;
   static constexpr base::Duration kLongestGuess = std::chrono::seconds(1);
+  // A request up to this size does not queue for memory behind its connection's larger ones. If it is an evaluation,
+  // it does not queue behind any endorsement.
+  static constexpr std::size_t kSmallRequest = std::size_t{64} << 10;
   // The peer holds so many copies of a proposal, of what its chaincode sends, and of an envelope at the same time.
   static constexpr std::size_t kProposalCopies = 8;
   static constexpr std::size_t kResultCopies = 4;
@@ -93,7 +97,8 @@ class AdmittedCall {
   void AwaitMemory(base::Task begin);
   // Counts memory that the call has come to need.
   void AddMemory(std::size_t bytes);
-  // Says that the call has made its copies, and needs only `bytes` for the rest of its time.
+  // Says that the call has made its copies, and needs only `bytes` while it waits for another peer or a build.
+  // It keeps the rest until kLongestGuess is over, because a short wait is followed by more copies.
   void KeepMemory(std::size_t bytes);
   // Gives back all but the memory of the response, and improves the guess for the client's next call.
   void Answered(std::size_t response_bytes);
@@ -111,6 +116,7 @@ class AdmittedCall {
 
  private:
   std::size_t Guess();
+  std::size_t Counted(std::size_t bytes) const;
   void Begin();
   void BeginTurn();
   void HoldMemory(std::size_t bytes);
@@ -121,11 +127,14 @@ class AdmittedCall {
   std::optional<base::FairQueue::Share> turn_;  // a submission has none
   const std::size_t request_bytes_;
   std::size_t needed_;
+  std::size_t most_needed_;
+  bool runs_alone_;  // Its request is too large to share the memory with other proposals.
+  bool holds_guess_ = false;
   bool has_begun_ = false;
   std::uint64_t turn_number_ = 0;
   base::Handle guess_timeout_;
   base::Handle turn_timeout_;
-  base::Lifetime lifetime_;
+  std::optional<base::Lifetime> lifetime_;  // Only a call that waits for a turn needs it.
 };
 
 }  // namespace grapevine::endorsement

@@ -23,8 +23,11 @@ inline base::ClientPath PathOf(std::string_view host, std::string_view creator, 
 // Takes a place of `limit` for a connection, which also counts for its identity, its host and its organisation.
 inline std::optional<base::Handle> TakePlace(SharedLimit& limit, const base::ClientPath& path,
                                              const base::PeerInfo& peer) {
+  // A name of one word needs no allocation.
   const auto first = [&](std::size_t hashes) {
-    return std::string(reinterpret_cast<const char*>(path.data()), hashes * sizeof(path[0]));
+    const std::size_t name =
+        std::hash<std::string_view>()({reinterpret_cast<const char*>(path.data()), hashes * sizeof(path[0])});
+    return std::string(reinterpret_cast<const char*>(&name), sizeof(name));
   };
   return limit.TakeNested({first(3), first(2), first(1), peer.root_authority});
 }

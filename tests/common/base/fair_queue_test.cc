@@ -146,11 +146,26 @@ TEST_F(FairQueueTest, ARequestAboveAllLimitsRunsAlone) {
 TEST_F(FairQueueTest, AClientIsForgottenAfterItsLastCall) {
   Ask("gone", {1, 1, 1}, 1)->note() = 7;
   EXPECT_EQ(Ask("back", {1, 1, 1}, 1)->note(), 7U);
-  EXPECT_TRUE(Ask("rival", {1, 1, 2}, 1)->has_rivals());
   world_.scheduler().RunFor(2 * FairQueue::kClientMemory);
   const auto later = Ask("later", {1, 1, 1}, 1);
-  EXPECT_FALSE(later->has_rivals());
   EXPECT_EQ(later->note(), 0U);
+}
+
+TEST_F(FairQueueTest, ClientsAreRivalsOnlyIfTheirCallsOverlap) {
+  Ask("gone", {1, 1, 1}, 1);
+  const auto successor = Ask("successor", {1, 1, 2}, 1);
+  EXPECT_FALSE(successor->has_rivals());
+  EXPECT_TRUE(Ask("rival", {1, 1, 3}, 1)->has_rivals());
+  world_.scheduler().RunFor(FairQueue::kClientMemory);
+  EXPECT_TRUE(successor->has_rivals()) << "the rival may call again";
+  world_.scheduler().RunFor(FairQueue::kClientMemory);
+  EXPECT_FALSE(successor->has_rivals());
+}
+
+TEST_F(FairQueueTest, SmallRequestsKeepPassingALargeOneThatWaits) {
+  const auto held = Ask("heavy", {1, 1, 1}, 1000);
+  const auto waiting = Ask("heavy again", {1, 1, 1}, 1000);
+  for (int i = 0; i < 200; ++i) ASSERT_FALSE(Ask("light", {1, 1, 2}, 10)->is_waiting()) << i;
 }
 
 TEST_F(FairQueueTest, SharesOutliveTheQueue) {

@@ -25,11 +25,13 @@ class AdmissionTest : public ::testing::Test {
     std::size_t bytes = 0;
     base::Duration pause{};  // If set, each step waits so long for something outside, and needs no processor.
     AdmittedCall::Kind kind = AdmittedCall::Kind::kNew;
+    base::Duration work{};  // If set, each step takes the processor so long, whatever its estimated cost.
 
     std::size_t calls = 0;
     std::size_t running = 0;
     std::size_t most_running = 0;
     std::size_t most_ahead = 0;  // steps at the chaincode that one of its own had to wait for
+    base::Duration longest_call{};
   };
 
   void Start(Client& client, int callers) {
@@ -46,12 +48,14 @@ class AdmissionTest : public ::testing::Test {
     Client& client;
     std::unique_ptr<AdmittedCall> call{};
     std::size_t step = 0;
+    base::SteadyTime begun{};
     base::Handle pending{};
   };
 
   void Call(Caller& caller) {
     caller.call = std::make_unique<AdmittedCall>(admission_, caller.client.path, caller.client.kind, 1000);
     caller.step = 0;
+    caller.begun = world_.executor.Now();
     const auto begin = [this, &caller] {
       caller.client.most_running = std::max(caller.client.most_running, ++caller.client.running);
       Step(caller);
@@ -64,6 +68,7 @@ class AdmissionTest : public ::testing::Test {
     if (caller.step == 1) caller.call->AddMemory(client.bytes);
     if (caller.step++ == client.steps) {
       ++client.calls;
+      client.longest_call = std::max(client.longest_call, world_.executor.Now() - caller.begun);
       --client.running;
       caller.call->Answered(0);
       return Call(caller);
@@ -80,7 +85,8 @@ class AdmissionTest : public ::testing::Test {
       while (!busy_until_.empty() && busy_until_.front() <= now) busy_until_.pop_front();
       caller.client.most_ahead = std::max(caller.client.most_ahead, busy_until_.size());
       const std::size_t cost = caller.step == 1 ? StepCost::kProposal : caller.client.cost;
-      busy_until_.push_back((busy_until_.empty() ? now : busy_until_.back()) + std::chrono::microseconds(cost));
+      busy_until_.push_back((busy_until_.empty() ? now : busy_until_.back()) +
+                            std::max<base::Duration>(caller.client.work, std::chrono::microseconds(cost)));
       time = busy_until_.back() - now;
     }
     caller.pending = world_.executor.After(time, [this, &caller] { Step(caller); });
@@ -115,6 +121,48 @@ TEST_F(AdmissionTest, CallsWithLargeResultsBeginOneAfterTheOther) {
   light.most_ahead = 0;
   RunFor(std::chrono::milliseconds(100));
   EXPECT_EQ(light.most_ahead, 1U);
+}
+
+TEST_F(AdmissionTest, OnASlowProcessorAReadWaitsForOneLargeWrite) {
+  Client heavy{.path = {1, 1, 1}, .bytes = std::size_t{4} << 20, .work = std::chrono::milliseconds(40)};
+  Client light{.path = {1, 1, 2}, .kind = AdmittedCall::Kind::kEvaluation};
+  Start(heavy, 20);
+  Start(light, 1);
+  RunFor(std::chrono::milliseconds(2000));
+  light.longest_call = {};
+  heavy.calls = 0;
+  RunFor(std::chrono::milliseconds(4000));
+  EXPECT_LE(light.longest_call / std::chrono::milliseconds(1), 41);
+  EXPECT_GE(heavy.calls, 90U) << "alone it would make 100";
+}
+
+TEST_F(AdmissionTest, ReadsAndEndorsementsDoNotStarveEachOther) {
+  constexpr std::chrono::milliseconds kPause(300);
+  Client reads{.path = {1, 1, 1}, .bytes = 1U << 20, .pause = kPause, .kind = AdmittedCall::Kind::kEvaluation};
+  Client writes{.path = {1, 1, 1}, .bytes = 4U << 20, .pause = kPause};
+  Start(reads, 100);
+  Start(writes, 100);
+  RunFor(std::chrono::milliseconds(3100));
+  EXPECT_GE(reads.running, 7U);
+  EXPECT_GE(writes.running, 5U);
+  EXPECT_LE(reads.running + 4 * writes.running, 40U) << "half of the memory, and the reserve";
+}
+
+TEST_F(AdmissionTest, ARequestLargerThanTheMemoryRunsAloneBesideReads) {
+  Client reads{.path = {1, 1, 1}, .kind = AdmittedCall::Kind::kEvaluation};
+  Start(reads, 3);
+  AdmittedCall first(admission_, {1, 1, 1}, AdmittedCall::Kind::kNew, kMemory + 1);
+  AdmittedCall second(admission_, {2, 2, 2}, AdmittedCall::Kind::kNew, kMemory + 1);
+  ASSERT_TRUE(first.TakeMemory());
+  ASSERT_FALSE(second.TakeMemory());
+  bool has_begun = false;
+  second.AwaitMemory([&] { has_begun = true; });
+  RunFor(std::chrono::milliseconds(1500));
+  EXPECT_FALSE(has_begun);
+  EXPECT_GT(reads.calls, 5000U);
+  first.Answered(0);
+  RunFor(std::chrono::milliseconds(1));
+  EXPECT_TRUE(has_begun);
 }
 
 TEST_F(AdmissionTest, EndorsementsForOthersGetFourTimesTheTurns) {

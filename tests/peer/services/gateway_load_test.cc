@@ -93,6 +93,33 @@ TEST(GatewayLoad, CallsThatWaitHearThatThePeerStops) {
   EXPECT_EQ(world.own.answers.asked.size(), 4U);
 }
 
+TEST(GatewayLoad, ACallThatWaitsForAnotherPeerHoldsOnlyWhatItUses) {
+  constexpr std::size_t kBytes = 200'000;
+  LoadedWorld world({});
+  world.AddEndorser(1, 0).answers.is_silent = true;
+  const std::string value(kBytes, 'x');
+  const auto planned = world.Call("Endorse", world.EndorseRequest({}, value));
+  const auto named = world.Call("Endorse", world.EndorseRequest({"Org1MSP", "Org2MSP"}, value));
+  const auto evaluation = world.Call("Evaluate", world.EndorseRequest({"Org2MSP"}, value));
+  world.RunFor(2s);
+  EXPECT_NEAR(static_cast<double>(world.peer.metrics().Snapshot().at("grapevine_admission_memory_bytes")), 3 * kBytes,
+              20'000);
+}
+
+TEST(GatewayLoad, SmallCallsPassEndorsementsThatWaitForAHungPeer) {
+  LoadedWorld world({});
+  world.AddEndorser(1, 0).answers.is_silent = true;
+  const LoadCalls hung =
+      world.CallMany(30, "Endorse", world.EndorseRequest({"Org1MSP", "Org2MSP"}, std::string(400'000, 'x')));
+  world.RunFor(20s);
+  ASSERT_LT(world.own.answers.asked.size(), hung.size()) << "the memory is used up";
+  const LoadCalls reads = world.CallMany(10, "Evaluate", world.ProposalRequest());
+  const LoadCalls writes = world.CallMany(1, "Endorse", world.EndorseRequest({"Org1MSP"}));
+  world.RunFor(50ms);
+  EXPECT_EQ(CountEnded(reads, StatusCode::kOk), 10);
+  EXPECT_EQ(CountEnded(writes, StatusCode::kOk), 1);
+}
+
 TEST(GatewayLoad, EnvelopesWaitForABusyOrdererWithoutUsingUpItsTime) {
   LoadedWorld world({});
   GivenOrderer& orderer = world.AddOrderer();

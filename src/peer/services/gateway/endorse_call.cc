@@ -233,6 +233,10 @@ void EndorseCall::Continue() {
     const bool is_compared = context_.config.observer == nullptr && (!payload_.empty() || AwaitsCurrentAnswer());
     Ask(endorser, is_compared && !peer.is_self && channel_.IsBehind(peer));
   }
+  if (std::ranges::none_of(asked_, [this](const auto& asked) { return endorsers_[asked.first].member->is_self; })) {
+    // The awaited answers and the response each have the payload too, and nothing can hold them back.
+    call_.KeepMemory(payload_.size() * (asked_.size() + 2));
+  }
 }
 
 void EndorseCall::Ask(std::size_t endorser, bool may_lag) {

@@ -49,9 +49,12 @@ class Gateway::Impl {
                                        OrdererLinksConfig{.answer_timeout = config.broadcast_timeout,
                                                           .long_dial_timeout = config.long_dial_timeout})},
         server_(parts.server) {
-    Serve(kRelayedEvaluate.path,
-          [this](GatewayCall& call) { AdmitProposal(call, [this, &call] { Relay(call, kRelayedEvaluate); }); });
-    Serve(kRelayedEndorse.path, [this](GatewayCall& call) { AdmitProposal(call, [this, &call] { Endorse(call); }); });
+    Serve(kRelayedEvaluate.path, [this](GatewayCall& call) {
+      AdmitProposal(call, AdmittedCall::Kind::kEvaluation, [this, &call] { Relay(call, kRelayedEvaluate); });
+    });
+    Serve(kRelayedEndorse.path, [this](GatewayCall& call) {
+      AdmitProposal(call, AdmittedCall::Kind::kNew, [this, &call] { Endorse(call); });
+    });
     Serve(kRelayedSubmit.path, [this](GatewayCall& call) {
       if (!Enter(call, context_.submissions)) return;
       call.Admit(MakeAdmitted(call, PathOf(call.client(), {}, call.stream().peer()), AdmittedCall::Kind::kSubmit),
@@ -121,12 +124,12 @@ class Gateway::Impl {
   }
 
   // Only evaluations and endorsements are refused when the peer is busy: the other methods finish what they began.
-  void AdmitProposal(GatewayCall& call, base::Task begin) {
+  void AdmitProposal(GatewayCall& call, AdmittedCall::Kind kind, base::Task begin) {
     constexpr std::uint32_t kProposalField = 3;
     const base::ByteView creator = endorsement::CreatorOf(ledger::BytesField(call.request(), kProposalField));
     const base::ClientPath client = PathOf(call.client(), creator, call.stream().peer());
     if (!Enter(call, TakePlace(context_.running, client, call.stream().peer()))) return;
-    call.Admit(MakeAdmitted(call, client, AdmittedCall::Kind::kNew), std::move(begin));
+    call.Admit(MakeAdmitted(call, client, kind), std::move(begin));
   }
 
   std::shared_ptr<AdmittedCall> MakeAdmitted(const GatewayCall& call, const base::ClientPath& client,

@@ -32,13 +32,17 @@ void GatewayCall::Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, bas
 }
 
 void GatewayCall::BeginInTurn(base::Task begin) {
-  base::Task in_time = [this, begin = std::move(begin)]() mutable {
+  auto in_time = [this, begin = std::move(begin)]() mutable {
     const auto until = deadline();
     if (until && *until <= executor_.Now()) return Fail(base::StatusCode::kDeadlineExceeded, "deadline exceeded");
     begin();
   };
   if (admitted_->TakeFirstTurn()) return in_time();
   admitted_->AwaitTurn(std::move(in_time)).Detach();  // The end of the call cancels it.
+}
+
+void GatewayCall::KeepMemory(std::size_t result_bytes) {
+  if (admitted_ != nullptr) admitted_->KeepMemory(request_->size() + result_bytes);
 }
 
 void GatewayCall::RefuseForLoad(base::Duration delay) {

@@ -55,6 +55,8 @@ class GatewayCall final : public base::StreamHandler {
   // is not begun.
   void Admit(std::shared_ptr<endorsement::AdmittedCall> admitted, base::Task begin);
   const std::shared_ptr<endorsement::AdmittedCall>& admitted() const { return admitted_; }
+  // Says that the call only waits for other peers, and needs no more than its request and `result_bytes`.
+  void KeepMemory(std::size_t result_bytes);
   // Ends the call with RESOURCE_EXHAUSTED, after `delay` unless its deadline is nearer.
   void RefuseForLoad(base::Duration delay);
   // `observe`, which may be null, gets the status with which the call ends, or CANCELLED if the client leaves.

@@ -223,6 +223,7 @@ void RelayedCall::AskNext() {
   }
   if (peers_.empty()) return may_answer_ ? AskHere() : GiveUp();
   if (may_answer_ && method_.is_query && IsBestHere()) return AskHere();
+  if (method_.has_proposal) call_.KeepMemory(0);
   if (peers_.back().takes_calls && IsOwn(peers_.back())) return AskGateway();
   const Member& endorser = *peers_.back().member;
   peers_.pop_back();
