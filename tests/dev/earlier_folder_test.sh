@@ -64,12 +64,7 @@ access denied
 {"id":"bicycle","owner":"Tom"}
 END
 
-mkdir "$work/third"
-cd "$work/third"
-tar -xf "$data/data-folder-6.tar.gz"
-find keys organizations -type f -not -name 'connection-*' -print0 | xargs -0 sha256sum > ../sums
-sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
-cat > read.sh <<'END'
+cat > "$work/read.sh" <<'END'
 set -e
 show() { grapevine chaincode query assets get bicycle; grapevine chaincode query assets rangepvt prices z --org ShopMSP; }
 show
@@ -77,11 +72,18 @@ grapevine chaincode query assets get bicycle --user carol 2>&1 | grep -o -m 1 'a
 grapevine dev restore before > /dev/null
 show
 END
-grapevine dev --run 'sha256sum --check --quiet ../sums && sh read.sh' > answers
-diff -u - answers <<'END'
+for format in 6 7; do
+  mkdir "$work/$format"
+  cd "$work/$format"
+  tar -xf "$data/data-folder-$format.tar.gz"
+  find keys organizations -type f -not -name 'connection-*' -print0 | xargs -0 sha256sum > ../sums
+  sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
+  grapevine dev --run 'sha256sum --check --quiet ../sums && sh ../read.sh' > answers
+  diff -u - answers <<'END'
 {"id":"bicycle","owner":"Eve"}
 bicycle=260;cart=40;
 access denied
 {"id":"bicycle","owner":"Tom"}
 bicycle=250;boat=900;cart=40;
 END
+done

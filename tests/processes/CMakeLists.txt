@@ -35,6 +35,12 @@ endif()
 set_tests_properties(first_process strict_token off_chain PROPERTIES SKIP_RETURN_CODE 77)
 grapevine_extended(install package off_chain image files take_over strict_token TARGETS strict_token)
 
+foreach(name releases taken_over)
+  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/releases/${name}_test.sh $<TARGET_FILE:grapevine>)
+endforeach()
+set_tests_properties(releases taken_over PROPERTIES LABELS loopback SKIP_RETURN_CODE 77)
+grapevine_extended(releases taken_over)
+
 add_test(NAME monitoring COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.sh ${PROJECT_SOURCE_DIR})
 set_tests_properties(monitoring PROPERTIES LABELS static SKIP_RETURN_CODE 77)
 grapevine_extended(monitoring)

@@ -42,6 +42,14 @@ bool IsRequest(Message::Type type) {
   }
 }
 
+// Fabric's library for Node.js exits when it gets a KEEPALIVE message. Its gRPC offers the encoding "identity", as
+// client and as server, while those of Go and Java offer only compressions.
+bool IsNodeJs(const base::Stream& stream) {
+  return std::ranges::any_of(stream.metadata(), [](const auto& field) {
+    return field.first == "accept-encoding" && field.second.starts_with("identity");
+  });
+}
+
 std::string NameOf(Message::Type type) {
   return Message::Type_IsValid(type) ? Message::Type_Name(type) : std::to_string(type);
 }
@@ -173,7 +181,7 @@ void ChaincodeStream::Register(base::ByteView payload) {
   ready.set_payload(batches.SerializeAsString());
   Send(ready);
   state_ = State::kReady;
-  if (config_.keepalive > base::Duration::zero()) KeepAlive();
+  if (config_.keepalive > base::Duration::zero() && !IsNodeJs(*stream_)) KeepAlive();
   observer_.ready();
 }
 

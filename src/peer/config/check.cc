@@ -367,12 +367,6 @@ ConfigFindings Advise(const Configuration& configuration) {
                         "turns the gateway off too, as in Fabric",
                         "set it to true, or set peer.gateway.enabled to false"});
   }
-  if (configuration.chaincode_keepalive_seconds > 0) {
-    findings.push_back({Severity::kNote, "chaincode.keepalive",
-                        std::to_string(configuration.chaincode_keepalive_seconds),
-                        "chaincodes in Node.js exit when they get a keepalive message, also from Fabric's peer",
-                        "set it to 0 if this peer runs any"});
-  }
   if (!configuration.has_expiration_check) {
     findings.push_back({Severity::kWarning, "peer.handlers.authFilters", "without ExpirationCheck",
                         "clients whose certificates have expired can invoke chaincodes",

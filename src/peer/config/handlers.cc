@@ -69,6 +69,16 @@ bool TakeHandlerField(std::string_view key, std::string_view text, HandlerEntrie
   return true;
 }
 
+// Returns whether a value in an unexpected form, such as "[{name: DefaultAuth}]" in a variable, names no plugin.
+bool NamesOnlyBuiltInHandlers(std::string text) {
+  std::ranges::replace_if(text, [](char c) { return std::string_view("[]{}:-\"'").contains(c); }, ' ');
+  return std::ranges::all_of(SplitList(text), [](const std::string& word) {
+    return word == "name" || std::ranges::any_of(HandlerKinds(), [&](const HandlerKind& kind) {
+             return word == kind.usual_entry || std::ranges::count(kind.built_in, word) > 0;
+           });
+  });
+}
+
 // A library counts before the name, as in Fabric.
 void CheckHandler(const std::string& key, const HandlerEntry& entry, ConfigReading& reading) {
   const HandlerKind& kind = *entry.kind;
@@ -107,6 +117,11 @@ void ReadHandlers(const ConfigValues& values, ConfigReading& reading) {
   HandlerEntries entries;
   for (const auto& [key, text] : values) {
     if (!IsHandlerKey(key) || Trim(text).empty() || TakeHandlerField(key, Trim(text), entries)) continue;
+    if (NamesOnlyBuiltInHandlers(text)) {
+      reading.findings.push_back({Severity::kWarning, key, text, "is no entry's name or library, so nothing reads it",
+                                  "write entries as in Fabric's sample file"});
+      continue;
+    }
     // A misspelt or misplaced key may be all that names a plugin.
     reading.findings.push_back(
         {reading.configuration.ignores_plugins ? Severity::kWarning : Severity::kError, key, text,

@@ -125,6 +125,9 @@ constexpr ConfigKey kKeys[] = {
      "how long a stopping peer is unready but accepts connections, so that load balancers notice"},
     {"grapevine.drain.timeout", kWhenAbsent, "node", &At<&C::drain_timeout>,
      "how long a stopping peer then waits for running calls"},
+    OneOf({"grapevine.compatibility", kRaw, "node", &At<&C::compatibility>,
+           "where the behaviour of releases differs, as in logger names and buckets, follow this one"},
+          {{"0.2", "0.3"}, "names no earlier release", true}),
     OneOf({"grapevine.emptyVariablesClear",
            kIgnored,
            "node",
@@ -179,8 +182,8 @@ constexpr ConfigKey kKeys[] = {
     {"peer.limits.concurrency.deliverService", kWhenAbsent, "services", &At<&C::limits, &L::deliver>,
      "maximum of concurrent event streams; 0: no limit"},
     {"peer.limits.concurrency.gatewayService", kWhenAbsent, "services", &At<&C::limits, &L::gateway>,
-     "maximum of concurrent evaluations and endorsements and, counted separately, of chaincode event streams (2500 if "
-     "the key is absent); submissions and waits for a commit have this or 20000, whichever is more; 0: no limit"},
+     "maximum of concurrent evaluations and endorsements and, counted separately, of chaincode event streams (at least "
+     "2500); submissions and waits for a commit have this or 20000, whichever is more; 0: no limit"},
     {"peer.gateway.enabled", kWhenAbsent, "services", &At<&C::gateway_enabled>,
      "serve the gateway; it needs peer.discovery.enabled too, as in Fabric"},
     {"peer.gateway.broadcastTimeout", kUnlessPositive, "services", &At<&C::gateway_broadcast_timeout>,
@@ -354,7 +357,7 @@ constexpr ConfigKey kKeys[] = {
      "timeout for a chaincode to register after it is started or reached"},
     NegativeIsDefault({"chaincode.keepalive", kRaw, "chaincode", &At<&C::chaincode_keepalive_seconds>,
                        "seconds between keepalive messages on a chaincode's stream, for proxies that end idle "
-                       "streams; 0: none"}),
+                       "streams; chaincodes in Node.js get none; 0: none"}),
     Switch({"chaincode.system._lifecycle", kWhenAbsent, "chaincode", &At<&C::system_chaincodes, &Z::lifecycle>,
             "clients can install packages, and approve, commit and query definitions"}),
     Switch({"chaincode.system.cscc", kWhenAbsent, "chaincode", &At<&C::system_chaincodes, &Z::cscc>,

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <functional>
 #include <iterator>
@@ -26,6 +27,13 @@ namespace {
 constexpr std::int64_t kMaxCount = 2'147'483'647;
 constexpr std::size_t kMaxKeyLength = 200;  // that is compared with the known ones
 constexpr std::size_t kMaxGroups = 1000;    // in a list
+
+// Release 0.2 ignored these keys and so started with any value. A key that is honoured later belongs here too.
+constexpr std::array<std::string_view, 4> kKeysThatOnlyWarn = {"chaincode.keepalive",
+                                                               "ledger.history.enableHistoryDatabase",
+                                                               "peer.gateway.broadcastTimeout", "peer.gateway.enabled"};
+
+bool OnlyWarns(const ConfigKey& key) { return std::ranges::count(kKeysThatOnlyWarn, key.name) > 0; }
 
 // Returns as many dot-separated words of `key` as `example` has.
 std::string_view FirstWords(std::string_view key, std::string_view example) {
@@ -193,6 +201,10 @@ class Reader {
 
   void Store(const ConfigKey& key, const std::string& text, bool& (*place)(Configuration&)) {
     const auto value = ParseBoolean(text);
+    if (!value && OnlyWarns(key) && IsDisablingWord(text)) {
+      place(reading_.configuration) = false;
+      return Add(Severity::kWarning, key.name, text, "counts as false, as in Fabric", "set it to true or false");
+    }
     if (!value) return Unreadable(key, text, value.error());
     place(reading_.configuration) = *value;
   }
@@ -289,11 +301,10 @@ class Reader {
     });
   }
 
-  // Event streams keep their own, higher limit if the key is absent.
+  // The gateway's limit can raise or lift that of event streams, but does not lower it.
   void ReadStreamLimit() {
-    const auto found = values_.find("peer.limits.concurrency.gatewayService");
     ServiceLimits& limits = reading_.configuration.limits;
-    if (found != values_.end() && !Trim(found->second).empty()) limits.gateway_streams = limits.gateway;
+    limits.gateway_streams = limits.gateway == 0 ? 0 : std::max(limits.gateway_streams, limits.gateway);
   }
 
   // A file has groups of SKI and ID. A variable has "SKI ID,SKI ID", and takes their place.
@@ -376,6 +387,10 @@ class Reader {
   }
 
   void Refuse(const ConfigKey& key, const std::string& text, std::string rule, std::string remedy) {
+    if (OnlyWarns(key)) {
+      return Add(Severity::kWarning, key.name, text, fmt::format("{}, so the default {} is used", rule, DefaultOf(key)),
+                 std::move(remedy));
+    }
     TakeDefault(key);
     Add(Severity::kError, key.name, text, std::move(rule), std::move(remedy));
   }

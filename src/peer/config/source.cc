@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/yaml.h"
 #include "config/keys.h"
+#include "config/system_switches.h"
 #include "config/value.h"
 #include "wire/field_reader.h"
 
@@ -220,6 +221,7 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
   ConfigFindings findings;
   std::string trimmed;
   std::vector<const ConfigKey*> empty;
+  const bool has_allow_list = std::ranges::any_of(values, EnablesSystemChaincode);
   for (const auto& [name, text] : environment) {
     if (!name.starts_with(kPrefix)) continue;
     std::string key = name.substr(kPrefix.size());
@@ -237,6 +239,8 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
     if (clean.size() < without_blanks.size()) findings.push_back(Unquoted(key, std::string(without_blanks)));
     if (known == nullptr || !TakeYaml(*known, clean, values)) values.insert_or_assign(key, clean);
   }
+  // Only the file's list disables the system chaincodes that it omits. Without that list, an absent key enables.
+  if (!has_allow_list) std::erase_if(values, EnablesSystemChaincode);
   TakeEmpty(empty, values, findings);
   if (!trimmed.empty()) {
     findings.push_back({Severity::kNote, "environment", trimmed,

@@ -10,6 +10,11 @@ namespace grapevine::config {
 // Returns whether ReadSystemSwitches is responsible for the key: it is chaincode.system, or stands below it.
 bool IsSystemSwitch(std::string_view key);
 
+// Returns whether the text is "no", "off", "disable" or another word that switches something off.
+bool IsDisablingWord(std::string_view text);
+// Returns whether the key and its text enable one of the system chaincodes.
+bool EnablesSystemChaincode(const ConfigValues::value_type& entry);
+
 // A list that enables a system chaincode disables those that it omits, as in Fabric. Without such a list they answer
 // unless they are disabled by name, so that one variable can disable one of them.
 void ReadSystemSwitches(const ConfigValues& values, ConfigReading& reading);

@@ -22,6 +22,9 @@ namespace grapevine::runtime {
 // This logger has a line for each call, at INFO. The default level INFO does not select it.
 inline constexpr std::string_view kCallLogger = "comm.grpc.server";
 
+// Returns the name under which release 0.2 wrote the lines of a peer's logger.
+std::string FormerLoggerName(std::string_view logger);
+
 // Returns the name that specifications and log lines have for the level.
 const char* NameOf(base::LogLevel level);
 

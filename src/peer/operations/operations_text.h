@@ -10,6 +10,7 @@ namespace grapevine::runtime {
 inline constexpr char kPrometheusContentType[] = "text/plain; version=0.0.4; charset=utf-8";
 
 // All metrics, sorted by kind, name and labels. Called on the executor of `metrics`.
-std::string PrometheusText(const base::Metrics& metrics);
+// A histogram that has the bounds of TimeBuckets::kBoth shows only those of `ledger_buckets`.
+std::string PrometheusText(const base::Metrics& metrics, base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth);
 
 }  // namespace grapevine::runtime

@@ -83,6 +83,10 @@ void ShowTroubles(Peer& peer) {
 
 OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, ProgramVersion program) {
   const auto network = std::make_shared<NetworkWatch>(loop, peer, log, program.version);
+  const std::string& release = peer.configuration().compatibility;
+  base::TimeBuckets buckets = base::TimeBuckets::kBoth;
+  if (release == "0.3" || !program.fabric_release.empty()) buckets = base::TimeBuckets::kLedger;
+  if (release == "0.2") buckets = base::TimeBuckets::kUsual;
   return {.metrics = peer.metrics(),
           .show_metrics = peer.configuration().operations.metrics_provider == "prometheus",
           .log = log,
@@ -100,7 +104,8 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .find_troubles = [&peer] { return CheckHealth(peer); },
           .update_metrics = [&peer] { ShowTroubles(peer); },
           .fabric_release = std::move(program.fabric_release),
-          .check_readiness = [&peer] { return CheckReadiness(peer); }};
+          .check_readiness = [&peer] { return CheckReadiness(peer); },
+          .ledger_buckets = buckets};
 }
 
 OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {

@@ -79,7 +79,8 @@ void LimitRequests(const node::MemoryBudget& memory, rpc::ServerOptions& options
                                 "raise the peer's memory limit, or grapevine.memoryMegabytes, to eight times "
                                 "the size of the message",
                             .continuing_methods = {"/gateway.Gateway/Submit", "/protos.Endorser/ProcessProposal",
-                                                   "/orderer.AtomicBroadcast/Broadcast"}};
+                                                   "/orderer.AtomicBroadcast/Broadcast"},
+                            .max_message_bytes = memory.largest_request()};
 }
 
 // An address with port 0 stands for the port that the peer listens on.

@@ -88,6 +88,8 @@ void HeaderBlock::Add(ByteView name, ByteView value) {
     grpc_message = value;
   } else if (name == "grpc-status-details-bin") {
     grpc_details = DecodeBase64(value).value_or("");
+  } else if (http_status != 0 && name == "grpc-accept-encoding") {
+    AddMetadata("accept-encoding", value);  // No other field of a response tells the server's gRPC library.
   } else {
     AddMetadata(name, value);
   }

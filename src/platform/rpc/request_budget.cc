@@ -16,10 +16,11 @@ RequestBudget::RequestBudget(base::Executor& executor, RequestBudgetOptions opti
                         .idle_host = options_.bytes}) {}
 
 base::Status RequestBudget::Check(std::size_t message_bytes) const {
-  if (message_bytes <= options_.bytes) return {};
+  const std::size_t largest = std::max(options_.bytes, options_.max_message_bytes);
+  if (message_bytes <= largest) return {};
   return {.code = base::StatusCode::kResourceExhausted,
           .message = fmt::format("a message of {} bytes does not fit into the server's {} bytes for requests: {}",
-                                 message_bytes, options_.bytes, options_.advice),
+                                 message_bytes, largest, options_.advice),
           .details = {}};
 }
 

@@ -53,7 +53,11 @@ std::size_t HandshakeLimit(std::size_t wanted) {
 std::shared_ptr<RequestMemory> MemoryFor(const ServerOptions& options) {
   std::size_t largest = std::min<std::size_t>(options.limits.max_receive_message_bytes, UINT32_MAX);
   if (options.request_budget.bytes > 0) largest = std::min(largest, options.request_budget.bytes);
-  return std::make_shared<RequestMemory>(std::max(options.max_request_bytes, 4 * largest));
+  // A message above the budget arrives alone, so the half grows by only one such message's excess.
+  const std::size_t alone =
+      std::min(options.request_budget.max_message_bytes, options.limits.max_receive_message_bytes);
+  const std::size_t excess = std::max(alone, largest) - largest;
+  return std::make_shared<RequestMemory>(std::max(options.max_request_bytes, 4 * largest) + 2 * excess);
 }
 
 struct Listener {

@@ -8,6 +8,7 @@
 #include "app/subcommands.h"
 #include "base/duration.h"
 #include "client/printable.h"
+#include "dev/check/findings.h"
 #include "dev/coverage.h"
 #include "dev/dev_protocol.h"
 #include "dev/dev_run.h"
@@ -82,6 +83,19 @@ void AddRunOptions(CLI::App& dev, DevRunOptions& run) {
       ->type_name("FOLDER");
 }
 
+void AddCheckOptions(CLI::App& dev, DevNetworkOptions& options) {
+  dev.add_flag("--check", options.is_checked,
+               "Look for mistakes in each transaction, execute it again in a new process, and report what differs");
+  CLI::Option* const strict = dev.add_flag_callback(
+      "--strict", [&options] { options.is_checked = options.is_strict = true; },
+      "As --check; warnings fail the run, too, and so does a run without transactions");
+  dev.add_option("--fail-on", options.more_strict_kinds, "Let --strict fail on a newer kind of warning, too")
+      ->check(CLI::IsMember(check::WarningKinds()).description(""))
+      ->type_name("KIND")
+      ->allow_extra_args(false)
+      ->needs(strict);
+}
+
 void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
   DevNetworkOptions& options = arguments.options;
   const auto each = [&dev](const char* name, std::vector<std::string>& values, const char* form, const char* text) {
@@ -100,11 +114,7 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
       ->capture_default_str()
       ->type_name("PORT");
   AddRunOptions(dev, arguments.run);
-  dev.add_flag("--check", options.is_checked,
-               "Look for mistakes in each transaction, execute it again in a new process, and report what differs");
-  dev.add_flag_callback(
-      "--strict", [&options] { options.is_checked = options.is_strict = true; },
-      "As --check; warnings fail the run, too, and so does a run without transactions");
+  AddCheckOptions(dev, options);
   each("--accept", options.wishes.chaincodes.accepted, "[NAME=]KIND[:FUNCTION]", "Accept a finding of --check");
   each("--service", options.wishes.chaincodes.services, "NAME",
        "It is deployed as a service, so Fabric does not build it");

@@ -102,6 +102,8 @@ class NodePrinter {
   NodePrinter(const NodePrinter&) = delete;
   NodePrinter& operator=(const NodePrinter&) = delete;
 
+  void UsePlainText() { format_ = runtime::LogFormat::kConsole; }
+
   void Print(base::LogLevel level, const std::string& text) {
     const std::string line =
         format_ == runtime::LogFormat::kConsole
@@ -116,7 +118,7 @@ class NodePrinter {
 
  private:
   std::ostream& stream_;
-  const runtime::LogFormat format_;
+  runtime::LogFormat format_;
   std::optional<runtime::LogWriter> writer_;
 };
 
@@ -147,7 +149,9 @@ class NodeProcess {
 
  private:
   runtime::ProgramVersion Program() const {
-    return {.version = options_.version, .commit = options_.commit, .fabric_release = options_.fabric_release};
+    return {.version = options_.version,
+            .commit = options_.commit,
+            .fabric_release = configuration_.compatibility == "0.2" ? "" : options_.fabric_release};
   }
 
   Result<void> ReadConfiguration() {
@@ -156,6 +160,10 @@ class NodeProcess {
     auto loaded = runtime::LoadConfiguration(options_.config, environment);
     if (!loaded) return std::unexpected(loaded.error());
     configuration_ = std::move(loaded->reading.configuration);
+    if (configuration_.compatibility == "0.2") {
+      sink_.UseFormerLoggerNames();
+      out_.UsePlainText();
+    }
     workers_.SetCores(std::max(kMinCores, runtime::ProcessorsToUse(configuration_)));
     configuration_.container_memory_bytes = runtime::ReadMemoryLimit().value_or(0);
     runtime::StorageMemory::SetMegabytes(node::MemoryBudget(configuration_).storage_megabytes());
@@ -298,7 +306,7 @@ class NodeProcess {
 
   void SendMetrics() {
     if (configuration_.operations.metrics_provider != "statsd") return;
-    runtime::ShowVersion(options_.version, peer_->metrics(), options_.fabric_release);
+    runtime::ShowVersion(options_.version, peer_->metrics(), Program().fabric_release);
     statsd_.emplace(
         runtime::StatsdSender::Parts{.loop = loop_, .resolvers = workers_, .metrics = peer_->metrics(), .log = sink_},
         configuration_.operations.statsd);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "client/printable.h"
+#include "dev/compatibility.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/control/install_guard.h"
 #include "dev/page/ledger_page.h"
@@ -28,10 +29,12 @@ constexpr base::Duration kDebuggingTimeout = std::chrono::hours(24);
 // A test may fake its clock, and a stream that is kept repeats its old request. base::WallTime holds no wider window.
 constexpr base::Duration kDevTimeWindow = std::chrono::years(200);
 
-// Fabric's variable for the time that a transaction may take is the only one that reaches the peers.
-auto TimeoutVariable() {
+// Returns the only variables that reach the peers.
+auto PeerVariables() {
   auto variables = runtime::ReadProcessEnvironment();
-  std::erase_if(variables, [](const auto& variable) { return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT"; });
+  std::erase_if(variables, [](const auto& variable) {
+    return variable.first != "CORE_CHAINCODE_EXECUTETIMEOUT" && variable.first != kCompatibilityVariable;
+  });
   return variables;
 }
 
@@ -134,7 +137,7 @@ Result<void> DevNodes::StartOrderer() {
 Result<void> DevNodes::StartPeer(std::size_t index) {
   const DevNode& planned = world_.plan.peers[index];
   // The developer's CORE_PEER_ variables are for clients: they must not reach the peers.
-  auto loaded = runtime::LoadConfiguration(world_.layout.Node(planned.name) + "/core.yaml", TimeoutVariable());
+  auto loaded = runtime::LoadConfiguration(world_.layout.Node(planned.name) + "/core.yaml", PeerVariables());
   if (!loaded) return std::unexpected(loaded.error());
   config::Configuration& configuration = loaded->reading.configuration;
   configuration.chaincode.builders.at(0).variables = InheritedVariables();

@@ -285,6 +285,13 @@ TEST_F(ChaincodeStreamTest, AnAnswerThatIsTooLargeIsAnError) {
   EXPECT_EQ(outcomes_["t1"], "result");
 }
 
+TEST_F(ChaincodeStreamTest, SendsNoKeepaliveToNodeJs) {
+  chaincode_.metadata = {{"accept-encoding", "identity,deflate,gzip"}};
+  OpenAndRegister({.keepalive = 60s});
+  world_.scheduler.RunFor(150s);
+  EXPECT_THAT(Heard(), IsEmpty());
+}
+
 TEST_F(ChaincodeStreamTest, KeepsTheStreamInUseIfAsked) {
   OpenAndRegister({.keepalive = 60s});
   chaincode_.Send(MessageOf(Message::KEEPALIVE, ""));

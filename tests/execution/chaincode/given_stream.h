@@ -58,6 +58,7 @@ class GivenChaincode {
   std::function<void(const Message&)> on_message;  // runs for each message that is heard
   bool takes = true;                               // at once
   base::PeerInfo info;
+  base::Metadata metadata;
   std::string refusal;  // with which the peer has finished the stream
 
  private:
@@ -85,7 +86,7 @@ class GivenChaincode {
     void HalfClose() override {}
     void Finish(base::Status status) override { chaincode_.refusal = status.message; }
     const base::PeerInfo& peer() const override { return chaincode_.info; }
-    const base::Metadata& metadata() const override { return metadata_; }
+    const base::Metadata& metadata() const override { return chaincode_.metadata; }
 
     void Deliver() {
       for (; credit_ > 0 && !chaincode_.waiting_.empty(); --credit_) {
@@ -110,7 +111,6 @@ class GivenChaincode {
     base::StreamHandler* handler_ = nullptr;
     std::size_t credit_ = 0;
     std::size_t unsent_ = 0;
-    base::Metadata metadata_;
     base::Lifetime lifetime_;
   };
 

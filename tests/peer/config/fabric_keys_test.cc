@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <map>
 #include <sstream>
 #include <string>
@@ -201,7 +202,12 @@ TEST(FabricKeysTest, SystemChaincodesAreDisabledAsInFabric) {
          {.lscc = false, .qscc = false}, {"warning chaincode.system.qscc"});
   expect(ReadSettings("chaincode.system.cscc: enabel"), {.cscc = false}, {"warning chaincode.system.cscc"});
   expect(ReadSettings("chaincode.system.qcss: disable"), {}, {"warning chaincode.system.qcss"});
-  expect(ReadSettings("chaincode.system: [qscc]"), {}, {"error chaincode.system"});
+  expect(ReadSettings("chaincode.system: [qscc]"), {}, {"warning chaincode.system"});
+  const Variables enable_qscc = {{"CORE_CHAINCODE_SYSTEM_QSCC", "enable"}};
+  expect(ReadSettings("", enable_qscc), {}, {});
+  expect(ReadSettings("chaincode.system: {cscc: disable, qscc: disable}", enable_qscc), {.cscc = false}, {});
+  expect(ReadSettings("chaincode.system: {_lifecycle: enable, cscc: enable}", enable_qscc), {.lscc = false},
+         {"warning chaincode.system.lscc"});
 }
 
 TEST(FabricKeysTest, TheGatewayNeedsBothSwitches) {
@@ -213,10 +219,24 @@ TEST(FabricKeysTest, TheGatewayNeedsBothSwitches) {
   EXPECT_THAT(Objections(Advise(configuration)), ::testing::IsEmpty());
 }
 
-TEST(FabricKeysTest, TheGatewaysLimitBoundsEventStreamsIfItIsSet) {
+TEST(FabricKeysTest, TheGatewaysLimitOnlyRaisesThatOfEventStreams) {
   EXPECT_EQ(ReadSettings("").configuration.limits.gateway_streams, 2500U);
-  EXPECT_EQ(ReadSettings("peer.limits.concurrency.gatewayService: 500").configuration.limits.gateway_streams, 500U);
+  EXPECT_EQ(ReadSettings("peer.limits.concurrency.gatewayService: 500").configuration.limits.gateway_streams, 2500U);
+  EXPECT_EQ(ReadSettings("peer.limits.concurrency.gatewayService: 9000").configuration.limits.gateway_streams, 9000U);
   EXPECT_EQ(ReadSettings("peer.limits.concurrency.gatewayService: 0").configuration.limits.gateway_streams, 0U);
+}
+
+TEST(FabricKeysTest, TheFilesOfEarlierReleasesServeEverything) {
+  for (const auto& file :
+       std::filesystem::directory_iterator(testing::SourceFolder() / "tests/releases/configurations")) {
+    SCOPED_TRACE(file.path().string());
+    const auto [configuration, findings] = ReadConfiguration(ReadCoreYaml(testing::WholeFile(file.path())).value());
+    EXPECT_FALSE(HasError(findings));
+    EXPECT_TRUE(ServesGateway(configuration));
+    EXPECT_TRUE(configuration.history_enabled);
+    EXPECT_EQ(configuration.system_chaincodes, SystemChaincodeKeys());
+    EXPECT_GE(configuration.limits.gateway_streams, 2500U);
+  }
 }
 
 TEST(FabricKeysTest, TheSamplesCouchDbAddressIsWarnedOfOnlyIfFabricWouldUseIt) {

@@ -178,6 +178,7 @@ const std::set<std::string> kOthers = {
     "ledger.state.stateDatabase",
     "ledger.state.couchDBConfig.cacheSize",
     "ledger.state.couchDBConfig.internalQueryLimit",
+    "grapevine.compatibility",
     "chaincode.mode",
     "chaincode.system._lifecycle",
     "chaincode.system.cscc",
@@ -187,6 +188,10 @@ const std::set<std::string> kOthers = {
     "peer.chaincodeListenAddress",
     "peer.chaincodeAddress",
 };
+
+// Release 0.2 started with any value of these keys.
+const std::set<std::string> kFormerlyIgnored = {"chaincode.keepalive", "ledger.history.enableHistoryDatabase",
+                                                "peer.gateway.broadcastTimeout", "peer.gateway.enabled"};
 
 std::string ValueOf(const std::string& key, const ConfigReading& reading) {
   return FormatValue(*FindConfigKey(key), reading.configuration);
@@ -271,6 +276,7 @@ TEST(ConfigReaderTest, ZeroIsTheDefaultUnderRuleZOnly) {
 
 TEST(ConfigReaderTest, UnreadableValuesAreTheDefaultUnderRuleZAndRefusedOtherwise) {
   for (const Row& row : kRows) {
+    if (kFormerlyIgnored.contains(row.key)) continue;
     const OneKey read(row.key, "soon");
     const std::string what = row.kind == 'd'   ? "is not a duration such as 10ms, 4s or 1h30m"
                              : row.kind == 'i' ? "is not an integer such as 20"
@@ -290,7 +296,8 @@ TEST(ConfigReaderTest, UnreadableValuesAreTheDefaultUnderRuleZAndRefusedOtherwis
 
 TEST(ConfigReaderTest, NegativeValuesAreRefused) {
   for (const Row& row : kRows) {
-    if (row.kind == 'b' || row.key == "peer.gossip.pvtData.btlPullMargin" || row.key == "chaincode.keepalive") continue;
+    if (row.kind == 'b' || row.key == "peer.gossip.pvtData.btlPullMargin" || kFormerlyIgnored.contains(row.key))
+      continue;
     const OneKey read(row.key, row.kind == 'd' ? "-4s" : "-4");
     EXPECT_EQ(read.value, row.value_if_absent) << row.key;
     ASSERT_EQ(read.findings.size(), 1u) << row.key;
@@ -307,10 +314,24 @@ TEST(ConfigReaderTest, NegativePullMarginIsTheDefault) {
             "peer.gossip.pvtData.btlPullMargin = -1: is negative, so the default 10 is used, as in Fabric; correct it");
 }
 
-TEST(ConfigReaderTest, NegativeKeepaliveIsOff) {
-  const OneKey read("chaincode.keepalive", "-1");
-  EXPECT_EQ(read.value, "0");
-  EXPECT_FALSE(HasError(read.findings));
+TEST(ConfigReaderTest, BadValuesOfFormerlyIgnoredKeysGiveTheDefaultAndAWarning) {
+  for (const std::string& key : kFormerlyIgnored) {
+    for (const char* text : {"soon", "yes", "-1", "0s", "20001h", "9000000000000000000"}) {
+      const OneKey read(key, text);
+      EXPECT_EQ(read.value, OneKey(key, "").value) << key << " = " << text;
+      ASSERT_EQ(read.findings.size(), 1u) << key << " = " << text;
+      EXPECT_EQ(read.findings[0].severity, Severity::kWarning) << key << " = " << text;
+    }
+  }
+}
+
+TEST(ConfigReaderTest, NoAndOffTurnFormerlyIgnoredSwitchesOff) {
+  for (const OneKey& read :
+       {OneKey("peer.gateway.enabled", "no"), OneKey("ledger.history.enableHistoryDatabase", "Off")}) {
+    EXPECT_EQ(read.value, "false");
+    ASSERT_EQ(read.findings.size(), 1u);
+    EXPECT_EQ(read.findings[0].severity, Severity::kWarning);
+  }
 }
 
 TEST(ConfigReaderTest, HugeValuesAreRefused) {
@@ -319,6 +340,7 @@ TEST(ConfigReaderTest, HugeValuesAreRefused) {
     const OneKey fits(row.key, row.kind == 'd' ? "20000h" : "2147483647");
     EXPECT_EQ(fits.value, row.kind == 'd' ? "20000h" : "2147483647") << row.key;
     EXPECT_EQ(fits.findings, ConfigFindings()) << row.key;
+    if (kFormerlyIgnored.contains(row.key)) continue;
     const OneKey huge(row.key, row.kind == 'd' ? "20000h1ns" : "2147483648");
     EXPECT_EQ(huge.value, row.value_if_absent) << row.key;
     ASSERT_EQ(huge.findings.size(), 1u) << row.key;

@@ -211,7 +211,6 @@ Configuration SampleOfMain() {
   sample.private_data.reconciliation_enabled = true;
   sample.deliver.block_gossip_enabled = false;
   sample.chaincode.builders = {{.name = "ccaas_builder", .path = "/opt/hyperledger/ccaas_builder", .variables = {}}};
-  sample.limits.gateway_streams = 500;
   sample.docker.network_id = "dev";
   sample.docker.endpoint = "unix:///var/run/docker.sock";
   return sample;

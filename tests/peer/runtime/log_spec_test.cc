@@ -101,8 +101,10 @@ TEST(LogSpecTest, TheNamesOfEarlierReleasesSelectTheRenamedLoggers) {
                                                        {"gossip.docker.dev-peer0", "peer.chaincode.dev-peer0"},
                                                        {"gossip.externalbuilder", "chaincode.externalbuilder.go"},
                                                        {"gossip.go.basic", "chaincode.externalbuilder.go.basic"},
+                                                       {"gossip.broadcast", "peer.broadcast"},
                                                        {"node", "nodeCmd"}};
   for (const auto& [former, present] : names) {
+    EXPECT_TRUE(FormerLoggerName(present).starts_with(former)) << present;
     EXPECT_EQ(Spec(former + "=error").LevelOf(present), LogLevel::kError) << former;
     EXPECT_EQ(Spec(former + "=error").ToString(), former + "=error:info");
     EXPECT_EQ(Spec(former + "=error:" + present + "=debug").LevelOf(present), LogLevel::kDebug) << former;

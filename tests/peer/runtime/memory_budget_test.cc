@@ -56,6 +56,15 @@ TEST(MemoryBudget, IsTheKeyOrElseTheUsualSizeWithinTheContainer) {
   EXPECT_EQ(megabytes(), 300U);
 }
 
+TEST(MemoryBudget, OneRequestMayTakeAThirdOfTheContainer) {
+  config::Configuration configuration;
+  configuration.container_memory_bytes = 256U << 20;
+  EXPECT_EQ(MemoryBudget(configuration).requests(), 32U << 20);
+  EXPECT_EQ(MemoryBudget(configuration).largest_request() >> 20, 85U);
+  configuration.compatibility = "0.3";
+  EXPECT_EQ(MemoryBudget(configuration).largest_request(), 32U << 20);
+}
+
 TEST(MemoryBudget, ShrinksQueuesAndDatabasesOnlyInASmallContainer) {
   config::Configuration configuration;
   node::NodeConfig node;

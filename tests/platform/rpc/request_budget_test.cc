@@ -19,10 +19,11 @@ constexpr std::size_t kBudgetBytes = std::size_t{4} << 20;
 
 class RequestBudgetTest : public RpcFixture {
  protected:
-  RequestBudgetTest() {
+  explicit RequestBudgetTest(std::size_t max_message_bytes = 0) {
     ServerOptions options = PlainServer();
     options.max_request_bytes = 16 * kBudgetBytes;
     options.request_budget = {.bytes = kBudgetBytes, .advice = "raise it", .continuing_methods = {"/test/Continue"}};
+    options.request_budget.max_message_bytes = max_message_bytes;
     server_ = Listen(std::move(options));
     service_ = std::make_unique<TestService>(*server_);
     for (const char* method : {"/test/Begin", "/test/Continue"}) {
@@ -80,6 +81,27 @@ TEST_F(RequestBudgetTest, AMessageThatCanNeverFitIsRefusedWithItsSize) {
             "a message of 4194305 bytes does not fit into the server's 4194304 bytes for requests: raise it");
   Send("/test/Begin", base::Bytes(std::string(kBudgetBytes, 'x')));
   EXPECT_TRUE(Wait([&] { return held_.size() == 1; }, "the largest request"));
+}
+
+class OversizedRequestTest : public RequestBudgetTest {
+ protected:
+  static constexpr std::size_t kLargest = 9 * kBudgetBytes;  // This exceeds a host's half of max_request_bytes.
+
+  OversizedRequestTest() : RequestBudgetTest(kLargest) {}
+};
+
+TEST_F(OversizedRequestTest, MessagesAboveTheBudgetArriveOneAtATime) {
+  const auto refused = Unary(*connection_, "/test/Begin", base::Bytes(std::string(kLargest + 1, 'x')));
+  EXPECT_EQ(refused.status.code, base::StatusCode::kResourceExhausted);
+  const base::Bytes request(std::string(kLargest, 'x'));
+  for (int i = 0; i < 2; ++i) Send("/test/Begin", request);
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(Wait([&] { return !held_.empty() || answered_ == 2; }, "the next request"));
+    ExpectEcho(*connection_);
+    ASSERT_EQ(held_.size(), 1U);
+    AnswerOldest();
+  }
+  EXPECT_TRUE(Wait([&] { return answered_ == 2; }, "both answers"));
 }
 
 TEST_F(RequestBudgetTest, TheBlocksOfAnAuthenticatedPeerAreNeverRefused) {

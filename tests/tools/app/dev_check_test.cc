@@ -262,6 +262,20 @@ base::Result<DevPlan> PlanAccepting(const std::string& list) {
                        "plan");
 }
 
+TEST(CheckFindings, ANewerKindFailsAStrictRunOnlyOnRequest) {
+  EXPECT_THAT(StrictKinds(), SizeIs(18)) << "a new kind must not fail the projects that pass with release 0.3";
+  EXPECT_THAT(StrictKinds(), ::testing::IsSubsetOf(WarningKinds()));
+  const std::vector<DevDefinition> chaincodes;
+  Findings findings(chaincodes);
+  Summary summary;
+  std::optional<Verdict> verdict;
+  summary.Settle(verdict, {});
+  findings.Add("cc", "Bid", {FindingKind::kReadsClock, "read the clock", ""});
+  EXPECT_EQ(summary.Status(findings, true), kStrictStatus);
+  EXPECT_EQ(summary.Status(findings, true, StrictKinds(/*as_release_02=*/true)), 0);
+  EXPECT_EQ(summary.Status(findings, true, {"reads-clock"}), kStrictStatus);
+}
+
 TEST(CheckFindings, EachIsToldOnceForAFunctionAndCountsUnlessThePlanAcceptsIt) {
   const DevPlan plan = PlanAccepting(R"([package, "hot-key:Mint"])").value();
   Findings findings(plan.chaincodes);

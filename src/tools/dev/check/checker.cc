@@ -6,6 +6,7 @@
 #include "client/printable.h"
 #include "dev/check/mistakes.h"
 #include "dev/check/private_leaks.h"
+#include "dev/compatibility.h"
 #include "os/processors.h"
 #include "os/remove_folder.h"
 
@@ -352,14 +353,16 @@ void Checker::AwaitChecks() {
   }
 }
 
-int Checker::Summarize(bool is_strict) {
+int Checker::Summarize(bool is_strict, const std::vector<std::string>& more_kinds) {
+  std::vector<std::string> kinds = StrictKinds(BehavesAsRelease02());
+  kinds.insert(kinds.end(), more_kinds.begin(), more_kinds.end());
   const Findings& findings = reporter_.findings();
   world_.terminal << summary_.Lines() << findings.Lines() << std::flush;
-  const int status = summary_.Status(findings, is_strict);
+  const int status = summary_.Status(findings, is_strict, kinds);
   if (status != kStrictStatus) return status;
-  world_.Say(findings.has_warnings() ? "--strict fails on these warnings: correct them, or list KIND:FUNCTION under "
-                                       "the chaincode's `accept` in grapevine-dev.yaml"
-                                     : "--strict fails because nothing was checked");
+  world_.Say(findings.HasAnyOf(kinds) ? "--strict fails on these warnings: correct them, or list KIND:FUNCTION under "
+                                        "the chaincode's `accept` in grapevine-dev.yaml"
+                                      : "--strict fails because nothing was checked");
   return status;
 }
 

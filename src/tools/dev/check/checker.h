@@ -51,8 +51,8 @@ class Checker {
   void NoteRestore() { risks_.Restart(); }
   // Runs the loop until all checks have ended or the waiter is interrupted.
   void AwaitChecks();
-  // Writes the summary, and returns the exit status.
-  int Summarize(bool is_strict);
+  // Writes the summary, and returns the exit status. `more_kinds` fail a strict run besides the usual ones.
+  int Summarize(bool is_strict, const std::vector<std::string>& more_kinds);
 
  private:
   struct Code {

@@ -35,6 +35,22 @@ base::Result<void> CheckAcceptance(const std::string& entry) {
                     fmt::join(kFindingNames, ", "));
 }
 
+std::vector<std::string> WarningKinds() {
+  return {kFindingNames.begin() + std::to_underlying(FindingKind::kReadAfterWrite),
+          kFindingNames.begin() + std::to_underlying(FindingKind::kNotDeterministic)};
+}
+
+// These lists never grow, so that an upgrade fails no project that passed. Users ask for a new kind with --fail-on.
+std::vector<std::string> StrictKinds(bool as_release_02) {
+  std::vector<std::string> kinds = {"read-after-write", "private-data-in-block", "dropped-write",   "dropped-event",
+                                    "late-request",     "ignored-limit",         "cut-query",       "query-from-memory",
+                                    "hot-key",          "phantom-read",          "unrepeated-query"};
+  if (as_release_02) return kinds;
+  kinds.insert(kinds.end(), {"reads-clock", "reads-random", "opens-connection", "missing-file", "ignored-error",
+                             "fails-at-one-peer", "stuck"});
+  return kinds;
+}
+
 // A client may put the name of the contract before that of the function.
 bool Findings::IsAccepted(FindingKind kind, const std::string& chaincode, const std::string& function) const {
   const std::string name = NameOfFinding(kind);
@@ -88,8 +104,11 @@ bool Findings::has_refusals() const {
   return !PackageLines().empty() || !LinesOf(FindingKind::kPackage, FindingKind::kSortWithoutIndex).empty();
 }
 
-bool Findings::has_warnings() const {
-  return !LinesOf(FindingKind::kReadAfterWrite, FindingKind::kUnrepeatedQuery).empty();
+bool Findings::HasAnyOf(const std::vector<std::string>& kinds) const {
+  return std::ranges::any_of(entries_, [&](const auto& entry) {
+    const auto& [kind, chaincode, function] = entry.first;
+    return std::ranges::count(kinds, std::string(NameOfFinding(kind))) > 0 && !IsAccepted(kind, chaincode, function);
+  });
 }
 
 std::string Findings::Lines() const {

@@ -55,6 +55,10 @@ struct Finding {
 const char* NameOfFinding(FindingKind kind);
 // Checks an entry of `accept`, which is KIND or KIND:FUNCTION. The error lists the kinds.
 base::Result<void> CheckAcceptance(const std::string& entry);
+// Returns the names of the kinds that are warnings.
+std::vector<std::string> WarningKinds();
+// Returns the names of the kinds that fail --strict, in release 0.2 or since 0.3.
+std::vector<std::string> StrictKinds(bool as_release_02 = false);
 
 class Findings {
  public:
@@ -72,7 +76,7 @@ class Findings {
 
   // Accepted findings do not count in these two.
   bool has_refusals() const;
-  bool has_warnings() const;
+  bool HasAnyOf(const std::vector<std::string>& kinds) const;
   // Returns the lines for the summary.
   std::string Lines() const;
 

@@ -37,11 +37,11 @@ std::string Summary::Lines() const {
   return lines;
 }
 
-int Summary::Status(const Findings& findings, bool is_strict) const {
+int Summary::Status(const Findings& findings, bool is_strict, const std::vector<std::string>& failing_kinds) const {
   if (Count(Verdict::Kind::kNotDeterministic) > 0) return kNotDeterministicStatus;
   if (Count(Verdict::Kind::kNotChecked) > 0) return kNotCheckedStatus;
   if (findings.has_refusals()) return kRefusedStatus;
-  return is_strict && (counts_.empty() || findings.has_warnings()) ? kStrictStatus : 0;
+  return is_strict && (counts_.empty() || findings.HasAnyOf(failing_kinds)) ? kStrictStatus : 0;
 }
 
 }  // namespace grapevine::app::check

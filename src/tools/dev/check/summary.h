@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "dev/check/findings.h"
 
@@ -37,7 +38,9 @@ class Summary {
   void Explain(const std::string& call, const std::string& cause) { causes_[call] = cause; }
 
   std::string Lines() const;
-  int Status(const Findings& findings, bool is_strict) const;
+  // A strict run fails without a transaction, and with a warning of one of `failing_kinds`.
+  int Status(const Findings& findings, bool is_strict,
+             const std::vector<std::string>& failing_kinds = StrictKinds()) const;
 
  private:
   std::size_t Count(Verdict::Kind kind) const;

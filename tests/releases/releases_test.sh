@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# The program still shows and accepts what the recorded releases did (README.md).
+#   releases_test.sh GRAPEVINE
+set -euo pipefail
+grapevine=$(realpath "$1")
+cd "$(dirname "$0")"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+status=0
+
+# includes SETTING RECORD...: with that grapevine.compatibility the program gives every line of the records.
+includes() {
+  local setting=$1 record lost
+  shift
+  for record in "$@"; do
+    lost=$(comm -23 <(sort "$record") <(sort "$work/$setting/${record#*/}"))
+    [ -s "$record" ] && [ -z "$lost" ] && continue
+    printf '%s\n' "with the setting $setting, these lines of $record are lost:" "$lost" >&2
+    status=1
+  done
+}
+# equals SETTING RECORD PATTERN: the lines with the pattern are exactly those of the record.
+equals() {
+  diff -u --label "$2" --label "with the setting $1" <(grep "$3" "$2") <(grep "$3" "$work/$1/${2#*/}") >&2 || status=1
+}
+
+CORE_GRAPEVINE_COMPATIBILITY='' ./observe.sh "$grapevine" "$work/unset"
+includes unset 0.3/* 0.2/{grapevine.metrics,grapevine.version,accepted.settings,dev.files}
+equals unset 0.3/peer.metrics '^ledger_.*_bucket'
+
+for release in 0.2 0.3; do
+  CORE_GRAPEVINE_COMPATIBILITY=$release ./observe.sh "$grapevine" "$work/$release"
+  includes "$release" "$release"/*
+  for name in grapevine peer; do equals "$release" "$release/$name.metrics" '^ledger_.*_bucket'; done
+  equals "$release" "$release/quiet-gossip.lines" .
+  equals "$release" "$release/dev.files" /cacerts/
+done
+
+# The program lists its kinds of findings when it gets an unknown one.
+"$grapevine" dev --port 0 --folder "$work/dev" --chaincode cc=/bin/true --accept unknown --run true 2> "$work/said" || true
+diff -u --label 'the kinds of the program' --label 'FindingKind of the npm package' \
+  <(sed -n 's/.*the kinds are //p' "$work/said" | grep -oE '[a-z-]+' | sort) \
+  <(sed -n '/type FindingKind/,/;/p' ../../packaging/npm/src/options.ts | grep -oE "'[a-z-]+'" | tr -d "'" | sort) >&2 || status=1
+exit "$status"
