@@ -136,9 +136,10 @@ void AgreementCheck::Rounds::Grown() {
   if (NewestBlock() != block_) Schedule(block_ == 0 ? base::Duration::zero() : config_.delay);
 }
 
-// Asks a peer that has just reached the block, if no other peer has confirmed it.
+// Asks a peer that has just reached the block, unless the block is confirmed and no peer differs.
 void AgreementCheck::Rounds::PeerHasGrown(const wire::PkiId& peer, std::uint64_t height) {
-  if (block_ == confirmed_block_ || height <= block_ || NewestBlock() != block_) return;
+  if (block_ == confirmed_block_ && vote_.state == AgreementState::kAgreed) return;
+  if (height <= block_ || NewestBlock() != block_) return;
   const auto known = peers_.find(peer);
   if (known == peers_.end() || known->second.last_question.block != block_) Schedule(base::Duration::zero());
 }
@@ -162,7 +163,6 @@ void AgreementCheck::Rounds::BeginRound(std::uint64_t block) {
   block_ = block;
   asked_in_round_ = 0;
   transfer_time_ = {};
-  UpdatePeers();
   AskNext();
 }
 
@@ -197,6 +197,7 @@ bool AgreementCheck::Rounds::IsDue(const ComparedPeer& peer, std::uint64_t diffe
 }
 
 void AgreementCheck::Rounds::AskNext() {
+  UpdatePeers();
   const std::uint64_t differing = CountAgreementVotes(peers_, gossip_.organization(), dismissed_).difference.block;
   std::vector<ComparedPeer*> due;
   for (auto& [id, peer] : peers_) {

@@ -359,6 +359,19 @@ TEST_F(AgreementTest, ATieIsNoDisputeBeforeAllWereAskedNorAfterAConfirmingPeerHa
   ExpectOnlyAnAlarm();
 }
 
+TEST_F(AgreementTest, APeerThatAppearsDuringAComparisonIsAskedInTheSameRound) {
+  config_.answer_timeout = 1min;
+  Start({[](const Server::Request&) {}, Disagree}, "23");
+  Commit(11);
+  RunFor(1min);
+  Advertise({11, 1});
+  ASSERT_TRUE(RunUntil([&] { return !asked_.empty(); }, 30s));
+  Advertise({11, 11});
+  server(0).play = Disagree;
+  Disagree(server(0).requests.back());
+  EXPECT_TRUE(RunUntil([&] { return IsDisputed(); }, 1s));
+}
+
 TEST_F(AgreementTest, ADisputeEndsWhenTheMajorityIsGone) {
   StartMajority(Disagree);
   GrowFirst(11);
