@@ -37,7 +37,7 @@ Result<std::vector<BlockCompanion::Held>> BlockCompanion::Read(const CommittedRe
   for (Held& set : held) {
     auto rights = finder.Find({set.place.chaincode, set.place.collection}, set.place.block);
     if (!rights) return std::unexpected(rights.error());
-    set.policies = std::move(rights->policies);
+    if (!HasExpired(set.place.block, rights->block_to_live, chain.height())) set.policies = std::move(rights->policies);
   }
   return held;
 }

@@ -14,6 +14,12 @@
 
 namespace grapevine::privatedata {
 
+// Returns whether the sets of `block` have expired in a chain of this height. They are then given to no peer and no
+// listener, even if the store keeps their renewed values.
+inline bool HasExpired(std::uint64_t block, std::uint64_t block_to_live, std::uint64_t height) {
+  return block_to_live != 0 && height > block && height - block - 1 > block_to_live;
+}
+
 // The members of a collection when a set was committed, and its members now. Both have a right to the set.
 struct CollectionRights {
   std::vector<std::string> policies;       // common.SignaturePolicyEnvelope; a peer must satisfy one of them

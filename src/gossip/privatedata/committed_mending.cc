@@ -42,7 +42,6 @@ Result<std::string> CommittedStore::DamageMark() const {
 
 // A crash on the way leaves the earlier progress, so that all of this is done again.
 Result<void> CommittedStore::Mend(const FindEnd& find_end, const GatherProgress& progress) {
-  progress_ = progress;  // IsOver needs it
   expired_to_ = 0;
   indexes_.Rebuild();
   indexes_.PutCatalog(batch_);
@@ -92,15 +91,11 @@ Result<void> CommittedStore::MendMissing() {
   });
 }
 
-// It is counted already.
+// The set is counted already. If it has expired, the next call of Expire removes it.
 Result<void> CommittedStore::MendSet(const SetPlace& place, const SetFacts& facts) {
-  if (IsOver(facts)) {
-    if (auto removed = Remove(place, facts.key_hashes); !removed) return removed;
-  } else {
-    Describe(place, facts);
-    if (UseOf(place).purged > 0) {
-      if (auto trimmed = Trim(place); !trimmed) return trimmed;
-    }
+  Describe(place, facts);
+  if (UseOf(place).purged > 0) {
+    if (auto trimmed = Trim(place); !trimmed) return trimmed;
   }
   return batch_.changes.size() < kMaxOpenChanges ? Result<void>() : index_->Write(std::exchange(batch_, {}), false);
 }

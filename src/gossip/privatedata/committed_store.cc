@@ -393,6 +393,10 @@ Result<void> CommittedStore::Sync() {
 }
 
 Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max) {
+  return Expire(block, max, [](const SetPlace&, ByteView) { return SetFacts(); });
+}
+
+Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max, const FindRenewed& find_renewed) {
   if (block <= expired_to_) {
     const auto written = Write();
     return written ? Result<bool>(false) : std::unexpected(written.error());
@@ -412,24 +416,34 @@ Result<bool> CommittedStore::Expire(std::uint64_t block, std::size_t max) {
     return !more;
   });
   if (!scanned) return std::unexpected(scanned.error());
+  std::set<SetPlace> places;  // After a repair, a set with renewed values has two entries.
   for (const auto& [key, key_hashes] : entries) {
     ByteView rest = ByteView(key).substr(prefix.size());
     state::TakeNumber(rest);
     const auto place = TakePlace(rest);
     if (!place) return Undecodable("the end of a set");
-    if (auto removed = Remove(*place, key_hashes); !removed) return std::unexpected(removed.error());
     batch_.Delete(key);
+    if (!places.insert(*place).second) continue;
+    if (auto done = ExpireSet(*place, key_hashes, block, find_renewed); !done) return std::unexpected(done.error());
   }
   if (auto written = Write(); !written) return std::unexpected(written.error());
   if (!more) expired_to_ = block;
   return more;
 }
 
-Result<void> CommittedStore::Remove(const SetPlace& place, ByteView key_hashes) {
+Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashes, std::uint64_t block,
+                                       const FindRenewed& find_renewed) {
   const auto held = Read(place);
   if (!held) return std::unexpected(held.error());
+  const Result<SetFacts> renewed = *held ? find_renewed(place, **held) : SetFacts();
+  if (!renewed) return std::unexpected(renewed.error());
+  std::set<ByteView> kept;
   CollectionUse& use = UseOf(place);
-  if (*held) {
+  if (renewed->expires_with > block) {
+    ForEachKeyHash(renewed->key_hashes, [&](ByteView hash) { kept.insert(hash); });
+    RemoveKeys(place, **held, [&](ByteView hash) { return !kept.contains(hash); });
+    Describe(place, *renewed);
+  } else if (*held) {
     --use.held;
     use.bytes -= (*held)->size();
     indexes_.Remove(place, **held, {}, batch_);
@@ -443,8 +457,23 @@ Result<void> CommittedStore::Remove(const SetPlace& place, ByteView key_hashes) 
     batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
     ++use.expired;
   }
-  ForEachKeyHash(key_hashes, [&](ByteView hash) { batch_.Delete(Key(kKeyKind, NamedKey(place, hash))); });
+  ForEachKeyHash(key_hashes, [&](ByteView hash) {
+    if (!kept.contains(hash)) batch_.Delete(Key(kKeyKind, NamedKey(place, hash)));
+  });
   return {};
+}
+
+void CommittedStore::RemoveKeys(const SetPlace& place, ByteView rwset, const KeyTest& goes) {
+  std::set<std::string, std::less<>> gone;
+  std::string rest = WithoutKeys(rwset, [&](ByteView key_hash) {
+    if (goes(key_hash)) gone.emplace(key_hash);
+    return gone.contains(key_hash);
+  });
+  if (rest.size() == rwset.size()) return;
+  indexes_.Remove(place, rwset, [&](ByteView key_hash) { return gone.contains(key_hash); }, batch_);
+  UseOf(place).bytes -= rwset.size() - rest.size();
+  batch_.Put(Key(kHeldKind, PlaceKey(place)), std::move(rest));
+  LeaveGarbage(place.block);
 }
 
 Result<void> CommittedStore::Purge(const CollectionName& collection, ByteView key_hash, std::uint64_t block,
@@ -493,16 +522,7 @@ Result<void> CommittedStore::Trim(const SetPlace& place) {
   const auto held = Read(place);
   if (!held) return std::unexpected(held.error());
   if (*held) {
-    std::set<std::string, std::less<>> gone;
-    std::string rest = WithoutKeys(**held, [&](ByteView key_hash) {
-      if (is_purged(key_hash)) gone.emplace(key_hash);
-      return gone.contains(key_hash);
-    });
-    if (rest.size() == (*held)->size()) return looked_up;
-    indexes_.Remove(place, **held, [&](ByteView key_hash) { return gone.contains(key_hash); }, batch_);
-    UseOf(place).bytes -= (*held)->size() - rest.size();
-    batch_.Put(Key(kHeldKind, PlaceKey(place)), std::move(rest));
-    LeaveGarbage(place.block);
+    RemoveKeys(place, **held, is_purged);
     return looked_up;
   }
   const auto missing = FindMissing(place);

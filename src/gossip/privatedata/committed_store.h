@@ -84,6 +84,9 @@ struct SetFacts {
 // The block with which a set goes; 0: it stays.
 using FindEnd = std::function<base::Result<std::uint64_t>(const SetPlace& place)>;
 
+// Returns the keys whose values outlive an expired set, and the block with which they are checked again.
+using FindRenewed = std::function<base::Result<SetFacts>(const SetPlace& place, base::ByteView rwset)>;
+
 enum class Standing : std::uint8_t { kUnknown, kHeld, kMissing };
 
 struct MissingRecord {
@@ -190,8 +193,10 @@ class CommittedStore : public CommittedReader {
   bool IsOver(const SetFacts& facts) const {
     return facts.expires_with != 0 && progress_ && facts.expires_with < progress_->next;
   }
-  // What goes with blocks up to this one, `max` sets at most. True if more are left.
+  // Removes at most `max` of the sets that expire with blocks up to this one, and returns whether more are left.
   base::Result<bool> Expire(std::uint64_t block, std::size_t max);
+  // This overload leaves the renewed values in their sets.
+  base::Result<bool> Expire(std::uint64_t block, std::size_t max, const FindRenewed& find_renewed);
   // A valid transaction has purged the key: nothing that this or an earlier transaction wrote stays.
   base::Result<void> Purge(const CollectionName& collection, base::ByteView key_hash, std::uint64_t block,
                            std::uint64_t transaction);
@@ -242,7 +247,9 @@ class CommittedStore : public CommittedReader {
   base::Result<void> MendMissing();
   base::Result<void> MendSet(const SetPlace& place, const SetFacts& facts);
   void Describe(const SetPlace& place, const SetFacts& facts);
-  base::Result<void> Remove(const SetPlace& place, base::ByteView key_hashes);
+  base::Result<void> ExpireSet(const SetPlace& place, base::ByteView key_hashes, std::uint64_t block,
+                               const FindRenewed& find_renewed);
+  void RemoveKeys(const SetPlace& place, base::ByteView rwset, const KeyTest& goes);
   base::Result<void> Trim(const SetPlace& place);
   base::Result<void> NotePurged(const SetPlace& place, base::ByteView key_hash);
   base::Result<bool> IsAllPurged(const SetPlace& place, const SetFacts& facts) const;

@@ -10,6 +10,7 @@
 #include "privatedata/collection_rights.h"
 #include "privatedata/committed_sets.h"
 #include "privatedata/imported_sets.h"
+#include "privatedata/renewed_values.h"
 #include "privatedata/snapshot_sets.h"
 #include "validation/chaincode_definitions.h"
 #include "validation/parsed_block.h"
@@ -80,6 +81,14 @@ MissingSet Describe(const SetPlace& place, const MissingRecord& record, const Co
           .hash = record.hash,
           .organizations = rights.organizations,
           .endorsers = record.endorsers};
+}
+
+// A world state that is being rebuilt cannot tell which values later blocks renew, so expiry does not pass its height.
+Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFinder& rights, std::uint64_t next,
+                        std::size_t max) {
+  RenewedValues renewed(store, chain, rights);
+  const std::uint64_t end = std::min(next, chain.height());
+  return store.Expire(end - 1, max, [&](const SetPlace& place, ByteView rwset) { return renewed.Find(place, rwset); });
 }
 
 }  // namespace
@@ -308,7 +317,7 @@ Result<Gathered> Gatherer::Gather(CommittedChain& chain, base::WallTime now) {
     ++progress.older;
     store_.SetProgress(progress);
   }
-  const auto more_expire = store_.Expire(progress.next - 1, limits_.max_purged);  // writes what is open
+  const auto more_expire = ExpireSets(store_, chain, rights, progress.next, limits_.max_purged);  // also writes
   if (!more_expire) return std::unexpected(more_expire.error());
   gathered.blocks = looked_at;
   gathered.more = *more_expire || progress.next < height || progress.older < older_end;

@@ -93,6 +93,7 @@ Result<std::vector<FoundSet>> FindSets(const SetReaders& readers, const WantedSe
     if (*standing == Standing::kHeld) {
       auto admitted = rights->Find({digest.chaincode, digest.collection}, digest.block);
       if (!admitted) return std::unexpected(admitted.error());
+      if (HasExpired(digest.block, admitted->block_to_live, readers.chain->height())) continue;
       found.push_back({digest, std::nullopt, std::move(admitted->policies)});
       continue;
     }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "privatedata/collection_policy.h"
+#include "privatedata/collection_rights.h"
 
 namespace grapevine::privatedata {
 
@@ -25,7 +26,8 @@ class Visibility {
     const auto package = chain_.CollectionsFor(place.chaincode, block_);
     if (!package) return std::unexpected(package.error());
     const auto terms = FindCollection(*package, place.collection);
-    const bool visible = terms && (!terms->member_only_read || is_member_(terms->member_policy));
+    const bool visible = terms && !HasExpired(block_, terms->block_to_live, chain_.height()) &&
+                         (!terms->member_only_read || is_member_(terms->member_policy));
     return known_.emplace(name, visible).first->second;
   }
 

@@ -88,6 +88,24 @@ TEST_F(CommittedTest, IsHandedOutLongAfterItsCommit) {
   }
 }
 
+TEST_F(CommittedTest, AnExpiredSetIsNotServedThoughItsValueIsRenewed) {
+  meaning_->Define(testing::kChaincode, 0, testing::ConfigsFor({kOrg1}, testing::kCollection, 1));
+  meaning_->SetKey(testing::kChaincode, testing::kCollection,
+                   {crypto::Sha256("key").ToString(), crypto::Sha256("42").ToString(), 2, 0});
+  ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
+  Commit({TransactionWith("tx", "42")});
+  const CommittedReader reader = node_->Find(kChannel)->private_data()->reader();
+  for (const std::size_t served : {1U, 0U}) {
+    Commit({"writes no value"});
+    ASSERT_TRUE(Gathered(chain_.size()));
+    EXPECT_EQ(reader.Read({1, 0, testing::kChaincode, testing::kCollection}).value(), PrivateSet("42"));
+    EXPECT_EQ(AskFor(*member_, DigestOf("", 1, 0)).size(), served);
+    EXPECT_EQ(TransferTo(*member_, 1).size(), served);
+    const auto visible = ReadVisibleSets(reader, *meaning_->View(chain_.size()), 1, [](const auto&) { return true; });
+    EXPECT_EQ(visible.value().transactions.size(), served);
+  }
+}
+
 TEST_F(CommittedTest, WhoIsAdmittedLaterMayHaveIt) {
   ASSERT_TRUE(PushAndWait(*endorser_, PushOf("tx", "42")));
   Commit({TransactionWith("tx", "42")});

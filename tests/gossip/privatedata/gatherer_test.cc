@@ -120,6 +120,25 @@ std::string SerializedIdentity(const std::string& organization, const std::strin
   return identity.SerializeAsString();
 }
 
+TEST_F(GathererTest, ARenewedValueSurvivesARepairAndExpiresOnce) {
+  Define(ConfigsFor({kOrg1}, kCollection, 1));
+  Gather();
+  Push("tx", PrivateSet("price"));
+  chain_.AddUnsigned({testing::TransactionWith("tx", "price")});
+  chain_.SetKey(kChaincode, kCollection, {crypto::Sha256("key").ToString(), crypto::Sha256("price").ToString(), 2, 0});
+  chain_.AddUnsigned({"sets the policy"});
+  for (const std::uint64_t held : {1U, 0U}) {
+    chain_.AddUnsigned({"something else"});
+    if (held == 1) Gather();
+    const GatherProgress progress = gatherer_->store().progress().value();
+    ASSERT_TRUE(gatherer_->store().Mend([](const SetPlace&) { return std::uint64_t{3}; }, progress));
+    Gather();
+    EXPECT_EQ(Held(1).has_value(), held == 1);
+    EXPECT_EQ(Use().held, held);
+  }
+  EXPECT_FALSE(IsAnywhere(crypto::Sha256("key").ToString()));
+}
+
 TEST_F(GathererTest, WhatWasPushedIsKeptWithItsBlock) {
   Push("tx", PrivateSet("price"));
   Push("tx", PrivateSet("another price"));  // by a wrong or hostile endorser

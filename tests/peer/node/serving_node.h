@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,7 +31,8 @@ namespace grapevine::node {
 
 using namespace std::chrono_literals;  // NOLINT
 
-// Answers "range" with the number of rows in the collection, and ignores errors. Everything else is answered at once.
+// Takes its arguments as steps, and answers with their results. "range" counts the rows of the collection, "read:KEY"
+// reads a private key, "pause" takes a second, and "in:NAME" chooses another collection. It goes on after errors.
 class CountingChaincode final : public chaincode::Launcher {
  public:
   using Message = protos::ChaincodeMessage;
@@ -46,20 +49,50 @@ class CountingChaincode final : public chaincode::Launcher {
   }
 
  private:
+  struct Script {
+    std::deque<std::string> steps;
+    std::string collection = testing::kCollection;
+    std::string step{};
+    std::string results{};
+    base::Handle pause{};
+  };
+
   void Hear(const Message& message) {
     protos::ChaincodeInput input;
-    protos::QueryResponse rows;
     if (message.type() == Message::TRANSACTION && input.ParseFromString(message.payload())) {
-      if (input.args(0) != "range") return Complete(message, "done");
-      protos::GetStateByRange range;
-      range.set_collection(testing::kCollection);
-      range.set_start_key("a");
-      range.set_end_key("z");
-      Reply(message, Message::GET_STATE_BY_RANGE, range.SerializeAsString());
+      scripts_.insert_or_assign(message.txid(), Script{.steps = {input.args().begin(), input.args().end()}});
+      Continue(message);
     } else if (message.type() == Message::RESPONSE || message.type() == Message::ERROR) {
-      EXPECT_TRUE(message.type() == Message::ERROR || rows.ParseFromString(message.payload()));
-      Complete(message, std::to_string(rows.results_size()) + " rows");
+      Script& script = scripts_.at(message.txid());
+      std::string result = message.type() == Message::ERROR ? "error" : message.payload();
+      if (protos::QueryResponse rows; script.step == "range" && message.type() == Message::RESPONSE) {
+        EXPECT_TRUE(rows.ParseFromString(message.payload()));
+        result = std::to_string(rows.results_size()) + " rows";
+      }
+      script.results += (script.results.empty() ? "" : ", ") + (result.empty() ? "none" : result);
+      Continue(message);
     }
+  }
+  void Continue(const Message& message) {
+    Script& script = scripts_.at(message.txid());
+    while (!script.steps.empty()) {
+      const std::string& step = script.step = script.steps.front();
+      script.steps.pop_front();
+      if (step.starts_with("in:")) script.collection = step.substr(3);
+      if (step == "range") {
+        return Reply(message, Message::GET_STATE_BY_RANGE,
+                     wire::FieldWriter().Bytes(1, "a").Bytes(2, "z").Bytes(3, script.collection).Take());
+      }
+      if (step.starts_with("read:")) {
+        return Reply(message, Message::GET_STATE,
+                     wire::FieldWriter().Bytes(1, step.substr(5)).Bytes(2, script.collection).Take());
+      }
+      if (step == "pause") {
+        script.pause = executor_.After(1s, [this, message] { Continue(message); });
+        return;
+      }
+    }
+    Complete(message, script.results.empty() ? "done" : script.results);
   }
   void Complete(const Message& to, const std::string& payload) {
     protos::Response response;
@@ -75,9 +108,11 @@ class CountingChaincode final : public chaincode::Launcher {
 
   base::Executor& executor_;
   chaincode::testing::GivenChaincode process_;
+  std::map<std::string, Script> scripts_;  // by transaction
 };
 
-// The node belongs to the first of four organisations, which are all members of the chaincode's one collection.
+// The node belongs to the first of four organisations, which are all members of the chaincode's two collections. The
+// second one, "brief", has a blockToLive of 3.
 class ServingNode {
  public:
   // Holds the messages of a call, and its status once it has ended.
@@ -297,7 +332,8 @@ class ServingNode {
   // Commits the definition, and then the approval of the node's organisation.
   void DefineChaincode() {
     const std::vector<std::string> all = {"Org1MSP", "Org2MSP", "Org3MSP", "Org4MSP"};
-    const std::string collections = testing::ConfigsFor(all, testing::kCollection);
+    const std::string collections =
+        testing::ConfigsFor(all, testing::kCollection) + testing::ConfigsFor(all, "brief", 3);
     Store(blocks.Invoke({testnet::CommitDefinition(testing::kChaincode, all, collections)}));
     chaincode::Parameters parameters;
     parameters.endorsement.set_version("1");

@@ -191,8 +191,8 @@ Result<std::optional<std::uint64_t>> TransientMirror::FindTrimmed(const privated
 std::string TransientMirror::DescribeTrimmed(const privatedata::CollectionName& collection, std::uint64_t block) {
   return fmt::format(
       "a Fabric peer cannot take back private data of collection '{}' of chaincode '{}', first in block {}: a purge "
-      "removed some of the keys that a transaction wrote, and Fabric takes the others only from another peer. If no "
-      "other peer has the collection, write the remaining keys again before you change to Fabric",
+      "or expiry removed some of the keys that a transaction wrote, and Fabric takes the others only from another "
+      "peer. If no other peer has them, write the remaining keys again before you change to Fabric",
       collection.second, collection.first, block);
 }
 
