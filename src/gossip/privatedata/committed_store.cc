@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "ledger/varint.h"
+#include "privatedata/removed_sets.h"
 #include "privatedata/value_entries.h"
 #include "state/state_keys.h"
 #include "wire/field_reader.h"
@@ -499,7 +500,7 @@ Result<void> CommittedStore::Purge(const CollectionName& collection, ByteView ke
   });
   if (!scanned) return scanned;
   for (const SetPlace& place : places) {
-    if (auto noted = NotePurged(place, key_hash); !noted) return noted;
+    if (auto noted = NotePurged(place, key_hash, block); !noted) return noted;
     if (auto trimmed = Trim(place); !trimmed) return trimmed;
     batch_.Delete(Key(kKeyKind, NamedKey(place, key_hash)));
     if (auto written = Write(); !written) return written;
@@ -507,11 +508,17 @@ Result<void> CommittedStore::Purge(const CollectionName& collection, ByteView ke
   return {};
 }
 
-Result<void> CommittedStore::NotePurged(const SetPlace& place, ByteView key_hash) {
+void CommittedStore::KeepForReaders(const SetPlace& place, ByteView rwset, std::uint64_t height) {
+  if (removed_ != nullptr) removed_->Keep(place, rwset, height);
+}
+
+Result<void> CommittedStore::NotePurged(const SetPlace& place, ByteView key_hash, std::uint64_t block) {
   const auto held = Read(place);
   if (!held) return std::unexpected(held.error());
   auto key = *held ? KeyWithHash(**held, key_hash) : std::nullopt;
-  if (key) purged_values_.push_back({.place = place, .key = std::move(*key)});
+  if (!key) return {};
+  KeepForReaders(place, WithoutKeys(**held, [&](ByteView hash) { return hash != key_hash; }), block + 1);
+  purged_values_.push_back({.place = place, .key = std::move(*key)});
   return {};
 }
 

@@ -147,6 +147,8 @@ class CommittedReader {
   base::Result<std::vector<state::Version>> CandidatesFor(const CollectionName& collection, base::ByteView key,
                                                           std::uint64_t height) const;
 
+  const RemovedSets* removed() const { return heights_ == nullptr ? nullptr : heights_->removed().get(); }
+
   std::shared_ptr<ReaderHeights> heights_;
   std::shared_ptr<const void> pin_;
 };
@@ -205,6 +207,11 @@ class CommittedStore : public CommittedReader {
   // Returns WasPurged as a test for the keys of one set. An error makes the answers worthless and is left in `error`.
   KeyTest PurgedKeysOf(const SetPlace& place, base::Result<void>& error) const;
 
+  // Sets where removed values are kept for readers of older world states. By default they are not kept.
+  void SetRemovedSets(std::shared_ptr<RemovedSets> removed) { removed_ = std::move(removed); }
+  // Keeps values that are about to be removed, for the readers of world states below `height`.
+  void KeepForReaders(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
+
   // What was removed by purges since the last call.
   std::vector<PurgedValue> TakePurged() { return std::exchange(purged_values_, {}); }
   // Returns the sets that were missing, and have been stored since the last call.
@@ -251,7 +258,7 @@ class CommittedStore : public CommittedReader {
                                const FindRenewed& find_renewed);
   void RemoveKeys(const SetPlace& place, base::ByteView rwset, const KeyTest& goes);
   base::Result<void> Trim(const SetPlace& place);
-  base::Result<void> NotePurged(const SetPlace& place, base::ByteView key_hash);
+  base::Result<void> NotePurged(const SetPlace& place, base::ByteView key_hash, std::uint64_t block);
   base::Result<bool> IsAllPurged(const SetPlace& place, const SetFacts& facts) const;
 
   bool loaded_ = false;
@@ -265,6 +272,7 @@ class CommittedStore : public CommittedReader {
   std::vector<BlockRange> new_garbage_;
   std::vector<PurgedValue> purged_values_;
   std::vector<SetPlace> found_;
+  std::shared_ptr<RemovedSets> removed_;
   ValueIndexes indexes_{*index_, prefix_};
 };
 

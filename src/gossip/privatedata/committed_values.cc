@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "crypto/hash.h"
+#include "privatedata/removed_sets.h"
 #include "privatedata/value_cursor.h"
 
 namespace grapevine::privatedata {
@@ -57,6 +58,10 @@ Result<std::optional<KeyValue>> CommittedValues::Find(ByteView chaincode, ByteVi
     if (!value || (*value && (*value)->version == (*known)->version)) return value;
     if (*value && !outdated) outdated = std::move(*value);
   }
+  auto removed =
+      RemovedValues(sets_.removed(), CollectionName(chaincode, collection), height_).Find(key, (*known)->value);
+  if (!removed) return std::unexpected(removed.error());
+  if (*removed) return KeyValue{.value = std::move(**removed), .version = (*known)->version};
   return outdated;
 }
 
@@ -101,11 +106,14 @@ Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, Byte
                                    const std::function<bool(ByteView, ByteView)>& visit,
                                    const ScanLimits& limits) const {
   const CollectionName name(chaincode, collection);
+  RemovedValues removed(sets_.removed(), name, height_);
   for (std::optional<std::string> next(start); next;) {
     FirstValues first(std::move(*next), end, limits.max_bytes);
     const auto is_small = FindByState(name, limits.max_keys, first);
     if (!is_small) return std::unexpected(is_small.error());
     if (auto found = *is_small ? Result<void>() : FindInAllSets(name, first); !found) return found;
+    if (auto updated = removed.Update(); !updated) return updated;
+    if (auto added = AddCurrent(name, removed.values(), first); !added) return added;
     for (const auto& [key, value] : first.values()) {
       if (!visit(key, value)) return {};
     }
@@ -114,21 +122,24 @@ Result<void> CommittedValues::Scan(ByteView chaincode, ByteView collection, Byte
   return {};
 }
 
-Result<void> CommittedValues::FindInAllSets(const CollectionName& collection, FirstValues& values) const {
+Result<void> CommittedValues::AddCurrent(const CollectionName& collection, const std::vector<WrittenValue>& writes,
+                                         FirstValues& values) const {
   const std::string hashed = state::HashedNamespace(collection.first, collection.second);
+  for (const WrittenValue& write : writes) {
+    if (!values.Wants(write.key)) continue;
+    const auto known = state_.Get(hashed, crypto::Sha256(write.key).view());
+    if (!known) return std::unexpected(known.error());
+    if (*known && (*known)->value == crypto::Sha256(write.value).view()) values.Add(write);
+  }
+  return {};
+}
+
+Result<void> CommittedValues::FindInAllSets(const CollectionName& collection, FirstValues& values) const {
   Result<void> looked_up;
   const auto walked = sets_.ForEachHeld(0, UINT64_MAX, [&](const SetPlace& place, ByteView rwset) {
     if (place.chaincode != collection.first || place.collection != collection.second) return true;
-    for (const WrittenValue& write : WrittenValuesOf(rwset)) {
-      if (!values.Wants(write.key)) continue;
-      const auto known = state_.Get(hashed, crypto::Sha256(write.key).view());
-      if (!known) {
-        looked_up = std::unexpected(known.error());
-        return false;
-      }
-      if (*known && (*known)->value == crypto::Sha256(write.value).view()) values.Add(write);
-    }
-    return true;
+    looked_up = AddCurrent(collection, WrittenValuesOf(rwset), values);
+    return looked_up.has_value();
   });
   return walked ? looked_up : walked;
 }
@@ -194,7 +205,8 @@ Result<void> HeldState::ScanPrivate(ByteView chaincode, ByteView collection, Byt
   const auto cursor =
       OpenPrivate(chaincode, collection, {.columns = {}, .first = std::string(start), .end = std::string(end)});
   if (!cursor) return std::unexpected(cursor.error());
-  if (*cursor == nullptr) return CommittedValues(*sets_, *this).Scan(chaincode, collection, start, end, visit);
+  if (*cursor == nullptr)
+    return CommittedValues(*sets_, *this, height()).Scan(chaincode, collection, start, end, visit);
   for (query::Effort unbounded;;) {
     const auto row = (*cursor)->Next(unbounded);
     if (!row) return std::unexpected(row.error());

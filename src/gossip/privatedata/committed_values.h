@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -14,6 +15,8 @@
 #include "state/state_reader.h"
 
 namespace grapevine::privatedata {
+
+struct WrittenValue;
 
 using KeyValue = follower::PrivateValue;
 
@@ -31,7 +34,8 @@ class CommittedValues {
  public:
   // `sets` and `state` must outlive this object.
   CommittedValues(const CommittedReader& sets, const state::StateReader& state) : sets_(sets), state_(state) {}
-  // The state's height lets Find use the index instead of all sets of a key.
+  // The state's height lets Find use the index instead of all sets of a key. If `sets` is pinned at that height,
+  // values that were purged or have expired since are found, too.
   CommittedValues(const CommittedReader& sets, const state::StateReader& state, std::uint64_t height)
       : sets_(sets), state_(state), height_(height) {}
 
@@ -51,6 +55,9 @@ class CommittedValues {
   // Returns false if the collection has more than `max_keys` keys.
   base::Result<bool> FindByState(const CollectionName& collection, std::size_t max_keys, FirstValues& values) const;
   base::Result<void> FindInAllSets(const CollectionName& collection, FirstValues& values) const;
+  // Adds those of `writes` that the world state has.
+  base::Result<void> AddCurrent(const CollectionName& collection, const std::vector<WrittenValue>& writes,
+                                FirstValues& values) const;
 
   const CommittedReader& sets_;
   const state::StateReader& state_;

@@ -88,7 +88,10 @@ Result<bool> ExpireSets(CommittedStore& store, CommittedChain& chain, RightsFind
                         std::size_t max) {
   RenewedValues renewed(store, chain, rights);
   const std::uint64_t end = std::min(next, chain.height());
-  return store.Expire(end - 1, max, [&](const SetPlace& place, ByteView rwset) { return renewed.Find(place, rwset); });
+  return store.Expire(end - 1, max, [&](const SetPlace& place, ByteView rwset) {
+    store.KeepForReaders(place, rwset, renewed.state().height());
+    return renewed.Find(place, rwset);
+  });
 }
 
 }  // namespace

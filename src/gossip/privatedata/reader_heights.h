@@ -9,9 +9,16 @@
 
 namespace grapevine::privatedata {
 
+class RemovedSets;
+
 // One executor.
 class ReaderHeights {
  public:
+  ReaderHeights();
+
+  // Returns the values that the store has removed, and that these readers may need. Any thread may call it.
+  const std::shared_ptr<RemovedSets>& removed() const { return removed_; }
+
   // The height counts as long as a copy of the result lives. Any thread may destroy it.
   std::shared_ptr<const void> Pin(std::uint64_t height) {
     if (newest_ == nullptr || *newest_ != height) {
@@ -34,6 +41,7 @@ class ReaderHeights {
     std::erase_if(pins_, [](const auto& pin) { return pin.second.expired(); });
   }
 
+  std::shared_ptr<RemovedSets> removed_;
   std::map<std::uint64_t, std::weak_ptr<const std::uint64_t>> pins_;
   std::shared_ptr<const std::uint64_t> newest_;  // Keeping it saves an allocation for each reader.
 };

@@ -135,6 +135,7 @@ void SetWriter::Work() {
   }
   if (parts_.chain) work->chain = parts_.chain();
   if (work->chain != nullptr) work->oldest_reader = parts_.readers->Oldest(work->chain->height());
+  work->removed = parts_.readers->removed();
   work->indexes = indexes_;
   more_to_gather_ = false;
   work->loss_is_final = std::exchange(loss_is_final_, false) || !config_.reconciles;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "privatedata/committed_sets.h"
+#include "privatedata/removed_sets.h"
 #include "validation/parsed_block.h"
 
 namespace grapevine::privatedata {
@@ -84,6 +85,8 @@ Result<void> PrivateStore::NoticeDamage() {
 
 Result<void> PrivateStore::DoWithChain(const StoreWork& work, StoreOutcome& outcome) {
   CommittedStore& store = gatherer_.store();
+  store.SetRemovedSets(work.removed);
+  if (work.removed != nullptr) work.removed->SetOldestReader(work.oldest_reader);
   if (!noted_) ReadNote();
   const auto is_ready = gatherer_.NoticeLoss(*work.chain, *noted_, work.now);
   if (!is_ready) return std::unexpected(is_ready.error());

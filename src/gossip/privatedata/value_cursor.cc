@@ -30,7 +30,8 @@ ValueCursor::ValueCursor(const CommittedReader& sets, const follower::JudgedStat
       is_descending_(range.is_descending),
       fields_(query::FieldsOfStoredIndex(range.columns)),
       first_(ValueEntryStart(prefix_, range.first)),
-      end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)) {
+      end_(index_.is_by_key() && range.end.empty() ? prefix_ + '\xff' : ValueEntryStart(prefix_, range.end)),
+      removed_(sets.removed(), index_.collection, state.height()) {
   if (fields_) collator_.emplace();
 }
 
@@ -74,14 +75,36 @@ Result<bool> ValueCursor::ReadEntries() {
       is_descending_ ? sets_.index_->ScanBackward(first_, end_, take) : sets_.index_->ScanFrom(common, first_, take);
   if (!read) return std::unexpected(read.error());
   if (is_damaged) return false;
+  KeyRange passed(first_, end_);
   if (left > 0) {
     first_ = end_;
   } else if (const std::string last = candidates_.back().sort_key + candidates_.back().key; is_descending_) {
-    end_ = ValueEntryStart(prefix_, last);
+    passed.first = end_ = ValueEntryStart(prefix_, last);
   } else {
-    first_ = ValueEntryStart(prefix_, last + '\0');
+    passed.second = first_ = ValueEntryStart(prefix_, last + '\0');
   }
+  if (auto added = AddRemoved(passed.first, passed.second); !added) return std::unexpected(added.error());
   return IsIndexUsable();
+}
+
+// Adds the candidates whose entries were in this range until their values were purged or expired.
+Result<void> ValueCursor::AddRemoved(const std::string& first, const std::string& end) {
+  if (auto updated = removed_.Update(); !updated) return updated;
+  for (; removed_seen_ < removed_.values().size(); ++removed_seen_) {
+    const auto& [key, value] = removed_.values()[removed_seen_];
+    if (value.empty()) continue;
+    auto sort_key = fields_ ? query::SortKeyOf(query::Document(key, value), *fields_, *collator_) : std::string();
+    if (!sort_key) continue;
+    const Candidate candidate{.sort_key = std::move(*sort_key), .key = std::string(key)};
+    removed_entries_.emplace(ValueEntryStart(prefix_, candidate.sort_key + candidate.key), candidate);
+  }
+  auto entry = removed_entries_.lower_bound(first);
+  if (entry == removed_entries_.end() || entry->first >= end) return {};
+  for (; entry != removed_entries_.end() && entry->first < end; ++entry) candidates_.push_back(entry->second);
+  std::ranges::sort(candidates_, {}, [](const Candidate& one) { return one.sort_key + one.key; });
+  candidates_.erase(std::ranges::unique(candidates_).begin(), candidates_.end());
+  if (is_descending_) std::ranges::reverse(candidates_);
+  return {};
 }
 
 Result<std::optional<ValueCursor::Row>> ValueCursor::Next(query::Effort& part) {
@@ -124,7 +147,9 @@ Result<std::optional<std::string>> ValueCursor::ValueOf(const std::string& key, 
   for (auto version = versions->begin(); version != versions->end() && value && !*value; ++version) {
     value = FindInSet(*version, key, (*known)->value, part);
   }
-  return value;
+  if (!value || *value) return value;
+  part.Spend(removed_.values().size());
+  return removed_.Find(key, (*known)->value);
 }
 
 Result<std::optional<std::string>> ValueCursor::FindInSet(const state::Version& version, const std::string& key,

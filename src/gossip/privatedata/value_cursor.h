@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "follower/judged_state.h"
 #include "follower/private_cursor.h"
 #include "privatedata/committed_store.h"
+#include "privatedata/removed_sets.h"
 #include "privatedata/value_entries.h"
 #include "query/find.h"
 
@@ -44,6 +46,7 @@ class ValueCursor final : public follower::PrivateCursor {
   };
 
   base::Result<bool> ReadEntries();
+  base::Result<void> AddRemoved(const std::string& first, const std::string& end);
   base::Result<bool> IsIndexUsable() const;
   base::Result<std::optional<std::string>> ValueOf(const std::string& key, query::Effort& part);
   base::Result<std::optional<std::string>> FindInSet(const state::Version& version, const std::string& key,
@@ -61,6 +64,9 @@ class ValueCursor final : public follower::PrivateCursor {
   std::string end_;
   std::size_t entries_at_once_ = kFirstEntries;
   std::deque<Candidate> candidates_;
+  RemovedValues removed_;
+  std::size_t removed_seen_ = 0;
+  std::map<std::string, Candidate> removed_entries_;  // These stand in for the entries that the store has deleted.
   // Neighbouring keys often come from one transaction, so the last set is kept.
   std::optional<state::Version> set_version_;
   std::string set_;

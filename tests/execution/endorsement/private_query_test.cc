@@ -12,8 +12,10 @@
 
 #include "database/rocksdb_index.h"
 #include "endorsement/rich_query.h"
+#include "follower/private_cursor.h"
 #include "privatedata/committed_values.h"
 #include "privatedata/compaction.h"
+#include "privatedata/removed_sets.h"
 #include "query/find.h"
 #include "simulation/simulated_disk.h"
 #include "simulation/world.h"
@@ -250,6 +252,45 @@ TEST_F(PrivateQueryTest, EntriesStayAsLongAsAnOlderStateIsRead) {
   Settle();
   EXPECT_EQ(Entries(), 2 * 10U);
   EXPECT_EQ(AskBothWays(older, "k", 100), 20U) << "a state that is being rebuilt is scanned";
+}
+
+TEST_F(PrivateQueryTest, AnOlderStateKeepsItsRowsAndTheirOrderAcrossPurges) {
+  store_.SetRemovedSets(readers_->removed());
+  Fill(0, 30, "tom");
+  Fill(20, 50, "ann");
+  Settle();
+  const auto older = Freeze();
+  const auto pinned = reader_.PinnedAt(height_);
+  const auto state = std::make_shared<privatedata::HeldState>(older, pinned);
+  std::map<std::string, Rows> answers;
+  for (const char* text :
+       {"k0004", R"({"selector":{"owner":"ann"}})", R"({"selector":{},"sort":[{"owner":"desc"}]})"}) {
+    answers[text] = Ask(state, text, 100);
+  }
+  const auto open = state->OpenPrivate("cc", "own", {.columns = {}, .first = {}, .end = {}}).value();
+  for (int i = 0; i < 50; i += 3) Purge(fmt::format("k{:04}", i));
+  Settle();
+  for (const auto& [text, rows] : answers) {
+    EXPECT_EQ(Ask(state, text, 100), rows) << text;
+    EXPECT_EQ(AskBothWays(older, text, 100), rows.size()) << text;
+  }
+  int count = 0;
+  for (query::Effort effort; open->Next(effort).value();) ++count;
+  EXPECT_EQ(count, 50);
+  EXPECT_EQ(AskBothWays(Freeze(), "", 100), 33U);
+  readers_->removed()->SetOldestReader(height_);
+  EXPECT_FALSE(state->ReadPrivate("cc", "own", "k0000").value()) << "the values have left the memory";
+}
+
+TEST_F(PrivateQueryTest, AnOlderStateFailsInsteadOfLosingRowsIfTooMuchIsRemoved) {
+  store_.SetRemovedSets(readers_->removed());
+  Fill(0, 10, "ann");
+  const privatedata::HeldState older(Freeze(), reader_.PinnedAt(height_));
+  Purge("k0000");
+  store_.KeepForReaders({0, 0, "cc", "other"}, std::string(privatedata::RemovedSets::kMaxBytes, 'x'), height_);
+  EXPECT_FALSE(older.ScanPrivate("cc", "own", "", "", [](auto, auto) { return true; }));
+  EXPECT_TRUE(older.ReadPrivate("cc", "own", "k0001").value());
+  EXPECT_EQ(AskBothWays(Freeze(), "", 100), 9U);
 }
 
 TEST_F(PrivateQueryTest, AValueOutlivesAChangeOfItsMetadata) {

@@ -1,0 +1,70 @@
+#include "privatedata/removed_sets.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "crypto/hash.h"
+#include "privatedata/reader_heights.h"
+
+namespace grapevine::privatedata {
+
+ReaderHeights::ReaderHeights() : removed_(std::make_shared<RemovedSets>()) {}
+
+void RemovedSets::SetOldestReader(std::uint64_t height) {
+  queue_.Change([&](Queue& queue) {
+    queue.oldest_reader = height;
+    while (!queue.sets.empty() && queue.sets.front().height <= height) queue.DropFirst();
+  });
+}
+
+void RemovedSets::Keep(const SetPlace& place, base::ByteView rwset, std::uint64_t height) {
+  queue_.Change([&](Queue& queue) {
+    if (height <= queue.oldest_reader) return;
+    queue.sets.push_back({{place.chaincode, place.collection}, height, std::make_shared<const std::string>(rwset)});
+    queue.bytes += kBytesOfValueRecord + rwset.size();
+    queue.needed_below = std::max(queue.needed_below, height);
+    while (queue.bytes > kMaxBytes && queue.sets.size() > 1) {
+      std::uint64_t& lost_below = queue.lost_below[queue.sets.front().collection];
+      lost_below = std::max(lost_below, queue.sets.front().height);
+      queue.DropFirst();
+    }
+  });
+}
+
+void RemovedSets::Queue::DropFirst() {
+  bytes -= kBytesOfValueRecord + sets.front().rwset->size();
+  sets.pop_front();
+  ++dropped;
+}
+
+base::Result<void> RemovedValues::Update() {
+  if (sets_ == nullptr || height_ == 0) return {};
+  std::size_t next = rwsets_.size();
+  const bool is_complete = sets_->queue_.Read([&](const RemovedSets::Queue& queue) {
+    if (height_ >= queue.needed_below) return true;
+    const auto lost = queue.lost_below.find(collection_);
+    if (lost != queue.lost_below.end() && height_ < lost->second) return false;
+    for (seen_ = std::max(seen_, queue.dropped); seen_ - queue.dropped < queue.sets.size(); ++seen_) {
+      const RemovedSets::Set& set = queue.sets[seen_ - queue.dropped];
+      if (height_ < set.height && set.collection == collection_) rwsets_.push_back(set.rwset);
+    }
+    return true;
+  });
+  if (!is_complete) {
+    return base::Fail(base::ErrorCode::kUnavailable,
+                      "too much private data of collection '{}' was removed during the invocation: try again",
+                      collection_.second);
+  }
+  for (; next < rwsets_.size(); ++next) std::ranges::copy(WrittenValuesOf(*rwsets_[next]), std::back_inserter(values_));
+  return {};
+}
+
+base::Result<std::optional<std::string>> RemovedValues::Find(base::ByteView key, base::ByteView value_hash) {
+  if (auto updated = Update(); !updated) return std::unexpected(updated.error());
+  for (const WrittenValue& write : values_) {
+    if (write.key == key && crypto::Sha256(write.value).view() == value_hash) return std::string(write.value);
+  }
+  return std::nullopt;
+}
+
+}  // namespace grapevine::privatedata

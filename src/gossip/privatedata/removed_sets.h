@@ -1,0 +1,77 @@
+// Keeps purged and expired values in memory for the invocations that read an older world state. So the store removes
+// them at once, and no reader delays their erasure from the disk.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/worker_shared.h"
+#include "privatedata/value_entries.h"
+
+namespace grapevine::privatedata {
+
+// The store's jobs write it, and the jobs of queries read it through RemovedValues. Only workers use it.
+class RemovedSets {
+ public:
+  // Beyond this size the oldest sets are dropped, and the readers that may need them get an error.
+  static constexpr std::size_t kMaxBytes = std::size_t{64} << 20;
+
+  // Drops the sets that no world state from this height on needs.
+  void SetOldestReader(std::uint64_t height);
+  // Keeps values that world states below `height` may have. Call it before their removal is written.
+  void Keep(const SetPlace& place, base::ByteView rwset, std::uint64_t height);
+
+ private:
+  friend class RemovedValues;
+  struct Set {
+    CollectionName collection;
+    std::uint64_t height = 0;
+    std::shared_ptr<const std::string> rwset;
+  };
+
+  struct Queue {
+    void DropFirst();
+
+    std::uint64_t oldest_reader = 0;
+    std::deque<Set> sets;
+    std::uint64_t dropped = 0;  // So many sets came before the first one.
+    std::size_t bytes = 0;
+    std::uint64_t needed_below = 0;                      // No state from this height on needs any of the sets.
+    std::map<CollectionName, std::uint64_t> lost_below;  // States below these heights may need a dropped set.
+  };
+
+  base::WorkerShared<Queue> queue_;
+};
+
+// Shows one reader the values that were removed from a collection after its world state. The reader asks the store
+// first and this object second, so that it finds a value that is being removed. One thread at a time.
+class RemovedValues {
+ public:
+  // `sets` is borrowed. There are no values if it is null, or `height` is 0.
+  RemovedValues(const RemovedSets* sets, CollectionName collection, std::uint64_t height)
+      : sets_(sets), collection_(std::move(collection)), height_(height) {}
+
+  // Appends the newly removed values to values(). Fails with kUnavailable if some were dropped for lack of memory.
+  base::Result<void> Update();
+  // The caller must compare these values with its world state.
+  const std::vector<WrittenValue>& values() const { return values_; }
+  // Calls Update, and returns the key's value with this hash if it was removed.
+  base::Result<std::optional<std::string>> Find(base::ByteView key, base::ByteView value_hash);
+
+ private:
+  const RemovedSets* sets_;
+  CollectionName collection_;
+  std::uint64_t height_;
+  std::uint64_t seen_ = 0;
+  std::vector<std::shared_ptr<const std::string>> rwsets_;  // These own the bytes of the values.
+  std::vector<WrittenValue> values_;
+};
+
+}  // namespace grapevine::privatedata
