@@ -77,8 +77,7 @@ struct Scope {
   const msp::ChannelConfigPtr config;
   std::vector<msp::IdentityPtr> signers;  // the proposal's signers under this configuration
   const std::shared_ptr<Simulation> simulation;
-  base::JobSequence jobs;  // the jobs that use it
-  bool has_awaited_private_data = false;
+  base::JobSequence jobs;             // the jobs that use it
   std::shared_ptr<Execution> record;  // null unless the endorser has an observer; used on the executor
   std::shared_ptr<Scope> caller;      // the scope of the calling chaincode, if that runs in another channel
   std::string unavailable;            // why the proposal gets UNAVAILABLE; empty if it does not
@@ -95,22 +94,5 @@ struct Scope {
     root->unavailable = reason;
   }
 };
-
-// Private data is stored a moment after its block is judged, so the first read of a simulation waits for it. Returns
-// nothing if reading can begin at once; otherwise `done` runs then.
-inline std::optional<base::Handle> AwaitPrivateData(const EndorserContext& context, Scope& scope,
-                                                    std::function<void()> done) {
-  if (!context.executes() || std::exchange(scope.has_awaited_private_data, true)) return std::nullopt;
-  return context.parts.private_sets->AwaitCommitted(scope.config->channel_id(), scope.simulation->state().height(),
-                                                    std::move(done));
-}
-
-// Fails with kUnavailable if a query over the collection would lack rows.
-inline base::Result<void> CheckPrivateQuery(const EndorserContext& context, const Scope& scope,
-                                            base::ByteView chaincode, base::ByteView collection) {
-  if (!context.executes()) return {};
-  return context.parts.private_sets->CheckComplete(scope.config->channel_id(), scope.simulation->state().height(),
-                                                   chaincode, collection);
-}
 
 }  // namespace grapevine::endorsement

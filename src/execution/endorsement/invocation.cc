@@ -3,12 +3,14 @@
 #include <fmt/ranges.h>
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <utility>
 
 #include "endorsement/admission.h"
 #include "endorsement/chaincode_call.h"
 #include "endorsement/execution.h"
+#include "endorsement/private_wait.h"
 
 namespace grapevine::endorsement {
 
@@ -63,23 +65,25 @@ class RequestAnswer {
   // Call it once. Destroying this object gives it up.
   void Start(const Request& request) {
     request_ = request;
-    auto waiting = ReadsPrivateData(request_) ? AwaitPrivateData(context_, *scope_, [this] { Begin(); }) : std::nullopt;
-    if (!waiting) return Begin();
-    pending_ = std::move(*waiting);
+    const base::ByteView collection = QueriedCollection(request_);
+    if (collection.empty()) return Begin();
+    BeginAfter(SetsOfQuery(*scope_, requests_->chaincode(), std::string(collection)));
   }
 
  private:
+  void BeginAfter(const NeededSets& sets) {
+    ReadWhenStored(context_, *scope_, sets, pending_, [this](const Result<void>& stored) {
+      if (stored) return Begin();
+      scope_->SetUnavailable(stored.error().message);
+      auto respond = std::move(respond_);  // may destroy this object
+      respond(std::unexpected(stored.error()));
+    });
+  }
+
   void Begin() {
-    if (const base::ByteView collection = QueriedCollection(request_); !collection.empty()) {
-      if (auto complete = CheckPrivateQuery(context_, *scope_, requests_->chaincode(), collection); !complete) {
-        scope_->SetUnavailable(complete.error().message);
-        auto respond = std::move(respond_);  // may destroy this object
-        return respond(std::unexpected(complete.error()));
-      }
-    }
     is_search_ = requests_->IsSearch(request_);
     requests_->forms() = context_.values.Find(scope_->config->channel_id(), requests_->chaincode(), request_);
-    Run(std::move(request_));
+    Run(request_);
   }
 
   // Runs the job that begins to answer `request`, or without a request the next job.
@@ -97,6 +101,13 @@ class RequestAnswer {
   void Done(Result<QueryAnswer> answer) {
     ChargeAnswer(*scope_, answer);
     if (answer && !*answer) return Run(std::nullopt);
+    if (auto missed = requests_->TakeMissedSet()) {
+      // The value is in the key's last set, or in an earlier one if that transaction wrote only metadata.
+      const int misses = ++misses_[missed->last];
+      if (misses == 2) missed->first = {};
+      if (misses <= 2) return BeginAfter(*missed);
+    }
+    request_ = {};
     context_.values.Update(std::exchange(requests_->forms(), {}));
     TellOfMissingIndex();
     RecordQueryFaults(scope_->record.get(), *requests_, context_.config.total_query_limit);
@@ -117,7 +128,8 @@ class RequestAnswer {
   const std::shared_ptr<Scope> scope_;
   const std::shared_ptr<StateRequests> requests_;
   chaincode::Responder respond_;
-  Request request_;  // until the first job has it
+  Request request_;                       // until it is answered
+  std::map<state::Version, int> misses_;  // It counts how often a private value of each version was not here.
   bool is_search_ = false;
   base::Handle pending_;
 };

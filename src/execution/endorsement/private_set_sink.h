@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/handle.h"
 #include "base/result.h"
+#include "state/state_reader.h"
 
 namespace grapevine::endorsement {
 
@@ -23,6 +24,16 @@ struct DistributedSet {
   std::string client_organization{};
 };
 
+// Names the private data that a read may need: what the transactions from `first` to `last`, both included, wrote to a
+// collection.
+struct NeededSets {
+  std::string chaincode;
+  std::string collection;
+  state::Version first;
+  state::Version last;
+  bool is_query = false;  // A query cannot tell that a value is missing, while the read of a key can.
+};
+
 // One executor.
 class PrivateSetSink {
  public:
@@ -34,6 +45,13 @@ class PrivateSetSink {
   virtual base::Handle Distribute(const std::string& channel, const std::string& transaction_id, std::uint64_t height,
                                   std::vector<DistributedSet> sets,
                                   std::move_only_function<void(base::Result<void>)> done) = 0;
+  // Waits, for a bounded time, while any of the sets is on its way to this peer. Returns nothing if none is, and `done`
+  // does not run then. Otherwise it runs as for Distribute. An error, in the result or for `done`, makes the proposal
+  // end with UNAVAILABLE. By default it calls the next two functions, which released programs override.
+  using Awaited = std::function<void(const base::Result<void>&)>;
+  virtual base::Result<std::optional<base::Handle>> AwaitSets(const std::string& channel, const NeededSets& sets,
+                                                              Awaited done);
+
   // Waits, for a bounded time, for the private data of the blocks below `height` that is on its way to this peer.
   // Returns nothing if there is none, and `done` does not run then. Otherwise it runs as for Distribute.
   virtual std::optional<base::Handle> AwaitCommitted(const std::string& /*channel*/, std::uint64_t /*height*/,

@@ -10,6 +10,7 @@
 #include "endorsement/execution.h"
 #include "endorsement/interest.h"
 #include "endorsement/lifecycle.h"
+#include "endorsement/private_wait.h"
 #include "endorsement/proposal_log.h"
 #include "validation/chaincode_definitions.h"
 #include "wire/decode.h"
@@ -39,9 +40,10 @@ bool IsQuery(const Proposal& proposal) {
   return arguments.empty() || arguments[0].starts_with("Query") || arguments[0].starts_with("Check");
 }
 
-// Returns whether a proposal to _lifecycle searches the private data of the peer's organisation.
-bool ListsApprovals(const Proposal& proposal) {
-  return !proposal.input.args().empty() && proposal.input.args(0).starts_with("QueryApproved");
+// Returns whether a proposal to _lifecycle reads the private data of the peer's organisation.
+bool ReadsApprovals(const Proposal& proposal) {
+  const auto& arguments = proposal.input.args();
+  return !arguments.empty() && (arguments[0].starts_with("QueryApproved") || arguments[0].starts_with("Approve"));
 }
 
 }  // namespace
@@ -285,16 +287,16 @@ void ProposalRun::InvokeSystemChaincode(SystemChaincode& chaincode) {
 }
 
 void ProposalRun::InvokeLifecycle() {
-  // Approvals are private data of the organisation.
-  if (auto waiting = scope_ ? AwaitPrivateData(context_, *scope_, [this] { InvokeLifecycle(); }) : std::nullopt) {
-    pending_ = std::move(*waiting);
-    return;
-  }
-  if (scope_ != nullptr && ListsApprovals(*proposal_)) {
-    const std::string approvals = std::string(validation::kImplicitCollectionPrefix) + context_.parts.msp->id();
-    const auto complete = CheckPrivateQuery(context_, *scope_, validation::kLifecycleNamespace, approvals);
-    if (!complete) return Refuse(StatusCode::kUnavailable, complete.error().message);
-  }
+  if (scope_ == nullptr || !ReadsApprovals(*proposal_)) return RunLifecycle();
+  const NeededSets approvals =
+      SetsOfQuery(*scope_, std::string(validation::kLifecycleNamespace),
+                  std::string(validation::kImplicitCollectionPrefix) + context_.parts.msp->id());
+  ReadWhenStored(context_, *scope_, approvals, pending_, [this](const Result<void>& stored) {
+    stored ? RunLifecycle() : Refuse(StatusCode::kUnavailable, stored.error().message);
+  });
+}
+
+void ProposalRun::RunLifecycle() {
   outcome_.version = kSystemVersion;
   // A response, or nothing: it is about packages.
   auto invoke = [simulation = scope_ == nullptr ? nullptr : scope_->simulation, config = config_, proposal = proposal_,

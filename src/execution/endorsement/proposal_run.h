@@ -81,6 +81,7 @@ class ProposalRun {
   void Invoke();
   void InvokeSystemChaincode(SystemChaincode& chaincode);
   void InvokeLifecycle();
+  void RunLifecycle();
 
   void Ended(base::Result<chaincode::Message> message);
   void Respond(protos::Response response);

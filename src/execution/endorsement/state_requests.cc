@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "crypto/hash.h"
 #include "endorsement/disabled_calls.h"
 #include "endorsement/key_metadata.h"
 #include "endorsement/rich_query.h"
@@ -57,13 +58,6 @@ Result<void> RefuseInInit(bool is_init) {
 }
 
 }  // namespace
-
-bool ReadsPrivateData(const Request& request) {
-  const Message::Type type = request.type;
-  return (type == Message::GET_STATE || type == Message::GET_STATE_MULTIPLE || type == Message::GET_STATE_BY_RANGE ||
-          type == Message::GET_QUERY_RESULT) &&
-         NamesCollection(request);
-}
 
 ByteView QueriedCollection(const Request& request) {
   if (request.type != Message::GET_STATE_BY_RANGE && request.type != Message::GET_QUERY_RESULT) return {};
@@ -177,6 +171,13 @@ Result<std::string> StateRequests::GetPrivate(const std::string& collection, Byt
   if (auto exists = collections_.CheckExists(collection); !exists) return std::unexpected(exists.error());
   if (auto fits = CheckFits(key); !fits) return std::unexpected(fits.error());
   auto value = simulation_->GetPrivate(caller_.chaincode, collection, key);
+  if (!value && value.error().code == ErrorCode::kUnavailable) {
+    const auto hashed = simulation_->state().KeyOf(caller_.chaincode, collection, crypto::Sha256(key).view());
+    if (hashed && *hashed) {
+      const state::Version version{(*hashed)->block, (*hashed)->transaction};
+      missed_set_ = {.chaincode = caller_.chaincode, .collection = collection, .first = version, .last = version};
+    }
+  }
   if (!value) return std::unexpected(value.error());
   if (!has_couchdb()) return std::move(*value).value_or("");
   auto stored = simulation_->GetPrivateHash(caller_.chaincode, collection, key);  // its version

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -11,6 +13,7 @@
 #include "endorsement/collections.h"
 #include "endorsement/endorser.h"
 #include "endorsement/package_indexes.h"
+#include "endorsement/private_set_sink.h"
 #include "endorsement/simulation.h"
 #include "endorsement/state_queries.h"
 #include "endorsement/value_cache.h"
@@ -29,8 +32,6 @@ struct Caller {
   std::vector<msp::IdentityPtr> signers;          // the proposal's signers under that configuration
 };
 
-// Returns whether the request reads values of a collection.
-bool ReadsPrivateData(const chaincode::Request& request);
 // Returns the collection over which the request begins a range query or a rich query; empty if it does not.
 base::ByteView QueriedCollection(const chaincode::Request& request);
 
@@ -62,6 +63,9 @@ class StateRequests {
   // The fields by which the last rich query sorts, if the package has no index for that.
   const std::vector<std::string>& missing_index() const { return missing_index_; }
   bool has_reached_query_limit() const { return queries_.has_reached_limit(); }
+  // Returns the set that last wrote a private key, if the last request has failed because that key's value is not here.
+  // Such a request may be repeated.
+  std::optional<NeededSets> TakeMissedSet() { return std::exchange(missed_set_, std::nullopt); }
 
  private:
   using Response = base::Result<std::string>;
@@ -98,6 +102,7 @@ class StateRequests {
   CachedForms forms_;
   bool has_searched_ = false;
   std::vector<std::string> missing_index_;
+  std::optional<NeededSets> missed_set_;
 };
 
 }  // namespace grapevine::endorsement

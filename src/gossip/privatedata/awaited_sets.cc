@@ -10,17 +10,17 @@ AwaitedSets::AwaitedSets(base::Executor& executor, base::Duration timeout, std::
                          std::size_t max_sets)
     : executor_(executor), timeout_(timeout), timed_out_(std::move(timed_out)), max_sets_(max_sets) {}
 
-void AwaitedSets::Update(const StoreOutcome& outcome) {
+void AwaitedSets::Update(const StoreOutcome& outcome, const StoreConfig& config) {
   if (blocks_.empty() && outcome.gathered.new_missing == 0 && outcome.listed_missing.empty()) return;
   const base::SteadyTime now = executor_.Now();
   for (const MissingSet& set : std::span(outcome.gathered.missing).first(outcome.gathered.new_missing)) {
-    Add(set.place, set.is_valid, now + timeout_);
+    Add(set.place, set.is_valid, config.reconciles || config.pull_time > base::Duration::zero(), now + timeout_);
   }
   for (const auto& [place, record] : outcome.listed_missing) {
     // The disk has the time in whole seconds, and the clock may have been set back since.
     const base::Duration age =
         std::max<base::Duration>(executor_.WallNow() - record.since - std::chrono::seconds(1), base::Duration::zero());
-    if (age < timeout_) Add(place, /*is_valid=*/true, now + (timeout_ - age));
+    if (age < timeout_) Add(place, /*is_valid=*/true, config.reconciles, now + (timeout_ - age));
   }
   for (const SetPlace& place : outcome.found) Remove(place);
   SetTimer();
@@ -34,19 +34,22 @@ bool AwaitedSets::InTransaction(std::uint64_t block, std::uint64_t index) const 
   return with_untracked_.contains(block) || (first != sets.end() && first->first.transaction == index && first->second);
 }
 
-bool AwaitedSets::InCollection(base::ByteView chaincode, base::ByteView collection, std::uint64_t height) const {
-  if (!with_untracked_.empty() && *with_untracked_.begin() < height) return true;
-  const auto found = valid_in_.find(Collection(chaincode, collection));
-  return found != valid_in_.end() && *found->second.begin() < height;
+bool AwaitedSets::IsExpected(const CollectionName& collection, const state::Version& first,
+                             const state::Version& last) const {
+  if (with_untracked_.lower_bound(first.block) != with_untracked_.upper_bound(last.block)) return true;
+  const auto found = expected_.find(collection);
+  return found != expected_.end() && found->second.lower_bound(first) != found->second.upper_bound(last);
 }
 
-void AwaitedSets::Add(const SetPlace& place, bool is_valid, base::SteadyTime until) {
+void AwaitedSets::Add(const SetPlace& place, bool is_valid, bool is_requested, base::SteadyTime until) {
   Block& block = blocks_.try_emplace(place.block, Block{.until = until}).first->second;
   if (block.sets.contains(place)) return;
   if (sets_ < max_sets_) {
     block.sets.emplace(place, is_valid);
     ++sets_;
-    if (is_valid) valid_in_[{place.chaincode, place.collection}].insert(place.block);
+    if (is_valid && is_requested) {
+      expected_[{place.chaincode, place.collection}].insert(state::Version{place.block, place.transaction});
+    }
   } else {
     with_untracked_.insert(place.block);
   }
@@ -55,16 +58,17 @@ void AwaitedSets::Add(const SetPlace& place, bool is_valid, base::SteadyTime unt
 void AwaitedSets::Remove(const SetPlace& place) {
   const auto found = blocks_.find(place.block);
   if (found == blocks_.end()) return;
-  if (const auto removed = found->second.sets.extract(place)) Uncount(place, removed.mapped());
+  sets_ -= found->second.sets.erase(place);
+  GiveUp(place);
   if (found->second.sets.empty() && !with_untracked_.contains(place.block)) blocks_.erase(found);
 }
 
-void AwaitedSets::Uncount(const SetPlace& place, bool is_valid) {
-  --sets_;
-  if (!is_valid) return;
-  const auto found = valid_in_.find({place.chaincode, place.collection});
-  found->second.erase(found->second.find(place.block));
-  if (found->second.empty()) valid_in_.erase(found);
+bool AwaitedSets::GiveUp(const SetPlace& place) {
+  const auto found = expected_.find({place.chaincode, place.collection});
+  if (found == expected_.end() || found->second.erase(state::Version{place.block, place.transaction}) == 0)
+    return false;
+  if (found->second.empty()) expected_.erase(found);
+  return true;
 }
 
 void AwaitedSets::SetTimer() {
@@ -76,7 +80,8 @@ void AwaitedSets::SetTimer() {
 
 void AwaitedSets::RemoveOverdue() {
   while (!blocks_.empty() && blocks_.begin()->second.until <= executor_.Now()) {
-    for (const auto& [place, is_valid] : blocks_.begin()->second.sets) Uncount(place, is_valid);
+    for (const auto& [place, is_valid] : blocks_.begin()->second.sets) GiveUp(place);
+    sets_ -= blocks_.begin()->second.sets.size();
     with_untracked_.erase(blocks_.begin()->first);
     blocks_.erase(blocks_.begin());
   }

@@ -15,7 +15,8 @@
 
 namespace grapevine::privatedata {
 
-// A set is awaited from when the store finds it missing until it is stored, or the timeout has passed. One executor.
+// A set is awaited from when the store finds it missing until it is stored, or the timeout has passed. Reads
+// expect it only while a peer may give it. One executor.
 class AwaitedSets {
  public:
   // Further sets are not tracked one by one. All of their blocks' transactions then count as awaited until the timeout.
@@ -27,12 +28,15 @@ class AwaitedSets {
               std::size_t max_sets = kMaxSets);
 
   // Takes note of what a job of the store has found missing, and what it has stored.
-  void Update(const StoreOutcome& outcome);
+  void Update(const StoreOutcome& outcome, const StoreConfig& config = {});
+  // Notes that no reachable peer has the set. Returns whether reads have expected it.
+  bool GiveUp(const SetPlace& place);
 
   bool InBlock(std::uint64_t block) const { return blocks_.contains(block); }
   // These two ignore the sets of invalid transactions, which no client can read.
   bool InTransaction(std::uint64_t block, std::uint64_t index) const;
-  bool InCollection(base::ByteView chaincode, base::ByteView collection, std::uint64_t height) const;
+  // Returns whether reads expect a set of the transactions from `first` to `last`, both included.
+  bool IsExpected(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
  private:
   struct Block {
@@ -40,11 +44,8 @@ class AwaitedSets {
     std::map<SetPlace, bool> sets{};  // The value says whether the transaction is valid.
   };
 
-  using Collection = std::pair<std::string, std::string>;  // The chaincode comes first.
-
-  void Add(const SetPlace& place, bool is_valid, base::SteadyTime until);
+  void Add(const SetPlace& place, bool is_valid, bool is_requested, base::SteadyTime until);
   void Remove(const SetPlace& place);
-  void Uncount(const SetPlace& place, bool is_valid);
   void SetTimer();
   void RemoveOverdue();
 
@@ -54,8 +55,8 @@ class AwaitedSets {
   const std::size_t max_sets_;
   std::map<std::uint64_t, Block> blocks_;  // Blocks are stored in order, so the first one times out first.
   std::size_t sets_ = 0;
-  std::map<Collection, std::multiset<std::uint64_t>> valid_in_;  // It has the block of each valid transaction's set.
-  std::set<std::uint64_t> with_untracked_;                       // These blocks lack further sets.
+  std::map<CollectionName, std::set<state::Version>> expected_;
+  std::set<std::uint64_t> with_untracked_;  // These blocks lack further sets.
   base::Handle timer_;
 };
 

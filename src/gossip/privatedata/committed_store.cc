@@ -456,6 +456,7 @@ Result<void> CommittedStore::ExpireSet(const SetPlace& place, ByteView key_hashe
   } else if (*missing) {  // else it was lost, and nobody has looked for it yet
     --use.missing;
     batch_.Delete(Key(kMissingKind, NewestFirstKey(place)));
+    found_.push_back(place);
     ++use.expired;
   }
   ForEachKeyHash(key_hashes, [&](ByteView hash) {

@@ -214,7 +214,7 @@ class CommittedStore : public CommittedReader {
 
   // What was removed by purges since the last call.
   std::vector<PurgedValue> TakePurged() { return std::exchange(purged_values_, {}); }
-  // Returns the sets that were missing, and have been stored since the last call.
+  // Returns the sets that were missing, and have been stored or have expired since the last call.
   std::vector<SetPlace> TakeFound() { return std::exchange(found_, {}); }
 
   // Returns the blocks whose content was removed since the last call; after Load, also what an earlier process has

@@ -14,8 +14,8 @@ struct StoreConfig {
   std::uint64_t retention_blocks = 20000;
   // pushAckTimeout: so long an endorsement waits for others to have a set.
   base::Duration push_ack_timeout = std::chrono::seconds(3);
-  // pullRetryThreshold: listeners, commit statuses and queries wait so long for private data that a new block lacks;
-  // then the log names it. With 0 only listeners wait, for PrivateData::kDefaultListenerWait.
+  // pullRetryThreshold: reads, listeners and commit statuses wait at most so long for private data that a new block
+  // lacks; then the log names it. With 0 only reads and listeners wait, up to PrivateData::kDefaultListenerWait.
   base::Duration pull_time = std::chrono::seconds(60);
   // reconciliationEnabled: what is missing is asked for until it is here; else only for that long, and 0 is not at all.
   bool reconciles = true;

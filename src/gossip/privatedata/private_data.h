@@ -48,13 +48,13 @@ struct PrivateDataParts {
 };
 
 // node::ChannelPeer owns it, and calls HeightChanged as blocks are validated. The endorser calls Distribute. Private
-// data is committed after its block, in the background, so readers first wait for it with AwaitSettled or
-// AwaitTransaction, or call CheckComplete. Failures of the store appear in health().
+// data is committed after its block, in the background, so readers wait for it with AwaitSets or
+// AwaitTransaction. Failures of the store appear in health().
 //
 // Use it on one executor. Destroying it keeps the stored data, and a later instance continues with that.
 class PrivateData {
  public:
-  // AwaitSettled waits at most this long, which allows for one peer that does not answer and a second one that does.
+  // AwaitSets waits at most this long for a store that is failing or not open. It also bounds AwaitSettled.
   static constexpr base::Duration kMaxWait = std::chrono::seconds(2);
   // Event listeners wait this long for the missing data of a new block if StoreConfig::pull_time is 0.
   static constexpr base::Duration kDefaultListenerWait = std::chrono::seconds(5);
@@ -62,7 +62,7 @@ class PrivateData {
   PrivateData(const base::Environment& environment, PrivateDataParts parts, const std::string& channel,
               StoreConfig config, PrivateDataLimits limits = {})
       : ledger_(parts.ledger),
-        pull_time_(config.pull_time),
+        config_(config),
         reader_(parts.index, channel, readers_),
         workers_(environment, parts.index),
         environment_{.executor = environment.executor,
@@ -99,7 +99,6 @@ class PrivateData {
           SetCollector::Parts{
               .gossip = parts.gossip, .index = parts.index, .writer = writer_, .chain = std::move(parts.chain)},
           channel, config, limits);
-      collector_->OnGivenUp([this] { changes_.Tell(); });
       TrackAwaitedSets();
     }
     writer_.OnChange([this] { changes_.Tell(); });
@@ -119,34 +118,16 @@ class PrivateData {
     return distributor_.Distribute(std::move(tx_id), height, std::move(sets), std::move(done));
   }
 
-  // Returns whether the private data of the blocks below `height` is stored, except for sets that other peers were
-  // asked for without success.
-  bool IsSettled(std::uint64_t height) const {
-    return !collector_ || (gathered_to() >= height && !collector_->IsFetchingBelow(height));
-  }
-  // Calls `done` once, in a later event: at the next change after which IsSettled is true, or after kMaxWait. Check
-  // IsSettled first. Destroying the handle cancels the wait, and the handle may outlive this object.
-  base::Handle AwaitSettled(std::uint64_t height, std::function<void()> done) {
-    struct Wait {
-      base::Handle change;
-      base::Handle timer;
-    };
-    auto wait = std::make_unique<Wait>();
-    const auto end = [wait = wait.get(), done = std::move(done)] {
-      const auto report = done;  // Call a copy, because ending the wait destroys this function.
-      const Wait ended = std::move(*wait);
-      report();
-    };
-    wait->timer = environment_.executor.After(kMaxWait, end);
-    wait->change = changes_.Add([this, height, end] {
-      if (IsSettled(height)) end();
-    });
-    return base::Handle([wait = std::move(wait)]() mutable { wait.reset(); });
-  }
+  // Waits for the sets that the valid transactions from `first` to `last`, both included, wrote to a collection: until
+  // each is stored, no reachable peer can have it, or listener_wait() has passed. Returns nullopt if no wait is needed.
+  // Otherwise `done` runs once, in a later event, with kUnavailable if this peer's own store has not processed their
+  // blocks. Destroying the handle cancels the wait, and the handle may outlive this object.
+  std::optional<base::Handle> AwaitSets(CollectionName collection, state::Version first, state::Version last,
+                                        std::function<void(const base::Result<void>&)> done);
 
   // Returns how long an event listener waits for the missing data of a new block.
   base::Duration listener_wait() const {
-    return pull_time_ > base::Duration::zero() ? pull_time_ : kDefaultListenerWait;
+    return config_.pull_time > base::Duration::zero() ? config_.pull_time : kDefaultListenerWait;
   }
   // Returns whether private data of a validated block is still expected: the store has not processed the block, or a
   // set of it has been missing for less than listener_wait(). The observer of OnChange runs when that ends.
@@ -155,6 +136,13 @@ class PrivateData {
   // sets. Returns nullopt if no wait is needed. Otherwise `done` runs once, in a later event. Destroying the handle
   // cancels the wait, and the handle may outlive this object.
   std::optional<base::Handle> AwaitTransaction(std::uint64_t block, std::uint64_t index, std::function<void()> done);
+
+  // The next three functions serve released programs. AwaitSets replaces them.
+  //
+  // Returns whether the private data of the blocks below `height` is stored, or was requested in vain.
+  bool IsSettled(std::uint64_t height) const;
+  // Calls `done` once, in a later event: at the next change after which IsSettled is true, or after kMaxWait.
+  base::Handle AwaitSettled(std::uint64_t height, std::function<void()> done);
   // Fails with kUnavailable if a query over the collection at this height would lack rows that are still to come.
   base::Result<void> CheckComplete(std::uint64_t height, base::ByteView chaincode, base::ByteView collection) const;
 
@@ -179,10 +167,13 @@ class PrivateData {
   const AskedPeers* asked() const { return collector_ ? &collector_->asked() : nullptr; }
 
  private:
+  class ReadWait;
+
   void TrackAwaitedSets();
+  bool IsLate(const CollectionName& collection, const state::Version& first, const state::Version& last) const;
 
   const ledger::Ledger& ledger_;
-  const base::Duration pull_time_;
+  const StoreConfig config_;
   std::shared_ptr<ReaderHeights> readers_ = std::make_shared<ReaderHeights>();
   CommittedReader reader_;
   StoreWorkers workers_;
@@ -196,6 +187,7 @@ class PrivateData {
   SetDistributor distributor_;
   std::optional<BlockCompanion> companion_;
   std::optional<SetCollector> collector_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::privatedata

@@ -18,6 +18,8 @@ constexpr base::Duration kPatience = std::chrono::seconds(16);
 constexpr base::Duration kUntold = std::chrono::seconds(60);
 // Then a loss ends even if nobody is there who could be asked.
 constexpr base::Duration kLongestLoneliness = std::chrono::hours(1);
+// A peer that has just started needs this long to learn of the members of its channel.
+constexpr base::Duration kTimeToFindMembers = std::chrono::seconds(10);
 
 base::Duration FetchTime(const StoreConfig& config) {
   return config.reconciles && config.pull_time <= base::Duration::zero() ? kUntold : config.pull_time;
@@ -53,7 +55,7 @@ void SetCollector::Ask(std::vector<MissingSet> sets) {
   is_in_vain_ = false;
   fetches_.Begin(sets);
   if (!config_.reconciles && config_.pull_time <= base::Duration::zero()) return;
-  for (const MissingSet& set : sets) new_sets_.insert(set.place);
+  for (const MissingSet& set : sets) new_sets_.emplace(set.place, environment_.executor.Now());
   requester_.Ask(std::move(sets));
   has_news_ = true;
   Wait();
@@ -64,7 +66,12 @@ void SetCollector::NotFound(const MissingSet& set, const std::vector<wire::PkiId
   is_alone_ = is_alone_ || asked.empty();
   if (requester_.size() == 0) fetches_.Settled();
   if (config_.pull_time > base::Duration::zero() && fetches_.Has(set.place)) RetrySoon(set);
-  if (new_sets_.erase(set.place) > 0 && given_up_) given_up_();
+  // A peer may not find a set while it commits the block, so a quick first attempt is not conclusive.
+  const base::SteadyTime now = environment_.executor.Now();
+  const auto first = new_sets_.extract(set.place);
+  const bool is_early =
+      now - started_ < kTimeToFindMembers || (first && now - first.mapped() < limits_.late_answer_timeout);
+  if (failed_) failed_(set.place, !first.empty(), !is_early || config_.pull_time <= base::Duration::zero());
 }
 
 // Clients wait for the data of new blocks, so its retries do not depend on the rounds, whose pauses may be long.

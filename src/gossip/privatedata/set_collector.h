@@ -43,9 +43,16 @@ class SetCollector {
 
   const AskedPeers& asked() const { return asked_; }
   // Returns whether other peers are being asked, for the first time, for a set of a block below `height`.
-  bool IsFetchingBelow(std::uint64_t height) const { return !new_sets_.empty() && new_sets_.begin()->block < height; }
-  // `given_up` runs when such a first time has ended in vain. One observer.
-  void OnGivenUp(std::function<void()> given_up) { given_up_ = std::move(given_up); }
+  bool IsFetchingBelow(std::uint64_t height) const {
+    return !new_sets_.empty() && new_sets_.begin()->first.block < height;
+  }
+  bool IsFetching(const SetPlace& place) const { return new_sets_.contains(place); }
+  // Reports that a set is no longer missing, for example because it was pushed.
+  void Stored(const SetPlace& place) { new_sets_.erase(place); }
+  // Sets the single observer, which runs whenever all members were asked for a set in vain. `is_first` says that this
+  // was the first attempt, and `is_conclusive` that no reachable peer can have the set.
+  using Failed = std::function<void(const SetPlace& place, bool is_first, bool is_conclusive)>;
+  void OnFailed(Failed failed) { failed_ = std::move(failed); }
 
  private:
   void Received(std::vector<ReceivedSet> sets, std::move_only_function<void(const std::vector<bool>&)> done);
@@ -69,8 +76,9 @@ class SetCollector {
   base::Histogram& round_durations_;
   SetRequester requester_;
   AskedPeers asked_;
-  std::set<SetPlace> new_sets_;  // those of the requester's sets that are asked for the first time
-  std::function<void()> given_up_;
+  std::map<SetPlace, base::SteadyTime> new_sets_;  // These sets are in their first attempt, which began then.
+  Failed failed_;
+  const base::SteadyTime started_ = environment_.executor.Now();
   std::vector<MissingSet> to_retry_;  // sets of new blocks that were asked for in vain
   base::Handle retry_;
   std::set<wire::PkiId> members_;  // the channel's members at the last look

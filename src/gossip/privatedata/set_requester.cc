@@ -137,7 +137,12 @@ std::size_t SetRequester::Room() const {
 void SetRequester::Step() {
   if (unjudged_bytes_ >= limits_.max_unjudged_bytes) return;  // a verdict goes on
   const base::SteadyTime now = environment_.executor.Now();
-  givers_.Update(gossip_.PeersOfChannel(channel_));
+  const std::vector<channel::ChannelMember> members = gossip_.PeersOfChannel(channel_);
+  givers_.Update(members);
+  const auto may_answer = [&](const wire::PkiId& peer) {
+    return transfers_.IsSending(peer) ||
+           std::ranges::any_of(members, [&](const auto& member) { return member.peer.pki_id == peer; });
+  };
   base::SteadyTime late = base::SteadyTime::max();
   std::map<wire::PkiId, std::vector<WantedPtr>> requests;
   transfers_.Look();
@@ -156,8 +161,8 @@ void SetRequester::Step() {
       continue;
     }
     const auto choice = givers_.Choose(wanted->set, wanted->asked, now, is_occupied);
-    if (choice ? choice->busy : now < wanted->late_until) {
-      if (!choice) late = std::min(late, wanted->late_until);
+    if (choice ? choice->busy : now < wanted->late_until && std::ranges::any_of(wanted->late, may_answer)) {
+      if (!choice) late = std::min({late, wanted->late_until, now + limits_.request_timeout});
       ++next;
       continue;
     }

@@ -23,6 +23,8 @@ class StoreHealth {
 
   // Describes the problem for people; empty if there is none. The text stays the same while nothing changes.
   std::string trouble() const;
+  // Returns whether the last job of the store has failed.
+  bool is_failing() const { return !failure_.empty(); }
   // Private data that was here and is being looked for.
   const std::optional<StoreLoss>& loss() const { return loss_; }
   // Sets that should be here and are not, for whatever reason.

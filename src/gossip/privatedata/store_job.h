@@ -63,7 +63,7 @@ struct StoreOutcome {
   IndexWork indexing{};
   IndexGarbage index_garbage{};
   std::vector<BlockRange> garbage_ranges{};  // Only these parts of `garbage` have any.
-  std::vector<SetPlace> found{};             // These sets were missing, and are stored now.
+  std::vector<SetPlace> found{};             // These sets were missing, and are now stored or expired.
   // The newest missing sets on the disk. Only the first job, and the first after a failure, list them.
   std::vector<std::pair<SetPlace, MissingRecord>> listed_missing{};
 };

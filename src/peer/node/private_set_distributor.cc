@@ -48,17 +48,12 @@ base::Handle PrivateSetDistributor::Distribute(const std::string& channel, const
   return base::Handle(lifetime_.Guard([this, id] { distributions_.erase(id); }));
 }
 
-std::optional<base::Handle> PrivateSetDistributor::AwaitCommitted(const std::string& channel, std::uint64_t height,
-                                                                  std::function<void()> done) {
+base::Result<std::optional<base::Handle>> PrivateSetDistributor::AwaitSets(const std::string& channel,
+                                                                           const endorsement::NeededSets& sets,
+                                                                           Awaited done) {
   const auto found = channels_.find(channel);
-  if (found == channels_.end() || found->second->IsSettled(height)) return std::nullopt;
-  return found->second->AwaitSettled(height, std::move(done));
-}
-
-base::Result<void> PrivateSetDistributor::CheckComplete(const std::string& channel, std::uint64_t height,
-                                                        base::ByteView chaincode, base::ByteView collection) const {
-  const auto found = channels_.find(channel);
-  return found == channels_.end() ? base::Result<void>() : found->second->CheckComplete(height, chaincode, collection);
+  if (found == channels_.end()) return std::nullopt;
+  return found->second->AwaitSets({sets.chaincode, sets.collection}, sets.first, sets.last, std::move(done));
 }
 
 // The error takes the place of what is under way.

@@ -28,6 +28,9 @@ class PrivateSetDistributor final : public endorsement::PrivateSetSink {
   base::Handle Distribute(const std::string& channel, const std::string& transaction_id, std::uint64_t height,
                           std::vector<endorsement::DistributedSet> sets,
                           std::move_only_function<void(base::Result<void>)> done) override;
+  // See privatedata::PrivateData::AwaitSets.
+  base::Result<std::optional<base::Handle>> AwaitSets(const std::string& channel, const endorsement::NeededSets& sets,
+                                                      Awaited done) override;
   // See privatedata::PrivateData::AwaitSettled.
   std::optional<base::Handle> AwaitCommitted(const std::string& channel, std::uint64_t height,
                                              std::function<void()> done) override;

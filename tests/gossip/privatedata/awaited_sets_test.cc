@@ -25,6 +25,9 @@ class AwaitedSetsTest : public ::testing::Test {
     outcome.found = {place};
     awaited_.Update(outcome);
   }
+  bool IsExpectedBelow(const std::string& collection, std::uint64_t height) const {
+    return awaited_.IsExpected({"cc", collection}, {}, {height - 1, UINT64_MAX});
+  }
 
   simulation::Scheduler scheduler_;
   simulation::SimulatedExecutor executor_{scheduler_, 1};
@@ -38,26 +41,26 @@ TEST_F(AwaitedSetsTest, OnlyListenersWaitForInvalidTransactionsAndNobodyForOldBl
   Miss(At(5, 0), /*is_valid=*/false);
   EXPECT_TRUE(awaited_.InBlock(5));
   EXPECT_FALSE(awaited_.InTransaction(5, 0));
-  EXPECT_FALSE(awaited_.InCollection("cc", "prices", 6));
+  EXPECT_FALSE(IsExpectedBelow("prices", 6));
   Miss(At(6, 1));
   EXPECT_TRUE(awaited_.InTransaction(6, 1));
   EXPECT_FALSE(awaited_.InTransaction(6, 0));
-  EXPECT_TRUE(awaited_.InCollection("cc", "prices", 7));
-  EXPECT_FALSE(awaited_.InCollection("cc", "prices", 6));
-  EXPECT_FALSE(awaited_.InCollection("cc", "other", 7));
+  EXPECT_TRUE(IsExpectedBelow("prices", 7));
+  EXPECT_FALSE(IsExpectedBelow("prices", 6));
+  EXPECT_FALSE(IsExpectedBelow("other", 7));
 }
 
 TEST_F(AwaitedSetsTest, ACollectionIsAwaitedUntilItsLastSetIsStoredOrOverdue) {
   for (std::uint64_t index = 0; index < 2; ++index) Miss(At(1, index));
   Find(At(1, 0));
   Find(At(1, 0));
-  EXPECT_TRUE(awaited_.InCollection("cc", "prices", 2));
+  EXPECT_TRUE(IsExpectedBelow("prices", 2));
   Find(At(1, 1));
-  EXPECT_FALSE(awaited_.InCollection("cc", "prices", 2));
+  EXPECT_FALSE(IsExpectedBelow("prices", 2));
   Miss(At(2, 0));
-  EXPECT_TRUE(awaited_.InCollection("cc", "prices", 3));
+  EXPECT_TRUE(IsExpectedBelow("prices", 3));
   scheduler_.RunFor(61s);
-  EXPECT_FALSE(awaited_.InCollection("cc", "prices", 3));
+  EXPECT_FALSE(IsExpectedBelow("prices", 3));
 }
 
 TEST_F(AwaitedSetsTest, EachBlockHasItsOwnTimeout) {
@@ -78,9 +81,9 @@ TEST_F(AwaitedSetsTest, BeyondTheBoundAWholeBlockIsAwaitedUntilItsTimeout) {
   for (std::uint64_t index = 0; index < 3; ++index) Miss(At(1, index));
   for (std::uint64_t index = 0; index < 2; ++index) Find(At(1, index));
   EXPECT_TRUE(awaited_.InTransaction(1, 2));
-  EXPECT_TRUE(awaited_.InCollection("cc", "other", 2));
+  EXPECT_TRUE(IsExpectedBelow("other", 2));
   scheduler_.RunFor(61s);
-  EXPECT_FALSE(awaited_.InCollection("cc", "other", 2));
+  EXPECT_FALSE(IsExpectedBelow("other", 2));
   EXPECT_FALSE(awaited_.InBlock(1));
   Miss(At(2, 0));
   EXPECT_FALSE(awaited_.InTransaction(2, 1)) << "the places are free again";

@@ -166,6 +166,50 @@ TEST(SetCollectorTest, AReaderWaitsUntilNewSetsAreHereOrNoPeerHasThem) {
   EXPECT_EQ(WaitAsReader(world), PrivateData::kMaxWait) << "the disk hangs";
 }
 
+// Adds a block with a missing set, and returns how long a query over its collection waits.
+base::Duration WaitAsQuery(CollectorWorld& world) {
+  const base::SteadyTime since = world.Now();
+  const std::uint64_t block = world.meaning.height();
+  world.AddBlock(std::to_string(block));
+  bool may_read = false;
+  const auto wait = world.data->AwaitSets({testing::kChaincode, testing::kCollection}, {}, {block, UINT64_MAX},
+                                          [&](const base::Result<void>& outcome) { may_read = outcome.has_value(); });
+  EXPECT_TRUE(world.RunUntil([&] { return may_read; }, 2min));
+  return world.Now() - since;
+}
+
+TEST(SetCollectorTest, AQueryWaitsOnlyWhileAReachablePeerMayHaveTheSet) {
+  CollectorWorld world;
+  world.Run(10s);
+  int requests = 0;
+  world.giver(0).play = [&](const PlayedGiver::Request& request) {
+    ++requests == 1 ? PlayedGiver::Refuse(request) : PlayedGiver::GiveAll(request);
+  };
+  EXPECT_LT(WaitAsQuery(world), 1500ms);
+  EXPECT_EQ(world.Use().held, 1U) << "the giver was committing the block at first";
+  world.giver(0).play = PlayedGiver::BeSilent;
+  EXPECT_EQ(std::chrono::floor<std::chrono::seconds>(WaitAsQuery(world)), 11s);
+  world.giver(0).play = PlayedGiver::Refuse;
+  EXPECT_LT(WaitAsQuery(world), 1500ms);
+  world.giver(0).play = [&](const PlayedGiver::Request&) { world.giver(0).peer.gossip().LeaveChannel(kChannel); };
+  EXPECT_LT(WaitAsQuery(world), 8s) << "the silent peer is no longer a member";
+}
+
+TEST(SetCollectorTest, AQueryDoesNotWaitForASetThatIsNeverRequested) {
+  CollectorWorld world({.pull_time = 0s, .reconciles = false});
+  world.Run(1s);
+  EXPECT_LT(WaitAsQuery(world), 500ms);
+}
+
+TEST(SetCollectorTest, AReadThatOutlivesItsChannelEndsWithAnError) {
+  CollectorWorld world;
+  bool has_failed = false;
+  const auto wait = world.data->AwaitSets({testing::kChaincode, testing::kCollection}, {}, {1, 0},
+                                          [&](const base::Result<void>& outcome) { has_failed = !outcome; });
+  world.data.reset();
+  EXPECT_TRUE(world.RunUntil([&] { return has_failed; }, 3s));
+}
+
 TEST(SetCollectorTest, AsksANewMemberAtOnce) {
   CollectorWorld world;
   world.giver(0).play = PlayedGiver::Refuse;

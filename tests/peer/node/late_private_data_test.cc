@@ -35,7 +35,7 @@ struct LateDataNode : ServingNode {
   std::uint64_t block = 0;
 };
 
-TEST(LatePrivateData, OnlyTheBlockWithItsDataAndItsOwnCommitStatusWait) {
+TEST(LatePrivateData, OfAllEventsOnlyTheBlockWithItsDataAndItsOwnCommitStatusWait) {
   LateDataNode node;
   const auto listener = node.Listen(node.block);
   const auto status = node.CommitStatus(node.ids[0], node.user);
@@ -45,7 +45,6 @@ TEST(LatePrivateData, OnlyTheBlockWithItsDataAndItsOwnCommitStatusWait) {
                               node.Propose(testing::kChaincode, {"get"}, node.user)};
   node.RunFor(1s);
   for (const auto& other : others) EXPECT_TRUE(node.HasAnswer(other));
-  EXPECT_EQ(node.Range(), "UNAVAILABLE");
   node.RunFor(11s);
   EXPECT_FALSE(node.HasAnswer(listener));
   EXPECT_FALSE(node.HasAnswer(status));
