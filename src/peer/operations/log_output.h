@@ -85,7 +85,7 @@ class LogOutput final : public base::LogSink {
   // Sets the specification for all threads.
   void SetSpec(LogSpec spec);
   LogSpec spec() const;
-  // From now on, lines show the logger names of release 0.2, and the specification selects by those names.
+  // Writes later lines with the logger names and texts of release 0.2. The specification selects by those names.
   void UseFormerLoggerNames();
   // Writes how many lines were held back in periods that are over. Every line does that too; call it about once in a
   // period for the time after the last line.
