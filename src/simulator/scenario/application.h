@@ -1,5 +1,5 @@
-// What uses a channel whose peers judge transactions: has its own endorsed by one of them, private data included, and
-// gives them to the ordering service.
+// Makes the blocks of a scenario with `privateData`. It passes proposals to a member's Endorser service without using
+// the network, so that the figures show only what gossip costs.
 #pragma once
 
 #include <cstddef>
@@ -11,26 +11,20 @@
 
 #include "base/handle.h"
 #include "base/random.h"
-#include "scenario/endorsing_peer.h"
 #include "scenario/transaction_maker.h"
+#include "simulation/host.h"
 
 namespace grapevine::scenario {
 
 class Application {
  public:
   // Returns the peers that endorse now.
-  using FindEndorsers = std::function<std::vector<EndorsingPeer*>()>;
+  using FindEndorsers = std::function<std::vector<simulation::Host*>()>;
 
-  // `members`: the organisations with a right to the private data.
-  Application(base::Random random, const std::string& channel, const std::vector<std::string>& members,
-              FindEndorsers find_endorsers)
-      : channel_(channel),
-        transactions_(channel, members),
-        find_endorsers_(std::move(find_endorsers)),
-        random_(random) {}
+  // `transactions` must outlive it.
+  Application(base::Random random, TransactionMaker& transactions, FindEndorsers find_endorsers)
+      : transactions_(transactions), find_endorsers_(std::move(find_endorsers)), random_(random) {}
 
-  // The maker of transactions. Those that need no endorser are used as they are.
-  TransactionMaker& transactions() { return transactions_; }
   // The transactions of the next block. Those with private data were endorsed meanwhile, so that it must reach all
   // members; if there are none, one without.
   std::vector<std::string> TakeNext(std::size_t bytes, std::size_t private_bytes);
@@ -40,12 +34,12 @@ class Application {
  private:
   void Propose(std::size_t bytes, std::size_t private_bytes);
 
-  std::string channel_;
-  TransactionMaker transactions_;
+  TransactionMaker& transactions_;
   FindEndorsers find_endorsers_;
   base::Random random_;
   std::vector<std::string> ready_;
   std::uint64_t private_sets_ = 0;
+  std::uint64_t proposed_ = 0;
   base::Lifetime lifetime_;
 };
 

@@ -57,17 +57,23 @@ void BlockMeter::CheckChain(const std::string& channel, MachineIndex peer) {
   if (!is_right) wrong_chains_.insert(peer);
 }
 
+void BlockMeter::SetReachable(const std::string& channel, MachineIndex peer, bool reachable) {
+  Follower& follower = followers_.at({channel, peer});
+  if (reachable && !stage_.machines()[peer].left.contains(channel)) return Come(channel, peer, follower);
+  if (has_begun_) stand_still_.Take(StoodStill(channel, follower), stage_.machines()[peer].name);
+  follower.reachable = false;
+  follower.current_since.reset();
+}
+
 void BlockMeter::Reachable(MachineIndex machine, bool reachable) {
-  for (auto& [key, follower] : followers_) {
-    if (key.second != machine) continue;
-    if (reachable) {
-      Come(key.first, machine, follower);
-    } else {
-      if (has_begun_) stand_still_.Take(StoodStill(key.first, follower), stage_.machines()[machine].name);
-      follower.reachable = false;
-      follower.current_since.reset();
-    }
+  for (const auto& [key, follower] : followers_) {
+    if (key.second == machine) SetReachable(key.first, machine, reachable);
   }
+  LookWhetherComplete();
+}
+
+void BlockMeter::ChangedChannels(MachineIndex peer, const std::string& channel) {
+  SetReachable(channel, peer, stage_.IsReachable(peer));
   LookWhetherComplete();
 }
 
@@ -87,6 +93,7 @@ base::Duration BlockMeter::StoodStill(const std::string& channel, const Follower
 void BlockMeter::Ordered(const std::string& channel, std::uint64_t, std::size_t) {
   if (has_begun_) blocks_[channel].push_back({.ordered = stage_.Now()});
   complete_since_.reset();
+  marked_ = stage_.Now();
 }
 
 void BlockMeter::Committed(MachineIndex peer, const std::string& channel, std::uint64_t number) {

@@ -27,6 +27,7 @@ class BlockMeter final : public Meter {
   void Ordered(const std::string& channel, std::uint64_t number, std::size_t bytes) override;
   void Committed(MachineIndex peer, const std::string& channel, std::uint64_t number) override;
   void Reachable(MachineIndex machine, bool reachable) override;
+  void ChangedChannels(MachineIndex peer, const std::string& channel) override;
 
  private:
   struct Block {
@@ -44,6 +45,7 @@ class BlockMeter final : public Meter {
   };
   using Followers = std::map<std::pair<std::string, MachineIndex>, Follower>;
 
+  void SetReachable(const std::string& channel, MachineIndex peer, bool reachable);
   void Come(const std::string& channel, MachineIndex peer, Follower& follower);
   // Null before the beginning.
   const Block* Find(const std::string& channel, std::uint64_t number) const;

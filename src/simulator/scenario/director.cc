@@ -13,10 +13,18 @@ using simulation::CrashKind;
 
 namespace {
 
-void SetDiskCost(simulation::Host& host, base::Duration cost) {
+void SetCost(simulation::Host& host, base::Duration simulation::WorkCosts::* kind, base::Duration cost) {
   simulation::WorkCosts costs = host.options().costs;
-  costs.disk = cost;
+  costs.*kind = cost;
   host.SetCosts(costs);
+}
+
+// An empty `cost` restores the defaults.
+void SetProcessorCost(simulation::Host& host, std::optional<base::Duration> cost) {
+  using simulation::WorkCosts;
+  for (const auto kind : {&WorkCosts::sign, &WorkCosts::verify, &WorkCosts::identity, &WorkCosts::block}) {
+    SetCost(host, kind, cost.value_or(WorkCosts().*kind));
+  }
 }
 
 }  // namespace
@@ -94,6 +102,9 @@ base::Task Director::Strike(const Event& event, const std::vector<MachineIndex>&
     case Action::kConfigure:
       for (const std::string& channel : event.who) stage_.Configure(channel);
       return {};
+    case Action::kLosePrivate:
+      for (const std::string& channel : event.who) stage_.LosePrivateValue(channel);
+      return {};
     default:
       break;
   }
@@ -126,6 +137,9 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
     case Action::kRestart:
       stage_.Stop(index);
       return starts;
+    case Action::kDrain:
+      stage_.Drain(index);
+      return starts;
     case Action::kCrash:
       stage_.Stop(index, CrashKind::kProcess);
       return starts;
@@ -136,15 +150,11 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
       stage_.Freeze(index, true);
       return [this, index] { stage_.Freeze(index, false); };
     case Action::kSlowDisk:
-      SetDiskCost(host, event.by);
-      return [&host] { SetDiskCost(host, simulation::WorkCosts().disk); };
+      SetCost(host, &simulation::WorkCosts::disk, event.by);
+      return [&host] { SetCost(host, &simulation::WorkCosts::disk, simulation::WorkCosts().disk); };
     case Action::kSlowProcessor:
-      host.SetCosts({.sign = event.by,
-                     .verify = event.by,
-                     .identity = event.by,
-                     .block = event.by,
-                     .disk = host.options().costs.disk});
-      return [&host] { host.SetCosts({.disk = host.options().costs.disk}); };
+      SetProcessorCost(host, event.by);
+      return [&host] { SetProcessorCost(host, std::nullopt); };
     case Action::kFullDisk: {
       if (IsJoining(index)) return {};  // nobody joins a channel with a full disk
       simulation::SimulatedDisk& disk = stage_.machines()[index].peer->disk();
@@ -160,6 +170,23 @@ base::Task Director::Hamper(const Event& event, MachineIndex index) {
     case Action::kWithhold:
       stage_.Withhold(index, true);
       return [this, index] { stage_.Withhold(index, false); };
+    default:
+      return HamperServing(event, index);
+  }
+}
+
+base::Task Director::HamperServing(const Event& event, MachineIndex index) {
+  simulation::Host& host = *stage_.machines()[index].host;
+  switch (event.action) {
+    case Action::kLeave:
+      stage_.SetJoined(index, event.channel, false);
+      return [this, index, channel = event.channel] { stage_.SetJoined(index, channel, true); };
+    case Action::kLag:
+      SetCost(host, &simulation::WorkCosts::validation_delay, event.by);
+      return [&host] { SetCost(host, &simulation::WorkCosts::validation_delay, {}); };
+    case Action::kDamage:
+      stage_.SetDamaged(index, true);
+      return [this, index] { stage_.SetDamaged(index, false); };
     default:
       return {};
   }

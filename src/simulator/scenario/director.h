@@ -37,6 +37,7 @@ class Director {
   // Has no block yet of one of its channels.
   bool IsJoining(MachineIndex index) const;
   base::Task Hamper(const Event& event, MachineIndex machine);
+  base::Task HamperServing(const Event& event, MachineIndex machine);
   void Reset(const std::vector<MachineIndex>& machines);
   base::Task AddHostilePeers(const Event& event);
 

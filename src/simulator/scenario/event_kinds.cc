@@ -33,6 +33,11 @@ constexpr std::array kEventKinds = {
     EventKind{"configure", Action::kConfigure, Targets::kChannels, kNo},
     EventKind{"forget", Action::kForget, Targets::kMachines, kNo},
     EventKind{"slowProcessor", Action::kSlowProcessor, Targets::kPeers, kMay, kMust},
+    EventKind{"drain", Action::kDrain, Targets::kPeers, kMay, kNo, kMay},
+    EventKind{"leave", Action::kLeave, Targets::kPeers, kMust},
+    EventKind{"lag", Action::kLag, Targets::kPeers, kMay, kMust},
+    EventKind{"damage", Action::kDamage, Targets::kPeers, kMay},
+    EventKind{"losePrivate", Action::kLosePrivate, Targets::kChannels, kNo},
 };
 
 std::string ListText(const Group& words) {
@@ -71,6 +76,7 @@ std::string ToYaml(const Event& event) {
   const EventKind& kind = KindOf(event.action);
   std::string text = fmt::format("{{at: {}, {}: ", config::FormatDuration(event.at), kind.name);
   text += event.action == Action::kLink ? fmt::format("{{{}}}", ToYaml(event.link)) : ListText(event.who);
+  if (!event.channel.empty()) text += ", channel: " + event.channel;
   if (event.by != base::Duration::zero()) text += ", by: " + config::FormatDuration(event.by);
   if (!event.from.empty()) text += ", from: " + ListText(event.from);
   if (event.every != base::Duration::zero()) text += ", every: " + config::FormatDuration(event.every);

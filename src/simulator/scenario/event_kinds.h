@@ -25,6 +25,11 @@ struct EventKind {
 std::span<const EventKind> EventKinds();
 const EventKind& KindOf(Action action);
 
+// Returns whether only a scenario with applications can have such an event.
+inline bool NeedsApplications(Action action) { return action >= Action::kDrain; }
+// Returns whether an event's effect lasts until the end of the run.
+inline bool IsPermanent(const Event& event) { return !event.lasts && KindOf(event.action).lasts != Need::kNo; }
+
 // Formats an event as a scenario has it: "{at: 10s, crash: peer1.org1, for: 5s}".
 std::string ToYaml(const Event& event);
 // Formats a link: "between: [europe, asia], latency: 80ms".

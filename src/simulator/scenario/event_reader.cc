@@ -44,6 +44,12 @@ const EventKind& FindKind(const YamlValue& value) {
   value.Fail(fmt::format("does not say what happens; add one of {}", fmt::join(names, ", ")));
 }
 
+void CheckChannel(const YamlValue& value, const Scenario& scenario, const std::string& name) {
+  if (std::ranges::find(scenario.channels, name, &Channel::name) == scenario.channels.end()) {
+    value.Fail(fmt::format("there is no channel '{}'; the first one is {}", name, scenario.channels.front().name));
+  }
+}
+
 void ReadTargets(const YamlValue& value, const EventKind& kind, const Scenario& scenario, const Limits& limits,
                  Event& event) {
   if (kind.targets == Targets::kLink) {
@@ -52,11 +58,7 @@ void ReadTargets(const YamlValue& value, const EventKind& kind, const Scenario& 
   }
   event.who = value.Words();
   if (kind.targets == Targets::kChannels) {
-    for (const std::string& name : event.who) {
-      if (std::ranges::find(scenario.channels, name, &Channel::name) == scenario.channels.end()) {
-        value.Fail(fmt::format("there is no channel '{}'; the first one is {}", name, scenario.channels.front().name));
-      }
-    }
+    for (const std::string& name : event.who) CheckChannel(value, scenario, name);
     return;
   }
   if (kind.targets == Targets::kShare) {
@@ -101,6 +103,16 @@ Event ReadEvent(const YamlValue& value, const Scenario& scenario, const Limits& 
                         event.from = field.Words();
                         CheckGroup(field, scenario, event.from, Targets::kMachines);
                       }});
+  }
+  if (kind.action == Action::kLeave) {
+    event.channel = scenario.channels.front().name;
+    fields.push_back({"channel", [&](const auto& field) {
+                        event.channel = field.Text();
+                        CheckChannel(field, scenario, event.channel);
+                      }});
+  }
+  if (NeedsApplications(kind.action) && !scenario.has_applications()) {
+    value.Fail(fmt::format("{} needs applications; add applications: {{every: 1s}}", kind.name));
   }
   value.Fields(fields);
   if (!has_time) value.Fail(fmt::format("{} needs a time, as at: 10s", kind.name));

@@ -9,6 +9,14 @@ namespace grapevine::scenario {
 namespace {
 
 constexpr std::array kFigureKinds = {
+    FigureKind{"calls", Unit::kCount, "calls of applications"},
+    FigureKind{"failedCalls", Unit::kCount, "calls that failed"},
+    FigureKind{"unprovokedFailures", Unit::kCount, "failed or late calls that needed no faulty machine"},
+    FigureKind{"wrongTransactions", Unit::kCount, "valid transactions that were no whole execution"},
+    FigureKind{"wrongAnswers", Unit::kCount, "answers that fit no height"},
+    FigureKind{"staleReads", Unit::kCount, "answers older than what their peer had shown"},
+    FigureKind{"wrongEvents", Unit::kCount, "listeners with missing or surplus events"},
+    FigureKind{"leakedCalls", Unit::kCount, "calls that reached the wrong organisation"},
     FigureKind{"block", Unit::kTime, "until all peers have a block, median"},
     FigureKind{"block99", Unit::kTime, "99 of 100 blocks"},
     FigureKind{"blockSlowest", Unit::kTime, "the slowest block"},

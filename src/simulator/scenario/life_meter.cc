@@ -4,21 +4,10 @@
 #include <array>
 #include <utility>
 
+#include "scenario/event_kinds.h"
 #include "scenario/machines.h"
 
 namespace grapevine::scenario {
-namespace {
-
-// Returns the names of the machines that a fault befalls.
-std::vector<std::string> AffectedMachines(const Scenario& scenario, const Event& event) {
-  if (event.action != Action::kLink) return event.who;
-  Group ends = event.link.from;
-  ends.insert(ends.end(), event.link.to.begin(), event.link.to.end());
-  for (const Group& group : event.link.between) ends.insert(ends.end(), group.begin(), group.end());
-  return Named(scenario, ends.empty() ? Group{"all", "orderers"} : ends);
-}
-
-}  // namespace
 
 LifeMeter::LifeMeter(const Stage& stage)
     : Meter(stage),
@@ -55,10 +44,10 @@ bool LifeMeter::AreModels(MachineIndex one, MachineIndex other) const {
 
 void LifeMeter::Happened(const Event& event) {
   using enum Action;
-  if (Has(std::array{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile}, event.action)) return;
-  const bool is_permanent = !event.lasts && !Has(std::array{kJoin, kReset, kForget}, event.action);
+  if (Has(std::array{kSlowDisk, kFullDisk, kSlowProcessor, kWithhold, kConfigure, kHostile, kLag}, event.action))
+    return;
   const base::SteadyTime until =
-      is_permanent ? base::SteadyTime::max() : stage_.Now() + event.lasts.value_or(0s) + kLongEnough;
+      IsPermanent(event) ? base::SteadyTime::max() : stage_.Now() + event.lasts.value_or(0s) + kLongEnough;
   const std::vector<std::string> affected = AffectedMachines(stage_.scenario(), event);
   for (MachineIndex i = 0; i < troubled_until_.size(); ++i) {
     if (Has(affected, stage_.machines()[i].name)) troubled_until_[i] = std::max(troubled_until_[i], until);

@@ -99,4 +99,12 @@ std::vector<std::string> Named(const Scenario& scenario, const Group& group) {
   return names;
 }
 
+std::vector<std::string> AffectedMachines(const Scenario& scenario, const Event& event) {
+  if (event.action != Action::kLink) return event.who;
+  Group ends = event.link.from;
+  ends.insert(ends.end(), event.link.to.begin(), event.link.to.end());
+  for (const Group& group : event.link.between) ends.insert(ends.end(), group.begin(), group.end());
+  return Named(scenario, ends.empty() ? Group{"all", "orderers"} : ends);
+}
+
 }  // namespace grapevine::scenario

@@ -39,6 +39,8 @@ struct Meaning {
 base::Result<Meaning> Understand(const Scenario& scenario, std::string_view word);
 // All of a group whose words are kNamed, each once.
 std::vector<std::string> Named(const Scenario& scenario, const Group& group);
+// Returns the names of the machines that an event has hit, once the director has chosen them.
+std::vector<std::string> AffectedMachines(const Scenario& scenario, const Event& event);
 
 // The one of `known` that `word` was probably meant to be; empty: none.
 std::string Nearest(std::string_view word, const std::vector<std::string>& known);

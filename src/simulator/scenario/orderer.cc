@@ -41,8 +41,16 @@ class Orderer::Chain final : public delivery::BlockChain {
   base::Lifetime lifetime_;
 };
 
-Orderer::Orderer(simulation::Host& host, const Withheld& withheld)
-    : environment_(host.environment()), withheld_(withheld), service_(environment_, host.server()) {}
+Orderer::Orderer(simulation::Host& host, const Withheld& withheld, Order order)
+    : environment_(host.environment()),
+      withheld_(withheld),
+      service_(environment_, host.server()),
+      broadcast_(host.server(), [&host, order = std::move(order)](const base::Bytes& envelope, auto answered) {
+        const auto message = ordering::ParseMessage(envelope);
+        if (message) order(message->channel, message->envelope.ToString());
+        host.executor().Post([answer = message ? ordering::Answer() : message.error(),
+                              done = std::move(answered)]() mutable { done(answer); });
+      }) {}
 
 Orderer::~Orderer() = default;
 

@@ -17,6 +17,7 @@
 #include "config/source.h"
 #include "scenario/event_reader.h"
 #include "scenario/figures.h"
+#include "scenario/history_check.h"
 #include "scenario/machines.h"
 #include "scenario/yaml_value.h"
 
@@ -34,11 +35,13 @@ config::ConfigValues CoreOf(Supply supply) {
 }
 
 // What is expected unless the scenario says otherwise.
-const std::vector<Expectation>& UsualExpectations() {
-  static const std::vector<Expectation> expectations = {
+std::vector<Expectation> UsualExpectations(const Scenario& scenario) {
+  std::vector<Expectation> expectations = {
       {"missing", 0},        {"wrongChains", 0},   {"lost", 0},
       {"falseClaims", 0},    {"unjudged", 0},      {"otherStates", 0},
       {"missingPrivate", 0}, {"leakedPrivate", 0}, {"settled", base::Duration(2min).count()}};
+  if (!scenario.has_applications()) return expectations;
+  for (const char* figure : kGuaranteeFigures) expectations.push_back({figure, 0});
   return expectations;
 }
 
@@ -58,7 +61,8 @@ class ScenarioReader {
         {"orderers", [this](const auto& value) { scenario_.orderers = value.Count(1, limits_.machines); }},
         {"consensus", [this](const auto& value) { ReadConsensus(value); }},
         {"channels", [this](const auto& value) { ReadChannels(value); }},
-        {"privateData", [this](const auto& value) { ReadPrivateData(value); }},
+        {"privateData", [this](const auto& value) { scenario_.private_data = ReadMembers(value); }},
+        {"applications", [this](const auto& value) { ReadApplications(value); }},
         {"regions", [this](const auto& value) { ReadRegions(value); }},
         {"links", [this](const auto& value) { ReadLinks(value); }},
         {"lines", [this](const auto& value) { ReadLines(value); }},
@@ -77,7 +81,7 @@ class ScenarioReader {
       }
       if (field.key == "channels" && scenario_.channels.empty()) AddDefaultChannel();
     }
-    for (const Expectation& usual : UsualExpectations()) {
+    for (const Expectation& usual : UsualExpectations(scenario_)) {
       if (std::ranges::find(scenario_.expectations, usual.figure, &Expectation::figure) ==
           scenario_.expectations.end()) {
         scenario_.expectations.push_back(usual);
@@ -222,17 +226,50 @@ class ScenarioReader {
     }
   }
 
-  void ReadPrivateData(const YamlValue& value) {
+  std::vector<std::string> ReadMembers(const YamlValue& value) const {
+    std::vector<std::string> members;
     for (const std::string& name : value.Words()) {
       if (std::ranges::find(scenario_.organizations, name, &Organization::name) == scenario_.organizations.end()) {
         value.Fail(fmt::format("'{}' is not an organisation; the first one is {}", name,
                                scenario_.organizations.front().name));
       }
-      if (Has(scenario_.private_data, name)) {
+      if (Has(members, name)) {
         value.Fail(fmt::format("{} appears twice; remove one of them", name));
       }
-      scenario_.private_data.push_back(name);
+      members.push_back(name);
     }
+    return members;
+  }
+
+  void ReadApplications(const YamlValue& value) {
+    if (!scenario_.private_data.empty()) value.Fail("applications have their own collection; remove privateData");
+    Applications& clients = scenario_.applications;
+    clients.calls.assign(kCallKinds.begin(), kCallKinds.end());
+    value.Fields({{"calls", [&](const auto& field) { clients.calls = ReadCalls(field); }},
+                  {"every", [&](const auto& field) { clients.every = field.Time(1ms, limits_.time); }},
+                  {"for", [&](const auto& field) { clients.lasts = field.Time(1s, limits_.time); }},
+                  {"collection", [&](const auto& field) { clients.collection = ReadMembers(field); }},
+                  {"blockToLive", [&](const auto& field) { clients.block_to_live = field.Count(0, limits_.blocks); }},
+                  {"maxPeerCount", [&](const auto& field) { clients.pushes = field.Count(0, limits_.machines); }},
+                  {"size", [&](const auto& field) { clients.bytes = field.Bytes(0, limits_.block_bytes); }},
+                  {"slow", [&](const auto& field) { clients.slow_per_million = field.Share(); }},
+                  {"hasty", [&](const auto& field) { clients.hasty_per_million = field.Share(); }},
+                  {"within", [&](const auto& field) { clients.within = field.Time(1ms, limits_.time); }}});
+    for (Organization& organization : scenario_.organizations) {
+      organization.core.try_emplace("peer.gossip.pvtData.pullRetryThreshold", "60s");  // as in Fabric's sample file
+    }
+  }
+
+  static std::vector<CallKind> ReadCalls(const YamlValue& value) {
+    std::vector<std::string> known;
+    for (const CallKind& kind : kCallKinds) known.emplace_back(kind.name);
+    std::vector<CallKind> calls;
+    for (const std::string& name : value.Words()) {
+      if (!Has(known, name))
+        value.Fail(fmt::format("there is no call '{}'; there are {}", name, fmt::join(known, ", ")));
+      calls.push_back(*std::ranges::find(kCallKinds, name, &CallKind::name));
+    }
+    return calls;
   }
 
   void ReadRegions(const YamlValue& value) {

@@ -104,7 +104,7 @@ void Recorder::Sent(MachineIndex from, MachineIndex to, const base::Bytes& messa
   const auto envelope = wire::Envelope::Decode(message);
   const auto content = envelope && !envelope->payload().view().empty() ? wire::DecodeMessage(envelope->payload())
                                                                        : std::unexpected(wire::DecodeError{});
-  if (!content) return count("ordering service");
+  if (!content) return count(from == kStranger || to == kStranger ? "applications" : "ordering service");
   count(wire::TypeName(content->content));
   if (const auto* pushed = content->As<wire::DataMessage>()) {
     Brought(from, to, content->channel, pushed->payload.number, view::Way::kPush);
@@ -127,6 +127,14 @@ void Recorder::Said(MachineIndex machine, base::LogLevel level, const std::strin
   if (level == base::LogLevel::kWarn) severity = view::Severity::kWarning;
   if (level == base::LogLevel::kError) severity = view::Severity::kError;
   record_.AddEvent(Time(), {.text = line, .severity = severity, .peer = machine});
+}
+
+void Recorder::AddCall(const std::string& peer, const std::string& text, view::Severity severity) {
+  view::Event event{.text = text, .severity = severity};
+  for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
+    if (stage_.machines()[i].name == peer) event.peer = i;
+  }
+  record_.AddEvent(Time(), std::move(event));
 }
 
 void Recorder::Happened(const Event& event) {

@@ -21,6 +21,8 @@ class Recorder final : public Meter {
   Recorder(const Stage& stage, view::Record& record);
 
   void Happened(const Event& event);
+  // Adds a line about a client's call to `peer`, which may be empty.
+  void AddCall(const std::string& peer, const std::string& text, view::Severity severity);
 
   void Begin() override;
   void Look() override;

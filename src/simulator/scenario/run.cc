@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "scenario/block_meter.h"
+#include "scenario/call_meter.h"
 #include "scenario/claim_meter.h"
 #include "scenario/director.h"
 #include "scenario/leader_meter.h"
@@ -32,6 +33,7 @@ class OneRun {
             [this](const Event& event) {
               outcome_.events.push_back(event);
               life_.Happened(event);
+              calls_.Happened(event);
               if (recorder_) recorder_->Happened(event);
             },
             [this] {
@@ -60,6 +62,12 @@ class OneRun {
         if (looks % Meter::kLooksApart == 0) meter->LookClosely();
       }
     }
+    if (!outcome_.interrupted) {
+      for (const BrokenGuarantee& broken : calls_.Check()) {
+        List(outcome_.broken_guarantees, {broken.time, broken.peer, broken.text}, view::Severity::kError);
+      }
+      SortByTime(outcome_.broken_guarantees, &Remark::time);
+    }
     for (const Meter* meter : meters_) meter->AddTo(outcome_.figures);
     outcome_.figures["recovery"] = {.value = (well_since_.value_or(stage_.Now()) - last_change_).count(),
                                     .is_open = !well_since_};
@@ -73,6 +81,11 @@ class OneRun {
   }
 
  private:
+  void List(std::vector<Remark>& calls, Remark call, view::Severity severity) {
+    if (recorder_) recorder_->AddCall(call.machine, call.text, severity);
+    if (calls.size() < kMaxListedCalls) calls.push_back(std::move(call));
+  }
+
   void Advance() {
     stage_.world().scheduler().RunFor(Meter::kLook);
     if (options_.stop && options_.stop()) outcome_.interrupted = true;
@@ -84,7 +97,7 @@ class OneRun {
     bool settled = false;
     for (int i = 1; !settled && !outcome_.interrupted && stage_.Now() - started < kSettlesWithin; ++i) {
       Advance();
-      settled = i % kBetweenViews == 0 && leaders_.OneEach() && life_.AllKnowAll();
+      settled = i % kBetweenViews == 0 && leaders_.OneEach() && life_.AllKnowAll() && calls_.AllAreReady();
     }
     outcome_.figures["settled"] = {.value = (stage_.Now() - started).count(), .is_open = !settled};
   }
@@ -93,7 +106,7 @@ class OneRun {
     if (!director_.is_over()) return false;
     if (!complete_since_ && blocks_.AllHaveAll() && states_.AllIsJudged()) complete_since_ = stage_.Now();
     if (!well_since_ && AllIsWell()) well_since_ = stage_.Now();
-    if (stage_.Now() - begun_ < scenario_.at_least) return false;
+    if (stage_.Now() - begun_ < scenario_.at_least || !calls_.is_over()) return false;
     return well_since_ || stage_.Now() - last_change_ >= scenario_.patience;
   }
 
@@ -143,9 +156,12 @@ class OneRun {
   ClaimMeter claims_{stage_};
   StateMeter states_{stage_};
   TrafficMeter traffic_{stage_};
+  CallMeter calls_{stage_, [this](const ClientCall& call) {
+                     List(outcome_.failed_calls, {call.ended, call.peer, DescribeCall(call)}, view::Severity::kWarning);
+                   }};
   std::unique_ptr<Recorder> recorder_;  // null: nobody wants a record
-  std::vector<Meter*> meters_ = {&blocks_, &leaders_, &life_,
-                                 &claims_, &states_,  &traffic_};  // the recorder behind them
+  std::vector<Meter*> meters_ = {&blocks_, &leaders_, &life_, &claims_,
+                                 &states_, &traffic_, &calls_};  // the recorder behind them
   Director director_;
 };
 

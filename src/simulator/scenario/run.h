@@ -25,6 +25,8 @@ struct Remark {
   std::string text;
 };
 
+inline constexpr std::size_t kMaxListedCalls = 200;
+
 struct Outcome {
   std::uint64_t seed = 0;
   Figures figures;
@@ -33,6 +35,9 @@ struct Outcome {
   std::vector<Remark> remarks;        // after a violation: the last log lines of those involved
   base::Duration simulated{};
   bool interrupted = false;  // figures are as of then, and nothing is judged
+  // These hold the first kMaxListedCalls of their kind; the figures count all.
+  std::vector<Remark> failed_calls;
+  std::vector<Remark> broken_guarantees;
 };
 
 struct RunOptions {

@@ -2,13 +2,16 @@
 // value. reader.h reads it from a file, whose format is in docs/internals/simulation.md, and run.h runs it.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "config/reader.h"
+#include "scenario/bank.h"
 #include "simulation/network.h"
 
 namespace grapevine::scenario {
@@ -71,6 +74,41 @@ struct Load {
   std::uint64_t private_bytes = 0;  // the minimum size of the private value that goes with each block
 };
 
+// A kind of operation that clients start.
+struct CallKind {
+  std::string_view name;
+  Operation::Function function;
+  std::string_view prefix;  // begins its keys; if it is empty, the client asks for the height and then lists accounts
+};
+
+inline constexpr std::array kCallKinds = {
+    CallKind{"transfer", Operation::Function::kTransfer, "a"},
+    CallKind{"balance", Operation::Function::kBalance, "a"},
+    CallKind{"list", Operation::Function::kList, "a"},
+    CallKind{"protect", Operation::Function::kProtect, "a"},
+    CallKind{"open", Operation::Function::kOpen, "n"},
+    CallKind{"height", Operation::Function::kList, ""},
+    CallKind{"privateTransfer", Operation::Function::kTransfer, "p"},
+    CallKind{"privateBalance", Operation::Function::kBalance, "p"},
+    CallKind{"privateList", Operation::Function::kList, "p"},
+    CallKind{"privateProtect", Operation::Function::kProtect, "p"},
+    CallKind{"purge", Operation::Function::kPurge, "p"},
+};
+
+// The clients, of which each organisation has one in each of its channels.
+struct Applications {
+  std::vector<CallKind> calls{};  // Each operation is drawn from these. If there are none, there are no clients.
+  base::Duration every = 1s;      // the mean time between a client's operations
+  std::optional<base::Duration> lasts{};  // If this is empty, the clients outlast all faults.
+  std::vector<std::string> collection{};  // the organisations that get private data
+  std::uint64_t block_to_live = 0;
+  std::uint64_t pushes = 1;                  // the collection's maxPeerCount
+  std::uint64_t bytes = 0;                   // the transient data of each transaction's proposal
+  std::uint32_t slow_per_million = 100'000;  // the operations in which the chaincode is slow
+  std::uint32_t hasty_per_million = 50'000;  // the calls that get a very short deadline, and are repeated
+  base::Duration within = 3s;                // A call that meets no fault must succeed within this time.
+};
+
 enum class Action {
   kJoin,
   kStop,
@@ -89,7 +127,12 @@ enum class Action {
   kHostile,
   kConfigure,
   kForget,
-  kSlowProcessor
+  kSlowProcessor,
+  kDrain,
+  kLeave,
+  kLag,
+  kDamage,
+  kLosePrivate
 };
 
 // A fault or an operator's action, which happens to the machines `who` at the time `at`.
@@ -99,9 +142,10 @@ struct Event {
   Group who{};
   std::optional<base::Duration> lasts{};  // the field `for`; if empty, it lasts until the end
   base::Duration every{};                 // if not zero, the machines are affected in turn, this far apart
-  base::Duration by{};                    // kSlowDisk, kSlowProcessor, kSlowReader, kClock: how much
+  base::Duration by{};                    // kSlowDisk, kSlowProcessor, kSlowReader, kClock, kLag: how much
   Group from{};                           // kCut: the machines to cut them off from; if empty, all others
   Link link{};                            // kLink
+  std::string channel{};                  // kLeave
 };
 
 // Requires that a measured figure (figures.h) is at most `most`.
@@ -129,6 +173,9 @@ struct Scenario {
   std::vector<Expectation> expectations;
   base::Duration at_least{};       // The run lasts at least this long, even if nothing is left to do.
   base::Duration patience = 2min;  // All peers must have all data this long after the last block and event.
+  Applications applications{};
+
+  bool has_applications() const { return !applications.calls.empty(); }
 };
 
 // Limits a scenario to what one process can simulate in reasonable time.

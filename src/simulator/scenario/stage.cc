@@ -15,6 +15,12 @@ constexpr char kOrdererOrganization[] = "OrdererOrg";
 
 std::string EndpointOf(const std::string& machine) { return machine + ":7051"; }  // simulation::Host's rule
 
+// Returns the name of a peer's relay, which is empty if it has none.
+std::string RelayOf(const Organization& organization, std::size_t index) {
+  const bool has_relay = organization.supply == Supply::kRelays && index >= organization.relays;
+  return has_relay ? PeerName(organization, index % organization.relays) : "";
+}
+
 // Relays give blocks only of channels whose configuration they know. Of this one the simulated world looks at nothing.
 msp::ChannelConfigPtr ConfigOf(const std::string& channel) {
   testnet::ChannelOptions options;
@@ -65,10 +71,11 @@ Stage::Stage(const Scenario& scenario, std::uint64_t seed)
 }
 
 Stage::~Stage() {
+  observers_.clear();  // They may be gone, and peers log while they stop.
   world_.network().Observe({});
   world_.scheduler().End();
   for (Machine& machine : machines_) {
-    EndServices(machine);
+    machine.orderer.reset();
     if (machine.peer) machine.peer->Stop();
   }
 }
@@ -101,7 +108,7 @@ void Stage::AddChannels(const std::set<std::string>& late) {
     }
     for (const Organization& organization : scenario_.organizations) {
       if (!Has(channel.organizations, organization.name)) continue;
-      bool is_there = false;
+      bool is_there = scenario_.has_applications();  // Their genesis block has all organisations.
       for (std::size_t i = 0; i < organization.peers; ++i) is_there |= !late.contains(PeerName(organization, i));
       if (is_there) AddMember(state, organization);
     }
@@ -114,24 +121,33 @@ void Stage::AddChain(ChainState& state) {
       scenario_.organizations.end()) {
     state.configuration.config = ConfigOf(channel.name);
   }
-  std::ranges::copy_if(scenario_.private_data, std::back_inserter(state.private_members),
+  std::ranges::copy_if(credentials_ ? scenario_.applications.collection : scenario_.private_data,
+                       std::back_inserter(state.private_members),
                        [&](const std::string& name) { return Has(channel.organizations, name); });
+  if (credentials_ && state.private_members.empty()) state.private_members = channel.organizations;
   if (state.private_members.empty()) {
     state.chain = std::make_unique<simulation::OrderedChain>(authority_, channel.name);
     return;
   }
-  state.application = std::make_unique<Application>(world_.random().Split(), channel.name, state.private_members,
-                                                    [this, &state] { return EndorsersOf(state); });
-  TransactionMaker& transactions = state.application->transactions();
-  state.chain = std::make_unique<simulation::OrderedChain>(authority_, channel.name, transactions.Genesis());
-  state.chain->Order(transactions.Definition());
+  const testnet::Network& signers = credentials_ ? *credentials_ : TransactionMaker::Signers();
+  state.transactions = std::make_unique<TransactionMaker>(
+      signers, credentials_ ? channel : Channel{channel.name, {signers.organizations().front().msp_id}},
+      state.private_members, scenario_.applications);
+  state.chain = std::make_unique<simulation::OrderedChain>(authority_, channel.name, state.transactions->Genesis());
+  state.chain->Order(state.transactions->Definition());
+  if (credentials_) {
+    state.configuration.config = msp::ChannelConfig::FromBlock(state.chain->block(0)).value();
+  } else {
+    state.application = std::make_unique<Application>(world_.random().Split(), *state.transactions,
+                                                      [this, &state] { return EndorsersOf(state); });
+  }
 }
 
-std::vector<EndorsingPeer*> Stage::EndorsersOf(const ChainState& state) {
-  std::vector<EndorsingPeer*> endorsers;
+std::vector<simulation::Host*> Stage::EndorsersOf(const ChainState& state) {
+  std::vector<simulation::Host*> endorsers;
   for (MachineIndex i = 0; i < machines_.size(); ++i) {
     if (!IsReachable(i) || !Has(state.private_members, machines_[i].organization)) continue;
-    endorsers.push_back(machines_[i].endorser.get());
+    endorsers.push_back(machines_[i].host);
   }
   return endorsers;
 }
@@ -151,6 +167,7 @@ void Stage::AddPeers(const Organization& organization, const std::set<std::strin
         std::make_unique<simulation::NodePeer>(world_, authority_, PeerOptions(organization, i, *machine.log));
     machine.host = &machine.peer->host();
     machine.models_fabric = organization.models_fabric;
+    machine.relay = RelayOf(organization, i);
     machine.joins_later = late.contains(machine.name);
     machine.peer->OnBlock(
         [this, index = machines_.size()](simulation::NodePeer&, const std::string& channel, std::uint64_t number) {
@@ -175,11 +192,11 @@ simulation::NodePeerOptions Stage::PeerOptions(const Organization& organization,
   for (std::size_t i = 0; i < std::min(kBootstrapPeers, organization.peers); ++i) {
     options.bootstrap.push_back(EndpointOf(PeerName(organization, i)));
   }
-  if (organization.supply == Supply::kRelays && index >= organization.relays) {
-    const std::string relay = EndpointOf(PeerName(organization, index % organization.relays));
+  if (credentials_ || Has(scenario_.private_data, organization.name)) AddServices(core, index, options);
+  if (const std::string relay = RelayOf(organization, index); !relay.empty()) {
     for (std::size_t i = 0; i < scenario_.orderers; ++i) {
       options.channel.orderer_overrides.push_back(
-          {.from = EndpointOf(OrdererName(i)), .to = {.endpoint = relay, .tls_authorities = {}}});
+          {.from = EndpointOf(OrdererName(i)), .to = {.endpoint = EndpointOf(relay), .tls_authorities = {}}});
     }
   }
   return options;
@@ -197,18 +214,21 @@ void Stage::Start(MachineIndex index) {
   const bool was_started = std::exchange(machine.was_started, true);
   if (!machine.peer) {
     if (was_started) machine.host->Restart();
-    machine.orderer = std::make_unique<Orderer>(*machine.host, machine.withheld);
+    machine.orderer = std::make_unique<Orderer>(
+        *machine.host, machine.withheld,
+        [this](const std::string& channel, std::string envelope) { Broadcast(channel, std::move(envelope)); });
     for (const auto& [name, state] : chains_) machine.orderer->AddChannel(*state.chain);
     return SetRunning(index, true);
   }
+  EndDrain(machine);
   const auto started = was_started ? machine.peer->Restart() : machine.peer->Start();
   if (!started) {
     machine.log->Write(base::LogLevel::kError, "", "does not start: " + started.error().message);
     return;
   }
-  if (!was_started) JoinChannels(machine);
-  if (Has(scenario_.private_data, machine.organization)) {
-    machine.endorser = std::make_unique<EndorsingPeer>(*machine.peer);
+  for (const auto& [name, state] : chains_) {
+    if (!was_started && HasMember(state, machine.organization) && !machine.left.contains(name))
+      JoinChannel(machine, state);
   }
   SetRunning(index, true);
 }
@@ -217,18 +237,18 @@ bool Stage::HasMember(const ChainState& state, const std::string& organization) 
   return Has(state.configuration.join.organizations, organization);
 }
 
-void Stage::JoinChannels(Machine& machine) {
-  for (const auto& [name, state] : chains_) {
-    if (!HasMember(state, machine.organization)) continue;
-    const auto joined = machine.peer->Join(
-        {.name = name,
-         .genesis = state.chain->block(0),
-         .configuration = state.configuration,
-         .apply =
-             [&state](const base::Bytes&) { return base::Result<node::AppliedConfiguration>(state.configuration); },
-         .judges = state.application != nullptr});
-    if (!joined) machine.log->Write(base::LogLevel::kError, "", "does not join: " + joined.error().message);
-  }
+void Stage::JoinChannel(Machine& machine, const ChainState& state) {
+  const auto apply = [this, &state](const base::Bytes& block) -> base::Result<node::AppliedConfiguration> {
+    node::AppliedConfiguration applied = state.configuration;
+    if (credentials_) applied.config = msp::ChannelConfig::FromBlock(block).value();
+    return applied;
+  };
+  const auto joined = machine.peer->Join({.name = state.description->name,
+                                          .genesis = state.chain->block(0),
+                                          .configuration = state.configuration,
+                                          .apply = apply,
+                                          .judges = state.transactions != nullptr});
+  if (!joined) machine.log->Write(base::LogLevel::kError, "", "does not join: " + joined.error().message);
 }
 
 void Stage::Join(MachineIndex index) {
@@ -247,6 +267,8 @@ void Stage::Order(const std::string& channel, std::size_t bytes) {
   const ChainState& state = chains_.at(channel);
   if (state.application) {
     state.chain->Order(state.application->TakeNext(bytes, scenario_.load.private_bytes));
+  } else if (state.transactions) {
+    state.chain->Order(std::vector{state.transactions->Public(bytes)});
   } else {
     state.chain->Order(bytes);
   }
@@ -256,8 +278,8 @@ void Stage::Order(const std::string& channel, std::size_t bytes) {
 void Stage::Configure(const std::string& channel) {
   ChainState& state = chains_.at(channel);
   const std::uint64_t sequence = ++state.configuration.join.sequence;
-  state.chain->Order(std::vector{state.application
-                                     ? state.application->transactions().Configuration()
+  state.chain->Order(std::vector{state.transactions
+                                     ? state.transactions->Configuration()
                                      : simulation::ConfigTransaction(channel, "update " + std::to_string(sequence))});
   Announce(channel);
 }
@@ -271,15 +293,10 @@ void Stage::Announce(const std::string& channel) {
   }
 }
 
-void Stage::EndServices(Machine& machine) {
-  machine.orderer.reset();
-  machine.endorser.reset();
-}
-
 void Stage::Stop(MachineIndex index, std::optional<simulation::CrashKind> crash) {
   Machine& machine = machines_[index];
   if (!machine.running) return;
-  EndServices(machine);
+  machine.orderer.reset();
   if (machine.peer) {
     crash ? machine.peer->Crash(*crash) : machine.peer->Stop();
   } else {

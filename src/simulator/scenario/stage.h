@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "scenario/application.h"
-#include "scenario/endorsing_peer.h"
 #include "scenario/orderer.h"
 #include "scenario/scenario.h"
 #include "simulation/model_orderer.h"
@@ -61,6 +60,8 @@ class StageObserver {
   virtual void Committed(MachineIndex /*peer*/, const std::string& /*channel*/, std::uint64_t /*number*/) {}
   // Whether a machine runs and reaches the others has changed.
   virtual void Reachable(MachineIndex /*machine*/, bool /*reachable*/) {}
+  // A peer has left a channel, or joined it again.
+  virtual void ChangedChannels(MachineIndex /*peer*/, const std::string& /*channel*/) {}
   // A message of a stream leaves its sender.
   virtual void Sent(MachineIndex /*from*/, MachineIndex /*to*/, const base::Bytes& /*message*/) {}
   // A line of a machine's log.
@@ -77,20 +78,25 @@ class Stage {
     simulation::Host* host = nullptr;
     std::unique_ptr<simulation::NodePeer> peer{};  // null: an orderer
     std::unique_ptr<Orderer> orderer{};            // null: a peer, or it does not run
-    std::unique_ptr<EndorsingPeer> endorser{};     // exists while a peer with private data runs
     Orderer::Withheld withheld{};                  // by an orderer
     bool models_fabric = false;
     bool joins_later = false;
     bool was_started = false;
     bool running = false;
-    int obstacles = 0;  // what keeps a running machine from the others: cuts, pauses
+    int obstacles = 0;         // what keeps a running machine from the others: cuts, pauses
+    bool is_draining = false;  // It no longer counts as running.
+    bool is_damaged = false;
+    std::set<std::string> left{};  // the channels that it has left for now
+    std::string relay{};           // the peer that stands in for the orderers; empty if there is none
   };
   struct ChainState {
     const Channel* description = nullptr;
     std::unique_ptr<simulation::OrderedChain> chain;
     node::AppliedConfiguration configuration;
     std::vector<std::string> private_members;  // organisations that get private data; none: transactions are not judged
-    std::unique_ptr<Application> application;  // null: likewise
+    std::unique_ptr<TransactionMaker> transactions;  // null: likewise
+    std::unique_ptr<Application> application;        // null without `privateData`
+    std::vector<std::string> batch;                  // the clients' transactions for the next block
   };
 
   // `scenario` must outlive it.
@@ -99,7 +105,7 @@ class Stage {
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;
 
-  // Adds an observer, which must outlive the stage. Call it before the start.
+  // Adds an observer, which must live while the stage runs. Call it before the start.
   void Observe(StageObserver& observer) { observers_.push_back(&observer); }
   // Everybody who does not join later.
   void StartAll();
@@ -134,6 +140,16 @@ class Stage {
   void Cut(const std::vector<MachineIndex>& side, const std::vector<MachineIndex>& from, bool cut);
   void Withhold(MachineIndex orderer, bool withholds);
 
+  // The following methods are for scenarios with applications.
+  const testnet::Organization& CredentialsOf(const std::string& organization) const;
+  // Stops a peer as SIGTERM does. Start kills it if it has not finished.
+  void Drain(MachineIndex index);
+  // Makes a peer leave a channel or join it again. It keeps its ledger meanwhile.
+  void SetJoined(MachineIndex index, const std::string& channel, bool joined);
+  // Restarts a peer with wrong commit hashes, or repairs it by a restart without its world states.
+  void SetDamaged(MachineIndex index, bool damaged);
+  void LosePrivateValue(const std::string& channel);
+
   // Changes links until it is taken back with what this returns. Of several changes the last one counts.
   std::uint64_t SetLink(const Link& link);
   void TakeBack(std::uint64_t link_change);
@@ -155,11 +171,14 @@ class Stage {
   void AddChannels(const std::set<std::string>& late);
   void AddMember(ChainState& state, const Organization& organization);
   void AddChain(ChainState& state);
-  std::vector<EndorsingPeer*> EndorsersOf(const ChainState& state);
+  std::vector<simulation::Host*> EndorsersOf(const ChainState& state);
   simulation::NodePeerOptions PeerOptions(const Organization& organization, std::size_t index,
                                           base::LogSink& log) const;
-  static void EndServices(Machine& machine);
-  void JoinChannels(Machine& machine);
+  static std::unique_ptr<const testnet::Network> IssueCredentials(const Scenario& scenario);
+  void AddServices(const config::Configuration& core, std::size_t index, simulation::NodePeerOptions& options) const;
+  void Broadcast(const std::string& channel, std::string envelope);
+  static void EndDrain(Machine& machine);
+  void JoinChannel(Machine& machine, const ChainState& state);
   void Announce(const std::string& channel);
   void Obstruct(MachineIndex index, bool obstructed);
   void SetRunning(MachineIndex index, bool running);
@@ -170,6 +189,8 @@ class Stage {
   void RenewLink(MachineIndex from, MachineIndex to);
 
   const Scenario& scenario_;
+  const std::unique_ptr<const testnet::Network> credentials_ =
+      IssueCredentials(scenario_);  // null without applications
   simulation::World world_;
   simulation::Authority authority_;
   std::vector<StageObserver*> observers_;

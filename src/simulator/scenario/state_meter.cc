@@ -9,7 +9,7 @@ namespace grapevine::scenario {
 template <typename Visit>
 void StateMeter::ForEach(Visit visit) const {
   for (const auto& [name, state] : stage_.chains()) {
-    if (!state.application) continue;
+    if (!state.transactions) continue;
     for (MachineIndex i = 0; i < stage_.machines().size(); ++i) {
       const Stage::Machine& machine = stage_.machines()[i];
       if (!machine.peer || !machine.running) continue;
@@ -20,7 +20,7 @@ void StateMeter::ForEach(Visit visit) const {
 
 StateMeter::Standing StateMeter::StandingOf(const Stage::ChainState& state, node::ChannelPeer& peer, bool is_member) {
   Standing standing{.unjudged = state.chain->height() - peer.follower()->height()};
-  if (!is_member) return standing;
+  if (!is_member || !state.application) return standing;
   std::uint64_t held = 0;
   for (const auto& [collection, use] : peer.private_data()->collections()) held += use.held;
   standing.missing = state.application->private_sets() - std::min(held, state.application->private_sets());
@@ -41,9 +41,11 @@ bool StateMeter::AllIsJudged() const {
 void StateMeter::LookClosely() {
   ForEach([&](const std::string& name, const Stage::ChainState& state, MachineIndex index, node::ChannelPeer& peer) {
     if (!Has(state.private_members, stage_.machines()[index].organization) &&
-        !peer.private_data()->collections().empty()) {
+        std::ranges::any_of(peer.private_data()->collections(),
+                            [](const auto& entry) { return entry.second.held + entry.second.expired > 0; })) {
       strangers_.insert(index);
     }
+    if (stage_.machines()[index].is_damaged) return;
     const follower::JudgedBlocks blocks = peer.follower()->blocks();
     if (blocks.height() == 0 || blocks.state() == nullptr) return;
     const auto verdict = blocks.state()->VerdictOf(blocks.height() - 1);
@@ -74,7 +76,7 @@ void StateMeter::AddTo(Figures& figures) const {
   };
   figures["unjudged"] = unjudged;
   figures["otherStates"] = count(other_states_);
-  figures["missingPrivate"] = missing;
+  if (!stage_.scenario().has_applications()) figures["missingPrivate"] = missing;
   figures["leakedPrivate"] = count(strangers_);
 }
 

@@ -17,6 +17,8 @@ using Words = std::vector<std::string>;
 
 constexpr base::Duration kTrouble = 40s;  // faults begin and, if they befall one machine after the other, nearly end
 
+constexpr char kSwarmExpectations[] = "expect: {recovery: 2m, unprovokedDeaths: 0}\n";
+
 // Keys of core.yaml that any organisation may have.
 constexpr std::string_view kSettings[] = {"peer.gossip.pullInterval: 8s",
                                           "peer.gossip.pullPeerNum: 1",
@@ -38,16 +40,24 @@ constexpr std::string_view kSettings[] = {"peer.gossip.pullInterval: 8s",
 // One draw in each full expression, since compilers choose the order of the others.
 class Swarm {
  public:
-  explicit Swarm(std::uint64_t seed) : random_(seed), is_consortium_(IsConsortiumSeed(seed)) {}
+  explicit Swarm(std::uint64_t seed)
+      : random_(seed), is_consortium_(IsConsortiumSeed(seed)), has_applications_(IsApplicationSeed(seed)) {}
 
   std::string Draw() {
     std::string text =
         "question: Is everything well again after any faults?\n"
         "answer: All was well {recovery} after the last one.\n";
+    // Leaders do not push the blocks of a BFT ordering service, so applications need peers that pull for themselves.
+    all_pull_ = has_applications_ && random_.Chance(1, 4);
     text += DrawOrganizations();
     orderers_ = 1 + random_.Below(4);
-    text += fmt::format("orderers: {}\nconsensus: {}\n", orderers_, random_.Chance(1, 4) ? "BFT" : "raft");
+    const bool is_byzantine = has_applications_ ? all_pull_ : random_.Chance(1, 4);
+    text += fmt::format("orderers: {}\nconsensus: {}\n", orderers_, is_byzantine ? "BFT" : "raft");
     text += DrawChannels();
+    if (has_applications_) {
+      text += DrawApplications();
+      return text + DrawEvents() + kSwarmExpectations;
+    }
     if (random_.Chance(1, 3)) text += DrawPrivateData();
     Words links;
     if (random_.Chance(1, 3)) links.push_back(DrawLink(/*passes=*/false));
@@ -58,7 +68,7 @@ class Swarm {
     text += DrawEvents();
     if (random_.Chance(1, 3)) text += DrawLine(may_be_far);
     if (is_consortium_) text += "duration: 2m30s\n";  // It outlasts what the faults explain.
-    return text + "expect: {recovery: 2m, unprovokedDeaths: 0}\n";
+    return text + kSwarmExpectations;
   }
 
  private:
@@ -74,16 +84,17 @@ class Swarm {
   std::string DrawOrganizations() {
     constexpr std::size_t kMostPeers = 9;  // all organisations together
     std::string text = "organizations:\n";
-    const std::size_t count = is_consortium_ ? 4 + random_.Below(OneOf({9U, 17U, 57U})) : 1 + random_.Below(3);
+    const std::size_t count =
+        is_consortium_ ? 4 + random_.Below(OneOf({9U, 17U, 57U})) : 1 + random_.Below(has_applications_ ? 4 : 3);
     const std::size_t most_peers = is_consortium_ ? OneOf({1U, 2U, 3U, 5U}) : kMostPeers / count;
     const bool is_mixed = is_consortium_ && random_.Chance(1, 2);
     for (std::size_t i = 1; i <= count; ++i) {
       const std::string name = fmt::format("org{}", i);
-      const std::size_t peers = 1 + random_.Below(most_peers);
+      const std::size_t peers = has_applications_ ? OneOf({1U, 1U, 1U, 2U, 2U, 3U}) : 1 + random_.Below(most_peers);
       organizations_.push_back(name);
       for (std::size_t k = 0; k < peers; ++k) peers_.push_back(fmt::format("peer{}.{}", k, name));
       const std::string supply =
-          random_.Chance(3, 4) ? "leader" : OneOf({"orderers", peers > 1 ? "relays" : "orderers"});
+          !all_pull_ && random_.Chance(3, 4) ? "leader" : OneOf({"orderers", peers > 1 ? "relays" : "orderers"});
       Words settings;
       for (const std::string_view setting : kSettings) {
         if (random_.Chance(1, std::size(kSettings))) settings.emplace_back(setting);
@@ -140,6 +151,23 @@ class Swarm {
     return fmt::format("privateData: [{}]\n", fmt::join(DrawSomeOrganizations(3), ", "));
   }
 
+  // Some kinds of calls are left out, so that the others meet more often.
+  std::string DrawApplications() {
+    Words calls = {"transfer", "privateTransfer"};
+    for (const CallKind& kind : kCallKinds) {
+      if (random_.Chance(1, 2)) calls.emplace_back(kind.name);
+    }
+    std::string text =
+        fmt::format("applications:\n  calls: [{}]\n  every: {}s\n", fmt::join(calls, ", "), organizations_.size());
+    text += fmt::format("  collection: [{}]\n", fmt::join(DrawSomeOrganizations(3), ", "));
+    text += fmt::format("  blockToLive: {}\n", OneOf({0, 3, 10}));
+    text += fmt::format("  maxPeerCount: {}\n", OneOf({0, 1, 3}));
+    text += fmt::format("  slow: {}%\n", OneOf({0, 10, 50}));
+    text += fmt::format("  hasty: {}%\n", OneOf({0, 5, 30}));
+    if (random_.Chance(1, 3)) text += fmt::format("links: [{{latency: {}ms}}]\n", OneOf({5, 30}));
+    return text + fmt::format("blocks: {}\n", random_.Chance(1, 5) ? "{count: 100, every: 300ms, size: 100 B}" : "0");
+  }
+
   // Every such line can carry the channels, so all peers must catch up.
   std::string DrawLine(bool may_be_far) {
     const bool is_one_peer = random_.Chance(1, 2);
@@ -186,6 +214,7 @@ class Swarm {
   }
   std::string DrawOrderer() { return fmt::format("orderer{}", random_.Below(orderers_)); }
   std::string DrawPeers() {
+    if (has_applications_ && random_.Chance(2, 3)) return OneOf(peers_);  // The others must go on serving.
     switch (random_.Below(5)) {
       case 0:
         return OneOf({"leaders", "all"});
@@ -218,6 +247,7 @@ class Swarm {
   }
   std::string DrawMeasure(Action action) {
     if (action == Action::kClock) return OneOf({"-1h", "-5s", "3s", "10m"});
+    if (action == Action::kLag) return OneOf({"100ms", "1s", "5s"});
     if (action == Action::kSlowDisk) return OneOf({"5ms", "50ms", "1s"});
     if (action == Action::kSlowProcessor) return OneOf({"1ms", "3ms", "10ms"});
     return OneOf({"1ms", "20ms", "300ms"});
@@ -233,6 +263,7 @@ class Swarm {
     if (kind.action == Action::kJoin) return DrawJoin();
     std::string text = fmt::format("  - {{at: {}, ", Time(0s, kTrouble - 2s));
     text += fmt::format("{}: {}", kind.name, DrawTargets(kind));
+    if (kind.action == Action::kLeave) text += ", channel: " + OneOf(channels_);
     if (kind.by != Need::kNo) text += ", by: " + DrawMeasure(kind.action);
     if (kind.from != Need::kNo && random_.Chance(1, 2)) text += ", from: " + DrawMachines();
     if (kind.every != Need::kNo && random_.Chance(1, 5)) text += ", every: " + Time(100ms, is_consortium_ ? 500ms : 4s);
@@ -240,15 +271,16 @@ class Swarm {
     return text + "}\n";
   }
   std::string DrawEvents() {
-    constexpr std::size_t kMostEvents = 10;
+    const std::size_t most_events = has_applications_ ? 4 : 10;
     std::vector<const EventKind*> kinds;
     for (const EventKind& kind : EventKinds()) {
       if (kind.action == Action::kSlowProcessor && !is_consortium_) continue;  // A few peers keep no processor busy.
-      if (random_.Chance(1, 3)) kinds.push_back(&kind);
+      if (NeedsApplications(kind.action) && !has_applications_) continue;
+      if (random_.Chance(NeedsApplications(kind.action) ? 2 : 1, 3)) kinds.push_back(&kind);
     }
     std::string text;
     if (!gone_.empty()) text += fmt::format("  - {{at: 0s, powerLoss: [{}]}}\n", fmt::join(gone_, ", "));
-    for (std::size_t left = kinds.empty() ? 0 : 1 + random_.Below(kMostEvents); left > 0; --left) {
+    for (std::size_t left = kinds.empty() ? 0 : 1 + random_.Below(most_events); left > 0; --left) {
       text += DrawEvent(*kinds[random_.Below(kinds.size())]);
     }
     return text.empty() ? text : "events:\n" + text;
@@ -256,6 +288,8 @@ class Swarm {
 
   base::Random random_;
   const bool is_consortium_;
+  const bool has_applications_;
+  bool all_pull_ = false;
   Words organizations_;
   Words gone_;  // further organisations, whose machines fall silent at the beginning
   Words peers_;

@@ -14,7 +14,7 @@
 #include "peer/endorser.pb.h"
 #include "peer/proposal.pb.h"
 #include "peer/transaction.pb.h"
-#include "scenario/shop.h"
+#include "scenario/machines.h"
 #include "services/gateway/prepared_transaction.h"
 #include "testnet/chaincode_definition.h"
 #include "testnet/encoding.h"
@@ -32,22 +32,46 @@ constexpr std::uint32_t kMaxBatch = 10;
 
 constexpr int kFirstFailure = 400;  // the first response status that is a failure
 
-const testnet::Member& Client() { return TransactionMaker::Signers().organizations().front().users.back(); }
-
-testnet::ChannelOptions OptionsOf(const std::string& channel) {
+testnet::ChannelOptions OptionsOf(const Channel& channel) {
   testnet::ChannelOptions options;
-  options.name = channel;
+  options.name = channel.name;
+  options.members = channel.organizations;
+  options.application_capability = "V2_5";  // Purges need it.
   return options;
 }
 
-std::string CollectionOf(const std::vector<std::string>& members) {
+std::string CollectionOf(const std::vector<std::string>& members, const Applications& settings) {
   protos::CollectionConfigPackage package;
   auto& collection = *package.add_config()->mutable_static_collection_config();
-  collection.set_name(Shop::kCollection);
-  collection.set_maximum_peer_count(1);
-  collection.mutable_member_orgs_policy()->mutable_signature_policy()->ParseFromString(
-      validation::MembersPolicy(1, members));
+  const std::string any_member = validation::MembersPolicy(1, members);
+  collection.set_name(kBankCollection);
+  collection.set_maximum_peer_count(static_cast<std::int32_t>(settings.pushes));
+  collection.set_block_to_live(settings.block_to_live);
+  collection.mutable_member_orgs_policy()->mutable_signature_policy()->ParseFromString(any_member);
+  if (!settings.calls.empty()) {  // Only then do the members have real identities.
+    collection.set_member_only_read(true);
+    collection.mutable_endorsement_policy()->mutable_signature_policy()->ParseFromString(any_member);
+  }
   return package.SerializeAsString();
+}
+
+// Returns the results of a transaction that writes private values which no peer has.
+std::string HashedResults(const std::string& chaincode, const std::string& collection,
+                          const std::map<std::string, std::string>& values) {
+  kvrwset::HashedRWSet hashes;
+  for (const auto& [key, value] : values) {
+    kvrwset::KVWriteHash& hash = *hashes.add_hashed_writes();
+    hash.set_key_hash(crypto::Sha256(key).ToString());
+    hash.set_value_hash(crypto::Sha256(value).ToString());
+  }
+  rwset::TxReadWriteSet results;
+  rwset::NsReadWriteSet& set = *results.add_ns_rwset();
+  set.set_namespace_(chaincode);
+  rwset::CollectionHashedReadWriteSet& hashed = *set.add_collection_hashed_rwset();
+  hashed.set_collection_name(collection);
+  hashed.set_hashed_rwset(hashes.SerializeAsString());
+  hashed.set_pvt_rwset_hash(crypto::Sha256(hashed.hashed_rwset()).ToString());
+  return results.SerializeAsString();
 }
 
 // What a transaction writes to public keys.
@@ -63,42 +87,28 @@ std::map<std::string, std::string> WritesOf(const testnet::Invocation& invocatio
   return written;
 }
 
-// The endorsers' organisation approves the definition. Its peers alone would have more than hashes of that, and there
-// are none in the scenario.
-testnet::Invocation Approve(const testnet::Invocation& definition) {
+// An organisation approves the definition. Its peers need only the hashes of that.
+testnet::Invocation Approve(const testnet::Invocation& definition, const std::string& organization) {
   const auto defined = WritesOf(definition);
   const auto terms = chaincode::ReadDefinition(
       [&](const std::string& key) -> base::Result<std::optional<std::string>> {
         const auto found = defined.find(key);
         return found == defined.end() ? std::nullopt : std::optional(found->second);
       },
-      Shop::kName);
-  kvrwset::KVRWSet approval;
-  kvrwset::HashedRWSet hashes;
+      kBank);
+  std::map<std::string, std::string> approval;
   (void)chaincode::WriteApproval(  // neither reading nor writing fails
       [](const std::string&) { return base::Result<std::optional<std::string>>(); },
       [&](const std::string& key, const std::string& value) {
-        kvrwset::KVWrite& write = *approval.add_writes();
-        write.set_key(key);
-        write.set_value(value);
-        kvrwset::KVWriteHash& hash = *hashes.add_hashed_writes();
-        hash.set_key_hash(crypto::Sha256(key).ToString());
-        hash.set_value_hash(crypto::Sha256(value).ToString());
+        approval[key] = value;
         return base::Result<void>();
       },
-      Shop::kName, (*terms)->sequence, (*terms)->parameters, Shop::kPackage);
-  rwset::TxReadWriteSet results;
-  rwset::NsReadWriteSet& set = *results.add_ns_rwset();
-  set.set_namespace_(definition.chaincode);
-  rwset::CollectionHashedReadWriteSet& collection = *set.add_collection_hashed_rwset();
-  collection.set_collection_name(std::string(validation::kImplicitCollectionPrefix) +
-                                 TransactionMaker::EndorsingMember().msp_id);
-  collection.set_hashed_rwset(hashes.SerializeAsString());
-  collection.set_pvt_rwset_hash(crypto::Sha256(approval.SerializeAsString()).ToString());
+      kBank, (*terms)->sequence, (*terms)->parameters, kBankPackage);
+  const std::string collection = std::string(validation::kImplicitCollectionPrefix) + organization;
   return {.chaincode = definition.chaincode,
           .version = definition.version,
           .arguments = {"ApproveChaincodeDefinitionForMyOrg"},
-          .results = results.SerializeAsString()};
+          .results = HashedResults(definition.chaincode, collection, approval)};
 }
 
 }  // namespace
@@ -108,8 +118,18 @@ const testnet::Network& TransactionMaker::Signers() {
   return network;
 }
 
-TransactionMaker::TransactionMaker(const std::string& channel, const std::vector<std::string>& members)
-    : channel_(channel), collections_(CollectionOf(members)), configurations_(Signers(), OptionsOf(channel)) {}
+TransactionMaker::TransactionMaker(const testnet::Network& network, const Channel& channel,
+                                   const std::vector<std::string>& members, const Applications& settings)
+    : network_(network),
+      channel_(channel.name),
+      collections_(CollectionOf(members, settings)),
+      configurations_(network, OptionsOf(channel)) {
+  for (const testnet::Organization& organization : network.organizations()) {
+    if (!Has(channel.organizations, organization.msp_id)) continue;
+    client_ = &organization.users.back();
+    endorsers_.push_back(&organization.nodes.front());
+  }
+}
 
 std::string TransactionMaker::Genesis() const {
   return std::string(ledger::ParseBlock(configurations_.genesis())->transactions.front());
@@ -122,38 +142,42 @@ std::string TransactionMaker::Configuration() {
 }
 
 std::vector<std::string> TransactionMaker::Definition() {
-  const testnet::Invocation definition = testnet::CommitDefinition(Shop::kName, {}, collections_);
+  const testnet::Invocation definition = testnet::CommitDefinition(kBank, {}, collections_);
   std::vector<std::string> transactions{Make(definition)};
-  ++made_;
-  transactions.push_back(Make(Approve(definition)));
+  for (const testnet::Member* peer : endorsers_) transactions.push_back(Make(Approve(definition, peer->msp_id)));
   return transactions;
 }
 
 std::string TransactionMaker::Public(std::size_t bytes) {
-  ++made_;
   testnet::Results results;
-  results[Shop::kName].writes[fmt::format("order{}", made_)] = std::string(bytes, 'x');
-  return Make({.chaincode = Shop::kName, .arguments = {Shop::kOrder}, .results = Encode(results)});
+  results[kBank].writes[fmt::format("other{}", made_)] = std::string(bytes, 'x');
+  return Make({.chaincode = kBank, .arguments = {"open"}, .results = Encode(results)});
 }
 
-base::Bytes TransactionMaker::Propose(std::size_t bytes, std::size_t private_bytes) {
-  ++made_;
-  ::common::ChannelHeader channel = testnet::MakeChannelHeader(::common::ENDORSER_TRANSACTION, channel_, {});
-  const ::common::SignatureHeader creator = testnet::MakeSignatureHeader(Signers(), Client(), NonceLabel());
+std::string TransactionMaker::WithLostValue() {
+  const std::string key = fmt::format("plost{}", made_);
+  return Make(
+      {.chaincode = kBank, .arguments = {"open"}, .results = HashedResults(kBank, kBankCollection, {{key, key}})});
+}
+
+TransactionMaker::Proposal TransactionMaker::Propose(const testnet::Member& client, base::WallTime time,
+                                                     const std::string& chaincode,
+                                                     const std::vector<std::string>& arguments,
+                                                     std::size_t transient_bytes) {
+  ::common::ChannelHeader channel = testnet::MakeChannelHeader(::common::ENDORSER_TRANSACTION, channel_, time);
+  const ::common::SignatureHeader creator = testnet::MakeSignatureHeader(network_, client, NonceLabel());
   protos::ChaincodeHeaderExtension extension;
-  extension.mutable_chaincode_id()->set_name(Shop::kName);
+  extension.mutable_chaincode_id()->set_name(chaincode);
   channel.set_extension(Encode(extension));
   channel.set_tx_id(testnet::MakeTransactionId(creator.nonce(), creator.creator()));
 
   protos::ChaincodeInvocationSpec invocation;
   protos::ChaincodeSpec& spec = *invocation.mutable_chaincode_spec();
-  spec.mutable_chaincode_id()->set_name(Shop::kName);
-  for (const std::string& argument : {std::string(Shop::kOrder), fmt::format("order{}", made_), fmt::to_string(bytes),
-                                      fmt::to_string(private_bytes)}) {
-    spec.mutable_input()->add_args(argument);
-  }
+  spec.mutable_chaincode_id()->set_name(chaincode);
+  for (const std::string& argument : arguments) spec.mutable_input()->add_args(argument);
   protos::ChaincodeProposalPayload payload;
   payload.set_input(Encode(invocation));
+  if (transient_bytes > 0) (*payload.mutable_transientmap())["note"] = std::string(transient_bytes, 'x');
 
   ::common::Header header;
   header.set_channel_header(Encode(channel));
@@ -163,8 +187,8 @@ base::Bytes TransactionMaker::Propose(std::size_t bytes, std::size_t private_byt
   content.set_payload(Encode(payload));
   protos::SignedProposal request;
   request.set_proposal_bytes(Encode(content));
-  request.set_signature(Client().key.Sign(request.proposal_bytes()));
-  return base::Bytes(Encode(request));
+  request.set_signature(client.key.Sign(request.proposal_bytes()));
+  return {channel.tx_id(), base::Bytes(Encode(request))};
 }
 
 std::optional<std::string> TransactionMaker::Complete(base::ByteView proposal, const base::UnaryResult& answer) const {
@@ -172,18 +196,18 @@ std::optional<std::string> TransactionMaker::Complete(base::ByteView proposal, c
   if (!answer.status.ok() || !response.ParseFromString(answer.response.ToString())) return std::nullopt;
   if (response.response().status() >= kFirstFailure) return std::nullopt;
   auto envelope = services::PrepareTransaction(proposal, response.payload(), {response.endorsement()});
-  envelope.set_signature(Client().key.Sign(envelope.payload()));
+  envelope.set_signature(client_->key.Sign(envelope.payload()));
   return Encode(envelope);
 }
 
-std::string TransactionMaker::NonceLabel() const { return fmt::format("{} {}", channel_, made_); }
+std::string TransactionMaker::NonceLabel() { return fmt::format("{} {}", channel_, made_++); }
 
-std::string TransactionMaker::Make(testnet::Invocation invocation) const {
-  return testnet::MakeTransaction(Signers(), {.channel = channel_,
-                                              .client = &Client(),
-                                              .endorsers = {&EndorsingMember()},
-                                              .nonce_label = NonceLabel(),
-                                              .invocation = std::move(invocation)});
+std::string TransactionMaker::Make(testnet::Invocation invocation) {
+  return testnet::MakeTransaction(network_, {.channel = channel_,
+                                             .client = client_,
+                                             .endorsers = endorsers_,
+                                             .nonce_label = NonceLabel(),
+                                             .invocation = std::move(invocation)});
 }
 
 }  // namespace grapevine::scenario

@@ -9,6 +9,7 @@
 
 #include "base/transport.h"
 #include "common/common.pb.h"
+#include "scenario/scenario.h"
 #include "testnet/block_maker.h"
 #include "testnet/transactions.h"
 
@@ -17,13 +18,18 @@ namespace grapevine::scenario {
 // Makes the transactions of one channel. Equal arguments and calls give equal transactions.
 class TransactionMaker {
  public:
-  // The identities that sign transactions in all channels. The peers of scenarios have identities of the simulated
-  // world instead.
-  static const testnet::Network& Signers();
-  static const testnet::Member& EndorsingMember() { return Signers().organizations().front().nodes.front(); }
+  struct Proposal {
+    std::string id;
+    base::Bytes bytes;  // a serialised protos.SignedProposal
+  };
 
-  // `members`: the organisations whose peers get the private data.
-  TransactionMaker(const std::string& channel, const std::vector<std::string>& members);
+  // Returns the one organisation that signs all transactions of a scenario without applications.
+  static const testnet::Network& Signers();
+
+  // `network` must outlive it, and has the channel's organisations. `members` get the private data, and `settings` has
+  // the collection's other properties.
+  TransactionMaker(const testnet::Network& network, const Channel& channel, const std::vector<std::string>& members,
+                   const Applications& settings);
 
   // All are serialised common.Envelope. The first one is for block 0; those that define the chaincode and its
   // collection, and let endorsers run it, come before all others.
@@ -32,16 +38,22 @@ class TransactionMaker {
   std::string Configuration();  // each follows the one before
 
   std::string Public(std::size_t bytes);  // endorsed elsewhere
+  // Returns a transaction that writes a new private key, whose value no peer has.
+  std::string WithLostValue();
 
-  // Returns the serialised protos.SignedProposal of a transaction with private data.
-  base::Bytes Propose(std::size_t bytes, std::size_t private_bytes);
+  const testnet::Member& client() const { return *client_; }
+  Proposal Propose(const testnet::Member& client, base::WallTime time, const std::string& chaincode,
+                   const std::vector<std::string>& arguments, std::size_t transient_bytes);
   // Completes a transaction with an endorser's answer. Returns nothing if that is no endorsement.
   std::optional<std::string> Complete(base::ByteView proposal, const base::UnaryResult& answer) const;
 
  private:
-  std::string Make(testnet::Invocation invocation) const;
-  std::string NonceLabel() const;
+  std::string Make(testnet::Invocation invocation);
+  std::string NonceLabel();
 
+  const testnet::Network& network_;
+  const testnet::Member* client_ = nullptr;
+  std::vector<const testnet::Member*> endorsers_;  // one peer of each organisation
   std::string channel_;
   std::string collections_;  // serialised protos.CollectionConfigPackage
   testnet::BlockMaker configurations_;

@@ -39,11 +39,16 @@ base::Bytes Authority::Register(const std::string& msp_id, const std::string& na
   const auto expires = std::chrono::duration_cast<std::chrono::seconds>(not_after.time_since_epoch()).count();
   std::string bytes = msp::SerializeIdentity(
       msp_id, fmt::format("name={} ca={} expires={}", name, ca.empty() ? "unknown" : ca, expires));
+  return Adopt(ca, base::Bytes(std::move(bytes)), not_after);
+}
+
+base::Bytes Authority::Adopt(const std::string& msp_id, base::Bytes identity, base::WallTime not_after) {
+  const std::string bytes = identity.ToString();
   Record& record = identities_[bytes];
-  record.organization = ca;
+  record.organization = msp_id;
   record.not_after = not_after;
   record.secret = {KeyedHash(root_, bytes + "/low"), KeyedHash(root_, bytes + "/high")};
-  return base::Bytes(std::move(bytes));
+  return identity;
 }
 
 const Authority::Record* Authority::Find(base::ByteView identity) const {

@@ -33,6 +33,9 @@ class Authority {
                     base::WallTime not_after = base::WallTime(std::chrono::seconds(1830297600)));
   // An identity that claims `msp_id`, but comes from a CA that nobody trusts. It can sign.
   base::Bytes IssueByUnknownCa(const std::string& msp_id, const std::string& name);
+  // Accepts an identity with a real certificate as one of `msp_id`, and returns it. Its signatures are simulated.
+  base::Bytes Adopt(const std::string& msp_id, base::Bytes identity,
+                    base::WallTime not_after = base::WallTime(std::chrono::seconds(1830297600)));
   // Makes validating `identity` fail from now on, as after an update of a revocation list.
   void Revoke(base::ByteView identity);
   // Organisations that the Readers policy of `channel` accepts. A channel without this call does not exist.

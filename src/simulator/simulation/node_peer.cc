@@ -15,6 +15,22 @@ base::Result<base::WallTime> AdmitReader(const msp::ChannelConfig&, const std::s
   return base::WallTime::max();
 }
 
+// The services of other peers check this peer's requests with real MSPs, so those need real signatures.
+class ServiceCrypto final : public SimulatedCrypto {
+ public:
+  ServiceCrypto(Host& host, const Authority& authority, const ApplicationOptions& applications)
+      : SimulatedCrypto(host.environment(), authority, applications.identity), host_(host), sign_(applications.sign) {}
+
+  base::Handle Sign(base::Bytes message, msp::Done<base::Bytes> done) override {
+    return host_.workers().Run(
+        base::WorkKind::kSign, [sign = sign_, message = std::move(message)] { return sign(message); }, std::move(done));
+  }
+
+ private:
+  Host& host_;
+  msp::Signer sign_;
+};
+
 }  // namespace
 
 NodePeer::NodePeer(World& world, Authority& authority, NodePeerOptions options)
@@ -22,7 +38,9 @@ NodePeer::NodePeer(World& world, Authority& authority, NodePeerOptions options)
       authority_(authority),
       options_(std::move(options)),
       host_(world_.AddHost(options_.name, options_.host)),
-      identity_(authority.Issue(options_.organization, options_.name)) {
+      identity_(options_.applications && options_.applications->gossips_with_identity
+                    ? authority.Adopt(options_.organization, options_.applications->identity)
+                    : authority.Issue(options_.organization, options_.name)) {
   options_.gossip.membership.endpoint = host_.endpoint();
   if (options_.has_external_endpoint) options_.gossip.membership.external_endpoint = host_.endpoint();
   for (const auto& endpoint : options_.bootstrap) {
@@ -77,6 +95,7 @@ base::Result<void> NodePeer::Start() {
 }
 
 void NodePeer::AddApplications(const ApplicationOptions& applications, node::NodeSetup& setup) {
+  service_crypto_ = std::make_unique<ServiceCrypto>(host_, authority_, applications);
   launcher_ = applications.make_launcher(host_);
   packages_ = std::make_unique<chaincode::InstalledPackages>(host_.environment(), disk_, "chaincodes",
                                                              chaincode::PackageList(applications.packages), nullptr);
@@ -84,7 +103,7 @@ void NodePeer::AddApplications(const ApplicationOptions& applications, node::Nod
                           .always = applications.configuration.always_listed};
   setup.services.emplace(node::ServiceSetup{.identity = {.msp = applications.msp,
                                                          .identity = applications.identity,
-                                                         .crypto = *crypto_,
+                                                         .crypto = *service_crypto_,
                                                          .sign = applications.sign},
                                             .chaincodes = {.launcher = *launcher_, .packages = *packages_},
                                             .adjust = applications.adjust});
@@ -122,6 +141,7 @@ void NodePeer::Destroy() {
   index_.reset();
   private_data_.reset();
   dialer_.reset();
+  service_crypto_.reset();
   crypto_.reset();
 }
 

@@ -40,6 +40,8 @@ struct ApplicationOptions {
   std::function<std::unique_ptr<chaincode::Launcher>(Host& host)> make_launcher;
   std::map<std::string, std::string> packages{};      // the labels of the installed packages, by package id
   std::function<void(node::MoreServices&)> adjust{};  // This optional hook changes the services' settings.
+  // Gateways and discovery recognise only peers that use `identity` in gossip. Its signatures there stay simulated.
+  bool gossips_with_identity = false;
 };
 
 struct NodePeerOptions {
@@ -136,6 +138,7 @@ class NodePeer {
   CrashKind crash_ = CrashKind::kProcess;  // the last one
   OnCommitted committed_;
   std::unique_ptr<SimulatedCrypto> crypto_;
+  std::unique_ptr<SimulatedCrypto> service_crypto_;
   std::unique_ptr<OrdererDialer> dialer_;
   std::unique_ptr<base::KeyValueIndex> index_;
   std::unique_ptr<base::KeyValueIndex> private_data_;

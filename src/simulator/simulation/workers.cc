@@ -74,6 +74,12 @@ void SimulatedWorkers::End(std::uint32_t place, base::WorkKind kind) {
   std::exchange(jobs_[place].run, nullptr)();
   queue_.End(kind);
   BeginJobs();
+  const bool validates = kind == base::WorkKind::kJudge || kind == base::WorkKind::kCatchUp;
+  if (!validates || costs_.validation_delay == base::Duration::zero()) return Report(place);
+  executor_.After(costs_.validation_delay, [this, place] { Report(place); }).Detach();
+}
+
+void SimulatedWorkers::Report(std::uint32_t place) {
   base::Task done = std::exchange(jobs_[place].done, nullptr);
   Free(place);
   if (done) done();

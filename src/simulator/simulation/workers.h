@@ -22,6 +22,8 @@ struct WorkCosts {
   base::Duration block = std::chrono::microseconds(200);
   base::Duration disk = std::chrono::microseconds(300);
   base::Duration resolve = std::chrono::milliseconds(1);
+  // The result of each validation job is held back for this long, while the processors are free.
+  base::Duration validation_delay{};
 
   base::Duration Of(base::WorkKind kind) const;
 };
@@ -55,6 +57,7 @@ class SimulatedWorkers final : public base::Workers {
 
   void BeginJobs();
   void End(std::uint32_t place, base::WorkKind kind);
+  void Report(std::uint32_t place);
   void Cancel(std::uint32_t place, std::uint32_t end_of_id);
   void Free(std::uint32_t place);
 

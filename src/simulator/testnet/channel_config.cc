@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 
 #include "common/common.pb.h"
@@ -133,6 +134,7 @@ common::ConfigGroup ApplicationGroup(const Network& network, const ChannelOption
   SetImplicitPolicy(group, "LifecycleEndorsement", common::ImplicitMetaPolicy::MAJORITY, "Endorsement");
   SetCapability(group, options.application_capability);
   for (const Organization& organization : network.organizations()) {
+    if (!options.members.empty() && std::ranges::count(options.members, organization.msp_id) == 0) continue;
     (*group.mutable_groups())[organization.msp_id] = PeerOrganizationGroup(organization, options);
   }
   return group;

@@ -33,6 +33,7 @@ struct ChannelOptions {
   std::string batch_timeout = "500ms";
   std::uint32_t absolute_max_bytes = kAbsoluteMaxBytes;
   std::string application_capability = "V2_0";
+  std::vector<std::string> members{};  // the MSP ids of its organisations; if this is empty, all are members
 };
 
 // The endpoints that a network on one machine has from `base_port` on, ten ports each: orderers, then peers by

@@ -20,6 +20,7 @@ using scenario::FigureText;
 using scenario::Unit;
 
 constexpr std::size_t kShownSeeds = 10;
+constexpr std::size_t kShownRemarks = 40;
 
 std::string NetworkSize(const scenario::Scenario& scenario) {
   std::size_t peers = 0;
@@ -59,16 +60,22 @@ std::string ViolationText(const scenario::Violation& violation) {
                      FigureText(kind.unit, violation.expectation.most));
 }
 
+void PrintRemarks(const char* title, const std::vector<scenario::Remark>& remarks, std::ostream& out) {
+  if (remarks.empty()) return;
+  fmt::print(out, "\n{}:\n", title);
+  TextTable lines;
+  for (const auto& remark : remarks) {
+    if (lines.size() < kShownRemarks) lines.push_back({"  " + TimeText(remark.time), remark.machine, remark.text});
+  }
+  PrintRows(lines, out);
+  if (lines.size() < remarks.size()) fmt::print(out, "  ... (--json lists more)\n");
+}
+
 void PrintFailure(const SimulateReport& report, const scenario::Outcome& failed, std::ostream& out) {
   fmt::print(out, "\nFAILED with seed {}:\n", failed.seed);
   for (const auto& violation : failed.violations) fmt::print(out, "  {}\n", ViolationText(violation));
-  if (!failed.remarks.empty()) {
-    fmt::print(out, "\nLast log lines of the affected peers:\n");
-    TextTable lines;
-    for (const auto& remark : failed.remarks)
-      lines.push_back({"  " + TimeText(remark.time), remark.machine, remark.text});
-    PrintRows(lines, out);
-  }
+  PrintRemarks("Calls that broke a guarantee", failed.broken_guarantees, out);
+  PrintRemarks("Last log lines of the affected peers", failed.remarks, out);
   if (report.shortest.empty()) {
     fmt::print(out, "\nIt fails without any event.\n");
   } else {
@@ -103,6 +110,14 @@ json EventsJson(const std::vector<scenario::Event>& events) {
   return list;
 }
 
+json RemarksJson(const std::vector<scenario::Remark>& remarks) {
+  json list = json::array();
+  for (const auto& remark : remarks) {
+    list.push_back({{"time", remark.time.count()}, {"machine", remark.machine}, {"text", remark.text}});
+  }
+  return list;
+}
+
 json FailureJson(const scenario::Outcome& failed) {
   json violations = json::array();
   for (const auto& violation : failed.violations) {
@@ -110,11 +125,10 @@ json FailureJson(const scenario::Outcome& failed) {
                           {"most", violation.expectation.most},
                           {"found", FigureJson(violation.found)}});
   }
-  json log = json::array();
-  for (const auto& remark : failed.remarks) {
-    log.push_back({{"time", remark.time.count()}, {"machine", remark.machine}, {"text", remark.text}});
-  }
-  return {{"seed", failed.seed}, {"violations", violations}, {"log", log}};
+  return {{"seed", failed.seed},
+          {"violations", violations},
+          {"log", RemarksJson(failed.remarks)},
+          {"calls", RemarksJson(failed.broken_guarantees)}};
 }
 
 const scenario::Outcome* FirstFailed(const SimulateReport& report) {
@@ -143,6 +157,7 @@ void PrintReport(const SimulateReport& report, std::ostream& out) {
   }
   fmt::print(out, "\n");
   PrintFigures(summary, out);
+  if (summary.runs == 1) PrintRemarks("Failed calls", first.failed_calls, out);
   if (const scenario::Outcome* failed = FirstFailed(report)) {
     PrintFailure(report, *failed, out);
     if (summary.failed.size() > 1) {
@@ -171,6 +186,9 @@ json ToJson(const SimulateReport& report) {
                       {"figures", figures},
                       {"failedSeeds", summary.failed}};
   if (summary.runs == 1) description["events"] = EventsJson(report.outcomes.front().events);
+  if (summary.runs == 1 && summary.figures.contains("calls")) {
+    description["failedCalls"] = RemarksJson(report.outcomes.front().failed_calls);
+  }
   if (const scenario::Outcome* failed = FirstFailed(report)) {
     description["failure"] = FailureJson(*failed);
     description["failure"]["events"] = EventsJson(report.shortest);

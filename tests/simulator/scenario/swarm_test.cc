@@ -13,7 +13,8 @@ namespace grapevine::scenario {
 namespace {
 
 constexpr std::size_t kSeeds = 200;
-constexpr std::size_t kParts = 4;  // run side by side
+constexpr std::size_t kParts = 4;             // run side by side
+constexpr std::size_t kApplicationSeeds = 2;  // Each part runs so many, because real signatures are slow.
 
 void ExpectSwarmIsWell(const Scenario& scenario, std::uint64_t seed) {
   const Outcome outcome = scenario::Run(scenario, seed);
@@ -26,12 +27,13 @@ void ExpectSwarmIsWell(const Scenario& scenario, std::uint64_t seed) {
 class SwarmTest : public ::testing::TestWithParam<std::size_t> {};
 
 TEST_P(SwarmTest, IsWellAfterAnyFaults) {
+  std::size_t with_applications = 0;
   for (const std::uint64_t seed : testing::Seeds(testing::Quick() ? kParts : kSeeds)) {
     if (seed % kParts != GetParam()) continue;
     SCOPED_TRACE(::testing::Message() << "grapevine simulate swarm --seed " << seed);
     const auto scenario = ReadScenario(DrawSwarm(seed), "swarm");
     ASSERT_TRUE(scenario) << scenario.error().message;
-    if (IsConsortiumSeed(seed)) continue;
+    if (IsConsortiumSeed(seed) || (IsApplicationSeed(seed) && ++with_applications > kApplicationSeeds)) continue;
     ExpectSwarmIsWell(*scenario, seed);
   }
 }

@@ -43,6 +43,16 @@ TEST_F(SimulateCommandTest, AnswersAQuestionOfTheLibrary) {
   EXPECT_THAT(run.out, HasSubstr("powerLoss: peer"));
 }
 
+TEST_F(SimulateCommandTest, ListsTheFailedCallsOfApplications) {
+  const std::string file =
+      Write("organizations: {org1: 1}\nblocks: 0\napplications: {for: 8s}\nevents: [{at: 1s, crash: org1, for: 6s}]");
+  const Outcome text = Simulate({file});
+  EXPECT_EQ(text.status, 0) << text.out << text.err;
+  EXPECT_THAT(text.out, HasSubstr("Failed calls:"));
+  EXPECT_THAT(text.out, HasSubstr("no peer is ready"));
+  EXPECT_THAT(Simulate({file, "--json"}).out, HasSubstr("no peer is ready"));
+}
+
 TEST_F(SimulateCommandTest, GivesTheSameResultsWhateverTheJobs) {
   const std::string file = Write("organizations: {org1: 2}\nblocks: 3\nevents: [{at: 1s, crash: 1, for: 1s}]");
   const Outcome one = Simulate({file, "--seeds", "1..6", "--jobs", "1", "--json"});

@@ -1,0 +1,164 @@
+#include "scenario/history_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "scenario/call_needs.h"
+#include "scenario/figures.h"
+#include "scenario/ledger_model.h"
+#include "scenario/machines.h"
+
+namespace grapevine::scenario {
+namespace {
+
+class HistoryCheck {
+ public:
+  explicit HistoryCheck(const ClientHistory& history) : history_(history) {}
+
+  std::vector<BrokenGuarantee> Run() {
+    for (const auto& [endorsement, block, is_valid, writes] : model_.transactions()) {
+      if (!is_valid || endorsement->result == writes) continue;
+      Report("wrongTransactions", *endorsement,
+             fmt::format("valid in block {}, where it must write {}", block, writes));
+    }
+    for (const ClientCall& call : history_.calls) CheckCall(call);
+    for (const auto& [organization, listener] : history_.listeners) CheckListener(organization, listener);
+    return std::move(broken_);
+  }
+
+ private:
+  using Method = ClientCall::Method;
+
+  void Report(std::string_view figure, const ClientCall& call, const std::string& text) {
+    broken_.push_back({figure, call.ended, call.peer, fmt::format("{} ({})", DescribeCall(call), text)});
+  }
+
+  // Returns the greatest height that the peer has shown to any client before the call began.
+  std::uint64_t ShownBefore(const ClientCall& call) const {
+    std::uint64_t shown = 0;
+    for (const ClientCall& other : history_.calls) {
+      if (other.height > shown && other.ended <= call.started && other.peer == call.peer) shown = other.height;
+    }
+    for (const auto& [organization, listener] : history_.listeners) {
+      for (const ClientEvent& event : listener.events) {
+        if (event.block >= shown && event.time <= call.started && event.peer == call.peer) shown = event.block + 1;
+      }
+    }
+    return shown;
+  }
+
+  void CheckCall(const ClientCall& call) {
+    if (IsForbidden(history_, call)) {
+      if (call.status.ok()) Report("leakedCalls", call, "the client is no member of the collection");
+      return;
+    }
+    const std::uint64_t shown = ShownBefore(call);
+    CheckSuccess(call, shown);
+    if (!call.status.ok() || call.method == Method::kSubmit) return;
+    if (call.method == Method::kCommitStatus) return CheckStatus(call);
+    CheckExecutors(call);
+    for (std::uint64_t height = model_.HeightAt(call.ended); height > 0; --height) {
+      if (!Matches(call, height)) continue;
+      if (height < shown) Report("staleReads", call, fmt::format("height {}, after {} was shown", height, shown));
+      return;
+    }
+    Report("wrongAnswers", call,
+           fmt::format("it fits no height; {} gives {}", shown, model_.Execute(call.operation, shown)));
+  }
+
+  // A private range omits the values that its peer could not get, as in Fabric.
+  bool Matches(const ClientCall& call, std::uint64_t height) const {
+    if (call.method == Method::kHeight) return call.height == height;
+    const auto sees = [&](const std::string& key, const LedgerModel::Change& change) {
+      return !call.operation.is_range() || !IsPrivateKey(key) || call.result.contains(key + "=") ||
+             needs_.MustHold(call.executors.front(), key, change, {call.started, call.ended});
+    };
+    return call.result == model_.Execute(call.operation, height, sees);
+  }
+
+  void CheckSuccess(const ClientCall& call, std::uint64_t shown) {
+    const base::Duration took = call.ended - call.started;
+    if (call.status.ok() && took <= history_.within) return;
+    const auto limit = needs_.TimeLimit(call, shown);
+    if (!limit) return;
+    // Applications cause these failures themselves, at Fabric's peer too.
+    const bool is_own_doing =
+        took >= call.timeout || (call.status.message.contains("do not match") && needs_.IsContended(call));
+    if (took <= *limit && (call.status.ok() || is_own_doing)) return;
+    Report("unprovokedFailures", call, "it must succeed within " + FigureText(Unit::kTime, limit->count()));
+  }
+
+  void CheckStatus(const ClientCall& call) {
+    for (const auto& [endorsement, block, is_valid, writes] : model_.transactions()) {
+      if (endorsement->transaction != call.transaction) continue;
+      if (call.height == block + 1 && call.is_valid == is_valid) return;
+      return Report("wrongAnswers", call, fmt::format("it is {}valid in block {}", is_valid ? "" : "in", block));
+    }
+    Report("wrongAnswers", call, "it is in no block");
+  }
+
+  void CheckExecutors(const ClientCall& call) {
+    for (const std::string& peer : call.executors) {
+      const std::string& organization = history_.organizations.at(peer);
+      if (call.operation.is_private() && !Has(history_.members, organization)) {
+        Report("leakedCalls", call, "executed by the non-member " + peer);
+      } else if (call.method == Method::kEvaluate && organization != call.organization &&
+                 needs_.Serves(call.peer, {call.started, call.ended})) {
+        Report("leakedCalls", call, "executed outside the organisation, by " + peer);
+      }
+    }
+  }
+
+  // A listener gets one event for each valid transaction, in order.
+  void CheckListener(const std::string& organization, const ClientHistory::Listener& listener) {
+    const auto report = [&](base::Duration time, const std::string& peer, const char* what, std::uint64_t block) {
+      broken_.push_back(
+          {"wrongEvents", time, peer, fmt::format("the listener of {} {} of block {}", organization, what, block)});
+    };
+    auto event = listener.events.begin();
+    for (const auto& [endorsement, block, is_valid, writes] : model_.transactions()) {
+      if (!is_valid) continue;
+      if (event == listener.events.end()) {
+        const base::Duration due = history_.end - kSpreadTime;
+        if (history_.blocks[block].time <= due && needs_.IsCurrent(listener.peer, {due, history_.end})) {
+          report(history_.end, listener.peer, "still lacks an event", block);
+        }
+        return;
+      }
+      if (event->transaction != endorsement->transaction || event->block != block) {
+        return report(event->time, event->peer, "got another event instead of one", block);
+      }
+      ++event;
+    }
+    if (event != listener.events.end()) report(event->time, event->peer, "got a surplus event", event->block);
+  }
+
+  const ClientHistory& history_;
+  const LedgerModel model_{history_};
+  const CallNeeds needs_{history_, model_};
+  std::vector<BrokenGuarantee> broken_;
+};
+
+}  // namespace
+
+std::vector<BrokenGuarantee> CheckHistory(const ClientHistory& history) { return HistoryCheck(history).Run(); }
+
+bool IsForbidden(const ClientHistory& history, const ClientCall& call) {
+  return call.operation.is_private() && !Has(history.members, call.organization);
+}
+
+std::string DescribeCall(const ClientCall& call) {
+  constexpr std::array kMethods = {"Evaluate", "Endorse", "Submit", "CommitStatus", "GetChainInfo"};
+  constexpr std::array kFunctions = {"balance", "list", "transfer", "open", "purge", "protect"};
+  std::string text = kMethods[std::to_underlying(call.method)];
+  if (call.method != ClientCall::Method::kHeight) {
+    text += fmt::format(" of {} {}", kFunctions[std::to_underlying(call.operation.function)], call.operation.first);
+  }
+  const std::string& detail = call.status.ok() ? call.result : call.status.message;
+  return fmt::format("{} by {}: {} after {}{}{}", text, call.organization, base::ToString(call.status.code),
+                     FigureText(Unit::kTime, (call.ended - call.started).count()), detail.empty() ? "" : ": ", detail);
+}
+
+}  // namespace grapevine::scenario

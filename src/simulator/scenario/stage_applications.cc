@@ -1,0 +1,118 @@
+// What a stage needs for applications: real identities, transactions from clients, and the faults that concern them.
+#include <algorithm>
+#include <utility>
+
+#include "msp/msp_folder.h"
+#include "msp/pem.h"
+#include "scenario/bank_launcher.h"
+#include "scenario/stage.h"
+#include "state/state_keys.h"
+
+namespace grapevine::scenario {
+
+std::unique_ptr<const testnet::Network> Stage::IssueCredentials(const Scenario& scenario) {
+  if (!scenario.has_applications()) return nullptr;
+  testnet::NetworkConfig config{.organizations = scenario.organizations.size(), .peers = 1};
+  for (const Organization& organization : scenario.organizations) {
+    config.msp_ids.push_back(organization.name);
+    config.peers = std::max(config.peers, organization.peers);
+  }
+  return std::make_unique<testnet::Network>(std::move(config));
+}
+
+const testnet::Organization& Stage::CredentialsOf(const std::string& organization) const {
+  if (credentials_ == nullptr) return TransactionMaker::Signers().organizations().front();
+  return *std::ranges::find(credentials_->organizations(), organization, &testnet::Organization::msp_id);
+}
+
+void Stage::AddServices(const config::Configuration& core, std::size_t index,
+                        simulation::NodePeerOptions& options) const {
+  const testnet::Organization& organization = CredentialsOf(options.organization);
+  const testnet::Member& member = organization.nodes[credentials_ ? index : 0];
+  const auto local =
+      msp::LoadMsp(testnet::LocalMspFolder(organization, member), organization.msp_id, msp::MspVersion::kV1_4_3);
+  simulation::ApplicationOptions& applications = options.applications.emplace();
+  applications.configuration = core;
+  applications.msp = local.value().msp;
+  applications.identity = member.SerializedIdentity();
+  // These signatures are deterministic, so that every run has the same bytes.
+  applications.sign = [key = member.key](base::ByteView message) { return base::Bytes(key.Sign(message)); };
+  applications.make_launcher = MakeBankLauncher;
+  applications.packages = {{kBankPackage, kBank}};
+  if (credentials_ == nullptr) {
+    applications.configuration.always_listed = true;  // No application could be misled.
+    return;
+  }
+  applications.gossips_with_identity = true;
+  const auto certificate = msp::DecodePem(member.tls_certificate);
+  if (certificate) options.host.tls.server_certificate = certificate->content;
+}
+
+void Stage::Broadcast(const std::string& channel, std::string envelope) {
+  constexpr base::Duration kBatchTimeout = 200ms;
+  ChainState& state = chains_.at(channel);
+  state.batch.push_back(std::move(envelope));
+  if (state.batch.size() > 1) return;
+  world_.After(kBatchTimeout, [this, &state] {
+    state.chain->Order(std::exchange(state.batch, {}));
+    Announce(state.description->name);
+  });
+}
+
+void Stage::LosePrivateValue(const std::string& channel) {
+  Broadcast(channel, chains_.at(channel).transactions->WithLostValue());
+}
+
+void Stage::Drain(MachineIndex index) {
+  Machine& machine = machines_[index];
+  if (!machine.running) return;
+  machine.is_draining = true;
+  SetRunning(index, false);
+  machine.peer->Drain([&machine] { machine.is_draining = false; });
+}
+
+void Stage::SetJoined(MachineIndex index, const std::string& channel, bool joined) {
+  Machine& machine = machines_[index];
+  const ChainState& state = chains_.at(channel);
+  if (!HasMember(state, machine.organization) || machine.left.contains(channel) != joined) return;
+  EndDrain(machine);
+  if (joined) {
+    machine.left.erase(channel);
+    if (machine.was_started) JoinChannel(machine, state);
+  } else {
+    machine.left.insert(channel);
+    machine.peer->Leave(channel);
+  }
+  for (StageObserver* observer : observers_) observer->ChangedChannels(index, channel);
+}
+
+void Stage::EndDrain(Machine& machine) {
+  if (std::exchange(machine.is_draining, false)) machine.peer->Crash(simulation::CrashKind::kProcess);
+}
+
+// Each peer gets another error, because independent faults do not agree with each other.
+void Stage::SetDamaged(MachineIndex index, bool damaged) {
+  constexpr std::size_t kErrors = 255;
+  Machine& machine = machines_[index];
+  if (machine.is_damaged == damaged || (damaged && !machine.running)) return;
+  machine.is_damaged = damaged;
+  const bool was_running = machine.running;
+  EndDrain(machine);
+  Stop(index);
+  for (const auto& [channel, unused] : chains_) {
+    const std::string path = "state/" + channel;
+    if (!damaged) {
+      machine.peer->disk().RemoveIndex(path);
+    } else if (const auto store = machine.peer->disk().OpenIndex(path)) {
+      std::string savepoint = (*store)->Get(state::kSavepointKey).value_or(std::nullopt).value_or("");
+      if (savepoint.empty()) continue;
+      savepoint.back() = static_cast<char>(savepoint.back() ^ static_cast<char>(1 + index % kErrors));
+      base::IndexBatch batch;
+      batch.Put(std::string(state::kSavepointKey), std::move(savepoint));
+      (void)(*store)->Write(batch, /*sync=*/true);  // The disk of a peer that has just run accepts it.
+    }
+  }
+  if (was_running) Start(index);
+}
+
+}  // namespace grapevine::scenario

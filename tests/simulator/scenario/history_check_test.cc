@@ -1,0 +1,170 @@
+// The checker accepts a correct history, and names what is wrong after each change to it.
+#include "scenario/history_check.h"
+
+#include <gtest/gtest.h>
+
+#include "crypto/hash.h"
+#include "scenario/ledger_model.h"
+#include "scenario/scenario.h"
+
+namespace grapevine::scenario {
+namespace {
+
+// Peer a is of organisation A, and so on. Block 1 moves public money, and block 2 private money, endorsed by b.
+class HistoryCheckTest : public ::testing::Test {
+ protected:
+  using Method = ClientCall::Method;
+  using Function = Operation::Function;
+
+  HistoryCheckTest() {
+    history_.organizations = {{"a", "A"}, {"b", "B"}, {"c", "C"}, {"orderer", ""}};
+    history_.members = {"A", "B"};
+    history_.endorsements = 2;
+    history_.within = 1s;
+    history_.blocks = {{}, {10s, {"a0"}}, {20s, {"p0"}}};
+    history_.end = 200s;
+    Add(Method::kEndorse, 9s, {Function::kTransfer, "a0", "a1", 5}, "a0=-5;a1=5;").versions["a0"] = std::nullopt;
+    const std::string writes =
+        DescribeWrites({{"p0", crypto::Sha256("-7").ToString()}, {"p1", crypto::Sha256("7").ToString()}});
+    Add(Method::kEndorse, 19s, {Function::kTransfer, "p0", "p1", 7}, writes).executors = {"b"};
+    history_.listeners["A"] = {"a", {{"a", 15s, 1, "a0"}, {"a", 25s, 2, "p0"}}};
+  }
+
+  ClientCall& Add(Method method, base::Duration time, const Operation& operation, const std::string& result = "") {
+    return history_.calls.emplace_back(ClientCall{.method = method,
+                                                  .organization = "A",
+                                                  .peer = "a",
+                                                  .transaction = operation.first,
+                                                  .operation = operation,
+                                                  .started = time,
+                                                  .ended = time + 10ms,
+                                                  .result = result,
+                                                  .executors = {"a"}});
+  }
+  ClientCall& Read(base::Duration time, const std::string& result) {
+    return Add(Method::kEvaluate, time, {Function::kBalance, "a0", "a1"}, result);
+  }
+  ClientCall& ListPrivate(const std::string& first, const std::string& second) {
+    return Add(Method::kEvaluate, 40s, {Function::kList, "p"}, first + " and " + second);
+  }
+  static void Refuse(ClientCall& call, const std::string& text = "no") {
+    call.status = {base::StatusCode::kAborted, text, ""};
+  }
+  void Break(const std::string& machine, bool is_lag = false) {
+    history_.faults.push_back({machine, 20s, 100s, is_lag});
+  }
+  std::string Broken() const {
+    std::string figures;
+    for (const BrokenGuarantee& broken : CheckHistory(history_)) figures += std::string(broken.figure) + ";";
+    return figures;
+  }
+
+  ClientHistory history_;
+};
+
+TEST_F(HistoryCheckTest, AcceptsAnyHeightThatIsNotOutdated) {
+  Read(12s, " and ");
+  Read(12s, "-5 and 5");
+  ListPrivate("p0=-7;p1=7;", "p0=-7;p1=7;");
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(HistoryCheckTest, FindsHalfATransaction) {
+  history_.calls.front().result = "a1=5;";
+  EXPECT_EQ(Broken(), "wrongTransactions;wrongAnswers;");
+}
+
+TEST_F(HistoryCheckTest, FindsAnswersOfTwoHeightsOrOfTheFuture) {
+  Read(12s, " and 5");
+  Read(5s, "-5 and 5");
+  ListPrivate("p0=-7;p1=7;", "p0=-7;");
+  EXPECT_EQ(Broken(), "wrongAnswers;wrongAnswers;wrongAnswers;");
+}
+
+TEST_F(HistoryCheckTest, FindsAStaleReadOnlyAtThePeerThatShowedMore) {
+  Read(16s, " and ").peer = "b";
+  EXPECT_EQ(Broken(), "");
+  Read(16s, " and ");
+  EXPECT_EQ(Broken(), "staleReads;");
+  Add(Method::kHeight, 11s, {}).height = 2;
+  Read(12s, " and ");
+  EXPECT_EQ(Broken(), "staleReads;staleReads;");
+}
+
+TEST_F(HistoryCheckTest, FindsAConflictThatIsReportedAsValid) {
+  ClientCall rival = history_.calls.front();
+  rival.transaction = "rival";
+  history_.calls.push_back(rival);
+  history_.blocks[1].transactions.emplace_back("rival");
+  ClientCall& status = Add(Method::kCommitStatus, 11s, {.first = "rival"});
+  status.height = 2;
+  EXPECT_EQ(Broken(), "");
+  status.is_valid = true;
+  EXPECT_EQ(Broken(), "wrongAnswers;");
+}
+
+TEST_F(HistoryCheckTest, APrivateRowMayBeAbsentOnlyIfItsEndorserIsFaulty) {
+  ListPrivate("p0=-7;", "p0=-7;");
+  Break("c");
+  EXPECT_EQ(Broken(), "wrongAnswers;");
+  Break("b");
+  EXPECT_EQ(Broken(), "");
+  Refuse(ListPrivate("", ""));
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
+TEST_F(HistoryCheckTest, FindsPrivateDataThatExpiresEarly) {
+  history_.block_to_live = 1;
+  history_.blocks.push_back({30s, {}});
+  ListPrivate("", "");
+  EXPECT_EQ(Broken(), "staleReads;");
+  history_.blocks.push_back({31s, {}});
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(HistoryCheckTest, FindsMissingRepeatedAndSwappedEvents) {
+  const ClientEvent one = history_.listeners["A"].events[0];
+  const ClientEvent two = history_.listeners["A"].events[1];
+  for (const auto& events : std::vector<std::vector<ClientEvent>>{{one}, {two}, {two, one}, {one, two, two}}) {
+    history_.listeners["A"].events = events;
+    EXPECT_EQ(Broken(), "wrongEvents;");
+  }
+}
+
+TEST_F(HistoryCheckTest, FindsCallsInTheWrongOrganization) {
+  ListPrivate("p0=-7;p1=7;", "p0=-7;p1=7;").organization = "C";
+  Read(30s, "-5 and 5").executors = {"b"};
+  history_.calls[1].executors.emplace_back("c");
+  EXPECT_EQ(Broken(), "leakedCalls;leakedCalls;leakedCalls;");
+}
+
+TEST_F(HistoryCheckTest, AReadNeedsOnlyItsOwnPeerWhichMayLag) {
+  Refuse(Read(30s, ""));
+  Read(30s, "-5 and 5").ended = 32s;
+  for (const char* machine : {"b", "c", "orderer"}) Break(machine);
+  Break("a", /*is_lag=*/true);
+  EXPECT_EQ(Broken(), "unprovokedFailures;unprovokedFailures;");
+  Break("a");
+  EXPECT_EQ(Broken(), "");
+  Refuse(Read(101s, ""));
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+}
+
+TEST_F(HistoryCheckTest, AnEndorsementNeedsAMajority) {
+  Refuse(Add(Method::kEndorse, 30s, {Function::kOpen, "n1"}));
+  Break("b");
+  EXPECT_EQ(Broken(), "unprovokedFailures;");
+  Break("c");
+  EXPECT_EQ(Broken(), "");
+}
+
+TEST_F(HistoryCheckTest, EndorsersMayDifferOnlyAboutAKeyThatHasJustChanged) {
+  Refuse(Add(Method::kEndorse, 10s, {Function::kTransfer, "a1", "a2"}), "do not match");
+  EXPECT_EQ(Broken(), "");
+  Refuse(Add(Method::kEndorse, 10s, {Function::kTransfer, "a2", "a3"}), "do not match");
+  Refuse(Add(Method::kEndorse, 30s, {Function::kTransfer, "a1", "a2"}), "do not match");
+  EXPECT_EQ(Broken(), "unprovokedFailures;unprovokedFailures;");
+}
+
+}  // namespace
+}  // namespace grapevine::scenario
