@@ -245,11 +245,11 @@ void Follower::Rebuild(const std::string& reason) {
 }
 
 void Follower::BuildAnew(const std::string& reason) {
+  first_height_ = std::max(first_height_, reach());  // A read may have seen the blocks that are being written.
   Close();
   state_of_work_ = FollowerState::kBuilding;
   reason_ = "the world state is rebuilt from the blocks: " + reason;
   environment_.log.Warn("channel {}: {}", channel_, reason_);
-  first_height_ = shown_height();
   chain_ = {};
   codes_ = {};
   metrics_.SetHeight(0);

@@ -59,7 +59,7 @@ struct EndorserConfig {
   EnabledSystemChaincodes system_chaincodes{};
   bool answers_history = true;   // whether chaincodes and `_state` may read the history of a key
   std::size_t max_searches = 4;  // jobs of rich queries that run at a time
-  // This has no effect: evaluations read the validated state at once.
+  // If this is zero, an evaluation waits for stored blocks as an endorsement does. Otherwise it does not wait.
   base::Duration evaluation_patience{};
 };
 

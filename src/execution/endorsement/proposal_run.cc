@@ -167,7 +167,8 @@ void ProposalRun::OpenState(const std::string& chaincode, std::move_only_functio
     if (found->proposal) LookUpIn(std::move(*state), *found);
   };
   // An evaluation waits for no block, so that other clients' large blocks do not delay it.
-  if (is_evaluation_ && !IsSystemChaincode(chaincode) && judged_->answers_while_behind()) {
+  const bool reads_at_once = is_evaluation_ && context_.config.evaluation_patience != base::Duration::zero();
+  if (reads_at_once && !IsSystemChaincode(chaincode) && judged_->answers_while_behind()) {
     pending_ = judged_->ReadState(
         [use = std::move(use)](const follower::JudgedState& state) mutable {
           use(state.Freeze());

@@ -96,6 +96,8 @@ std::unique_ptr<ApplicationServices> PeerAssembly::MakeServices(const NodeSetup&
                     .snapshots = given.snapshots,
                     .opens_ledgers = [this] { return !host_condition().opening.empty(); }};
   more.chaincode_support.endorsing.max_searches = MaxSearchJobs(host_.processors);
+  // Any value but zero lets evaluations read the validated state at once.
+  if (configuration.compatibility != "0.2") more.chaincode_support.endorsing.evaluation_patience = base::Duration(1);
   const MemoryBudget memory(configuration);
   more.chaincode_support.endorsing.cache_bytes = memory.Fit(more.chaincode_support.endorsing.cache_bytes);
   delivery::DeliverServiceConfig events{

@@ -32,7 +32,8 @@ namespace grapevine::node {
 using namespace std::chrono_literals;  // NOLINT
 
 // Takes its arguments as steps, and answers with their results. "range" counts the rows of the collection, "read:KEY"
-// reads a private key, "pause" takes a second, and "in:NAME" chooses another collection. It goes on after errors.
+// reads a private key, "pause" takes a second, "call:NAME" calls a chaincode, and "in:NAME" chooses another collection.
+// It goes on after errors.
 class CountingChaincode final : public chaincode::Launcher {
  public:
   using Message = protos::ChaincodeMessage;
@@ -86,6 +87,11 @@ class CountingChaincode final : public chaincode::Launcher {
       if (step.starts_with("read:")) {
         return Reply(message, Message::GET_STATE,
                      wire::FieldWriter().Bytes(1, step.substr(5)).Bytes(2, script.collection).Take());
+      }
+      if (step.starts_with("call:")) {
+        protos::ChaincodeSpec called;
+        called.mutable_chaincode_id()->set_name(step.substr(5));
+        return Reply(message, Message::INVOKE_CHAINCODE, called.SerializeAsString());
       }
       if (step == "pause") {
         script.pause = executor_.After(1s, [this, message] { Continue(message); });
@@ -373,7 +379,13 @@ class ServingNode {
       {.msp = local_.msp, .identity = local_.serialized_identity, .crypto = crypto_, .sign = msp::SignerOf(local_)},
       {},
       {},
-      {.transport = &host.transport(), .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_}}};
+      {.transport = &host.transport(),
+       .chaincodes = ChaincodeParts{.launcher = chaincode_, .packages = packages_},
+       .chaincode_support = [] {
+         ChaincodeSupportConfig support;
+         support.endorsing.evaluation_patience = 1ns;
+         return support;
+       }()}};
   OrdererServices relay_{host.environment(), host.server(), dialer_};
   std::optional<Node> node_;
   std::list<OtherPeer> others_;
