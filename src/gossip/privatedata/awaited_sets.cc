@@ -37,6 +37,10 @@ bool AwaitedSets::InTransaction(std::uint64_t block, std::uint64_t index) const 
 bool AwaitedSets::IsExpected(const CollectionName& collection, const state::Version& first,
                              const state::Version& last) const {
   if (with_untracked_.lower_bound(first.block) != with_untracked_.upper_bound(last.block)) return true;
+  if (first == last &&
+      expected_by_keys_.contains({last.block, last.transaction, collection.first, collection.second})) {
+    return true;
+  }
   const auto found = expected_.find(collection);
   return found != expected_.end() && found->second.lower_bound(first) != found->second.upper_bound(last);
 }
@@ -63,7 +67,12 @@ void AwaitedSets::Remove(const SetPlace& place) {
   if (found->second.sets.empty() && !with_untracked_.contains(place.block)) blocks_.erase(found);
 }
 
+void AwaitedSets::ReleaseQueries(const SetPlace& place) {
+  if (GiveUp(place)) expected_by_keys_.insert(place);
+}
+
 bool AwaitedSets::GiveUp(const SetPlace& place) {
+  if (expected_by_keys_.erase(place) > 0) return true;
   const auto found = expected_.find({place.chaincode, place.collection});
   if (found == expected_.end() || found->second.erase(state::Version{place.block, place.transaction}) == 0)
     return false;

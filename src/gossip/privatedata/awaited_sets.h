@@ -31,6 +31,8 @@ class AwaitedSets {
   void Update(const StoreOutcome& outcome, const StoreConfig& config = {});
   // Notes that no reachable peer has the set. Returns whether reads have expected it.
   bool GiveUp(const SetPlace& place);
+  // Lets queries go on without the set. The read of a key could only fail without it, and expects it until GiveUp.
+  void ReleaseQueries(const SetPlace& place);
 
   bool InBlock(std::uint64_t block) const { return blocks_.contains(block); }
   // These two ignore the sets of invalid transactions, which no client can read.
@@ -56,6 +58,7 @@ class AwaitedSets {
   std::map<std::uint64_t, Block> blocks_;  // Blocks are stored in order, so the first one times out first.
   std::size_t sets_ = 0;
   std::map<CollectionName, std::set<state::Version>> expected_;
+  std::set<SetPlace> expected_by_keys_;     // Only a read of exactly such a set expects it.
   std::set<std::uint64_t> with_untracked_;  // These blocks lack further sets.
   base::Handle timer_;
 };

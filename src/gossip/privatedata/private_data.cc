@@ -11,7 +11,9 @@ void PrivateData::TrackAwaitedSets() {
     for (const SetPlace& place : outcome.found) collector_->Stored(place);
   });
   collector_->OnFailed([this](const SetPlace& place, bool is_first, bool is_conclusive) {
-    if ((is_conclusive && awaited_->GiveUp(place)) || is_first) changes_.Tell();
+    const bool is_retried = is_first && config_.pull_time > base::Duration::zero();
+    if (is_conclusive && is_retried) awaited_->ReleaseQueries(place);
+    if ((is_conclusive && !is_retried && awaited_->GiveUp(place)) || is_first) changes_.Tell();
   });
 }
 

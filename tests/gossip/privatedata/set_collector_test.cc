@@ -195,6 +195,20 @@ TEST(SetCollectorTest, AQueryWaitsOnlyWhileAReachablePeerMayHaveTheSet) {
   EXPECT_LT(WaitAsQuery(world), 8s) << "the silent peer is no longer a member";
 }
 
+TEST(SetCollectorTest, TheReadOfAKeyWaitsForASecondAttemptAtASilentPeer) {
+  for (const bool resumes : {true, false}) {
+    CollectorWorld world;
+    world.giver(0).play = PlayedGiver::BeSilent;
+    bool may_read = false;
+    const auto wait = world.data->AwaitSets({testing::kChaincode, testing::kCollection}, {1, 0}, {1, 0},
+                                            [&](const base::Result<void>& outcome) { may_read = outcome.has_value(); });
+    EXPECT_LT(WaitAsQuery(world), 12s);
+    if (resumes) world.giver(0).play = PlayedGiver::GiveAll;
+    EXPECT_TRUE(world.RunUntil([&] { return may_read; }, 13s));
+    EXPECT_EQ(world.Use().held, resumes ? 1U : 0U);
+  }
+}
+
 TEST(SetCollectorTest, AQueryDoesNotWaitForASetThatIsNeverRequested) {
   CollectorWorld world({.pull_time = 0s, .reconciles = false});
   world.Run(1s);
