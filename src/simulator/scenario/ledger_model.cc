@@ -50,6 +50,8 @@ void LedgerModel::Commit(const ClientCall& endorsement, state::Version version, 
   for (const auto& [key, read] : endorsement.versions) {
     const Change* current = Find(key, height);
     if (current == nullptr ? read.has_value() : read != current->version) is_valid = false;
+    // A change earlier in the block is a conflict, even the purge of a key that did not exist.
+    if (!ChangesOf(key).empty() && ChangesOf(key).back().version.block == version.block) is_valid = false;
   }
   transactions_.push_back({&endorsement, version.block, is_valid, Execute(operation, height)});
   if (!is_valid) return;

@@ -212,12 +212,13 @@ class ScenarioReader {
     for (const Organization& organization : scenario_.organizations) known.push_back(organization.name);
     for (const YamlValue& entry : value.Entries()) {
       if (entry.key().empty()) entry.Fail("a channel needs a name");
-      Channel channel{.name = entry.key(), .organizations = entry.Words()};
-      for (const std::string& name : channel.organizations) {
+      Channel channel{.name = entry.key(), .organizations = {}};
+      for (const std::string& name : entry.Words()) {
         if (!Has(known, name)) {
           entry.Fail(fmt::format("'{}' is not an organisation; there are {}", name, fmt::join(known, ", ")));
         }
         members.insert(name);
+        if (!Has(channel.organizations, name)) channel.organizations.push_back(name);
       }
       scenario_.channels.push_back(std::move(channel));
     }
@@ -256,6 +257,8 @@ class ScenarioReader {
                   {"hasty", [&](const auto& field) { clients.hasty_per_million = field.Share(); }},
                   {"within", [&](const auto& field) { clients.within = field.Time(1ms, limits_.time); }}});
     for (Organization& organization : scenario_.organizations) {
+      if (organization.name == "OrdererMSP")
+        value.Fail("the orderers have the MSP id OrdererMSP; rename that organisation");
       organization.core.try_emplace("peer.gossip.pvtData.pullRetryThreshold", "60s");  // as in Fabric's sample file
     }
   }

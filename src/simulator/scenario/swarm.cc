@@ -253,6 +253,12 @@ class Swarm {
     return OneOf({"1ms", "20ms", "300ms"});
   }
 
+  std::string DrawLength() {
+    // The healthy peers must go on serving after the timeouts for a faulty one have passed.
+    if (has_applications_ && random_.Chance(1, 5)) return Time(30s, 80s);
+    return random_.Chance(1, 2) ? Time(100ms, 3s) : Time(3s, 30s);
+  }
+
   // Each peer joins once at most, and the first one is there from the beginning.
   std::string DrawJoin() {
     if (joining_ == 0) joining_ = peers_.size();
@@ -267,7 +273,7 @@ class Swarm {
     if (kind.by != Need::kNo) text += ", by: " + DrawMeasure(kind.action);
     if (kind.from != Need::kNo && random_.Chance(1, 2)) text += ", from: " + DrawMachines();
     if (kind.every != Need::kNo && random_.Chance(1, 5)) text += ", every: " + Time(100ms, is_consortium_ ? 500ms : 4s);
-    if (kind.lasts != Need::kNo) text += ", for: " + (random_.Chance(1, 2) ? Time(100ms, 3s) : Time(3s, 30s));
+    if (kind.lasts != Need::kNo) text += ", for: " + DrawLength();
     return text + "}\n";
   }
   std::string DrawEvents() {

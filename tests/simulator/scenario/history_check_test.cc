@@ -103,6 +103,14 @@ TEST_F(HistoryCheckTest, FindsAConflictThatIsReportedAsValid) {
   EXPECT_EQ(Broken(), "wrongAnswers;");
 }
 
+TEST_F(HistoryCheckTest, ThePurgeOfAnAbsentKeyConflictsWithALaterReadInItsBlock) {
+  history_.calls[1].versions["p1"] = std::nullopt;
+  Add(Method::kEndorse, 19s, {Function::kPurge, "p1"}, "p1=;");
+  history_.blocks[2].transactions = {"p1", "p0"};
+  history_.listeners["A"].events[1].transaction = "p1";
+  EXPECT_EQ(Broken(), "");
+}
+
 TEST_F(HistoryCheckTest, APrivateRowMayBeAbsentOnlyIfItsEndorserIsFaulty) {
   ListPrivate("p0=-7;", "p0=-7;");
   Break("c");

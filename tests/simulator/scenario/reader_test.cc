@@ -96,6 +96,7 @@ TEST(ScenarioReader, SaysWhereWhatIsWrongAndWhatWouldBeRight) {
       {two + "blocks: {privateSize: 1 kB}", "test.yaml:2:", "add privateData"},
       {two + "applications: {calls: [steal]}", "test.yaml:2:", "there is no call 'steal'"},
       {two + "applications: {every: 1s}\nprivateData: org1", "test.yaml:2:", "remove privateData"},
+      {"organizations: {OrdererMSP: 1}\napplications: {}", "test.yaml:2:", "rename that organisation"},
       {two + "events: [{at: 1s, drain: org1}]", "test.yaml:2:", "drain needs applications"},
       {two + "links: [{bandwidth: fast}]", "test.yaml:2:10: bandwidth", "100 Mbit/s"},
       {two + "blocks: {size: 5 apples}", "test.yaml:2:10: size", "20 kB"},
