@@ -154,7 +154,7 @@ void SimulatedConnection::Arrive(Side at) {
   bool more = true;
   while (more) {
     Packet packet = from.transit.take_front();
-    more = packet.followed;
+    more = std::exchange(packet.followed, false);  // The packet may be sent back, as a GOAWAY is.
     if (ends_[at].open) Take(at, std::move(packet));
   }
 }

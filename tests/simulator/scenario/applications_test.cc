@@ -60,6 +60,23 @@ events:
   - {at: 41s, stop: peer1.org1})");
 }
 
+TEST(ScenarioApplications, OnlyTheClientsOfADamagedMinorityAreRefused) {
+  const Outcome outcome = ExpectGuarantees(R"(
+organizations: {org1: 1, org2: 1, org3: 1}
+applications: {calls: open, every: 3s, for: 50s, slow: 0%, hasty: 0%}
+events: [{at: 1s, damage: org3}])");
+  ASSERT_FALSE(outcome.failed_calls.empty());
+  EXPECT_GT(outcome.failed_calls.back().time, 40s);
+}
+
+// The peer's GOAWAY leaves together with its overdue messages.
+TEST(ScenarioApplications, AHungPeerDrainsWhenItResumes) {
+  ExpectGuarantees(R"(
+organizations: {org1: 1, org2: 1}
+applications: {calls: balance, for: 20s}
+events: [{at: 1s, freeze: org2, for: 17s}, {at: 11s, drain: org2, for: 25s}])");
+}
+
 TEST(ScenarioApplications, AHungEndorserDoesNotStopReads) {
   ExpectGuarantees(R"(
 organizations: {org1: 1, org2: 1}
