@@ -240,7 +240,9 @@ ConfigFindings OverrideFromEnvironment(const std::map<std::string, std::string>&
     if (known == nullptr || !TakeYaml(*known, clean, values)) values.insert_or_assign(key, clean);
   }
   // Only the file's list disables the system chaincodes that it omits. Without that list, an absent key enables.
-  if (!has_allow_list) std::erase_if(values, EnablesSystemChaincode);
+  const auto release = values.find("grapevine.compatibility");
+  const bool variables_form_list = release != values.end() && release->second == "0.3";
+  if (!has_allow_list && !variables_form_list) std::erase_if(values, EnablesSystemChaincode);
   TakeEmpty(empty, values, findings);
   if (!trimmed.empty()) {
     findings.push_back({Severity::kNote, "environment", trimmed,

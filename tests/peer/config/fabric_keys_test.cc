@@ -205,6 +205,7 @@ TEST(FabricKeysTest, SystemChaincodesAreDisabledAsInFabric) {
   expect(ReadSettings("chaincode.system: [qscc]"), {}, {"warning chaincode.system"});
   const Variables enable_qscc = {{"CORE_CHAINCODE_SYSTEM_QSCC", "enable"}};
   expect(ReadSettings("", enable_qscc), {}, {});
+  EXPECT_FALSE(ReadSettings("grapevine.compatibility: 0.3", enable_qscc).configuration.system_chaincodes.cscc);
   expect(ReadSettings("chaincode.system: {cscc: disable, qscc: disable}", enable_qscc), {.cscc = false}, {});
   expect(ReadSettings("chaincode.system: {_lifecycle: enable, cscc: enable}", enable_qscc), {.lscc = false},
          {"warning chaincode.system.lscc"});

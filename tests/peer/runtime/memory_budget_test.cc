@@ -56,11 +56,11 @@ TEST(MemoryBudget, IsTheKeyOrElseTheUsualSizeWithinTheContainer) {
   EXPECT_EQ(megabytes(), 300U);
 }
 
-TEST(MemoryBudget, OneRequestMayTakeAThirdOfTheContainer) {
+TEST(MemoryBudget, OneRequestMayTakeAQuarterOfTheContainer) {
   config::Configuration configuration;
   configuration.container_memory_bytes = 256U << 20;
   EXPECT_EQ(MemoryBudget(configuration).requests(), 32U << 20);
-  EXPECT_EQ(MemoryBudget(configuration).largest_request() >> 20, 85U);
+  EXPECT_EQ(MemoryBudget(configuration).largest_request() >> 20, 64U);
   configuration.compatibility = "0.3";
   EXPECT_EQ(MemoryBudget(configuration).largest_request(), 32U << 20);
 }
