@@ -59,6 +59,7 @@ void BankClient::ScheduleNext() {
   next_ = host_.executor().After(random_.Between(base::Duration(), 2 * settings_.every), [this] {
     if (random_.Chance(1, kOperationsPerConnection)) {
       link_.Reconnect();
+      reconnected_ = Now();
       Listen();
     }
     const CallKind& kind = settings_.calls[random_.Below(settings_.calls.size())];
@@ -108,7 +109,10 @@ void BankClient::Propose(const ClientCall& call, const base::Bytes& request, bas
     if (ended.status.code == base::StatusCode::kDeadlineExceeded && timeout < kCallTimeout) {
       ClientCall again = ended;
       again.is_repeated = true;
-      Propose(again, request, kCallTimeout);
+      if (reconnected_ < ended.started) return Propose(again, request, kCallTimeout);
+      // A call on another connection could overtake the cancellation, and no peer runs two calls with one id at once.
+      const auto repeat = [this, again, request] { Propose(again, request, kCallTimeout); };
+      host_.executor().After(1s, lifetime_.Guard(repeat)).Detach();
     } else if (ended.status.ok() && ended.method == ClientCall::Method::kEndorse) {
       Submit(ended, NestedField(response, {1, 1}));
     }

@@ -54,9 +54,11 @@ class BankClient {
   simulation::Host& host_;
   base::Random random_;
   std::size_t open_calls_ = 0;
+  base::Duration reconnected_ = -1s;  // when it last chose to use a new connection
   ClientLink link_;
   base::Handle listening_;
   base::Handle next_;
+  base::Lifetime lifetime_;
 };
 
 }  // namespace grapevine::scenario

@@ -253,9 +253,11 @@ class Swarm {
     return OneOf({"1ms", "20ms", "300ms"});
   }
 
-  std::string DrawLength() {
+  std::string DrawLength(Action action) {
+    // Raft trusts its orderers, so no peer notices that one withholds blocks.
+    const bool has_failover = action != Action::kWithhold || all_pull_;
     // The healthy peers must go on serving after the timeouts for a faulty one have passed.
-    if (has_applications_ && random_.Chance(1, 5)) return Time(30s, 80s);
+    if (has_applications_ && has_failover && random_.Chance(1, 5)) return Time(30s, 80s);
     return random_.Chance(1, 2) ? Time(100ms, 3s) : Time(3s, 30s);
   }
 
@@ -273,7 +275,7 @@ class Swarm {
     if (kind.by != Need::kNo) text += ", by: " + DrawMeasure(kind.action);
     if (kind.from != Need::kNo && random_.Chance(1, 2)) text += ", from: " + DrawMachines();
     if (kind.every != Need::kNo && random_.Chance(1, 5)) text += ", every: " + Time(100ms, is_consortium_ ? 500ms : 4s);
-    if (kind.lasts != Need::kNo) text += ", for: " + DrawLength();
+    if (kind.lasts != Need::kNo) text += ", for: " + DrawLength(kind.action);
     return text + "}\n";
   }
   std::string DrawEvents() {

@@ -32,6 +32,19 @@ SimulatedWorkers::SimulatedWorkers(SimulatedExecutor& executor, std::size_t core
     : executor_(executor), costs_(costs), queue_(std::max<std::size_t>(cores, 1)) {}
 
 base::Handle SimulatedWorkers::Submit(base::WorkKind kind, base::Task job, base::Task done) {
+  const bool validates = kind == base::WorkKind::kJudge || kind == base::WorkKind::kCatchUp;
+  if (!validates || costs_.validation_delay == base::Duration::zero())
+    return Enqueue(kind, std::move(job), std::move(done));
+  const auto step = std::make_shared<base::Handle>();  // It holds the timer, and then the job.
+  *step = executor_.After(costs_.validation_delay,
+                          [this, step, kind, run = std::move(job), then = std::move(done)]() mutable {
+                            *step = Enqueue(kind, std::move(run), std::move(then));
+                            if (step.use_count() == 1) step->Detach();  // The caller has detached its handle.
+                          });
+  return base::Handle([step] { step->Reset(); });
+}
+
+base::Handle SimulatedWorkers::Enqueue(base::WorkKind kind, base::Task job, base::Task done) {
   if (!executor_.alive()) return {};
   const std::uint64_t id = ++submitted_;
   if (free_.empty()) {
@@ -74,12 +87,6 @@ void SimulatedWorkers::End(std::uint32_t place, base::WorkKind kind) {
   std::exchange(jobs_[place].run, nullptr)();
   queue_.End(kind);
   BeginJobs();
-  const bool validates = kind == base::WorkKind::kJudge || kind == base::WorkKind::kCatchUp;
-  if (!validates || costs_.validation_delay == base::Duration::zero()) return Report(place);
-  executor_.After(costs_.validation_delay, [this, place] { Report(place); }).Detach();
-}
-
-void SimulatedWorkers::Report(std::uint32_t place) {
   base::Task done = std::exchange(jobs_[place].done, nullptr);
   Free(place);
   if (done) done();

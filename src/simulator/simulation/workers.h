@@ -22,7 +22,7 @@ struct WorkCosts {
   base::Duration block = std::chrono::microseconds(200);
   base::Duration disk = std::chrono::microseconds(300);
   base::Duration resolve = std::chrono::milliseconds(1);
-  // The result of each validation job is held back for this long, while the processors are free.
+  // Each validation job waits for this long before it asks for a processor.
   base::Duration validation_delay{};
 
   base::Duration Of(base::WorkKind kind) const;
@@ -55,9 +55,9 @@ class SimulatedWorkers final : public base::Workers {
     base::Task done{};  // null once its handle is gone
   };
 
+  base::Handle Enqueue(base::WorkKind kind, base::Task job, base::Task done);
   void BeginJobs();
   void End(std::uint32_t place, base::WorkKind kind);
-  void Report(std::uint32_t place);
   void Cancel(std::uint32_t place, std::uint32_t end_of_id);
   void Free(std::uint32_t place);
 

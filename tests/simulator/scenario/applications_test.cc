@@ -73,7 +73,7 @@ events: [{at: 1s, damage: org3}])");
 TEST(ScenarioApplications, AHungPeerDrainsWhenItResumes) {
   ExpectGuarantees(R"(
 organizations: {org1: 1, org2: 1}
-applications: {calls: balance, for: 20s}
+applications: {calls: open, every: 300ms, for: 20s}
 events: [{at: 1s, freeze: org2, for: 17s}, {at: 11s, drain: org2, for: 25s}])");
 }
 
