@@ -12,7 +12,7 @@ std::vector<std::string> FindCollectionChanges(base::ByteView block) {
   constexpr std::size_t kMaxNameBytes = 256;
   std::vector<std::string> names;
   while (const void* found = memmem(block.data(), block.size(), kWrittenKeyEnd.data(), kWrittenKeyEnd.size())) {
-    const base::ByteView before(block.data(), static_cast<const char*>(found));
+    const base::ByteView before = block.substr(0, static_cast<const char*>(found) - block.data());
     const base::ByteView name = before.substr(before.rfind('/') + 1);
     if (names.size() == kMaxNames || name.size() > kMaxNameBytes) return {std::string()};
     names.emplace_back(name);
