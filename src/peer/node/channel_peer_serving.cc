@@ -45,8 +45,10 @@ void ChannelPeer::UpdateServing(const std::string& peer_fault) {
                      .sibling_height = FindSiblingHeight(parts_.gossip, setup_.name),
                      .knows_chaincodes = support == nullptr || support->Find(setup_.name) != nullptr};
   // A sibling's claim of blocks that the ordering service does not have must not stop this peer.
-  if (deliver_ && deliver_->state().has_all)
-    facts.sibling_height = std::min(facts.sibling_height, setup_.ledger.height());
+  if (deliver_ && deliver_->state().has_all) {
+    facts.progress.known = setup_.ledger.height();
+    facts.sibling_height = std::min(facts.sibling_height, facts.progress.known);
+  }
   // A peer without an external endpoint never meets other organisations.
   if (!serving_rule_->has_served() && !config_.listing.endpoint.empty()) {
     facts.unknown_organizations = FindUnknownOrganizations(parts_.gossip, setup_);

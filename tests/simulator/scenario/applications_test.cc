@@ -132,6 +132,13 @@ organizations: {org1: 1}
 applications: {calls: [privateTransfer, purge, privateList], every: 200ms, for: 12s, slow: 50%, hasty: 0%})");
 }
 
+TEST(ScenarioApplications, AFalseHeightOfASiblingDoesNotKeepARestartedPeerUnready) {
+  ExpectGuarantees(R"(
+organizations: {org1: {peers: 1, supply: orderers}}
+applications: {calls: height, every: 2s, for: 80s, slow: 0%, hasty: 0%}
+events: [{at: 1s, crash: peer0.org1, for: 3s}, {at: 2s, hostile: 1, for: 80s}])");
+}
+
 // The orderers stop, so that only the second channel has blocks that wait for validation.
 TEST(ScenarioApplications, JoiningAChannelDoesNotAffectAnother) {
   ExpectGuarantees(R"(
