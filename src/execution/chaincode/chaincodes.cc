@@ -150,8 +150,10 @@ void Chaincodes::Launched(const std::string& id, Result<std::unique_ptr<base::St
   }
   packages_[id].stream = std::make_unique<ChaincodeStream>(
       environment_, std::move(*stream), config_.stream,
-      ChaincodeStream::Observer{.registers = [id](const std::string& registered) -> Result<void> {
+      ChaincodeStream::Observer{.registers = [this, id](const std::string& registered) -> Result<void> {
                                   if (registered == id) return {};
+                                  // A service may be deployed before the peer has derived its package's id.
+                                  if (launcher_.IsService(id) && registered == id.substr(0, id.rfind(':'))) return {};
                                   return Fail(ErrorCode::kInvalid, "it is '{}', and '{}' is wanted there", registered,
                                               id);
                                 },

@@ -93,6 +93,26 @@ struct SystemChaincodeKeys {
   friend bool operator==(const SystemChaincodeKeys&, const SystemChaincodeKeys&) = default;
 };
 
+// An entry of grapevine.channels. It has one source: a block, a snapshot or orderers.
+struct DeclaredChannel {
+  std::string name;
+  std::string block{};                     // a file
+  std::string snapshot{};                  // a folder
+  std::vector<base::Endpoint> orderers{};  // These are asked for the genesis block.
+  std::string ca_certs_file{};             // their TLS CAs; if this is empty, the system's are trusted
+
+  friend bool operator==(const DeclaredChannel&, const DeclaredChannel&) = default;
+};
+
+// An entry of grapevine.chaincodes: a package's file, or a service from which the peer derives a package.
+struct DeclaredChaincode {
+  std::string package{};
+  std::string label{};
+  base::Endpoint address{};
+
+  friend bool operator==(const DeclaredChaincode&, const DeclaredChaincode&) = default;
+};
+
 struct Configuration {
   std::string id;                 // peer.id, for logs
   base::Endpoint listen_address;  // peer.listenAddress
@@ -145,6 +165,10 @@ struct Configuration {
   base::Duration drain_delay = 0s;                // grapevine.drain.delay
   base::Duration drain_timeout = 5s;              // grapevine.drain.timeout
   std::string compatibility{};                    // grapevine.compatibility: "0.2", "0.3" or empty
+
+  std::vector<DeclaredChannel> declared_channels{};
+  std::vector<DeclaredChaincode> declared_chaincodes{};
+  base::Duration max_connection_age = 0s;  // grapevine.maxConnectionAge; 0: unlimited
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };

@@ -7,6 +7,7 @@
 #include <iterator>
 #include <type_traits>
 
+#include "config/declared.h"
 #include "config/key_group.h"
 #include "config/value.h"
 
@@ -121,6 +122,10 @@ constexpr ConfigKey kKeys[] = {
                 [](C& c) {
                   if (!c.data_folder.empty()) c.admin_socket = c.data_folder + "/grapevine/admin.sock";
                 }),
+    {"grapevine.maxConnectionAge", kRaw, "node", &At<&C::max_connection_age>,
+     "clients are asked to connect again after about this time, so that they spread over the peers; 0: never"},
+    {kChannelsKey, kRaw, "node", {}, "channels that the peer joins by itself"},
+    {kChaincodesKey, kRaw, "node", {}, "chaincode packages that the peer installs by itself"},
     {"grapevine.drain.delay", kRaw, "node", &At<&C::drain_delay>,
      "how long a stopping peer is unready but accepts connections, so that load balancers notice"},
     {"grapevine.drain.timeout", kWhenAbsent, "node", &At<&C::drain_timeout>,
@@ -652,6 +657,7 @@ std::string KindOf(const ConfigKey& key) {
       "list of from, to, caCertsFile",
       "list of name, path, propagateEnvironment",
       "64-bit integer"};
+  if (!DeclaredFields(key.name).empty()) return fmt::format("list of {}", DeclaredFields(key.name));
   const auto& [first, second, third] = key.choices.values;
   if (!third.empty()) return fmt::format("{}, {} or {}", first, second, third);
   if (!second.empty()) return fmt::format("{} or {}", first, second);
@@ -672,6 +678,10 @@ void ResolvePaths(const std::string& folder, Configuration& configuration) {
     }
   }
   for (AddressOverride& entry : configuration.deliver.address_overrides) resolve(entry.ca_certs_file);
+  for (DeclaredChannel& entry : configuration.declared_channels) {
+    for (std::string* const path : {&entry.block, &entry.snapshot, &entry.ca_certs_file}) resolve(*path);
+  }
+  for (DeclaredChaincode& entry : configuration.declared_chaincodes) resolve(entry.package);
 }
 
 std::string FormatValue(const ConfigKey& key, const Configuration& configuration) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "config/declared.h"
 #include "config/edit_distance.h"
 #include "config/handlers.h"
 #include "config/losses.h"
@@ -129,6 +130,8 @@ class Reader {
  private:
   void Read(const ConfigKey& key) {
     if (IsSystemSwitch(key.name)) return;
+    if (key.name == kChannelsKey) return ReadChannels(key);
+    if (key.name == kChaincodesKey) return ReadChaincodes(key);
     if (auto* place = std::get_if<std::vector<AddressOverride>& (*)(Configuration&)>(&key.place)) {
       return ReadOverrides(key, (*place)(reading_.configuration));
     }
@@ -299,6 +302,34 @@ class Reader {
       }
       builders.push_back(std::move(builder));
     });
+  }
+
+  void ReadChannels(const ConfigKey& key) {
+    ReadGroups(key, DeclaredFields(key.name), [&](Group& group) {
+      Declare(group, reading_.configuration.declared_channels,
+              {.name = group.Take("name"),
+               .block = group.Take("block"),
+               .snapshot = group.Take("snapshot"),
+               .orderers = SplitList(group.Take("orderers")),
+               .ca_certs_file = group.Take("caCertsFile")});
+    });
+  }
+
+  void ReadChaincodes(const ConfigKey& key) {
+    ReadGroups(key, DeclaredFields(key.name), [&](Group& group) {
+      Declare(group, reading_.configuration.declared_chaincodes,
+              {.package = group.Take("package"), .label = group.Take("label"), .address = group.Take("address")});
+    });
+  }
+
+  // A wrong entry gets only a warning, because it must not stop the peer's other channels.
+  template <typename Entry>
+  void Declare(const Group& group, std::vector<Entry>& entries, Entry entry) {
+    if (!group.is_there()) return;
+    if (const auto valid = CheckDeclared(entry); !valid) {
+      Add(Severity::kWarning, group.name(), "{...}", valid.error().message, "correct it");
+    }
+    entries.push_back(std::move(entry));
   }
 
   // The gateway's limit can raise or lift that of event streams, but does not lower it.

@@ -11,6 +11,7 @@
 
 #include "base/text.h"
 #include "base/yaml.h"
+#include "config/declared.h"
 #include "config/keys.h"
 #include "config/system_switches.h"
 #include "config/value.h"
@@ -142,7 +143,8 @@ ConfigFinding Unquoted(const std::string& key, std::string text) {
 
 // Several values in one variable as YAML has them. False if `text` is something else.
 bool TakeYaml(const ConfigKey& key, const std::string& text, ConfigValues& values) {
-  const bool has_groups = std::holds_alternative<std::vector<AddressOverride>& (*)(Configuration&)>(key.place) ||
+  const bool has_groups = !DeclaredFields(key.name).empty() ||
+                          std::holds_alternative<std::vector<AddressOverride>& (*)(Configuration&)>(key.place) ||
                           std::holds_alternative<std::vector<ExternalBuilder>& (*)(Configuration&)>(key.place);
   const bool is_list = has_groups || std::holds_alternative<std::vector<std::string>& (*)(Configuration&)>(key.place);
   const bool looks_like_yaml = (text.starts_with('[') && text.ends_with(']')) ||

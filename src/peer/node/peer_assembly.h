@@ -30,6 +30,7 @@ struct HostCondition {
   std::vector<FailedCheck> faults{};             // These keep the peer from serving any channel.
   std::map<std::string, std::string> stopped{};  // the joined channels that do not run, each with the reason
   std::vector<std::string> opening{};            // the joined channels whose ledgers are being opened
+  std::vector<FailedCheck> awaited{};            // the declared channels and packages that are still to come
 };
 
 // What a host provides for as long as it listens. It is borrowed and must outlive the assembly.

@@ -80,6 +80,7 @@ std::vector<FailedCheck> PeerReadiness::FindReasons() {
   const std::map<std::string, ServingStatus> channels = FindServingStates(*peer_.node(), host);
   std::erase_if(served_, [&](const std::string& name) { return !channels.contains(name); });
   if (!host.faults.empty()) return host.faults;
+  if (!was_ready_ && !host.awaited.empty()) return host.awaited;
   if (channels.empty()) return {{.component = "channel", .reason = "no channel is joined"}};
   std::vector<FailedCheck> reasons;
   bool is_starting = false;

@@ -15,9 +15,9 @@ namespace grapevine::node {
 
 class PeerAssembly;
 
-// A peer first becomes ready when all its channels serve, except those with a fault, so that a rolling update waits for
-// them. It then stays ready while any channel serves, because all peers often join a channel at the same time. Use it
-// only on the peer's executor.
+// A peer first becomes ready when it has all that is declared and its channels serve, except those with a fault, so
+// that a rolling update waits for them. It then stays ready while any channel serves, because all peers often join a
+// channel at the same time. Use it only on the peer's executor.
 class PeerReadiness {
  public:
   // A peer that is no longer ready sends GOAWAY this often, because a load balancer may notice only later.

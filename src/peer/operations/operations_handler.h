@@ -52,6 +52,8 @@ struct OperationsSources {
   std::function<std::vector<FailedCheck>()> check_readiness = {};
   // /metrics shows these buckets of the histograms that have the bounds of TimeBuckets::kBoth.
   base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth;
+  // If this is set, /metrics omits the gauges of other channels, so that a channel that was left raises no alert.
+  std::function<bool(const std::string& channel)> has_channel = {};
 };
 
 struct OperationsRequest {

@@ -63,10 +63,13 @@ void AppendHead(std::string& output, const std::string& name, const std::string&
 }
 
 template <typename Families>
-void AppendValues(std::string& output, const Families& families, std::string_view type) {
+void AppendValues(std::string& output, const Families& families, std::string_view type,
+                  const std::function<bool(const std::string&)>& has_channel = {}) {
+  const auto is_stale = [&](const auto& label) { return label.first == "channel" && !has_channel(label.second); };
   for (const auto& [name, family] : families) {
     AppendHead(output, name, family.help, type);
     for (const auto& [labels, metric] : family.members) {
+      if (has_channel && std::ranges::any_of(labels, is_stale)) continue;
       output += fmt::format("{}{} {}\n", name, LabelText(labels), metric->value());
     }
   }
@@ -88,12 +91,13 @@ void AppendHistogram(std::string& output, const std::string& name, const Labels&
 
 }  // namespace
 
-std::string PrometheusText(const base::Metrics& metrics, base::TimeBuckets ledger_buckets) {
+std::string PrometheusText(const base::Metrics& metrics, base::TimeBuckets ledger_buckets,
+                           const std::function<bool(const std::string&)>& has_channel) {
   const std::vector<std::uint64_t> both = base::TimeBounds(base::TimeBuckets::kBoth);
   const std::vector<std::uint64_t> chosen = base::TimeBounds(ledger_buckets);
   std::string output;
   AppendValues(output, metrics.counters(), "counter");
-  AppendValues(output, metrics.gauges(), "gauge");
+  AppendValues(output, metrics.gauges(), "gauge", has_channel);
   for (const auto& [name, family] : metrics.histograms()) {
     AppendHead(output, name, family.help, "histogram");
     for (const auto& [labels, histogram] : family.members) {

@@ -1,6 +1,7 @@
 // Metrics in Prometheus' text format, version 0.0.4.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/metrics.h"
@@ -11,6 +12,8 @@ inline constexpr char kPrometheusContentType[] = "text/plain; version=0.0.4; cha
 
 // All metrics, sorted by kind, name and labels. Called on the executor of `metrics`.
 // A histogram that has the bounds of TimeBuckets::kBoth shows only those of `ledger_buckets`.
-std::string PrometheusText(const base::Metrics& metrics, base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth);
+// If `has_channel` is set, the gauges of the channels that it denies are omitted.
+std::string PrometheusText(const base::Metrics& metrics, base::TimeBuckets ledger_buckets = base::TimeBuckets::kBoth,
+                           const std::function<bool(const std::string&)>& has_channel = {});
 
 }  // namespace grapevine::runtime

@@ -6,9 +6,43 @@
 #include <utility>
 
 #include "node/peer_readiness.h"
+#include "runtime/declarations.h"
 #include "runtime/network_watch.h"
 
 namespace grapevine::runtime {
+
+namespace {
+
+bool LacksDeclaredChannel(const Peer& peer, const std::string& name) {
+  return peer.declarations() != nullptr && peer.declarations()->IsMissing(name);
+}
+
+// Only services count, because the peer launches other chaincodes again at their next invocation.
+std::int64_t CountUnreachableChaincodes(Peer& peer, const std::string& channel) {
+  const auto* const invocable = peer.chaincodes() != nullptr ? peer.chaincodes()->Find(channel) : nullptr;
+  if (invocable == nullptr) return 0;
+  return std::ranges::count_if(*invocable, [&](const auto& entry) {
+    const std::string& id = entry.second.package_id;
+    return !peer.chaincodes()->chaincodes().FailureOf(id).empty() && peer.chaincode_host().launcher().IsService(id);
+  });
+}
+
+void ShowMissingParts(Peer& peer) {
+  for (const config::DeclaredChannel& declared : peer.configuration().declared_channels) {
+    peer.metrics()
+        .GetGauge("grapevine_declared_channel_missing", "1 until a declared channel is joined",
+                  {{"channel", declared.name}})
+        .Set(LacksDeclaredChannel(peer, declared.name) ? 1 : 0);
+  }
+  for (const std::string& name : peer.Channels()) {
+    peer.metrics()
+        .GetGauge("grapevine_unreachable_chaincodes", "Chaincode services to which the peer cannot connect",
+                  {{"channel", name}})
+        .Set(CountUnreachableChaincodes(peer, name));
+  }
+}
+
+}  // namespace
 
 std::vector<FailedCheck> CheckLiveness(const Peer& peer) {
   if (peer.running()) return {};
@@ -22,6 +56,7 @@ std::vector<FailedCheck> CheckReadiness(Peer& peer) {
 std::vector<FailedCheck> CheckHealth(Peer& peer) {
   if (!peer.running()) return CheckLiveness(peer);
   std::vector<FailedCheck> failed;
+  if (peer.declarations() != nullptr) failed = peer.declarations()->Troubles();
   for (const PeerCertificate& certificate : peer.certificates().certificates()) {
     if (!peer.certificates().HasExpired(certificate)) continue;
     failed.push_back({.component = "certificate", .reason = peer.certificates().Describe(certificate)});
@@ -71,9 +106,10 @@ std::vector<FailedCheck> CheckHealth(Peer& peer) {
 }
 
 void ShowTroubles(Peer& peer) {
+  ShowMissingParts(peer);
   const std::vector<FailedCheck> troubles = CheckHealth(peer);
-  for (const char* component : {"certificate", "channel", "delivery", "docker", "endorser", "gossip", "ledger",
-                                "privatedata", "token", "validation"}) {
+  for (const char* component : {"certificate", "chaincode", "channel", "delivery", "docker", "endorser", "gossip",
+                                "ledger", "privatedata", "token", "validation"}) {
     peer.metrics()
         .GetGauge("grapevine_troubles", "The number of entries that /troubles has for a component",
                   {{"component", component}})
@@ -105,7 +141,9 @@ OperationsSources ShowPeer(base::IoLoop& loop, Peer& peer, LogOutput& log, Progr
           .update_metrics = [&peer] { ShowTroubles(peer); },
           .fabric_release = std::move(program.fabric_release),
           .check_readiness = [&peer] { return CheckReadiness(peer); },
-          .ledger_buckets = buckets};
+          .ledger_buckets = buckets,
+          .has_channel =
+              [&peer](const std::string& name) { return HasChannel(peer, name) || LacksDeclaredChannel(peer, name); }};
 }
 
 OperationsOptions OperationsOptionsOf(const config::OperationsConfig& config, const TlsMaterial& tls) {

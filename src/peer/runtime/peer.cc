@@ -17,6 +17,7 @@
 #include "node/processor_limits.h"
 #include "operations/log_spec.h"
 #include "operations/logged_calls.h"
+#include "runtime/declarations.h"
 #include "runtime/peer_channels.h"
 #include "runtime/processor_use.h"
 #include "runtime/token/token_work.h"
@@ -266,6 +267,7 @@ Result<void> Peer::Listen() {
   LimitRequests(node::MemoryBudget(configuration_), options);
   options.keepalive = {configuration_.keepalive.server_interval, configuration_.keepalive.server_timeout};
   options.min_ping_interval = configuration_.keepalive.server_min_interval;
+  options.max_connection_age = configuration_.max_connection_age;
   options.handshake_timeout = configuration_.connection_timeout;
   options.unary_methods.assign(services::kUnaryGatewayMethods.begin(), services::kUnaryGatewayMethods.end());
   options.refused = [this, limit = base::LogLimit(host_.loop, kRefusalLines, kRefusalPeriod)](
@@ -377,6 +379,7 @@ node::NodeSetup Peer::MakeNodeSetup() {
 
 node::HostCondition Peer::FindCondition() const {
   node::HostCondition condition{.opening = OpeningChannels()};
+  if (declarations_) condition.awaited = declarations_->Awaited();
   for (const auto& [name, reason] : StoppedChannels()) condition.stopped[name] = "stopped: " + reason.message;
   for (const std::string& name : PausedChannels()) condition.stopped[name] = "paused";
   for (const PeerCertificate& certificate : certificates_.certificates()) {
@@ -411,6 +414,7 @@ Result<void> Peer::StartNode() {
   membership_changes_ = node()->gossip().membership().OnChange([this] { PersistIncarnation(); });
   node()->Start();
   channels_->SetNode(node(), crypto_.get(), assembly_->services());
+  if (!declarations_) declarations_ = std::make_unique<Declarations>(MakeEnvironment(), *this, host_.files, *orderers_);
   return {};
 }
 
@@ -448,6 +452,7 @@ void Peer::StopNode() {
 }
 
 void Peer::Kill() {
+  declarations_.reset();
   StopNode();
   EndRenewal();
   chaincodes_.reset();
@@ -467,6 +472,7 @@ void Peer::BeginDrain(base::Task done) {
 
 void Peer::Stop(base::Task done) {
   if (assembly_ == nullptr) return host_.loop.Post(std::move(done));
+  declarations_.reset();
   assembly_->StopServices();
   EndRenewal();
   membership_changes_.Reset();

@@ -47,6 +47,7 @@ struct NodeSetup;
 
 namespace grapevine::runtime {
 
+class Declarations;
 class PeerChannels;
 class TokenWork;
 using PeerReadiness = node::PeerReadiness;
@@ -229,6 +230,8 @@ class Peer {
   base::Metrics& metrics() { return metrics_; }
   // Returns null while the peer does not listen. CheckReadiness in operations_peer.h uses it.
   PeerReadiness* readiness();
+  // Returns null unless the peer is running. CheckHealth in operations_peer.h uses it.
+  const Declarations* declarations() const { return declarations_.get(); }
 
  private:
   // The state of a Renew, from closing the two call gates until both are open again.
@@ -302,6 +305,7 @@ class Peer {
   base::Handle held_chaincodes_;  // keeps them running while calls are held
   std::unique_ptr<rpc::GrpcTransport> transport_;
   std::unique_ptr<OrdererDialer> orderers_;
+  std::unique_ptr<Declarations> declarations_;
   std::unique_ptr<msp::MspMessageCrypto> crypto_;
   std::unique_ptr<node::PeerAssembly> assembly_;  // null while the peer does not listen
   base::Handle membership_changes_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/peer_assembly.h"
+#include "runtime/declarations.h"
 #include "runtime/peer.h"
 #include "runtime/peer_channels.h"
 
@@ -27,6 +28,7 @@ void Peer::ReleaseCalls() {
 }
 
 void Peer::Suspend() {
+  declarations_.reset();
   assembly_->StopServices();
   StopNode();
 }

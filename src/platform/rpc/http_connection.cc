@@ -18,8 +18,8 @@ constexpr base::Duration kFarewell = 1s;         // a client's time to close aft
 // The time for which an answer waits to go out with other data. gRPC's libraries ping with every message that they
 // receive, to measure the connection, and need no answer to each.
 constexpr base::Duration kAnswerDelay = 10ms;
-// A client gets two round trips and this time to react to the first GOAWAY, and kFarewell at most.
-constexpr base::Duration kGoAwayReaction = 100ms;
+// A client gets this long to confirm the first GOAWAY, as from Go's gRPC server.
+constexpr base::Duration kGoAwayConfirmation = 5s;
 
 Socket WithTcpOptions(Socket socket, const Keepalive& keepalive) {
   SetKeepalive(socket, keepalive.timeout);
@@ -49,17 +49,16 @@ std::shared_ptr<StreamCore> HttpConnection::Open(std::string_view method, const 
 }
 
 void HttpConnection::GoAway() {
+  is_retiring_ = false;
+  retirement_.Reset();
   if (session_ && !closed_) session_->GoAway();
 }
 
 void HttpConnection::Retire() {
-  if (!session_ || closed_) return;
+  if (!session_ || closed_ || is_retiring_ || !session_->expects_streams()) return;
   session_->AnnounceGoAway();
   is_retiring_ = true;
-  retirement_ = loop_.After(std::min(kGoAwayReaction + 2 * session_->round_trip(), kFarewell), [this] {
-    is_retiring_ = false;
-    GoAway();
-  });
+  retirement_ = loop_.After(kGoAwayConfirmation, [this] { GoAway(); });
 }
 
 void HttpConnection::Close() {
@@ -98,6 +97,7 @@ void HttpConnection::OnReceived(ByteView plaintext) {
   last_received_ = loop_.Now();
   const auto received = session_->Receive(plaintext);
   if (closed_) return;
+  if (is_retiring_ && !session_->expects_streams()) GoAway();
   if (!received) {
     std::size_t budget = kBatchBytes;
     WriteBatch(budget);  // tells the other side why

@@ -47,7 +47,7 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   void OnClosed(std::function<void(const base::Error&)> closed) { callbacks_.closed = std::move(closed); }
   // No new streams; closes itself when the last stream has ended.
   void GoAway();
-  // Server: announces GoAway, and calls it when the requests that the client has sent meanwhile have arrived.
+  // Server: announces GoAway, and calls it when the client has confirmed that by answering a PING.
   void Retire();
   bool is_retiring() const { return is_retiring_; }
   // Returns null before `secured`.
@@ -94,7 +94,7 @@ class HttpConnection final : public std::enable_shared_from_this<HttpConnection>
   base::Handle alive_timer_;
   bool is_paused_ = false;  // nothing is read
   base::Handle pause_;
-  bool is_retiring_ = false;  // until retirement_ has run
+  bool is_retiring_ = false;  // between the two GOAWAYs
   base::Handle retirement_;
 };
 

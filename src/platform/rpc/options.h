@@ -119,6 +119,8 @@ struct ServerOptions {
   // Optional. A limit on connections turns a client away or slows it down; the text names the limit.
   std::function<void(const std::string& text)> overloaded = {};
   RequestBudgetOptions request_budget = {};
+  // A connection is retired at this age, give or take a tenth. Its open calls and streams go on. 0: never.
+  base::Duration max_connection_age = {};
 };
 
 }  // namespace grapevine::rpc

@@ -60,6 +60,11 @@ std::shared_ptr<RequestMemory> MemoryFor(const ServerOptions& options) {
   return std::make_shared<RequestMemory>(std::max(options.max_request_bytes, 4 * largest) + 2 * excess);
 }
 
+// Returns 90 to 110 % of `age`, so that clients that connected together do not return together.
+Duration SpreadAge(Duration age, std::uint64_t connection) {
+  return age / 100 * static_cast<Duration::rep>(90 + connection % 21);
+}
+
 struct Listener {
   Socket socket;
   std::unique_ptr<UnixSocketFile> file;  // only a unix socket has one
@@ -177,7 +182,7 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     std::shared_ptr<HttpConnection> connection;
     std::string client;  // the client's address
     base::SteadyTime accepted_at;
-    Handle timeout;  // the handshake timeout
+    Handle timeout;  // the handshake timeout, and then the maximum age
     Handle open;     // set after the handshake; updates the metrics when it is destroyed
   };
 
@@ -293,7 +298,11 @@ class GrpcServer::Impl : public std::enable_shared_from_this<GrpcServer::Impl> {
     metrics_->ConnectionOpened();
     found->second.open = Handle([metrics = metrics_] { metrics->ConnectionClosed(); });
     unauthenticated_.erase(id);
-    if (is_retired_) found->second.connection->Retire();
+    HttpConnection& connection = *found->second.connection;
+    if (is_retired_) return connection.Retire();
+    if (options_.max_connection_age == Duration::zero()) return;
+    found->second.timeout =
+        loop_.After(SpreadAge(options_.max_connection_age, id), [&connection] { connection.Retire(); });
   }
   // Many connections may be accepted before their first messages arrive. If their handshakes then wait for workers,
   // that is not the clients' fault, so the timeout is restarted.

@@ -88,6 +88,8 @@ class Session {
   void GoAway();
   // Server: asks the client to open no more streams, but accepts those that come until GoAway.
   void AnnounceGoAway();
+  // Returns false after GoAway of either side, or once the client has answered the PING behind AnnounceGoAway.
+  bool expects_streams() const { return !going_away_ && !is_go_away_confirmed_; }
   // Returns the streams that are open, by number.
   const std::map<std::int32_t, std::shared_ptr<StreamCore>>& streams() const { return streams_; }
   // The connection is over: every stream ends with `status`, in the order of their numbers.
@@ -160,6 +162,7 @@ class Session {
   bool receiving_ = false;  // during Receive, which looks for output at its end
   bool settings_received_ = false;
   bool going_away_ = false;
+  bool is_go_away_confirmed_ = false;
   bool terminating_ = false;
   std::string termination_;
   bool broken_ = false;

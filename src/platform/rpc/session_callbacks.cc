@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <utility>
 
@@ -13,6 +14,8 @@ namespace {
 constexpr std::size_t kMaxQueuedAnswers = 1000;  // PING and SETTINGS that the remote makes us acknowledge
 constexpr std::size_t kFrameHeaderBytes = 9;
 constexpr std::uint64_t kNoResetLimit = std::numeric_limits<std::uint64_t>::max();
+// This payload tells the PING behind a first GOAWAY from those of the keepalive.
+constexpr std::array<std::uint8_t, 8> kGoAwayPing = {'g', 'o', 'a', 'w', 'a', 'y'};
 
 Session& Self(void* user) { return *static_cast<Session*>(user); }
 StreamCore& Stream(nghttp2_data_source* source) { return *static_cast<StreamCore*>(source->ptr); }
@@ -114,6 +117,7 @@ int Session::Callbacks::FrameReceived(nghttp2_session* /*session*/, const nghttp
       if (!std::exchange(self.settings_received_, true)) self.events_.OnSettings();
       break;
     case NGHTTP2_PING:
+      if (answer && std::ranges::equal(frame->ping.opaque_data, kGoAwayPing)) self.is_go_away_confirmed_ = true;
       if (answer) break;
       // Go's implementation of gRPC measures with one after each DATA frame that it gets.
       if (!self.sent_since_ping_) self.OnIdleFrame("ping");
@@ -207,6 +211,10 @@ int Session::Callbacks::SendData(nghttp2_session* /*session*/, nghttp2_frame* /*
 
 int Session::Callbacks::FrameSent(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
   Session& self = Self(user);
+  // nghttp2 sends a queued PING before any other frame, so this one is queued only now.
+  if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.error_code == NGHTTP2_NO_ERROR && !self.going_away_) {
+    nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, kGoAwayPing.data());
+  }
   if (frame->hd.type != NGHTTP2_HEADERS) return 0;
   self.sent_since_ping_ = true;
   const bool end_stream = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;

@@ -10,6 +10,7 @@
 
 #include "base/base64.h"
 #include "base/utc_time.h"
+#include "runtime/declarations.h"
 #include "runtime/operations_peer.h"
 #include "validation/validation_code.h"
 
@@ -219,6 +220,9 @@ json DescribePeer(runtime::Peer& peer) {
   status["ready"] = !status.contains("notReadyBecause");
   status["bootstrap"] = configuration.gossip.bootstrap;
   if (!peer.leftovers().empty()) status["warnings"] = peer.leftovers();
+  if (peer.declarations() != nullptr) {
+    for (const std::string& error : peer.declarations()->Errors()) status["warnings"].push_back(error);
+  }
   for (const auto& [name, reason] : peer.LeftOutChannels()) {
     status["leftOutChannels"].push_back({{"channel", name}, {"reason", reason}});
   }

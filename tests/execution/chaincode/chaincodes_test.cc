@@ -221,6 +221,18 @@ TEST_F(ChaincodesTest, AnotherPackageIsNotTaken) {
   EXPECT_THAT(outcomes_, ElementsAre(HasSubstr("it is 'other:1', and 'basic:1' is wanted there")));
 }
 
+TEST_F(ChaincodesTest, OnlyAServiceMayRegisterWithItsLabel) {
+  launcher_.registers = false;
+  for (const bool is_service : {false, true}) {
+    launcher_.is_service = is_service;
+    Invoke(is_service ? "t2" : "t1");
+    world_.scheduler.RunFor(2s);
+    launcher_.chaincode.Register("basic");
+    world_.Run();
+    EXPECT_EQ(chaincodes_.IsRunning("basic:1"), is_service);
+  }
+}
+
 TEST_F(ChaincodesTest, AServiceThatComesBackIsReachedWithoutAnInvocation) {
   launcher_.is_service = true;
   chaincodes_.Keep({"basic:1"});

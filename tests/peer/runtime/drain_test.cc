@@ -24,8 +24,11 @@ class DrainTest : public ::testing::Test {
   static constexpr char kEvents[] = "/protos.Deliver/DeliverFiltered";
   static constexpr char kGossip[] = "/gossip.Gossip/GossipStream";
 
+  static constexpr base::Duration kMaxAge = 10min;
+
   DrainTest() {
     rpc::ServerOptions options;
+    options.max_connection_age = kMaxAge;
     options.listen_address = "127.0.0.1:0";
     server_ = rpc::GrpcServer::Listen(time_, std::move(options)).value();
     for (const char* method : {kEndorse, kCommitStatus, kEvents, kGossip}) {
@@ -88,6 +91,7 @@ TEST_F(DrainTest, CallsFinishAndThenListenersGetUnavailable) {
 
   accepted_[0]->stream().Finish({});
   EXPECT_TRUE(EndOf(*call).ok());
+  ASSERT_TRUE(Until([&] { return !server_->takes_calls(); }));
   time_.Advance(20ms);
   EXPECT_TRUE(is_drained_);
   EXPECT_EQ(EndOf(*listener).code, base::StatusCode::kUnavailable);
@@ -138,13 +142,43 @@ TEST_F(DrainTest, ACallThatCrossesTheFirstGoAwayIsAccepted) {
   // The client's request is written before it has read the GOAWAY, and is read after the server has sent that.
   rpc::StreamProbe call(connection_->Open(kCommitStatus, {}));
   server_->Retire();
+  EXPECT_TRUE(server_->takes_calls());
   ASSERT_TRUE(Until([&] { return accepted_.size() == 2 || call.end(); }));
   EXPECT_FALSE(call.end());
-  EXPECT_TRUE(server_->takes_calls());
-  time_.Advance(1s);
-  EXPECT_FALSE(server_->takes_calls());
+  ASSERT_TRUE(Until([&] { return !server_->takes_calls(); })) << "the answer to the PING needs no timer";
   EXPECT_EQ(EndOf(*Call(kCommitStatus)).code, base::StatusCode::kUnavailable);
   EXPECT_EQ(accepted_.size(), 2U);
+}
+
+TEST_F(DrainTest, AClientThatDoesNotReadGetsFiveSecondsHoweverOftenItIsRedirected) {
+  EventLoop client_loop;
+  WorkerPool client_workers(client_loop, 1);
+  rpc::GrpcTransport transport(client_loop, client_workers, {});
+  std::unique_ptr<base::Connection> paused;
+  const base::Handle dial = transport.DialOnce(server_->address(), test::kDeadline,
+                                               [&](auto dialled) { paused = std::move(dialled.value()); });
+  while (paused == nullptr || server_->connections() < 2) {
+    test::RunOneTurn(client_loop);
+    test::RunOneTurn(loop_);
+  }
+  server_->RedirectClients();
+  time_.Advance(5s - 1ms);
+  EXPECT_TRUE(server_->takes_calls());
+  server_->RedirectClients();
+  time_.Advance(1ms);
+  EXPECT_FALSE(server_->takes_calls());
+}
+
+TEST_F(DrainTest, AnOldConnectionTakesNoNewCallsAndKeepsItsStreams) {
+  const auto listener = Call(kEvents);
+  time_.Advance(kMaxAge * 89 / 100);
+  EXPECT_FALSE(Call(kCommitStatus)->end());
+  time_.Advance(kMaxAge * 22 / 100);
+  EXPECT_EQ(EndOf(*Call(kCommitStatus)).code, base::StatusCode::kUnavailable);
+  accepted_[0]->stream().Finish({});
+  EXPECT_TRUE(EndOf(*listener).ok());
+  connection_ = Dial().value();
+  EXPECT_FALSE(Call(kCommitStatus)->end());
 }
 
 // A real loop on which the test can hold the last timer of a call back, so that a slow machine cannot make it expire.

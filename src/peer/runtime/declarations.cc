@@ -1,0 +1,258 @@
+#include "runtime/declarations.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "base/backoff.h"
+#include "base/text.h"
+#include "config/declared.h"
+#include "follower/snapshot_reader.h"
+#include "launching/service_package.h"
+#include "msp/block.h"
+#include "os/read_file.h"
+#include "runtime/genesis_fetch.h"
+#include "runtime/peer.h"
+
+namespace grapevine::runtime {
+
+using base::ErrorCode;
+using base::Fail;
+using base::Result;
+
+namespace {
+
+struct DeclaredPackage {
+  std::string id;
+  base::Bytes bytes;
+};
+
+// Reading a pipe or a device might never end.
+Result<std::string> ReadDeclaredFile(const std::string& path, const std::string& purpose) {
+  std::error_code error;
+  if (!std::filesystem::is_other(path, error)) return ReadFile(path, purpose);
+  return Fail(ErrorCode::kInvalid, "{} '{}' is not a regular file", purpose, path);
+}
+
+Result<DeclaredPackage> LoadDeclaredPackage(const config::DeclaredChaincode& declared) {
+  auto bytes = declared.package.empty() ? MakeServicePackage(declared.label, declared.address)
+                                        : ReadDeclaredFile(declared.package, "the package");
+  if (!bytes) return std::unexpected(bytes.error());
+  const auto package = chaincode::ParsePackage(*bytes);
+  if (!package) return base::Wrap(package.error(), "not a chaincode package");
+  return DeclaredPackage{.id = package->id, .bytes = base::Bytes(std::move(*bytes))};
+}
+
+Result<std::vector<delivery::OrdererAddress>> LoadDeclaredOrderers(const config::DeclaredChannel& declared) {
+  std::vector<std::string> authorities;
+  if (!declared.ca_certs_file.empty()) {
+    auto text = ReadDeclaredFile(declared.ca_certs_file, "caCertsFile");
+    if (!text) return std::unexpected(text.error());
+    authorities.push_back(base::DecodeText(std::move(*text)));
+    const auto trust = rpc::TlsTrust::FromPem(authorities);
+    if (!trust) return base::Wrap(trust.error(), "caCertsFile '{}'", declared.ca_certs_file);
+  }
+  std::vector<delivery::OrdererAddress> orderers;
+  for (const base::Endpoint& endpoint : declared.orderers) orderers.push_back({endpoint, authorities});
+  return orderers;
+}
+
+std::string DescribeDeclaredSource(const config::DeclaredChannel& declared) {
+  if (!declared.block.empty()) return fmt::format("the block '{}'", declared.block);
+  return declared.snapshot.empty() ? "the orderer's genesis block"
+                                   : fmt::format("the snapshot '{}'", declared.snapshot);
+}
+
+}  // namespace
+
+bool HasChannel(const Peer& peer, const std::string& name) {
+  return peer.FindConfig(name) != nullptr || peer.StoppedChannels().contains(name) ||
+         peer.LeftOutChannels().contains(name) || std::ranges::count(peer.PausedChannels(), name) > 0 ||
+         std::ranges::count(peer.OpeningChannels(), name) > 0;
+}
+
+Declarations::Declarations(base::Environment environment, Peer& peer, base::FileSystem& files,
+                           delivery::Dialer& orderers)
+    : environment_(std::move(environment)), peer_(peer), files_(files), orderers_(orderers) {
+  for (const auto& declared : peer.configuration().declared_chaincodes) entries_.emplace_back().chaincode = &declared;
+  for (const auto& declared : peer.configuration().declared_channels) entries_.emplace_back().channel = &declared;
+  for (Entry& entry : entries_) entry.step = environment_.executor.After({}, [this, &entry] { Attempt(entry); });
+}
+
+Declarations::~Declarations() = default;
+
+node::FailedCheck Declarations::Describe(const Entry& entry) {
+  const bool is_channel = entry.channel != nullptr;
+  const char* const kind = is_channel ? "channel" : "chaincode";
+  const char* const progress = is_channel ? "it is being joined" : "it is being installed";
+  const std::string name = is_channel ? entry.channel->name : entry.chaincode->label + entry.chaincode->package;
+  return {.component = kind,
+          .reason = fmt::format("declared {} '{}': {}", kind, name, entry.error ? entry.error->message : progress)};
+}
+
+bool Declarations::IsMissing(const Entry& entry) const {
+  return entry.channel == nullptr || (!entry.was_joined && peer_.FindLedger(entry.channel->name) == nullptr);
+}
+
+bool Declarations::IsMissing(const std::string& channel) const {
+  return std::ranges::any_of(entries_, [&](const Entry& entry) {
+    return entry.channel != nullptr && entry.channel->name == channel && IsMissing(entry);
+  });
+}
+
+std::vector<node::FailedCheck> Declarations::Awaited() const {
+  std::vector<node::FailedCheck> awaited;
+  for (const Entry& entry : entries_) {
+    const bool is_faulty = entry.error && (entry.error->code == ErrorCode::kInvalid ||
+                                           environment_.executor.Now() - entry.first_failure >= kReadinessWait);
+    if (IsMissing(entry) && !is_faulty) awaited.push_back(Describe(entry));
+  }
+  return awaited;
+}
+
+std::vector<std::string> Declarations::Errors() const {
+  std::vector<std::string> errors;
+  for (const Entry& entry : entries_) {
+    if (entry.error) errors.push_back(Describe(entry).reason);
+  }
+  return errors;
+}
+
+std::vector<node::FailedCheck> Declarations::Troubles() const {
+  std::vector<node::FailedCheck> troubles;
+  for (const Entry& entry : entries_) {
+    if (!entry.error) continue;
+    if (IsMissing(entry) || entry.error->code == ErrorCode::kInvalid) troubles.push_back(Describe(entry));
+  }
+  return troubles;
+}
+
+template <typename Job, typename Then>
+void Declarations::Run(Entry& entry, Job job, Then then) {
+  entry.step = environment_.workers.Run(base::WorkKind::kDisk, std::move(job),
+                                        [this, &entry, then = std::move(then)](const auto& result) {
+                                          if (!result) return this->RetryLater(entry, result.error());
+                                          then(*result);
+                                        });
+}
+
+void Declarations::Attempt(Entry& entry) {
+  const auto valid =
+      entry.channel != nullptr ? config::CheckDeclared(*entry.channel) : config::CheckDeclared(*entry.chaincode);
+  if (!valid) return RetryLater(entry, valid.error());
+  if (entry.channel == nullptr) return Install(entry);
+  const std::string& name = entry.channel->name;
+  if (std::ranges::count(peer_.OpeningChannels(), name) > 0) {
+    return peer_.WhenOpen(lifetime_.Guard([this, &entry] { Attempt(entry); }));
+  }
+  if (peer_.FindLedger(name) != nullptr) {
+    entry.was_joined = true;
+  } else if (entry.was_joined || HasChannel(peer_, name)) {
+    return Succeed(entry);  // An operator has paused or left the channel, or it reports a fault of its own.
+  }
+  entry.channel->orderers.empty() ? ReadOrigin(entry) : FetchOrigin(entry);
+}
+
+void Declarations::Install(Entry& entry) {
+  Run(
+      entry, [declared = *entry.chaincode] { return LoadDeclaredPackage(declared); },
+      [this, &entry](const DeclaredPackage& package) {
+        chaincode::InstalledPackages& packages = peer_.chaincode_host().packages();
+        if (packages.list()->labels().contains(package.id)) return Succeed(entry);
+        entry.step = packages.Install(package.bytes, [this, &entry](const Result<std::string>& installed) {
+          installed ? Succeed(entry) : RetryLater(entry, installed.error());
+        });
+      });
+}
+
+Result<Declarations::Origin> Declarations::ParseOrigin(const base::Bytes& block) {
+  const msp::Block parsed(block);
+  if (!parsed.is_config()) return Fail(ErrorCode::kInvalid, "not a genesis or configuration block");
+  const auto transaction = msp::InspectTransaction(parsed.view()->transactions.front());
+  if (!transaction || parsed.DataHash().view() != parsed.view()->header.data_hash) {
+    return Fail(ErrorCode::kInvalid, "the block is damaged: its data lacks the hash in its header");
+  }
+  return Origin{.channel = transaction->channel_id,
+                .number = parsed.view()->header.number,
+                .hash = parsed.hash(),
+                .block = block};
+}
+
+void Declarations::ReadOrigin(Entry& entry) {
+  Run(
+      entry,
+      [declared = *entry.channel, files = &files_]() -> Result<Origin> {
+        if (declared.block.empty()) {
+          const auto info = follower::ReadSnapshotInfo({.files = files, .folder = declared.snapshot});
+          if (!info) return std::unexpected(info.error());
+          return Origin{.channel = info->channel, .number = info->last_block, .hash = info->last_block_hash};
+        }
+        auto block = ReadDeclaredFile(declared.block, "the block");
+        if (!block) return std::unexpected(block.error());
+        auto origin = ParseOrigin(base::Bytes(std::move(*block)));
+        if (!origin) return base::Wrap(origin.error(), "'{}'", declared.block);
+        return origin;
+      },
+      [this, &entry](const Origin& origin) { UseOrigin(entry, origin); });
+}
+
+void Declarations::FetchOrigin(Entry& entry) {
+  const auto fetched = [this, &entry](const Result<base::Bytes>& block) {
+    entry.fetch.reset();
+    const Result<Origin> origin = block ? ParseOrigin(*block) : std::unexpected(block.error());
+    origin ? UseOrigin(entry, *origin) : RetryLater(entry, origin.error());
+  };
+  Run(
+      entry, [declared = *entry.channel] { return LoadDeclaredOrderers(declared); },
+      [this, &entry, fetched](const std::vector<delivery::OrdererAddress>& addresses) {
+        entry.fetch = std::make_unique<GenesisFetch>(environment_, orderers_, peer_.identity(), entry.channel->name,
+                                                     addresses, fetched);
+      });
+}
+
+void Declarations::UseOrigin(Entry& entry, const Origin& origin) {
+  const config::DeclaredChannel& declared = *entry.channel;
+  const std::string source = DescribeDeclaredSource(declared);
+  if (origin.channel != declared.name) {
+    return RetryLater(entry, {ErrorCode::kInvalid, fmt::format("{} belongs to channel '{}'", source, origin.channel)});
+  }
+  if (const ledger::Ledger* const stored = peer_.FindLedger(declared.name)) {
+    // A ledger that began with a snapshot may lack the block, and then nothing can be compared.
+    const auto compare = [reader = stored->reader(), origin, source]() -> Result<bool> {
+      const auto own = reader.Read(origin.number);
+      if (!own || msp::Block(*own).hash() == origin.hash) return true;
+      return Fail(ErrorCode::kInvalid,
+                  "{} differs from the stored block {}, and the ledger stays as it is: correct the entry, or, if the "
+                  "network was recreated, stop the peer and run `grapevine node unjoin -c {}`",
+                  source, origin.number, origin.channel);
+    };
+    return Run(entry, compare, [this, &entry](bool /*matches*/) { Succeed(entry); });
+  }
+  if (entry.was_joined) return Succeed(entry);
+  Peer::Joined joined = lifetime_.Guard([this, &entry](const Result<std::string>& outcome) {
+    outcome ? Succeed(entry) : RetryLater(entry, outcome.error());
+  });
+  if (declared.snapshot.empty()) return peer_.JoinChannel(origin.block, std::move(joined));
+  peer_.JoinBySnapshot(declared.snapshot, std::move(joined));
+}
+
+void Declarations::Succeed(const Entry& entry) {
+  entries_.erase(std::ranges::find(entries_, &entry, [](const Entry& other) { return &other; }));
+}
+
+void Declarations::RetryLater(Entry& entry, const base::Error& error) {
+  const bool is_new = !entry.error || entry.error->message != error.message;
+  entry.error = error;
+  if (is_new) environment_.log.Warn("{}", Describe(entry).reason);
+  if (entry.failures == 0) entry.first_failure = environment_.executor.Now();
+  const bool is_costly =
+      error.code != ErrorCode::kNotFound && (entry.channel == nullptr || !entry.channel->snapshot.empty());
+  const base::Duration pause =
+      base::DoublingPause(entry.failures++, kFirstRetry, is_costly ? kLongestCostlyRetry : kLongestRetry);
+  entry.step = environment_.executor.After(pause, [this, &entry] { Attempt(entry); });
+}
+
+}  // namespace grapevine::runtime

@@ -1,0 +1,94 @@
+// Joins the channels and installs the chaincode packages that a peer's configuration declares
+// (docs/operate/joining.md#declared-channels-and-chaincodes). It never removes anything.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/environment.h"
+#include "base/files.h"
+#include "config/configuration.h"
+#include "delivery/orderer_sources.h"
+#include "node/failed_check.h"
+
+namespace grapevine::runtime {
+
+class GenesisFetch;
+class Peer;
+
+// Returns whether the peer has the channel in any state: running, opening, stopped, paused or left out by a take-over.
+bool HasChannel(const Peer& peer, const std::string& name);
+
+// Each entry is tried until it has succeeded once, independently of the others. Use it only on the peer's executor.
+// Destroying it ends the attempts, but a join or an installation that has begun goes on.
+class Declarations {
+ public:
+  // An entry that keeps failing delays readiness for this long. All peers often have the same entries, so a wrong
+  // address must not keep them all from serving their other channels.
+  static constexpr base::Duration kReadinessWait = std::chrono::minutes(1);
+  static constexpr base::Duration kFirstRetry = std::chrono::seconds(1);
+  static constexpr base::Duration kLongestRetry = std::chrono::seconds(10);
+  static constexpr base::Duration kLongestCostlyRetry = std::chrono::minutes(5);  // for snapshots and builds
+
+  // `peer`, `files` and `orderers` must outlive it.
+  Declarations(base::Environment environment, Peer& peer, base::FileSystem& files, delivery::Dialer& orderers);
+  ~Declarations();
+  Declarations(const Declarations&) = delete;
+  Declarations& operator=(const Declarations&) = delete;
+
+  // Lists the missing entries for which a starting peer waits.
+  std::vector<node::FailedCheck> Awaited() const;
+  // Lists the entries whose last attempt has failed.
+  std::vector<std::string> Errors() const;
+  // Lists the same, except joined channels whose source is only unavailable for the comparison.
+  std::vector<node::FailedCheck> Troubles() const;
+  // Returns whether a channel is declared and still to be joined.
+  bool IsMissing(const std::string& channel) const;
+
+ private:
+  // The block with which a declared channel begins.
+  struct Origin {
+    std::string channel;
+    std::uint64_t number = 0;
+    std::string hash;
+    base::Bytes block{};  // This is empty for a snapshot.
+  };
+  struct Entry {
+    const config::DeclaredChannel* channel = nullptr;  // Exactly one of these two is set.
+    const config::DeclaredChaincode* chaincode = nullptr;
+    bool was_joined = false;
+    std::optional<base::Error> error;
+    std::uint64_t failures = 0;
+    base::SteadyTime first_failure;
+    std::unique_ptr<GenesisFetch> fetch;
+    base::Handle step;
+  };
+
+  static base::Result<Origin> ParseOrigin(const base::Bytes& block);
+  static node::FailedCheck Describe(const Entry& entry);
+  bool IsMissing(const Entry& entry) const;
+  // Runs `job` on a worker. An error ends the attempt, and a value goes to `then`.
+  template <typename Job, typename Then>
+  void Run(Entry& entry, Job job, Then then);
+  void Attempt(Entry& entry);
+  void Install(Entry& entry);
+  void ReadOrigin(Entry& entry);
+  void FetchOrigin(Entry& entry);
+  void UseOrigin(Entry& entry, const Origin& origin);
+  void Succeed(const Entry& entry);
+  void RetryLater(Entry& entry, const base::Error& error);
+
+  const base::Environment environment_;
+  Peer& peer_;
+  base::FileSystem& files_;
+  delivery::Dialer& orderers_;
+  std::list<Entry> entries_;  // An entry is removed when it has succeeded.
+  base::Lifetime lifetime_;
+};
+
+}  // namespace grapevine::runtime
