@@ -28,7 +28,7 @@ install_in_package(program FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURC
 install_in_package(program FILES ${PROJECT_SOURCE_DIR}/bench/README.md ${PROJECT_SOURCE_DIR}/bench/soak.png
                    DESTINATION /usr/share/doc/grapevine/bench)
 install_in_package(program DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION /usr/share/doc/grapevine)
-install_in_package(program DIRECTORY go monitoring DESTINATION /usr/share/grapevine)
+install_in_package(program DIRECTORY chart go monitoring DESTINATION /usr/share/grapevine)
 install_in_package(development FILES debian/copyright DESTINATION /usr/share/doc/libgrapevine-dev)
 install_in_package(development DIRECTORY ${PROJECT_SOURCE_DIR}/examples/print_blocks
                    ${PROJECT_SOURCE_DIR}/examples/hash_file DESTINATION /usr/share/doc/libgrapevine-dev/examples)

@@ -1,6 +1,7 @@
 # A Grapevine peer of Org1 for Compose: docker compose -f packaging/compose.yaml up
 # msp/ and tls/ beside this file are as for any peer; user 705 reads them: chown -R 705 msp tls
-# Then: docker compose -f packaging/compose.yaml exec -T grapevine grapevine channel join -b /dev/stdin < mychannel.block
+# To join a channel, declare it below, or run:
+# docker compose -f packaging/compose.yaml exec -T grapevine grapevine channel join -b /dev/stdin < mychannel.block
 services:
   grapevine:
     image: grapevine
@@ -17,6 +18,7 @@ services:
       CORE_PEER_ADDRESS: grapevine0.org1.example.com:7051
       CORE_PEER_GOSSIP_EXTERNALENDPOINT: grapevine0.org1.example.com:7051
       CORE_PEER_GOSSIP_BOOTSTRAP: peer0.org1.example.com:7051
+      # CORE_GRAPEVINE_CHANNELS: "[{name: mychannel, orderers: ['orderer.example.com:7050'], caCertsFile: tls/orderer-ca.pem}]"
     volumes:
       - ./msp:/etc/grapevine/msp:ro
       - ./tls:/etc/grapevine/tls:ro

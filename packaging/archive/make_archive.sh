@@ -18,7 +18,7 @@ install -D "$pages/completion" "$top/share/bash-completion/completions/grapevine
 cp -r "$source"/{README.md,CHANGELOG.md,SECURITY.md,ARCHITECTURE.md,CONTRIBUTING.md,docs} "$top/share/doc/grapevine"
 install -D -m 644 -t "$top/share/doc/grapevine/bench" "$source"/bench/{README.md,soak.png}
 mkdir "$top/share/grapevine"
-cp -r "$source/packaging/go" "$top/share/grapevine"
+cp -rL "$source"/packaging/{chart,go,monitoring} "$top/share/grapevine"
 
 cp "$here/licenses.txt" "$top/licenses/README.txt"
 cp "$source/LICENSE" "$top/licenses/grapevine.txt"

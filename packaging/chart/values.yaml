@@ -1,17 +1,33 @@
 # The values of a release called org1 (docs/operate/kubernetes.md). Only mspId and peers are required.
 
 mspId: ""
+fullnameOverride: ""  # replaces org1 in all names, as a chart that depends on this one twice must
 
 # One entry for each peer; the first one is the pod and Service org1-0. Add and remove entries at the end only, because
 # the volumes are numbered in the same way.
 peers: []
 #  - secret: peer0                                  # has cert.pem, key.pem, ca.pem, server.crt, server.key and ca.crt
+#    tlsSecret: peer0-tls                           # replaces the last three by cert-manager's tls.crt, tls.key and ca.crt
 #    externalEndpoint: peer0.org1.example.com:7051  # where other organisations reach the Service org1-0
 #    address: org1-0:7051                           # where the organisation's own peers do; this is the default
 #    annotations: {}                                # of that Service
 
 # The Secrets also have intermediate.pem, the certificate of the CA that has issued cert.pem.
 intermediateCa: false
+# Other or further keys of the Secrets, by their files. For example: {msp/admincerts/admin.pem: admin.pem}
+secretKeys: {}
+
+# The channels that each peer joins by itself. Removing an entry deletes nothing.
+channels: []
+#  - name: mychannel                                 # from orderers.addresses
+#  - {name: second, orderers: ["other.example.com:7050"]}
+#  - {name: third, block: third.block}               # a key of `files`, or an absolute path
+#  - {name: fourth, snapshot: /snapshots/fourth/99}  # a folder of extraVolumeMounts
+orderers:
+  addresses: []  # These are asked for genesis blocks.
+  ca: ""         # the TLS CAs of all orderers above, as PEM; empty: those of the image
+# ConfigMaps and Secrets with blocks and packages. For example: [{configMap: blocks}, {secret: packages}]
+files: []
 
 # The organisation's peers outside of this release.
 bootstrap: []
@@ -41,6 +57,7 @@ image:
 gateway:
   type: ClusterIP
   annotations: {}
+  maxConnectionAgeSeconds: 0  # Clients connect again after this time, and so spread over the peers. 0: never.
 # The type of the Service of each peer. With ClusterIP, other organisations need a proxy that passes TLS through.
 peerServiceType: ClusterIP
 
@@ -50,6 +67,8 @@ drain:
 # An update waits so long after a peer is ready, so that other organisations know it before the next one stops.
 minReadySeconds: 10
 maxUnavailable: 1  # of the disruption budget
+podManagementPolicy: Parallel  # or OrderedReady; see docs/operate/kubernetes.md#updates
+updateStrategy: RollingUpdate  # With OnDelete, only the pods that you delete are updated.
 
 storage:
   size: 100Gi
@@ -60,16 +79,35 @@ podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}  # empty: peers prefer different nodes
+topologySpreadConstraints: []
+priorityClassName: ""
+hostAliases: []
+podLabels: {}
+commonLabels: {}  # of all objects
+initContainers: []
+extraContainers: []
+extraVolumes: []
+extraVolumeMounts: []
+serviceAccount: {create: false, name: "", annotations: {}, automount: false}
 
-# Chaincodes as services. The connection.json of this one has the address org1-basic:9999.
+# Pods meet Pod Security "restricted", as user and group 705. These keys replace the chart's for the peers.
+podSecurityContext: {}
+securityContext: {}
+assignedUser: false  # true: the cluster assigns all users and groups, as OpenShift does
+
+# Chaincodes as services. The peers install a package with the label basic and the address org1-basic:9999.
 # A service runs one package, so an upgrade without a gap needs a second entry until its definition is committed.
 chaincodes: []
 #  - name: basic
 #    image: basic:1.0
-#    packageId: basic_1.0:9ff02d...  # from `peer lifecycle chaincode calculatepackageid`
+#    package: basic.tgz              # optional: your own package from `files`, for indexes or TLS
+#    packageId: basic_1.0:9ff02d...  # only if your own package has another label, or you install it by hand
+#    podSecurityContext: {}          # With a packageId, the image's user is kept unless this has a key.
 #    replicas: 1                     # with one, draining its node interrupts the chaincode for all peers
 #    env: []
 #    resources: {}
+# An entry also takes command, args, securityContext, volumes, volumeMounts, podLabels, podAnnotations,
+# serviceAccountName, nodeSelector, tolerations and affinity.
 
 monitoring:
   serviceMonitor: false  # These two need the Prometheus operator.

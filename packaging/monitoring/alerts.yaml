@@ -10,6 +10,41 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer at its operations endpoint."
+      - alert: GrapevinePeersMissing
+        # A pod without an address is no target, and a restarted one may be another instance, so the peers are counted.
+        # The Helm chart replaces the last hour's count by the number in its values.
+        expr: max_over_time((count by (job, organization) (grapevine_ready))[1h:1m]) unless count by (job, organization) (grapevine_ready) >= max_over_time((count by (job, organization) (grapevine_ready))[1h:1m])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Fewer peers than expected are running."
+      - alert: GrapevineNoPeerReady
+        expr: sum by (job, organization) (grapevine_ready) == 0 and sum by (job, organization) (grapevine_serving_state) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No peer of {{ $labels.job }} is ready for applications."
+      - alert: GrapevineDeclaredChannelMissing
+        expr: grapevine_declared_channel_missing == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has not joined its declared channel {{ $labels.channel }}."
+          description: "`grapevine node status` gives the cause."
+      - alert: GrapevineChaincodeUnreachable
+        expr: grapevine_unreachable_chaincodes > 0 or increase(chaincode_launch_failures[2m]) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach or launch a chaincode."
+          description: "`grapevine node status` names the chaincode and the cause."
+      - alert: GrapevineCallsFail
+        # The other codes include refusals by chaincodes and mistakes of clients.
+        expr: sum without (service, method, code) (rate(grpc_server_unary_requests_completed{service=~"gateway_Gateway|protos_Endorser",code=~"Unavailable|DeadlineExceeded|ResourceExhausted|FailedPrecondition|Internal"}[5m])) > 0.05 * sum without (service, method, code) (rate(grpc_server_unary_requests_completed{service=~"gateway_Gateway|protos_Endorser"}[5m]))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 5 % of the applications' calls to {{ $labels.instance }} fail."
       - alert: GrapevineTrouble
         expr: grapevine_troubles > 0
         for: 2m

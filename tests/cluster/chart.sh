@@ -17,7 +17,10 @@ refuses replicas=2 "'replicas' not allowed"
 refuses 'peers[1].secret=a' "two peers have the secret 'a'"
 refuses 'peers[0].externalEndpoint=peer0.example.com' /peers/0/externalEndpoint
 refuses drain.delaySeconds=5s /drain/delaySeconds
-refuses 'chaincodes[0].name=basic,chaincodes[0].image=basic' "missing property 'packageId'"
+refuses 'chaincodes[0].name=basic' "missing property 'image'"
+refuses 'channels[0].name=a' "'a' needs a block, a snapshot or orderers.addresses"
+refuses 'channels[0].name=a,channels[0].block=b,channels[0].snapshot=c' /channels/0
+refuses orderers.ca=ca.pem /orderers/ca
 refuses monitoring.serviceMonitor=true,config.operations.tls.enabled=true 'needs a client certificate'
 refuses config.operations.tls.enabled=true,config.operations.tls.clientAuthRequired=true "refuse Kubernetes' probes"
 refuses 'env[0].name=CORE_OPERATIONS_TLS_ENABLED,env[0].value=yes' 'cannot follow CORE_OPERATIONS_TLS_ENABLED'
@@ -34,4 +37,29 @@ for text in 'kind: ServiceMonitor' 'kind: PodDisruptionBudget' 'alert: Grapevine
   [[ $objects == *"$text"* ]] || fail "the chart's objects lack: $text"
 done
 [[ $(render monitoring.dashboard=false) != *monitoring.coreos.com* ]] || fail "the defaults need the Prometheus operator"
-echo "pass: the chart refuses wrong values, and has the alerts and the dashboard"
+
+has() { # has VALUES TEXT...
+  local objects text
+  objects=$(render "$1") || fail "$1 gets: $objects"
+  for text in "${@:2}"; do [[ $objects == *"$text"* ]] || fail "with $1, the objects lack: $text"; done
+}
+has monitoring.serviceMonitor=true,monitoring.alerts=true 'count(grapevine_ready{namespace="default",job="org1-peers"})' \
+  'job="org1-peers",state!="serving"}'
+has 'chaincodes[0].name=a,chaincodes[0].image=a,chaincodes[0].package=a.tgz,channels[0].name=b,channels[0].snapshot=/b' \
+  'package: /etc/grapevine/files/a.tgz' 'snapshot: /b'
+has 'extraVolumes[0].name=v,extraVolumeMounts[0].mountPath=/v,extraContainers[0].name=c,commonLabels.team=t,serviceAccount.name=s' \
+  'name: v' 'mountPath: /v' 'name: c' 'team: t' 'serviceAccountName: s'
+has 'securityContext.readOnlyRootFilesystem=false,secretKeys.msp/admincerts/a=admin' 'readOnlyRootFilesystem: false' org1-1/msp/admincerts/a
+objects=$(render 'assignedUser=true,chaincodes[0].name=a,chaincodes[0].image=a')
+[[ $objects != *runAsUser* ]] || fail "a user is set although the cluster assigns it"
+
+mkdir -p "$1/parent/charts"
+cp "$chart" "$1/parent/charts"
+printf 'apiVersion: v2\nname: parent\nversion: 1.0.0\ndependencies:\n' >"$1/parent/Chart.yaml"
+for alias in one two; do
+  echo "  - {name: grapevine, version: '*', alias: $alias, condition: $alias.enabled}" >>"$1/parent/Chart.yaml"
+  echo "$alias: {enabled: true, fullnameOverride: $alias, mspId: M, peers: [{secret: s}], monitoring: {alerts: true}}" >>"$1/parent/values.yaml"
+done
+objects=$(helm template both "$1/parent")
+[[ $objects == *one-gateway*two-gateway* && $objects != *': both'* ]] || fail "two aliases of the chart share names"
+echo "pass: the chart refuses wrong values, passes the others on, and works as a dependency"

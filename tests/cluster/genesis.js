@@ -1,10 +1,10 @@
-// genesis.js BLOCK: replaces the loopback addresses in a genesis block of `grapevine testnet` by the cluster's names.
+// genesis.js BLOCK CHANNEL: prints a genesis block of `grapevine testnet` with that channel's and the cluster's names.
 'use strict';
 const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const { common, peer } = require('@hyperledger/fabric-protos');
 
-const file = process.argv[2];
+const [file, channel] = process.argv.slice(2);
 const block = common.Block.deserializeBinary(fs.readFileSync(file));
 const envelope = common.Envelope.deserializeBinary(block.getData().getDataList_asU8()[0]);
 const payload = common.Payload.deserializeBinary(envelope.getPayload_asU8());
@@ -21,7 +21,10 @@ organisations('Application').forEach((group, name) => {
   group.getValuesMap().get('AnchorPeers').setValue(anchors.serializeBinary());
 });
 
+const header = common.ChannelHeader.deserializeBinary(payload.getHeader().getChannelHeader_asU8());
+payload.getHeader().setChannelHeader(header.setChannelId(channel).serializeBinary());
+
 const data = envelope.setPayload(payload.setData(config.serializeBinary()).serializeBinary()).serializeBinary();
 block.getData().setDataList([data]);
 block.getHeader().setDataHash(createHash('sha256').update(data).digest());
-fs.writeFileSync(file, block.serializeBinary());
+process.stdout.write(block.serializeBinary());

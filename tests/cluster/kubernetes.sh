@@ -9,7 +9,7 @@ daemon() { "${@:2}" >"$work/logs/$1.log" 2>&1 </dev/null & }
 # await_line NAME PATTERN: waits for that line in a daemon's log.
 await_line() {
   local lines
-  exec {lines}< <(exec timeout 300 tail -n +1 -F "$work/logs/$1.log" 2>/dev/null)
+  exec {lines}< <(exec timeout 300 tail -n +1 -F "$work/logs/$1.log" 2>/dev/null 3>&-)  # Descriptor 3 feeds the clients.
   grep -q -m 1 -E "$2" <&"$lines" || fail "$1 has not said '$2'"
   exec {lines}<&-
 }
@@ -111,10 +111,19 @@ start_kubernetes() {
     --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
   kubectl wait --timeout 5m --for create serviceaccount/default >/dev/null
   kubectl wait --timeout 5m --for condition=Ready node/node1 >/dev/null
-  touch /run/hosts
+  echo 10.244.0.1 orderer.example.com >/run/hosts
   daemon dns dnsmasq --no-daemon --no-resolv --no-hosts --listen-address 10.244.0.1,127.0.0.1 --bind-interfaces --local=/#/ --addn-hosts /run/hosts
   dns=$!
-  for volume in 1 2 3 4; do
+  await_line dns 'read /run/hosts'
+  daemon names publish_names
+  kubectl apply -f - >/dev/null <<END
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
+provisioner: kubernetes.io/no-provisioner
+allowVolumeExpansion: true
+END
+  for volume in {1..6}; do
     mkdir "$work/volume$volume"
     cat <<END
 ---
@@ -122,6 +131,7 @@ apiVersion: v1
 kind: PersistentVolume
 metadata: {name: volume$volume}
 spec:
+  storageClassName: local
   capacity: {storage: 100Gi}
   accessModes: [ReadWriteOnce]
   local: {path: $work/volume$volume}
@@ -130,13 +140,13 @@ END
   done | kubectl apply -f - >/dev/null
 }
 
-# publish_names: lets the name server know the node as the orderer, and the Services, also by their external endpoints.
+# publish_names: keeps telling the name server of new Services, also by their external endpoints.
 publish_names() {
-  {
-    echo 10.244.0.1 orderer.example.com
-    kubectl get services --no-headers -o custom-columns=:.spec.clusterIP,:.metadata.name |
-      awk '$1 != "None" {print $1, $2, $2 ".default.svc.cluster.local"}' |
-      sed -E 's/ (org.)-([0-9]) /&peer\2.\1.example.com /; s/ grapevine-external /&grapevine0.org1.example.com /'
-  } >/run/hosts
-  kill -HUP "$dns"
+  local address name
+  kubectl get services --watch --no-headers -o custom-columns=:.spec.clusterIP,:.metadata.name | while read -r address name; do
+    [ "$address" != None ] || continue
+    echo "$address $name $name.default.svc.cluster.local" |
+      sed -E 's/ (org.)-([0-9]) /&peer\2.\1.example.com /; s/ grapevine-external /&grapevine0.org1.example.com /' >>/run/hosts
+    kill -HUP "$dns"
+  done
 }

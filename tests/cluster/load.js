@@ -1,11 +1,13 @@
 // load.js CRYPTO COUNT: submits transactions through both organisations' gateway Services with Fabric's client library,
-// and listens at Org1's. It goes on until a line has come on its input and COUNT transactions are committed. No call is
-// repeated, and a listener resumes from its checkpoint only after UNAVAILABLE.
+// and listens at Org1's. Each line of its input names a situation that has ended, which passes once it has had COUNT
+// calls. It stops at the end of its input.
+// No call is repeated, and a listener resumes from its checkpoint only after UNAVAILABLE.
 'use strict';
 const assert = require('node:assert/strict');
 const { createPrivateKey } = require('node:crypto');
 const { EventEmitter, once } = require('node:events');
 const fs = require('node:fs');
+const readline = require('node:readline');
 const grpc = require('@grpc/grpc-js');
 const { checkpointers, connect, signers } = require('@hyperledger/fabric-gateway');
 
@@ -13,7 +15,8 @@ const [crypto, count] = process.argv.slice(2);
 const committed = [];
 const failures = [];
 const progress = new EventEmitter();
-let duringRestarts;  // the number of transactions when the line has come
+const callsPerTransaction = 3;  // Endorse, Submit and CommitStatus
+let isOver = false;
 
 function openNetwork(organisation) {
   const user = `User1@org${organisation}.example.com`;
@@ -26,8 +29,8 @@ function openNetwork(organisation) {
 }
 
 async function submit(network, name) {
-  for (let number = 0; failures.length === 0 && !(duringRestarts && committed.length >= Number(count)); ++number) {
-    const proposal = network.getContract('events').newProposal('Write', { arguments: [`${name}-${number}`] });
+  for (let number = 0; failures.length === 0 && !isOver; ++number) {
+    const proposal = network.getContract('basic').newProposal('Write', { arguments: [`${name}-${number}`] });
     try {
       const status = await (await (await proposal.endorse()).submit()).getStatus();
       assert.ok(status.successful, `the transaction has the code ${status.code}`);
@@ -65,12 +68,24 @@ function end(error) {
   process.exit(error ? 1 : 0);
 }
 
+async function reportSituations() {
+  let first = 0;
+  const calls = () => (committed.length - first) * callsPerTransaction;
+  for await (const situation of readline.createInterface({ input: process.stdin })) {
+    const during = calls();
+    while (calls() < Number(count)) await once(progress, 'event');
+    console.log(`pass: ${situation}: none of ${calls()} calls failed (${during} before it had ended)`);
+    first = committed.length;
+  }
+  isOver = true;
+}
+
 async function main() {
-  process.stdin.once('data', () => (duringRestarts = committed.length));
+  reportSituations().catch(end);
   const [own, other] = [openNetwork(1), openNetwork(2)];
   const listeners = [
     listen(
-      (options) => own.getChaincodeEvents('events', options),
+      (options) => own.getChaincodeEvents('basic', options),
       async (event, checkpoint) => {
         await checkpoint.checkpointChaincodeEvent(event);
         return [event.transactionId];
@@ -94,7 +109,7 @@ async function main() {
     assert.deepEqual([...listener.heard].sort(), [...committed].sort());
     assert.ok(listener.resumed >= 2, 'a listener has missed a restart');
   }
-  console.log(`pass: none of ${committed.length} transactions failed (${duringRestarts} during the restarts), and two listeners heard each once`);
+  console.log(`pass: none of ${committed.length} transactions failed, and two listeners heard each once`);
 }
 
 main().then(() => end(), end);

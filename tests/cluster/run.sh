@@ -36,8 +36,9 @@ export LD_LIBRARY_PATH=$libraries XTABLES_LIBDIR=$libraries/xtables CNI_PLUGINS=
 
 work=$(mktemp -d)
 trap '[ -z "${GRAPEVINE_KEEP:-}" ] || cp -r "$work/logs" "$GRAPEVINE_KEEP"; rm -rf "$work"' EXIT
-mkdir "$work"/{logs,app}
+mkdir "$work"/{logs,app,0.3}
+git archive d0b4bae1 packaging/{chart,monitoring} | tar -x -C "$work/0.3" || fail "the chart of 0.3 comes from git's history"
 tests/cluster/chart.sh "$work"
 cp examples/assets/package{,-lock}.json tests/cluster/*.js "$work/app"
 (cd "$work/app" && npm ci --prefer-offline --no-audit --no-fund --loglevel=error)
-tests/cluster/isolated.sh "$work" timeout 1800 tests/cluster/trial.sh "$program" "$work"
+tests/cluster/isolated.sh "$work" timeout 2700 tests/cluster/trial.sh "$program" "$work"

@@ -1,160 +1,182 @@
 #!/usr/bin/env bash
-# trial.sh GRAPEVINE WORK: the part of run.sh that runs within isolated.sh. Org1 has two peers and Org2 one, both from the
-# chart, and every transaction needs both organisations. The orderer and the clients run on the node.
+# trial.sh GRAPEVINE WORK: the part of run.sh that runs within isolated.sh. Org1 follows docs/operate/kubernetes.md, Org2
+# begins with the chart of 0.3, and every transaction needs both. The orderer and the clients run on the node.
 set -euo pipefail
-grapevine=$1 work=$2
+grapevine=$1 work=$2 source=$PWD
 fail() { echo "FAIL: $*" >&2; exit 1; }
 # shellcheck source=tests/cluster/kubernetes.sh
 . tests/cluster/kubernetes.sh
-crypto=$work/net/crypto
-orderer=$crypto/ordererOrganizations/example.com/orderers/orderer.example.com
-
-describe_failure() {
-  local pod
-  [ -e "$KUBECONFIG" ] || { tail -n 15 "$work/logs/containerd.log"; return; }
-  kubectl get pods -o wide
-  kubectl get events --field-selector type=Warning | tail -n 15
-  for pod in $(kubectl get pods -o name); do echo "--- $pod" && kubectl logs "$pod" | tee "$work/logs/${pod#*/}.log" | tail -n 15; done
-  tail -n 8 "$work"/logs/{kubelet,orderer,load}.log
-}
+# shellcheck source=tests/cluster/network.sh
+. tests/cluster/network.sh
 trap '[ $? = 0 ] || describe_failure >&2 || true' EXIT
 
-# The peer's image has the files, user and command of packaging/Containerfile, without the rest of Debian.
-make_images() {
-  add_program "$work/root" "$grapevine" grapevine
-  mkdir -p "$work/root"/{etc/grapevine,var/lib/grapevine}
-  sed /externalEndpoint/d packaging/core.yaml >"$work/root/etc/grapevine/core.yaml"
-  import_image "$work/root" grapevine '{"User": "705:705", "WorkingDir": "/var/lib/grapevine", "Cmd": ["grapevine", "node", "start"],
-    "Env": ["PATH=/usr/local/bin", "FABRIC_CFG_PATH=/etc/grapevine", "CORE_OPERATIONS_LISTENADDRESS=0.0.0.0:9443"]}'
-  add_program "$work/root" "$(node -p process.execPath)" node
-  cp -al "$work/app" "$work/root/app"
-  import_image "$work/root" events '{"Cmd": ["/usr/local/bin/node", "/app/chaincode.js"], "Env": ["CORE_CHAINCODE_LOGGING_LEVEL=error"]}'
+# Only the pull policy is changed, so that a missing image is an error.
+try_manifest() {
+  make_secret grapevine org1 peer3 grapevine-0.grapevine grapevine0.org1.example.com
+  sed 's/imagePullPolicy: IfNotPresent/imagePullPolicy: Never/' packaging/kubernetes.yaml | quietly kubectl apply -f -
+  join grapevine-0
+  await_ready grapevine-0
+  quietly kubectl delete statefulset/grapevine --cascade=foreground
+  echo "pass: the peer of kubernetes.yaml becomes ready when it has joined"
 }
 
-start_orderer() {
-  "$grapevine" testnet --out "$work/net" --orgs 2 --peers 3 >/dev/null
-  node "$work/app/genesis.js" "$work/net/mychannel.block"
-  daemon orderer "$grapevine" orderer start --msp-id OrdererMSP --msp "$orderer/msp" --data "$work/orderer" --host 10.244.0.1 \
-    --tls --tls-cert "$orderer/tls/server.crt" --tls-key "$orderer/tls/server.key" --admin 127.0.0.1:7053 --block-time 200ms
-  await_line orderer 127.0.0.1:7053
-  curl -sSf -o /dev/null -F "config-block=@$work/net/mychannel.block" http://127.0.0.1:7053/participation/v1/channels
-}
-
-# make_secret NAME ORGANISATION PEER HOST...: the peer's TLS certificate is issued again, for these hosts.
-make_secret() (
-  home=$crypto/peerOrganizations/$2.example.com
-  cd "$home/peers/$3.$2.example.com"
-  openssl req -x509 -key tls/server.key -CA tls/ca.crt -CAkey "$home/tlsca/priv_sk" -subj "/CN=$1" -out tls/server.crt \
-    -addext basicConstraints=CA:FALSE -addext "subjectAltName=$(printf 'DNS:%s,' "${@:4}")DNS:localhost"
-  kubectl create secret generic "$1" --from-file=cert.pem="$(ls msp/signcerts/*)" --from-file=key.pem="$(ls msp/keystore/*)" \
-    --from-file=ca.pem="$(ls msp/cacerts/*)" --from-file=tls/server.crt --from-file=tls/server.key --from-file=tls/ca.crt >/dev/null
-)
-
-# make_package ORGANISATION: prints the id of the package that leads to the organisation's chaincode service.
-make_package() (
-  cd "$work"
-  echo "{\"address\": \"$1-events:9999\", \"dial_timeout\": \"30s\"}" >connection.json
-  echo '{"type": "ccaas", "label": "events"}' >metadata.json
+# Org2 declares nothing, so it can endorse later only if its volume has survived.
+upgrade_earlier_chart() {
+  local id pod
+  echo '{"address": "org2-basic:9999", "dial_timeout": "30s"}' >connection.json
+  echo '{"type": "ccaas", "label": "basic"}' >metadata.json
   tar czf code.tar.gz connection.json
-  tar czf "$1.tgz" metadata.json code.tar.gz
-  echo "events:$(sha256sum "$1.tgz" | cut -c-64)"
-)
-
-declare -A package_ids
-# install_release ORGANISATION PEERS: its peers elect a leader.
-install_release() {
-  local index peers=""
-  for ((index = 0; index < $2; ++index)); do
-    make_secret "$1-peer$index" "$1" "peer$index" "$1-$index" "$1-gateway" "peer$index.$1.example.com"
-    peers+="{secret: $1-peer$index, externalEndpoint: 'peer$index.$1.example.com:7051'}, "
-  done
-  package_ids[$1]=$(make_package "$1")
-  helm install "$1" packaging/chart --values - >>"$work/logs/helm.log" 2>&1 <<END || fail "$(tail -n 5 "$work/logs/helm.log")"
-mspId: ${1^}MSP
-peers: [$peers]
+  tar czf org2.tgz metadata.json code.tar.gz
+  id=basic:$(sha256sum org2.tgz | cut -c-64)
+  make_peer_secret org2-peer0 org2 0
+  quietly helm install org2 "$work/0.3/packaging/chart" --values - <<END
+mspId: Org2MSP
+peers: [{secret: org2-peer0, externalEndpoint: "peer0.org2.example.com:7051"}]
 image: {pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
-config: {peer: {gossip: {useLeaderElection: true, orgLeader: false}}}
-chaincodes: [{name: events, image: events, replicas: $2, packageId: "${package_ids[$1]}"}]
+storage: {size: 10240Mi}
+chaincodes: [{name: basic, image: basic, packageId: "$id"}]
 monitoring: {dashboard: true}
 END
+  join org2-0
+  act_as_administrator org2
+  quietly grapevine peer lifecycle chaincode install org2.tgz
+  quietly grapevine peer lifecycle chaincode approveformyorg -C mychannel -n basic -v 1 --sequence 1 --package-id "$id" \
+    -o orderer.example.com:7050 --tls --cafile "$PWD/orderer-ca.pem"
+  pod=$(uid pod/org2-0)
+  quietly helm upgrade org2 packaging/chart --reuse-values --wait
+  [ "$(uid pod/org2-0)" != "$pod" ] || fail "the upgrade has left the pod of 0.3 running"
+  echo "pass: a release of 0.3's chart upgrades with its values and its volume"
 }
 
-# join POD: the peer must say that it is not ready before.
-join() {
-  local answer
-  kubectl wait --timeout 5m --for create "pod/$1" >/dev/null
-  kubectl wait --timeout 5m --for jsonpath=.status.phase=Running "pod/$1" >/dev/null
-  if answer=$(kubectl exec "$1" -- grapevine node status --ready --wait 120 2>&1); then fail "$1 is ready without a channel"; fi
-  [[ $answer == *'no channel is joined'* ]] || fail "$1 says: $answer"
-  [ "$(kubectl get "pod/$1" -o 'jsonpath={.status.containerStatuses[0].ready}')" = false ] || fail "the pod $1 is ready too early"
-  kubectl exec -i "$1" -- grapevine channel join -b /dev/stdin <"$work/net/mychannel.block" >/dev/null
+# The user and groups are such as OpenShift assigns.
+first_transaction() {
+  quietly kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
+  make_peer_secret peer0 org1 0
+  make_peer_secret peer1 org1 1
+  page_block 'A first transaction' yaml | sed -e "/TLS CA/{r /dev/fd/4" -e 'd}' >org1.yaml 4< <(sed '/-----/d; s/^/    /' orderer-ca.pem)
+  cat >>org1.yaml <<END
+image: {pullPolicy: Never}
+resources: {requests: {cpu: 100m}}
+podSecurityContext: {runAsUser: 1000680000, runAsGroup: 0, fsGroup: 1000680000}
+serviceAccount: {create: true}
+gateway: {maxConnectionAgeSeconds: 30}
+config: {peer: {gossip: {useLeaderElection: true, orgLeader: false}}}
+END
+  act_as_administrator org1
+  run_page 'A first transaction'
+  echo "pass: the page's $(grep -c '^[^ ]' "$work/page.sh") commands lead to a transaction, under Pod Security \"restricted\""
 }
 
-# lifecycle POD ARGUMENT...: runs `peer lifecycle chaincode` as the administrator of the pod's organisation.
-lifecycle() {
-  local organisation=${1%-*}
-  local admin=$crypto/peerOrganizations/$organisation.example.com/users/Admin@$organisation.example.com
-  FABRIC_CFG_PATH=packaging/peer CORE_PEER_TLS_ENABLED=true CORE_PEER_LOCALMSPID=${organisation^}MSP CORE_PEER_ADDRESS=$1:7051 \
-    CORE_PEER_TLS_ROOTCERT_FILE=$admin/tls/ca.crt CORE_PEER_MSPCONFIGPATH=$admin/msp CORE_PEER_CLIENT_CONNTIMEOUT=60s \
-    "$grapevine" peer lifecycle chaincode "${@:2}" >>"$work/logs/lifecycle.log" 2>&1 || fail "$(tail -n 3 "$work/logs/lifecycle.log")"
-}
-
-# Each step waits until all three peers have committed it.
-define_chaincode() {
-  local pod endorsers=()
-  local definition=(-C mychannel -n events -v 1 --sequence 1 -o orderer.example.com:7050 --tls --cafile "$orderer/tls/ca.crt")
-  for pod in org1-0 org1-1 org2-0; do
-    lifecycle "$pod" install "$work/${pod%-*}.tgz"
-    endorsers+=(--peerAddresses "$pod:7051" --tlsRootCertFiles "$(ls "$crypto/peerOrganizations/${pod%-*}.example.com"/tlsca/*.pem)")
-  done
-  lifecycle org2-0 approveformyorg "${definition[@]}" --package-id "${package_ids[org2]}"
-  lifecycle org1-0 approveformyorg "${definition[@]}" --package-id "${package_ids[org1]}" "${endorsers[@]:0:8}"
-  lifecycle org1-0 commit "${definition[@]}" "${endorsers[@]}"
+start_load() {
+  local pod
   for pod in org1-0 org1-1 org2-0; do
     daemon "$pod" kubectl logs --follow "$pod"
-    await_line "$pod" "chaincode 'events' .* is executed here"
+    await_line "$pod" "chaincode 'basic' .* is executed here"
   done
+  exec 3> >(exec node "$work/app/load.js" "$crypto" 2000 >"$work/logs/load.log" 2>&1)
+  await_line load '^(running|FAIL)'
 }
 
-# replaces_pods COMMAND...: runs a command that must replace both pods of Org1, and waits for the end of that.
-replaces_pods() {
-  local before uid
-  before=$(kubectl get pods org1-0 org1-1 -o 'jsonpath={.items[*].metadata.uid}')
-  "$@" >>"$work/logs/helm.log" 2>&1 || fail "$(tail -n 5 "$work/logs/helm.log")"
-  kubectl rollout status --timeout 10m statefulset/org1 >/dev/null
-  for uid in $(kubectl get pods org1-0 org1-1 -o 'jsonpath={.items[*].metadata.uid}'); do
-    [[ $before != *"$uid"* ]] || fail "'$*' has left a pod running"
-  done
+# load_says TEXT: waits for that result of the clients, and prints it.
+load_says() {
+  await_line load "^(pass: $1|FAIL)"
+  ! grep -A 3 ^FAIL "$work/logs/load.log" || fail "the clients have failed"
+  grep "^pass: $1" "$work/logs/load.log"
 }
 
+# ended SITUATION
+ended() {
+  (echo "$1" >&3) || true  # Clients that have failed no longer read.
+  load_says "$1"
+}
+
+rolling_restart() {
+  replaces_pods kubectl rollout restart statefulset/org1
+  ended 'a rolling restart, with an elected leader'
+}
+
+add_channel() {
+  quietly kubectl create configmap blocks --from-file second.block
+  sed -i -e '/name: mychannel/a\  - {name: second, block: second.block}' -e '/^config:/c\files: [{configMap: blocks}]' org1.yaml
+  replaces_pods upgrade
+  [ "$(height org1-0 second)" -gt 300 ] || fail "org1-0 is ready without the second channel's history"
+  ended 'a second channel with history is added, and leaders become static'
+}
+
+upgrade_beside_unready_peer() {
+  local answer pod
+  pod=$(uid pod/org1-1)
+  quietly kubectl delete secret/peer0 pod/org1-0
+  if answer=$(upgrade --set podLabels.changed=yes 2>&1); then fail "an upgrade stops the last ready peer"; fi
+  [[ $answer == *'would stop org1-1'* ]] || fail "the upgrade says: $answer"
+  quietly upgrade --set podLabels.changed=yes,updateStrategy=OnDelete
+  ended 'an upgrade begins while one of two peers is unready'
+  [ "$(uid pod/org1-1)" = "$pod" ] || fail "the last ready peer was replaced"
+}
+
+# The Secret of org1-0 is still missing, and the new peer's TLS files have cert-manager's names.
+add_peer() {
+  local tls=$crypto/peerOrganizations/org1.example.com/peers/peer2.org1.example.com/tls
+  make_peer_secret peer2 org1 2
+  quietly kubectl patch secret peer2 -p '{"data": {"server.crt": null, "server.key": null, "ca.crt": null}}'
+  quietly kubectl create secret generic peer2-tls --from-file "tls.crt=$tls/server.crt,tls.key=$tls/server.key,$tls/ca.crt"
+  sed -i '/secret: peer1/a\  - {secret: peer2, tlsSecret: peer2-tls, externalEndpoint: "peer2.org1.example.com:7051"}' org1.yaml
+  quietly upgrade
+  quietly kubectl wait --timeout 10m --for jsonpath=.status.updatedReplicas=3 statefulset/org1
+  await_ready org1-2
+  await_ready org1-1
+  ended 'a peer is added, and another one restarts, while a Secret is missing'
+}
+
+lose_volume() {
+  local claim
+  claim=$(uid pvc/ledgers-org1-0)
+  make_peer_secret peer0 org1 0
+  run_page 'A lost volume'
+  await_ready org1-0
+  [ "$(uid pvc/ledgers-org1-0)" != "$claim" ] || fail "org1-0 has kept its volume"
+  [ "$(height org1-0 second)" -gt 300 ] || fail "org1-0 is ready without the second channel's history"
+  quietly grapevine peer chaincode query -C mychannel -n basic -c '{"Args": ["Write", "restored"]}'
+  ended 'a peer that has lost its volume serves again'
+}
+
+stop_load() {
+  exec 3>&-
+  load_says 'none of'
+}
+
+maintain_volumes() {
+  local answer pod
+  pod=$(uid pod/org1-2)
+  echo 'storage: {size: 200Gi}' >>org1.yaml
+  if answer=$(upgrade 2>&1); then fail "the size of a claim template has changed"; fi
+  [[ $answer == *storage.size*--cascade=orphan* ]] || fail "a larger volume gets: $answer"
+  run_page 'A larger volume'
+  run_page 'Offline commands for one peer'
+  await_ready org1-0
+  [ "$(uid pod/org1-2)" = "$pod" ] || fail "the procedures have restarted another peer"
+  echo "pass: the page's procedures for a larger volume and for offline commands"
+}
+
+mkdir -p "$work/operator/bin"
+cd "$work/operator"
+ln -s "$source/packaging" .
+ln -s "$grapevine" bin/grapevine
+PATH=$PWD/bin:$PATH
 start_containerd
 make_images
 start_kubernetes
 start_orderer
-install_release org1 2
-install_release org2 1
-# The manifest's peer is a third one of Org1. Only its pull policy is changed, so that a missing image is an error.
-make_secret grapevine org1 peer2 grapevine-0.grapevine grapevine0.org1.example.com
-sed 's/imagePullPolicy: IfNotPresent/imagePullPolicy: Never/' packaging/kubernetes.yaml | kubectl apply -f - >/dev/null
-publish_names
-for pod in org1-0 org1-1 org2-0 grapevine-0; do join "$pod"; done
-kubectl wait --timeout 5m --for condition=Ready pods --all >/dev/null
-kubectl exec grapevine-0 -- grapevine node status --ready >/dev/null
-kubectl delete statefulset/grapevine --cascade=foreground >/dev/null
-echo "pass: the peers of the chart and of kubernetes.yaml become ready when they have joined"
-
-define_chaincode
-mkfifo "$work/stop"
-exec 3<>"$work/stop"
-node "$work/app/load.js" "$crypto" 2000 <"$work/stop" >"$work/logs/load.log" 2>&1 3>&- &
-load=$!
-await_line load '^(running|FAIL)'
-replaces_pods kubectl rollout restart statefulset/org1
-echo "pass: a rolling restart, with an elected leader"
-replaces_pods helm upgrade org1 packaging/chart --reuse-values --set config.peer.gossip.useLeaderElection=false,config.peer.gossip.orgLeader=true
-echo "pass: helm upgrade, to static leaders"
-echo >&3
-wait "$load" || fail "$(cat "$work/logs/load.log")"
-tail -n 1 "$work/logs/load.log"
+try_manifest
+upgrade_earlier_chart
+first_transaction
+start_load
+rolling_restart
+add_channel
+upgrade_beside_unready_peer
+add_peer
+lose_volume
+stop_load
+maintain_volumes
 [ -z "$(kubectl get events --field-selector reason=Pulling -o name)" ] || fail "an image was pulled"

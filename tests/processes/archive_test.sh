@@ -17,6 +17,7 @@ bytes=$(stat -Lc %s "$1")
 [ "$bytes" -lt $max_archive_bytes ] || fail "the archive has $bytes bytes; the limit is $max_archive_bytes"
 tar -xzf "$1" -C "$work" --strip-components=1
 diff -r "$source/packaging/go" "$work/share/grapevine/go" || fail "the archive lacks the Go module for tests"
+diff -r "$source/packaging/chart" "$work/share/grapevine/chart" || fail "the archive lacks the Helm chart"
 PATH=$work/bin:$PATH
 token_library=/usr/lib/softhsm/libsofthsm2.so
 if [[ $1 == *-arm64.tar.gz && $(uname -m) != aarch64 ]]; then

@@ -13,6 +13,46 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{alertname="GrapevinePeerDown", instance="bad"}', value: 1}]
 
+  - name: Targets that vanish, one that gets a new address, and unready peers with and without a channel
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_ready{job="some", instance="1"}', values: 1x10}
+      - {series: 'grapevine_ready{job="some", instance="2"}', values: 1 1 stale}
+      - {series: 'grapevine_ready{job="all", instance="3"}', values: 1 1 stale}
+      - {series: 'grapevine_ready{job="good", instance="4"}', values: 1 1 stale}
+      - {series: 'grapevine_ready{job="good", instance="5"}', values: _ _ _ 1x7}
+      - {series: 'grapevine_ready{job="left", instance="6"}', values: 0x10}
+      - {series: 'grapevine_ready{job="unready", instance="7"}', values: 0x10}
+      - {series: 'grapevine_serving_state{job="unready", instance="7", channel="a", state="stalled"}', values: 1x10}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="GrapevinePeersMissing", job="some"}', value: 1}
+          - {labels: '{alertname="GrapevinePeersMissing", job="all"}', value: 1}
+          - {labels: '{alertname="GrapevineNoPeerReady", job="unready"}', value: 1}
+
+  - name: Lasting and short lacks of channels and chaincodes, failing calls, and refusals by a chaincode
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_declared_channel_missing{instance="bad", channel="a"}', values: 1x10}
+      - {series: 'grapevine_declared_channel_missing{instance="good", channel="a"}', values: 0x8 1 1}
+      - {series: 'grapevine_unreachable_chaincodes{instance="bad", channel="a"}', values: 1x10}
+      - {series: 'grapevine_unreachable_chaincodes{instance="good", channel="a"}', values: 0x8 1 1}
+      - {series: 'chaincode_launch_failures{instance="launches"}', values: 0+1x10}
+      - {series: 'grpc_server_unary_requests_completed{instance="bad", service="gateway_Gateway", code="OK"}', values: 0+90x10}
+      - {series: 'grpc_server_unary_requests_completed{instance="bad", service="gateway_Gateway", code="Unavailable"}', values: 0+10x10}
+      - {series: 'grpc_server_unary_requests_completed{instance="good", service="gateway_Gateway", code="Aborted"}', values: 0+99x10}
+      - {series: 'grpc_server_unary_requests_completed{instance="good", service="gateway_Gateway", code="Unavailable"}', values: 0+1x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="GrapevineDeclaredChannelMissing", instance="bad"}', value: 1}
+          - {labels: '{alertname="GrapevineChaincodeUnreachable", instance="bad"}', value: 1}
+          - {labels: '{alertname="GrapevineChaincodeUnreachable", instance="launches"}', value: 1}
+          - {labels: '{alertname="GrapevineCallsFail", instance="bad"}', value: 1}
+
   - name: Troubles that last, and disputes at once
     interval: 1m
     input_series:

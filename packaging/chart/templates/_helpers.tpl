@@ -1,7 +1,64 @@
+{{/* `helm upgrade --reuse-values` omits values that the earlier chart lacked, so the templates have their defaults. */}}
+
+{{- define "grapevine.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{/* Selects the peers of this release. */}}
-{{- define "grapevine.labels" -}}
+{{- define "grapevine.selector" -}}
 app.kubernetes.io/name: grapevine
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ include "grapevine.name" . }}
+{{- end }}
+
+{{- define "grapevine.labels" -}}
+{{ merge (include "grapevine.selector" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{/* Takes a list of two maps, and gives the first with the keys of the second. Unlike in `merge`, false and 0 count. */}}
+{{- define "grapevine.override" -}}
+{{- $result := first . }}
+{{- range $key, $value := last . }}{{ $_ := set $result $key $value }}{{ end }}
+{{- toJson $result }}
+{{- end }}
+
+{{/* Takes the root and the user's keys, and gives a pod's security context for Pod Security "restricted". */}}
+{{- define "grapevine.podSecurity" -}}
+{{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if not (first .).Values.assignedUser }}
+  {{- $context = merge $context (dict "runAsUser" 705 "runAsGroup" 705 "fsGroup" 705) }}
+{{- end }}
+{{- include "grapevine.override" (list $context (last .)) }}
+{{- end }}
+
+{{- define "grapevine.path" -}}
+{{ if not (isAbs .) }}/etc/grapevine/files/{{ end }}{{ . }}
+{{- end }}
+
+{{/* Gives the keys grapevine.channels and grapevine.chaincodes. */}}
+{{- define "grapevine.declarations" -}}
+channels:
+{{- $used := dict }}
+{{- range .Values.channels }}
+  {{- if hasKey $used .name }}{{ fail (printf "channels: two have the name '%s'" .name) }}{{ end }}
+  {{- $_ := set $used .name true }}
+  - name: {{ quote .name }}
+    {{- range $key, $path := pick . "block" "snapshot" }}
+    {{ $key }}: {{ include "grapevine.path" $path | quote }}
+    {{- else }}
+    {{- $orderers := .orderers | default ($.Values.orderers).addresses }}
+    {{- if not $orderers }}{{ fail (printf "channels: '%s' needs a block, a snapshot or orderers.addresses" .name) }}{{ end }}
+    orderers: {{ toJson $orderers }}
+    caCertsFile: {{ if ($.Values.orderers).ca }}orderer-ca.pem{{ end }}
+    {{- end }}
+{{- end }}
+chaincodes:
+{{- range .Values.chaincodes }}
+  {{- if .package }}
+  - package: {{ include "grapevine.path" .package | quote }}
+  {{- else if not .packageId }}
+  - {label: {{ quote .name }}, address: "{{ include "grapevine.name" $ }}-{{ .name }}:9999"}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* Refuses settings of the peers that would contradict the pods' probes or grace period. */}}
@@ -22,10 +79,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{/* The data of the ConfigMap: the MSP's config.yaml, and a core.yaml for each pod. */}}
 {{- define "grapevine.files" -}}
+{{- $name := include "grapevine.name" . }}
 {{- $addresses := list }}
 {{- $used := dict }}
 {{- range $index, $peer := .Values.peers }}
-  {{- $address := $peer.address | default (printf "%s-%d:7051" $.Release.Name $index) }}
+  {{- $address := $peer.address | default (printf "%s-%d:7051" $name $index) }}
   {{- $addresses = append $addresses $address }}
   {{- range $key, $value := dict "secret" $peer.secret "externalEndpoint" $peer.externalEndpoint "address" $address }}
     {{- $entry := printf "%s '%v'" $key $value }}
@@ -37,10 +95,13 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 msp.yaml: |
   {{- toYaml .Values.mspConfig | nindent 2 }}
+{{- with (.Values.orderers).ca }}
+orderer-ca.pem: {{ toJson . }}
+{{- end }}
 {{- range $index, $peer := .Values.peers }}
-{{- $pod := printf "%s-%d" $.Release.Name $index }}
+{{- $pod := printf "%s-%d" $name $index }}
 {{- $address := index $addresses $index }}
-{{- $own := dict "Values" $.Values "pod" $pod "peer" $peer "address" $address "others" (without $addresses $address) }}
+{{- $own := dict "Values" $.Values "Release" $.Release "pod" $pod "peer" $peer "address" $address "others" (without $addresses $address) }}
 {{ $pod }}.yaml: |
   {{- mergeOverwrite (include "grapevine.core" $own | fromYaml) (deepCopy $.Values.config) | toYaml | nindent 2 }}
 {{- end }}
@@ -74,6 +135,10 @@ metrics:
   provider: prometheus
 grapevine:
   drain: {delay: {{ .Values.drain.delaySeconds }}s, timeout: {{ .Values.drain.timeoutSeconds }}s}
+  {{- with (.Values.gateway).maxConnectionAgeSeconds }}
+  maxConnectionAge: {{ int . }}s
+  {{- end }}
+  {{- include "grapevine.declarations" . | nindent 2 }}
 {{- end }}
 
 {{/* Kubernetes' probes and Prometheus need to know whether the operations endpoint has TLS. */}}

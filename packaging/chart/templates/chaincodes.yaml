@@ -7,16 +7,17 @@
 {{- if has .name (list "gateway" "peers") }}
   {{- fail (printf "chaincodes: the name '%s' is that of another Service; it need not be the chaincode's own" .name) }}
 {{- end }}
-{{- $name := printf "%s-%s" $.Release.Name .name }}
-{{- $labels := dict "app.kubernetes.io/name" "grapevine-chaincode" "app.kubernetes.io/instance" $name | toJson }}
+{{- $name := printf "%s-%s" (include "grapevine.name" $) .name }}
+{{- $selector := dict "app.kubernetes.io/name" "grapevine-chaincode" "app.kubernetes.io/instance" $name }}
+{{- $labels := merge dict $selector ($.Values.commonLabels | default dict) }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ toJson $labels }}
 spec:
-  selector: {{ $labels }}
+  selector: {{ toJson $selector }}
   ports:
     - {name: chaincode, port: 9999}
 ---
@@ -24,34 +25,45 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ toJson $labels }}
 spec:
   replicas: {{ .replicas | default 1 }}
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ toJson $selector }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ merge dict $labels (.podLabels | default dict) | toJson }}
+      {{- with .podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{ include "grapevine.pullSecrets" $ }}
+      {{- /* An entry with a packageId keeps its image's user unless it says otherwise, as installed releases expect. */}}
+      {{- if or .podSecurityContext (not .packageId) }}
+      securityContext: {{ include "grapevine.podSecurity" (list $ .podSecurityContext) }}
+      {{- end }}
+      {{- range $key, $value := pick . "serviceAccountName" "nodeSelector" "tolerations" "affinity" "volumes" }}
+      {{ $key }}: {{ toJson $value }}
+      {{- end }}
       containers:
         - name: chaincode
           image: {{ .image | quote }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           env:
             - {name: CHAINCODE_SERVER_ADDRESS, value: "0.0.0.0:9999"}
-            - {name: CHAINCODE_ID, value: {{ .packageId | quote }}}
-            - {name: CORE_CHAINCODE_ID_NAME, value: {{ .packageId | quote }}}
+            - {name: CHAINCODE_ID, value: {{ .packageId | default .name | quote }}}
+            - {name: CORE_CHAINCODE_ID_NAME, value: {{ .packageId | default .name | quote }}}
             {{- with .env }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: chaincode, containerPort: 9999}
           resources: {{ .resources | default dict | toJson }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities: {drop: [ALL]}
-            seccompProfile: {type: RuntimeDefault}
+          {{- range $key, $value := pick . "command" "args" "volumeMounts" }}
+          {{ $key }}: {{ toJson $value }}
+          {{- end }}
+          {{- $security := dict "allowPrivilegeEscalation" false "capabilities" (dict "drop" (list "ALL")) "seccompProfile" (dict "type" "RuntimeDefault") }}
+          securityContext: {{ include "grapevine.override" (list $security .securityContext) }}
           readinessProbe:
             tcpSocket: {port: chaincode}
             periodSeconds: 2
@@ -61,11 +73,11 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ toJson $labels }}
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ toJson $selector }}
 {{- end }}
 {{- end }}

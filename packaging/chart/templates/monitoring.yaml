@@ -1,3 +1,4 @@
+{{- $name := include "grapevine.name" . -}}
 {{- $labels := merge (include "grapevine.labels" . | fromYaml) .Values.monitoring.labels }}
 {{- if .Values.monitoring.serviceMonitor }}
 {{- if eq (include "grapevine.scheme" .) "HTTPS" }}
@@ -7,11 +8,11 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ $name }}
   labels: {{ toJson $labels }}
 spec:
   selector:
-    matchLabels: {{- include "grapevine.labels" . | nindent 6 }}
+    matchLabels: {{- include "grapevine.selector" . | nindent 6 }}
   endpoints:
     - port: operations
       relabelings:
@@ -24,16 +25,29 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ $name }}
   labels: {{ toJson $labels }}
-spec: {{- .Files.Get "monitoring/alerts.yaml" | required "the chart lacks monitoring/alerts.yaml" | nindent 2 }}
+{{- $rules := .Files.Get "monitoring/alerts.yaml" | required "the chart lacks monitoring/alerts.yaml" | fromYaml }}
+{{- /* The ServiceMonitor's labels are known, so the rules can cover exactly this release's peers. */}}
+{{- if .Values.monitoring.serviceMonitor }}
+  {{- $own := printf `namespace="%s",job="%s-peers"` .Release.Namespace $name }}
+  {{- range (first $rules.groups).rules }}
+    {{- if eq .alert "GrapevinePeersMissing" }}
+      {{- $_ := set . "expr" (printf "(count(grapevine_ready) or vector(0)) < %d" (len $.Values.peers)) }}
+      {{- $_ := merge .labels (dict "namespace" $.Release.Namespace "job" (print $name "-peers")) }}
+    {{- end }}
+    {{- $scoped := regexReplaceAll `\b(up|(grapevine|gossip|ledger|process|grpc|chaincode)_\w+)\b` .expr (printf "${1}{%s}" $own) }}
+    {{- $_ := set . "expr" (replace "}{" "," $scoped) }}
+  {{- end }}
+{{- end }}
+spec: {{- toYaml $rules | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-dashboard
+  name: {{ $name }}-dashboard
   labels: {{ merge (dict "grafana_dashboard" "1") $labels | toJson }}
 data:
   grapevine.json: |

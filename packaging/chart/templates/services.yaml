@@ -1,13 +1,14 @@
+{{- $name := include "grapevine.name" . -}}
 # Applications reach only the peers that are ready.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-gateway
+  name: {{ $name }}-gateway
   labels: {{- include "grapevine.labels" . | nindent 4 }}
   annotations: {{ toJson .Values.gateway.annotations }}
 spec:
   type: {{ .Values.gateway.type }}
-  selector: {{- include "grapevine.labels" . | nindent 4 }}
+  selector: {{- include "grapevine.selector" . | nindent 4 }}
   ports:
     - {name: peer, port: 7051}
 ---
@@ -15,12 +16,12 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-peers
+  name: {{ $name }}-peers
   labels: {{- include "grapevine.labels" . | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "grapevine.labels" . | nindent 4 }}
+  selector: {{- include "grapevine.selector" . | nindent 4 }}
   ports:
     - {name: operations, port: 9443}
 {{- range $index, $peer := .Values.peers }}
@@ -29,14 +30,14 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $.Release.Name }}-{{ $index }}
+  name: {{ $name }}-{{ $index }}
   labels: {{- include "grapevine.labels" $ | nindent 4 }}
   annotations: {{ $peer.annotations | default dict | toJson }}
 spec:
   type: {{ $.Values.peerServiceType }}
   publishNotReadyAddresses: true
   selector:
-    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $index }}
+    statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $index }}
   ports:
     - {name: peer, port: 7051}
 {{- end }}
