@@ -105,7 +105,7 @@ chaincodes: []
 #    podSecurityContext: {}          # With a packageId, the image's user is kept unless this has a key.
 #    replicas: 1                     # with one, draining its node interrupts the chaincode for all peers
 #    env: []
-#    resources: {}
+#    resources: {requests: {cpu: 100m}}  # the default, unless there is a packageId
 # An entry also takes command, args, securityContext, volumes, volumeMounts, podLabels, podAnnotations,
 # serviceAccountName, nodeSelector, tolerations and affinity.
 

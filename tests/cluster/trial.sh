@@ -35,7 +35,7 @@ peers: [{secret: org2-peer0, externalEndpoint: "peer0.org2.example.com:7051"}]
 image: {pullPolicy: Never}
 resources: {requests: {cpu: 100m}}
 storage: {size: 10240Mi}
-chaincodes: [{name: basic, image: basic, packageId: "$id"}]
+chaincodes: [{name: basic, image: basic, packageId: "$id", resources: {requests: {cpu: 100m}}}]
 monitoring: {dashboard: true}
 END
   join org2-0
@@ -154,6 +154,7 @@ maintain_volumes() {
   [[ $answer == *storage.size*--cascade=orphan* ]] || fail "a larger volume gets: $answer"
   run_page 'A larger volume'
   run_page 'Offline commands for one peer'
+  quietly upgrade --wait
   await_ready org1-0
   [ "$(uid pod/org1-2)" = "$pod" ] || fail "the procedures have restarted another peer"
   echo "pass: the page's procedures for a larger volume and for offline commands"

@@ -54,3 +54,23 @@ replaces the highest one at once. Every other pod waits until all higher ones ar
   {{- fail (printf "this upgrade would stop %s, and no other peer is ready. Wait for one. If the upgrade is what repairs it, keep all peers, set updateStrategy=OnDelete, and delete the unready pod" (join " and " $stopped)) }}
 {{- end }}
 {{- end }}
+
+{{/*
+Gives the annotation that `kubectl rollout restart` has left on orphaned pods, which a new StatefulSet would otherwise
+replace. That StatefulSet has the annotation too, so that later upgrades keep it until the next such restart.
+*/}}
+{{- define "grapevine.keptRestart" -}}
+{{- $name := include "grapevine.name" . }}
+{{- $key := "kubectl.kubernetes.io/restartedAt" }}
+{{- $kept := dict }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- $own := pick (dig "metadata" "annotations" dict .) $key }}
+  {{- if eq (get $own $key) (dig "metadata" "annotations" $key "" .spec.template) }}{{ $kept = $own }}{{ end }}
+{{- else }}
+  {{- range $index, $_ := .Values.peers }}
+    {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index) }}
+    {{- $kept = pick (dig "metadata" "annotations" dict $pod) $key | default $kept }}
+  {{- end }}
+{{- end }}
+{{- toJson $kept }}
+{{- end }}

@@ -58,7 +58,8 @@ spec:
             {{- with .env }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: chaincode, containerPort: 9999}
-          resources: {{ .resources | default dict | toJson }}
+          {{- /* A pod without a request gets hardly any processor time beside a peer that catches up. */}}
+          resources: {{ .resources | default (ternary (dict "requests" (dict "cpu" "100m")) dict (empty .packageId)) | toJson }}
           {{- range $key, $value := pick . "command" "args" "volumeMounts" }}
           {{ $key }}: {{ toJson $value }}
           {{- end }}

@@ -25,6 +25,8 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "grapevine.labels" . | nindent 4 }}
+  {{- $restart := include "grapevine.keptRestart" . | fromJson }}
+  annotations: {{ toJson $restart }}
 spec:
   serviceName: {{ $name }}-peers
   replicas: {{ len .Values.peers }}
@@ -39,7 +41,7 @@ spec:
     matchLabels: {{- include "grapevine.selector" . | nindent 6 }}
   {{- $text := include "grapevine.pod" . }}
   {{- $pod := fromYaml $text }}
-  {{- $_ := set $pod.metadata.annotations "checksum/pod" (sha256sum $text) }}
+  {{- $_ := merge $pod.metadata.annotations $restart (dict "checksum/pod" (sha256sum $text)) }}
   template: {{- toYaml $pod | nindent 4 }}
   volumeClaimTemplates:
     - metadata:

@@ -91,6 +91,7 @@ const std::vector<Row> kRows = {
     {'b', 'S', "grapevine.validation.enabled", "true"},
     {'d', 'Z', "grapevine.token.connectTimeout", "1m"},
     {'d', 'Z', "grapevine.token.timeout", "5s"},
+    {'d', 'R', "grapevine.maxConnectionAge", "0s"},
     {'d', 'R', "grapevine.drain.delay", "0s"},
     {'d', 'S', "grapevine.drain.timeout", "5s"},
     {'b', 'R', "peer.gossip.useLeaderElection", "false"},
@@ -185,6 +186,8 @@ const std::set<std::string> kOthers = {
     "chaincode.system.lscc",
     "chaincode.system.qscc",
     "chaincode.externalBuilders",
+    "grapevine.channels",
+    "grapevine.chaincodes",
     "peer.chaincodeListenAddress",
     "peer.chaincodeAddress",
 };
