@@ -57,12 +57,14 @@ if(PROJECT_IS_TOP_LEVEL)
   target_sources(grapevine_dev PRIVATE ${CMAKE_BINARY_DIR}/builder_script.cc)
   grapevine_page(grapevine_dev tools/dev/page/browser elements.mjs visit.mjs known_calls.mjs chain.mjs keys.mjs calls.mjs main.mjs)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/dev/check/clock.sh tools/dev/check/conditions.cjs
-               tools/dev/check/imports.cjs)
+               tools/dev/check/imports.cjs tools/dev/check/errors.cjs)
+  file(READ tools/dev/check/errors.cjs ERRORS_SCRIPT)
   file(READ tools/dev/check/conditions.cjs CONDITIONS_SCRIPT)
   file(READ tools/dev/check/imports.cjs IMPORTS_SCRIPT)
   file(READ tools/dev/check/clock.sh CLOCK_SCRIPT)
   configure_file(tools/dev/check/clock_script.cc.in ${CMAKE_BINARY_DIR}/clock_script.cc @ONLY)
   target_sources(grapevine_dev PRIVATE ${CMAKE_BINARY_DIR}/clock_script.cc)
+  include(${PROJECT_SOURCE_DIR}/cmake/GrapevineStarters.cmake)
   # As of the last time that this ran; empty outside of a repository.
   execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short HEAD OUTPUT_VARIABLE commit
                   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)

@@ -41,10 +41,14 @@ END
 cd before
 find organizations -type f -not -name 'connection-*' -print0 | xargs -0 sha256sum | (cd ../network && sha256sum --check --quiet)
 
+# The network renews the certificates of enrolled users when they are a year old.
+sum_keys() {
+  find keys organizations -type f -not -name 'connection-*' -not -path '*/users/[[:lower:]]*/signcerts/*' -print0 | xargs -0 sha256sum
+}
 mkdir "$work/project"
 cd "$work/project"
 tar -xf "$data/data-folder-5.tar.gz"
-find keys organizations -type f -not -name 'connection-*' -print0 | xargs -0 sha256sum > ../sums
+sum_keys > ../sums
 sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
 cat > read.sh <<'END'
 set -e
@@ -76,7 +80,7 @@ for format in 6 7; do
   mkdir "$work/$format"
   cd "$work/$format"
   tar -xf "$data/data-folder-$format.tar.gz"
-  find keys organizations -type f -not -name 'connection-*' -print0 | xargs -0 sha256sum > ../sums
+  sum_keys > ../sums
   sed -i "s|path: chaincode,|path: '$chaincode', collections: chaincode/collections_config.json,|" grapevine-dev.yaml
   grapevine dev --run 'sha256sum --check --quiet ../sums && sh ../read.sh' > answers
   diff -u - answers <<'END'

@@ -8,8 +8,31 @@ trap 'rm -rf "$work"' EXIT
 mkdir "$work/assets"
 tar -C "$2/examples/assets-java" --exclude target -c . | tar -C "$work/assets" -x
 cd "$work/assets"
+sed -i /finalName/d pom.xml # The chaincode still runs, but with a warning.
 export MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1"
 "$program" dev --port 0 --orgs 1 --chaincode assets=. --run 'mvn --batch-mode --no-transfer-progress test' 2>&1 | tee ../terminal
 grep -q 'Tests run: 2, Failures: 0' ../terminal
 # Fabric's library writes one line to the root logger, whose level stays for the chaincode's own lines.
 [ "$(grep -c '^\[assets Org1MSP\].*INFO' ../terminal)" -le 1 ]
+grep -qF '[jar-name]' ../terminal
+
+echo "The same contract as a service"
+cat >src/main/java/assets/Service.java <<'END'
+package assets;
+
+import org.hyperledger.fabric.contract.ContractRouter;
+import org.hyperledger.fabric.shim.*;
+
+public final class Service {
+    public static void main(String[] args) throws Exception {
+        String[] address = System.getenv("CHAINCODE_SERVER_ADDRESS").split(":");
+        var properties = new ChaincodeServerProperties();
+        properties.setServerAddress(new java.net.InetSocketAddress(address[0], Integer.parseInt(address[1])));
+        var router = new ContractRouter(new String[] {"-i", System.getenv("CHAINCODE_ID")});
+        router.startRouterWithChaincodeServer(new NettyChaincodeServer(router, properties));
+    }
+}
+END
+sed -i 's|<mainClass>.*<|<mainClass>assets.Service<|' pom.xml
+JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 "$program" dev --port 0 --orgs 1 --chaincode assets=. --strict --fail-on all \
+  --run 'grapevine chaincode invoke assets create car Tom'

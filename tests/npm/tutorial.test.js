@@ -1,5 +1,5 @@
-// Follows docs/start/tutorial.md, or the page that TUTORIAL names: runs each block of commands, saves each file under the name that
-// the text gives it, and looks for each block of output in what the last commands printed.
+// Follows docs/start/tutorial.md, or the page that TUTORIAL names: runs each block of commands, finds each excerpt in the file that
+// the text names, and looks for each block of output in what the last commands printed.
 'use strict';
 const assert = require('node:assert/strict');
 const { spawn, spawnSync } = require('node:child_process');
@@ -13,17 +13,13 @@ const { says } = require('./support');
 const page = fs.readFileSync(`${process.env.SOURCES}/docs/start/${process.env.TUTORIAL ?? 'tutorial.md'}`, 'utf8');
 
 test('the tutorial leads from an empty folder to tests that pass', async (t) => {
-  // The tutorials begin in the folder of the sources, and make the project beside it.
-  let cwd = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'tutorial ')), 'grapevine');
-  fs.mkdirSync(cwd);
-  for (const name of fs.readdirSync(process.env.SOURCES)) fs.symlinkSync(path.join(process.env.SOURCES, name), path.join(cwd, name));
+  let cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'tutorial '));
   let output = '';
   let outputsSeen = 0;
   for (const [, before, language, text, following] of page.matchAll(/([^]*?)```(\w+)\n([^]*?)```\n(?=\n(.*))/g)) {
     if (language === 'js' || language === 'go') {
-      const file = path.join(cwd, /Save this as `(.+)`:\s*$/.exec(before)[1]);
-      fs.mkdirSync(path.dirname(file), { recursive: true });
-      fs.writeFileSync(file, text);
+      const file = path.join(cwd, /`([^`]+)`:\s*$/.exec(before)[1]);
+      assert.ok(fs.readFileSync(file, 'utf8').includes(text), `${file} lacks:\n${text}`);
     } else if (language === 'text') {
       for (const line of text.trim().split('\n')) assert.ok(output.includes(`${line}\n`), `'${line}' is not in:\n${output}`);
       ++outputsSeen;

@@ -4,7 +4,8 @@
 export type FindingKind =
   | 'package' | 'sort-without-index' | 'not-deterministic' | 'read-after-write' | 'private-data-in-block' | 'dropped-write' | 'dropped-event'
   | 'late-request' | 'ignored-limit' | 'cut-query' | 'query-from-memory' | 'hot-key' | 'phantom-read' | 'unrepeated-query'
-  | 'reads-clock' | 'reads-random' | 'opens-connection' | 'missing-file' | 'ignored-error' | 'fails-at-one-peer' | 'stuck';
+  | 'reads-clock' | 'reads-random' | 'opens-connection' | 'missing-file' | 'ignored-error' | 'fails-at-one-peer' | 'stuck'
+  | 'returned-error' | 'shared-field' | 'outdated-lock' | 'jar-name';
 
 export interface ChaincodeOptions {
   /** A folder with a chaincode in Go, JavaScript, TypeScript or Java, or a program. */
@@ -17,7 +18,7 @@ export interface ChaincodeOptions {
   collections?: string;
   /** Whether it is deployed as a service, so that `check` does not ask whether Fabric could build and start it. */
   service?: boolean;
-  /** The findings of `check` that are no mistakes here, each a kind or a kind with a function: `'hot-key:Mint'`. */
+  /** The findings of `check` that are no mistakes here, each a kind, or a kind with a function or a line: `'hot-key:Mint'`, `'reads-clock:index.js:7'`. */
   accept?: (FindingKind | `${FindingKind}:${string}`)[];
 }
 

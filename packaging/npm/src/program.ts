@@ -47,16 +47,26 @@ function isOwnCommand(file: string): boolean {
   }
 }
 
-// PATH may also have the command of this package, which would start itself without end.
+const programOf = (script: string) => path.join(script, '..', '..', `linux-${process.arch}`, 'bin', 'grapevine');
+
+// PATH may also have the command of this package, which would start itself without end, so only its program counts.
 function findInPath(): string | undefined {
   return (process.env.PATH ?? '')
     .split(path.delimiter)
     .filter((folder) => path.isAbsolute(folder) && !folder.includes('node_modules/.bin'))
     .map((folder) => path.join(folder, 'grapevine'))
-    .find((file) => isExecutable(file) && !isOwnCommand(file));
+    .filter(isExecutable)
+    .map((file) => (isOwnCommand(file) ? programOf(realpathSync(file)) : file))
+    .find(isExecutable);
 }
 
-/** Returns the program that GRAPEVINE_PROGRAM names, else the package's own, else the one in PATH. */
+// `grapevine dev new` notes its own path in the project's copy of this package.
+function findCreator(): string | undefined {
+  const note = path.join(__dirname, '..', 'program-path');
+  return existsSync(note) ? [readFileSync(note, 'utf8')].find(isExecutable) : undefined;
+}
+
+/** Returns the program that GRAPEVINE_PROGRAM names, else the package's own, else the one in PATH, else the one that made the project. */
 export function findProgram(): string {
   const named = process.env.GRAPEVINE_PROGRAM;
   if (named) {
@@ -64,8 +74,8 @@ export function findProgram(): string {
     return path.resolve(named);
   }
   checkSystem();
-  const packed = path.join(__dirname, '..', `linux-${process.arch}`, 'bin', 'grapevine');
-  const program = existsSync(packed) ? packed : findInPath();
+  const packed = programOf(__filename);
+  const program = existsSync(packed) ? packed : (findInPath() ?? findCreator());
   if (program) return program;
   throw new Error(`this package has no program for ${process.arch}, and PATH has no grapevine: put one there, or set GRAPEVINE_PROGRAM`);
 }

@@ -214,7 +214,7 @@ CLI::App* AddChaincodeAction(CLI::App& chaincode, const char* name, const char* 
           ? command->add_option("ID", options->transaction_id, "Id of the transaction")
           : command->add_option("CHAINCODE", options->request.chaincode, "Name of the chaincode");
   named->required(action != &ShowChaincodeStatus);
-  command->add_option("-c,--channelID", options->request.channel, "Name of the channel (default: the peer's only one)")
+  command->add_option(kChannelOption, options->request.channel, "Name of the channel (default: the peer's only one)")
       ->type_name("CHANNEL");
   if (action == &InvokeChaincode || action == &QueryChaincode) {
     command->add_option("FUNCTION", options->function, "What it is to do")->required();

@@ -148,7 +148,7 @@ void AddChannelCommand(CLI::App& app, CommandContext& context) {
   for (CLI::App* command :
        {add("leave", "Leave a channel: the ledger stays on the disk", Leave),
         add("dismiss-dispute", "Serve although most others have another world state", DismissDispute)}) {
-    command->add_option("-c,--channelID", options->target.channel, "Name of the channel")
+    command->add_option(kChannelOption, options->target.channel, "Name of the channel")
         ->required()
         ->type_name("CHANNEL");
   }

@@ -99,7 +99,7 @@ Result<void> ChooseInNetwork(const RunningNetwork& network, const ClientArgument
                              const std::string& default_user, ChosenClient& chosen) {
   const DevPlan& plan = network.plan;
   const auto addressed =
-      std::ranges::find(plan.peers, chosen.profile.address, [](const DevNode& one) { return DevAddress(one.port); });
+      std::ranges::find(plan.peers, chosen.profile.address, [&](const DevNode& one) { return plan.Address(one.port); });
   std::string msp_id = addressed == plan.peers.end() ? "" : addressed->msp_id;
   if (!arguments.organization.empty()) {
     const auto named = FindDevOrganization(plan, arguments.organization);

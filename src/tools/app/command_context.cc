@@ -48,7 +48,7 @@ void AddTargetOptions(CLI::App& command, NodeTarget& target) {
 
 void AddChannelOption(CLI::App& command, NodeTarget& target) {
   command
-      .add_option("-c,--channelID", target.channel,
+      .add_option(kChannelOption, target.channel,
                   "Name of the channel (default: the peer's only one, or that of the development network)")
       ->type_name("CHANNEL");
 }

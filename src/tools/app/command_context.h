@@ -56,6 +56,8 @@ struct NodeTarget {
   std::string chaincode = {};
 };
 void AddTargetOptions(CLI::App& command, NodeTarget& target);
+// Commands accept the names that Fabric's commands and `grapevine dev` have for this option.
+inline constexpr char kChannelOption[] = "-c,-C,--channelID,--channel";
 // Adds -c for a command that calls ChooseChannel.
 void AddChannelOption(CLI::App& command, NodeTarget& target);
 

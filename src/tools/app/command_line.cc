@@ -11,6 +11,7 @@
 #include "app/peer/peer_program.h"
 #include "app/subcommands.h"
 #include "app/unknown_command.h"
+#include "dev/service_bridge.h"
 
 namespace grapevine::app {
 
@@ -38,6 +39,10 @@ int RunCommandLine(const ProgramInfo& program, std::vector<std::string> argument
                          .err = err,
                          .fabric_release = program.fabric_release,
                          .is_optimised = program.is_optimised};
+  if (arguments.size() == 3 && arguments.front() == kBridgeCommand) {
+    if (const auto ended = RunServiceBridge(arguments[1], arguments[2]); !ended) context.Fail(ended.error());
+    return context.status;
+  }
   AddDevCommand(app, context);
   AddChaincodeCommand(app, context);
   AddNodeCommand(app, context);

@@ -1,4 +1,4 @@
-// `grapevine dev`, and its commands for a network that runs: env, user, save and restore.
+// `grapevine dev`, and its commands new, env, user, save and restore.
 #include <fmt/ostream.h>
 
 #include <CLI/CLI.hpp>
@@ -12,6 +12,7 @@
 #include "dev/coverage.h"
 #include "dev/dev_protocol.h"
 #include "dev/dev_run.h"
+#include "project/starter.h"
 
 namespace grapevine::app {
 
@@ -89,8 +90,11 @@ void AddCheckOptions(CLI::App& dev, DevNetworkOptions& options) {
   CLI::Option* const strict = dev.add_flag_callback(
       "--strict", [&options] { options.is_checked = options.is_strict = true; },
       "As --check; warnings fail the run, too, and so does a run without transactions");
-  dev.add_option("--fail-on", options.more_strict_kinds, "Let --strict fail on a newer kind of warning, too")
-      ->check(CLI::IsMember(check::WarningKinds()).description(""))
+  std::vector<std::string> kinds = check::WarningKinds();
+  kinds.emplace_back(check::kAllKinds);
+  dev.add_option("--fail-on", options.more_strict_kinds,
+                 "Let --strict fail on a newer kind of warning too, or on `all`")
+      ->check(CLI::IsMember(kinds).description(""))
       ->type_name("KIND")
       ->allow_extra_args(false)
       ->needs(strict);
@@ -115,7 +119,8 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
       ->type_name("PORT");
   AddRunOptions(dev, arguments.run);
   AddCheckOptions(dev, options);
-  each("--accept", options.wishes.chaincodes.accepted, "[NAME=]KIND[:FUNCTION]", "Accept a finding of --check");
+  each("--accept", options.wishes.chaincodes.accepted, "[NAME=]KIND[:FUNCTION|:FILE:LINE]",
+       "Accept a finding of --check");
   each("--service", options.wishes.chaincodes.services, "NAME",
        "It is deployed as a service, so Fabric does not build it");
   dev.add_option("--file", options.wishes.file,
@@ -129,6 +134,10 @@ void AddNetworkOptions(CLI::App& dev, DevArguments& arguments) {
   dev.add_option("--port", options.wishes.first_port,
                  "Take ports from this one on; 0: any that are free (default: 7050, 7051, 9051, ...)")
       ->type_name("FIRST");
+  dev.add_option("--listen", options.wishes.listen_address, "Listen here; in a container 0.0.0.0 (default: 127.0.0.1)")
+      ->type_name("ADDRESS");
+  each("--host", options.wishes.hosts, "NAME",
+       "A name by which clients reach the network; the first is announced (default: localhost)");
   each("-c,--channel", options.wishes.channels, "CHANNEL", "Name of a channel; once for each (default: mychannel)");
   CLI::Option* const msp_ids = each("--org", options.wishes.msp_ids, "MSPID",
                                     "An organisation with one peer; once for each (default: Org1MSP, Org2MSP)");
@@ -149,6 +158,31 @@ CLI::App* AddDevSubcommand(CLI::App& dev, DevArguments& arguments, const char* n
   CLI::App* const command = dev.add_subcommand(name, text);
   AddDevFolderOption(*command, arguments.options.wishes.folder);
   return command;
+}
+
+struct NewProjectOptions {
+  std::string folder;
+  std::string language = "typescript";
+};
+
+Result<void> MakeNewProject(const NewProjectOptions& options, std::ostream& out) {
+  if (auto written = project::WriteStarter(options.folder, options.language); !written) return written;
+  fmt::print(
+      out,
+      "Wrote the chaincode `assets` and its test. Next:\n\n  cd {}\n  {} test\n  grapevine dev --chaincode assets=.\n",
+      IsDevName(options.folder) ? options.folder : Printable(ShellWord(options.folder)),
+      options.language == "go" ? "go" : "npm");
+  return {};
+}
+
+void AddDevNewCommand(CLI::App& dev, CommandContext& context) {
+  CLI::App& command = *dev.add_subcommand("new", "Write a small chaincode with a test");
+  NewProjectOptions& options = context.OnRun(command, &MakeNewProject);
+  command.add_option("FOLDER", options.folder, "The project's folder; nothing in it is overwritten")->required();
+  command.add_option("-l,--language,--lang", options.language, "The language of chaincode and test")
+      ->transform(CLI::IsMember({"typescript", "javascript", "go"}, CLI::ignore_case))
+      ->capture_default_str();
+  command.footer("Example:\n  grapevine dev new assets && cd assets && npm test");
 }
 
 void AddDevUserCommand(CLI::App& dev, const std::shared_ptr<DevArguments>& arguments, CommandContext& context) {
@@ -188,6 +222,7 @@ void AddDevCommand(CLI::App& app, CommandContext& context) {
   CLI::App* const dev = app.add_subcommand("dev", "Run a whole network for developing chaincodes and applications");
   const auto arguments = std::make_shared<DevArguments>();
   AddNetworkOptions(*dev, *arguments);
+  AddDevNewCommand(*dev, context);
   project::AddInitCommand(*dev, context);
   dev->require_subcommand(0, 1);
   dev->footer(

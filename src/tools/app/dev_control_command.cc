@@ -71,10 +71,10 @@ Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out
     for (const DevChannel& channel : plan.channels) channels.push_back(channel.name);
     for (const DevDefinition& chaincode : plan.chaincodes) chaincodes.insert(chaincode.name);
     for (const DevNode& peer : plan.peers) {
-      peers.push_back({{"name", peer.name}, {"mspId", peer.msp_id}, {"address", DevAddress(peer.port)}});
+      peers.push_back({{"name", peer.name}, {"mspId", peer.msp_id}, {"address", plan.Address(peer.port)}});
     }
     const DevNode& first = plan.PeerFor("", plan.channels.front());
-    const std::string page = fmt::format("http://127.0.0.1:{}/", first.operations_port);
+    const std::string page = plan.Page(first);
     list.push_back({{"folder", network.layout.root},
                     {"pid", network.process > 0 ? json(network.process) : json()},
                     {"page", page},
@@ -82,7 +82,7 @@ Result<void> ListDevNetworks(const DevControlOptions& options, std::ostream& out
                     {"chaincodes", chaincodes},
                     {"peers", peers}});
     table.push_back({network.layout.root, network.process > 0 ? std::to_string(network.process) : "-",
-                     DevAddress(first.port), fmt::format("{}", fmt::join(channels, ",")),
+                     plan.Address(first.port), fmt::format("{}", fmt::join(channels, ",")),
                      chaincodes.empty() ? "-" : fmt::format("{}", fmt::join(chaincodes, ",")), page});
   }
   if (options.wants_json) {

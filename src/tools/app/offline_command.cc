@@ -106,7 +106,7 @@ void AddOfflineCommands(CLI::App& node, CommandContext& context) {
     const auto options = std::make_shared<OfflineOptions>();
     added->add_option("--config", options->config, "core.yaml (default: as for node start)")->type_name("FILE");
     if (command.has_channel) {
-      added->add_option("-c,--channelID", options->channel, "Name of the channel")->type_name("CHANNEL");
+      added->add_option(kChannelOption, options->channel, "Name of the channel")->type_name("CHANNEL");
     }
     if (command.name == std::string_view("rollback")) {
       added->add_option("-b,--blockNumber", options->block, "The last block to keep")->type_name("N");

@@ -84,7 +84,7 @@ void AddPeersCommand(CLI::App& app, CommandContext& context) {
   CLI::App* peers = app.add_subcommand("peers", "Show the alive and dead members that a running peer knows");
   PeersOptions& options = context.OnRun(*peers, Peers);
   AddTargetOptions(*peers, options.target);
-  peers->add_option("-c,--channelID", options.target.channel, "Only members of this channel")->type_name("CHANNEL");
+  peers->add_option(kChannelOption, options.target.channel, "Only members of this channel")->type_name("CHANNEL");
   peers->add_flag("--watch", options.watch,
                   "Refresh every two seconds until the peer stops; with --json, one line each time");
   peers->footer(

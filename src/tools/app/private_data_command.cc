@@ -129,7 +129,7 @@ void AddPrivateDataCommand(CLI::App& app, CommandContext& context) {
   CLI::App* status = data->add_subcommand("status", "Show what is held, missing, expired and purged, by collection");
   const auto options = std::make_shared<PrivateDataOptions>();
   AddTargetOptions(*status, options->target);
-  status->add_option("-c,--channelID", options->target.channel, "Only this channel")->type_name("CHANNEL");
+  status->add_option(kChannelOption, options->target.channel, "Only this channel")->type_name("CHANNEL");
   status->callback([&context, options] {
     const auto shown = ShowStatus(*options, context.out);
     if (!shown) return context.Fail(shown.error());

@@ -77,7 +77,7 @@ void AddRelayCommand(CLI::App& app, CommandContext& context) {
       relay->add_subcommand("check", "Check the relay setup, and print the core.yaml settings for Fabric's peers");
   const auto options = std::make_shared<RelayOptions>();
   AddTargetOptions(*check, options->target);
-  check->add_option("-c,--channelID", options->target.channel, "Only this channel")->type_name("CHANNEL");
+  check->add_option(kChannelOption, options->target.channel, "Only this channel")->type_name("CHANNEL");
   check
       ->add_option("--ca-file", options->ca_file,
                    "Path of the relay's TLS CA on Fabric's peers (default: the relay's peer.tls.rootcert.file)")

@@ -144,7 +144,7 @@ void AddTransactionCommand(CLI::App& app, CommandContext& context) {
   AddTargetOptions(*transaction, options.target);
   transaction->add_option("ID", options.id, "Id of the transaction, or at least its first eight characters")
       ->required();
-  transaction->add_option("-c,--channelID", options.target.channel, "Its channel (default: all of the peer)")
+  transaction->add_option(kChannelOption, options.target.channel, "Its channel (default: all of the peer)")
       ->type_name("CHANNEL");
   transaction->footer(
       "Of several transactions with one id the first one counts, and is shown.\n"

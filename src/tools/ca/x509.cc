@@ -45,8 +45,8 @@ std::string ContentOf(const ASN1_STRING* text) {
 }
 
 // `encode` is a function such as i2d_X509.
-template <typename Object>
-std::string DerOf(const Object* object, int (*encode)(const Object*, unsigned char**)) {
+template <typename Object, typename Encode>
+std::string DerOf(Object* object, Encode encode) {
   std::string der(static_cast<std::size_t>(std::max(encode(object, nullptr), 0)), '\0');
   auto* position = reinterpret_cast<unsigned char*>(der.data());
   if (!der.empty()) encode(object, &position);
@@ -198,6 +198,15 @@ base::Result<std::string> Issuer::Issue(const CertificateContent& content) const
     fields.is_ca = fields.forbids_further_cas = true;
   }
   return Sign("CERTIFICATE", x509::ToBeSigned(fields));
+}
+
+base::Result<std::string> Issuer::Extend(const msp::Certificate& certificate, Time not_after) const {
+  if (const auto own = certificate.CheckSignatureFrom(*root_); !own) return std::unexpected(own.error());
+  const OpenSslPointer<X509, X509_free> copy(X509_dup(certificate.x509()));
+  if (!copy || ASN1_TIME_set(X509_getm_notAfter(copy.get()), not_after.time_since_epoch().count()) == nullptr) {
+    return OpenSslFailure("the certificate cannot be renewed");
+  }
+  return Sign("CERTIFICATE", DerOf(copy.get(), i2d_re_X509_tbs));
 }
 
 base::Result<std::string> Issuer::ListRevoked(const std::map<std::string, Time>& revoked, Time now,

@@ -62,6 +62,8 @@ class Issuer {
 
   // Returns PEM.
   base::Result<std::string> Issue(const CertificateContent& content) const;
+  // Returns the PEM of one of its certificates with another expiry. The serial number stays, and with it a revocation.
+  base::Result<std::string> Extend(const msp::Certificate& certificate, Time not_after) const;
   // Returns the PEM of a list of these serial numbers (hexadecimal), each with the time of its revocation.
   base::Result<std::string> ListRevoked(const std::map<std::string, Time>& revoked, Time now, Time next_update) const;
 

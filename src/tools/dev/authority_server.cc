@@ -12,9 +12,9 @@ constexpr base::Duration kAuthorityRequestTimeout = std::chrono::seconds(60);
 
 }  // namespace
 
-base::Result<std::unique_ptr<AuthorityServer>> AuthorityServer::Listen(base::IoLoop& loop, std::uint16_t port,
-                                                                       Owner owner) {
-  auto socket = rpc::Listen(fmt::format("127.0.0.1:{}", port));
+base::Result<std::unique_ptr<AuthorityServer>> AuthorityServer::Listen(base::IoLoop& loop, const std::string& host,
+                                                                       std::uint16_t port, Owner owner) {
+  auto socket = rpc::Listen(fmt::format("{}:{}", host, port));
   if (!socket) return std::unexpected(socket.error());
   std::unique_ptr<AuthorityServer> server(new AuthorityServer(loop, std::move(owner)));
   server->Add(std::move(*socket));

@@ -1,4 +1,4 @@
-// The port of a development network's certificate authority, on loopback.
+// The port of a development network's certificate authority.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,8 @@ class AuthorityServer {
   };
 
   // `loop` must outlive the server. Errors: kUnavailable (the port is taken), kIo.
-  static base::Result<std::unique_ptr<AuthorityServer>> Listen(base::IoLoop& loop, std::uint16_t port, Owner owner);
+  static base::Result<std::unique_ptr<AuthorityServer>> Listen(base::IoLoop& loop, const std::string& host,
+                                                               std::uint16_t port, Owner owner);
 
  private:
   struct Listener {

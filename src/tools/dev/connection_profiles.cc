@@ -53,7 +53,7 @@ class ProfileMaker {
   const std::string& Root(const std::string& msp_id) const { return keys_.organizations.at(msp_id).tls_ca.certificate; }
 
   ordered_json Node(const DevNode& node) const {
-    ordered_json entry = {{"url", (plan_.has_tls ? "grpcs://" : "grpc://") + DevAddress(node.port)}};
+    ordered_json entry = {{"url", (plan_.has_tls ? "grpcs://" : "grpc://") + plan_.Announced(node.port)}};
     if (!plan_.has_tls) return entry;
     entry["tlsCACerts"][is_fablo_ ? "path" : "pem"] =
         is_fablo_ ? layout_.TlsRoot(plan_.organization(node.msp_id)) : Root(node.msp_id);
@@ -64,7 +64,8 @@ class ProfileMaker {
   // Applications read tlsCACerts of the test network's kind even if the CA has no TLS.
   ordered_json Authority(const DevOrganization& organization) const {
     const DevAuthority& ca = *organization.ca;
-    ordered_json entry = {{"url", (ca.has_tls ? "https://" : "http://") + DevAddress(ca.port)}, {"caName", ca.name}};
+    ordered_json entry = {{"url", (ca.has_tls ? "https://" : "http://") + plan_.Announced(ca.port)},
+                          {"caName", ca.name}};
     if (!is_fablo_) entry["tlsCACerts"]["pem"].push_back(Root(organization.msp_id));
     if (is_fablo_ && ca.has_tls) entry["tlsCACerts"]["path"] = layout_.TlsRoot(organization);
     entry["httpOptions"]["verify"] = false;
@@ -88,7 +89,7 @@ struct ProfileRenewal {
         const std::string name =
             entry["caName"].TextOr(entry["grpcOptions"]["ssl-target-name-override"].TextOr(entry.key));
         if (entry.key != node.name && name != alias) continue;
-        Replace(entry["url"], scheme + ((has_tls ? "s://" : "://") + DevAddress(node.port)));
+        Replace(entry["url"], scheme + ((has_tls ? "s://" : "://") + plan.Announced(node.port)));
         RenewPath(entry["tlsCACerts"]["path"], layout.TlsRoot(plan.organization(node.msp_id)));
         for (const Node* pem : entry["tlsCACerts"]["pem"].Elements())
           RenewPem(*pem, keys.organizations.at(node.msp_id).tls_ca.certificate);

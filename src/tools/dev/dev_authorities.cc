@@ -115,7 +115,7 @@ Result<void> DevAuthorities::WriteClientHome(const DevOrganization& organization
         "{}url: http{}://{}\n"
         "tls: {{certfiles: [tlsca/tls{}]}}\n"
         "csr: {{names: [{{C: US, ST: North Carolina, O: Hyperledger}}]}}\n",
-        kMark, planned.has_tls ? "s" : "", DevAddress(planned.port), organization.root_file());
+        kMark, planned.has_tls ? "s" : "", world_.plan.Address(planned.port), organization.root_file());
   }
   const auto key =
       testnet::EcKey::Derive(world_.keys.config.seed, "first identity of the CA of " + organization.domain());
@@ -146,7 +146,7 @@ Result<void> DevAuthorities::Start() {
       return rpc::TlsIdentity::FromPem(server.tls_certificate, server.tls_key.PrivatePem());
     };
     auto server = AuthorityServer::Listen(
-        world_.waiter.loop(), organization.ca->port,
+        world_.waiter.loop(), world_.plan.listen_address, organization.ca->port,
         {.tls_identity = tls_identity,
          .answer = [this, &organization](const base::HttpRequest& request) { return Answer(organization, request); },
          .report = [this, &organization](const std::string& line) { Report(organization, line); }});

@@ -30,6 +30,11 @@ constexpr base::Duration kSlowBuild = std::chrono::seconds(1);
 
 constexpr char kDefaultPolicy[] = "/Channel/Application/Endorsement";
 
+// builder.sh starts a chaincode as a service if its output folder has one of these files. It writes the first one
+// itself.
+constexpr char kServiceCodeFile[] = "/service-code";
+constexpr char kServiceAttemptFile[] = "/service-attempt";
+
 // This file exists while the network imposes a policy on the chaincode, and has the policy from before.
 std::string EarlierPolicyFile(const DevLayout& layout, const DevDefinition& planned) {
   return fmt::format("{}/{}/{}.policy", layout.definitions(), planned.channel, planned.name);
@@ -61,7 +66,8 @@ void DevChaincode::Watch() {
   // What an earlier start has noted may be about another source. A folder that cannot be made fails the build.
   std::error_code ignored;
   std::filesystem::create_directories(output(), ignored);
-  for (const char* file : {"/sources", "/used", "/changed", "/main-class", "/no-wrapper"}) {
+  for (const char* file :
+       {"/sources", "/used", "/changed", "/main-class", "/no-wrapper", kServiceCodeFile, kServiceAttemptFile}) {
     std::filesystem::remove(output() + file, ignored);
   }
   check::ForgetImports(output());
@@ -83,12 +89,17 @@ bool DevChaincode::is_debugged() const {
 }
 
 check::BuiltChaincode DevChaincode::Built() const {
-  return {
-      .package_id = package_id_,
-      .source = source(),
-      .output = output(),
-      .language = check::ReadBuiltLanguage(output()),
-      .is_service = std::ranges::any_of(definitions_, [](const Definition& one) { return one.planned->is_service; })};
+  std::error_code ignored;
+  check::BuiltChaincode built{.package_id = package_id_,
+                              .source = source(),
+                              .output = output(),
+                              .language = check::ReadBuiltLanguage(output()),
+                              .is_service = std::filesystem::exists(output() + kServiceCodeFile, ignored)};
+  for (const Definition& one : definitions_) {
+    built.is_service = built.is_service || one.planned->is_service;
+    built.accepted.insert(built.accepted.end(), one.planned->accepted.begin(), one.planned->accepted.end());
+  }
+  return built;
 }
 
 std::set<std::size_t> DevChaincode::Peers(const DevNodes& nodes) const {
@@ -394,6 +405,19 @@ Result<void> DevChaincode::Relaunch(const DevNodes& nodes) {
 }
 
 Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
+  Result<void> done = AwaitProcesses(nodes);
+  if (done || done.error().code != ErrorCode::kUnavailable || !Built().is_service) return done;
+  std::error_code ignored;
+  const std::string attempt = output() + kServiceAttemptFile;
+  if (std::filesystem::exists(output() + kServiceCodeFile, ignored) || std::filesystem::remove(attempt, ignored))
+    return done;
+  world_.Say("chaincode " + name() + " has not dialled its peer, so it is started as a service");
+  done = PutFile(attempt, "");
+  if (done) done = Relaunch(nodes);
+  return done ? AwaitRunning(nodes) : done;
+}
+
+Result<void> DevChaincode::AwaitProcesses(const DevNodes& nodes) {
   is_running_ = false;
   if (!is_managed()) return {};
   const base::Handle notes = NoteWhileWaiting(
@@ -407,7 +431,8 @@ Result<void> DevChaincode::AwaitRunning(const DevNodes& nodes) {
     if (running.IsRunning(package_id_)) continue;
     return Fail(ErrorCode::kUnavailable,
                 "chaincode {} does not run: {}. Fix the errors that it printed above; it must connect to the peer that "
-                "--peer.address names, as shim.Start and `fabric-chaincode-node start` do",
+                "--peer.address names, as shim.Start and `fabric-chaincode-node start` do, or listen at "
+                "CHAINCODE_SERVER_ADDRESS (--service)",
                 name(), running.FailureOf(package_id_));
   }
   is_running_ = true;

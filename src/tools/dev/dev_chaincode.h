@@ -55,6 +55,7 @@ class DevChaincode {
   base::Result<void> Define(DevNodes& nodes, const DevAdministrators& administrators);
   // Replaces its processes by new ones; proposals wait for them.
   base::Result<void> Relaunch(const DevNodes& nodes);
+  // If a chaincode with --service ends without dialling its peer, this starts it again as a service.
   base::Result<void> AwaitRunning(const DevNodes& nodes);
 
  private:
@@ -71,6 +72,7 @@ class DevChaincode {
   std::string output() const { return world_.layout.Chaincode(name()); }
   std::string CollectionsFile(const DevDefinition& planned) const;
   void Watch();
+  base::Result<void> AwaitProcesses(const DevNodes& nodes);
   base::Result<void> WriteDebugPorts() const;
   base::Result<void> PrepareBuild();
   void EndBuild(base::Result<void> outcome);

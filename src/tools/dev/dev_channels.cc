@@ -79,7 +79,7 @@ Result<std::string> MakeGenesisBlock(const project::Configtx& configtx, const De
                                   .msp_value = testnet::MspValue(keys.organizations.at(msp_id)),
                                   .endpoints = std::move(endpoints)};
   };
-  const testnet::Endpoint orderer{.host = "localhost", .port = plan.orderer().port};
+  const testnet::Endpoint orderer{.host = plan.announced_host(), .port = plan.orderer().port};
   project::ChannelSetup setup{.members = {},
                               .orderers = {member_of(plan.orderer().msp_id, {orderer})},
                               .consensus_type = testnet::ConsensusTypeValue({keys.Of(plan.orderer())}, {orderer})};
@@ -87,7 +87,7 @@ Result<std::string> MakeGenesisBlock(const project::Configtx& configtx, const De
     std::vector<testnet::Endpoint> anchors;
     for (const std::string& name : channel.peers) {
       const DevNode& peer = plan.peers[plan.PeerIndex(name)];
-      if (peer.msp_id == msp_id) anchors.push_back({.host = "localhost", .port = peer.port});
+      if (peer.msp_id == msp_id) anchors.push_back({.host = plan.announced_host(), .port = peer.port});
     }
     setup.members.push_back(member_of(msp_id, std::move(anchors)));
   }

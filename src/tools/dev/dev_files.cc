@@ -33,8 +33,8 @@ std::string DevCoreYaml(const DevLayout& layout, const DevPlan& plan, const DevN
 peer:
   id: {name}
   localMspId: {msp_id}
-  address: localhost:{port}
-  listenAddress: 127.0.0.1:{port}
+  address: {address}
+  listenAddress: {listen}:{port}
   chaincodeListenAddress: 127.0.0.1:{chaincode_port}
   mspConfigPath: {msp}
   fileSystemPath: data
@@ -46,7 +46,8 @@ peer:
     key: {{file: {key}}}
     rootcert: {{file: {root}}}
   gossip:
-    externalEndpoint: localhost:{port}
+    endpoint: {announced}
+    externalEndpoint: {announced}
     useLeaderElection: false
     orgLeader: true
     # All peers share one thread, which may be busy with the others for longer than Fabric's timeouts.
@@ -72,7 +73,7 @@ ledger:
     # Fabric's test network has this limit, too.
     totalQueryLimit: 100000
 operations:
-  listenAddress: 127.0.0.1:{operations_port}
+  listenAddress: {listen}:{operations_port}
 metrics:
   provider: prometheus
 grapevine:
@@ -80,9 +81,11 @@ grapevine:
     alwaysListed: true
 )",
       fmt::arg("name", CompactJson(peer.name)), fmt::arg("msp_id", CompactJson(peer.msp_id)),
-      fmt::arg("port", peer.port), fmt::arg("chaincode_port", peer.chaincode_port),
-      fmt::arg("operations_port", peer.operations_port), fmt::arg("msp", CompactJson(files + "/msp")),
-      fmt::arg("has_tls", plan.has_tls), fmt::arg("push_peers", std::max<std::size_t>(plan.peers.size(), 3)),
+      fmt::arg("address", plan.Address(peer.port)), fmt::arg("announced", plan.Announced(peer.port)),
+      fmt::arg("listen", plan.listen_address), fmt::arg("port", peer.port),
+      fmt::arg("chaincode_port", peer.chaincode_port), fmt::arg("operations_port", peer.operations_port),
+      fmt::arg("msp", CompactJson(files + "/msp")), fmt::arg("has_tls", plan.has_tls),
+      fmt::arg("push_peers", std::max<std::size_t>(plan.peers.size(), 3)),
       fmt::arg("certificate", CompactJson(files + "/tls/server.crt")),
       fmt::arg("key", CompactJson(files + "/tls/server.key")), fmt::arg("root", CompactJson(files + "/tls/ca.crt")),
       fmt::arg("other_peers", std::max<std::ptrdiff_t>(own_peers - 1, 1)),

@@ -184,6 +184,7 @@ Result<DevKeys> MakeKeys(const DevLayout& layout, const DevPlan& plan) {
                                      .root_subject = RootSubjectOf(organization),
                                      .root_name = organization.root_name,
                                      .tls_names = organization.tls_names};
+    shape.tls_names.insert(shape.tls_names.end(), plan.hosts.begin(), plan.hosts.end());
     for (const DevNode& peer : plan.peers) {
       if (peer.msp_id == shape.msp_id) shape.peers.push_back(peer.name);
     }

@@ -40,7 +40,7 @@ std::string OrderersFolder(const DevOrganization& organization) {
 
 ClientProfile DevProfile(const DevLayout& layout, const DevPlan& plan, const DevNode& peer,
                          const DevOrganization& organization, const std::string& user) {
-  return {.address = DevAddress(peer.port),
+  return {.address = plan.Address(peer.port),
           .msp_id = organization.msp_id,
           .msp_folder = layout.UserMsp(organization, user),
           .tls_root_file = plan.has_tls ? layout.TlsRoot(plan.organization(peer.msp_id)) : ""};
@@ -59,19 +59,19 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
   DevVariables variables = {{"GRAPEVINE_DEV", layout.root},
                             {"CHANNEL_NAME", channel.name},
                             {"MSP_ID", organization.msp_id},
-                            {"PEER_ENDPOINT", DevAddress(peer.port)},
+                            {"PEER_ENDPOINT", plan.Address(peer.port)},
                             {"PEER_HOST_ALIAS", peer.name},
                             {"CRYPTO_PATH", layout.Organization(organization)},
                             {"TLS_CERT_PATH", tls_root},
                             {"CERT_DIRECTORY_PATH", user + "/signcerts"},
                             {"KEY_DIRECTORY_PATH", user + "/keystore"},
-                            {"CORE_PEER_ADDRESS", DevAddress(peer.port)},
+                            {"CORE_PEER_ADDRESS", plan.Address(peer.port)},
                             {"CORE_PEER_LOCALMSPID", organization.msp_id},
                             {"CORE_PEER_MSPCONFIGPATH", layout.UserMsp(organization, kDevAdmin)},
                             {"CORE_PEER_TLS_ENABLED", plan.has_tls ? "true" : "false"},
                             {"CORE_PEER_TLS_ROOTCERT_FILE", tls_root},
-                            {"ORDERER_ADDRESS", DevAddress(plan.orderer().port)},
-                            {"ORDERER_ADMIN_ADDRESS", DevAddress(plan.orderer_admin_port)},
+                            {"ORDERER_ADDRESS", plan.Address(plan.orderer().port)},
+                            {"ORDERER_ADMIN_ADDRESS", plan.Address(plan.orderer_admin_port)},
                             {"ORDERER_CA", layout.TlsRoot(plan.organization(plan.orderer().msp_id))}};
   // Fabric's programs read their files in the working folder if the variable is not set.
   const char* const given = std::getenv("FABRIC_CFG_PATH");
@@ -81,7 +81,7 @@ DevVariables VariablesOf(const DevLayout& layout, const DevPlan& plan, const Dev
   }
   for (const DevNode& other : plan.peers) {
     const DevOrganization& owner = plan.organization(other.msp_id);
-    variables.emplace_back(VariableOfPeer(other, owner) + "_ADDRESS", DevAddress(other.port));
+    variables.emplace_back(VariableOfPeer(other, owner) + "_ADDRESS", plan.Address(other.port));
     variables.emplace_back(VariableOfPeer(other, owner) + "_CA", layout.TlsRoot(owner));
   }
   return variables;

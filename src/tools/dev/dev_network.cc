@@ -69,6 +69,9 @@ Result<void> DevNetwork::WriteFiles() {
   const auto written = WriteKeys(layout, plan, keys_);
   if (!written) return std::unexpected(written.error());
   warnings.insert(written->begin(), written->end());
+  for (const DevOrganization& organization : plan.organizations) {
+    if (auto renewed = setup_.is_kept ? RenewDevUsers(world_, organization) : Result<void>(); !renewed) return renewed;
+  }
   if (auto put = PutFiles(layout, ConnectionProfiles(layout, plan, keys_)); !put) return put;
   const auto copied = MakeCopies(layout, plan);
   if (!copied) return std::unexpected(copied.error());

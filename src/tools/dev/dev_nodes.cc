@@ -10,6 +10,7 @@
 #include "dev/compatibility.h"
 #include "dev/control/cut_blocks.h"
 #include "dev/control/install_guard.h"
+#include "dev/dev_addresses.h"
 #include "dev/page/ledger_page.h"
 #include "dev/running_networks.h"
 #include "node/channel_peer.h"
@@ -51,9 +52,10 @@ std::string ServiceValuesOf(const DevNode& peer, const DevOrganization& organiza
 // Two anchor peers that start together would call each other, and TLS handshakes take most of the start of a large
 // network. So of two anchor peers only the later one in the plan calls.
 void DropLaterAnchors(const DevPlan& plan, std::size_t index, std::vector<membership::AnchorPeer>& anchors) {
-  if (std::ranges::count(anchors, DevAddress(plan.peers[index].port), &membership::AnchorPeer::endpoint) == 0) return;
+  if (std::ranges::count(anchors, plan.Announced(plan.peers[index].port), &membership::AnchorPeer::endpoint) == 0)
+    return;
   std::set<std::string> later;
-  for (std::size_t i = index + 1; i < plan.peers.size(); ++i) later.insert(DevAddress(plan.peers[i].port));
+  for (std::size_t i = index + 1; i < plan.peers.size(); ++i) later.insert(plan.Announced(plan.peers[i].port));
   std::erase_if(anchors, [&](const membership::AnchorPeer& anchor) { return later.contains(anchor.endpoint); });
 }
 
@@ -117,8 +119,8 @@ Result<void> DevNodes::StartOrderer() {
   const testnet::Member& member = world_.keys.Of(node);
   runtime::OrdererOptions options{.msp_id = node.msp_id,
                                   .msp = testnet::LocalMspFolder(organization, member),
-                                  .listen_address = fmt::format("127.0.0.1:{}", node.port),
-                                  .admin_listen_address = fmt::format("127.0.0.1:{}", world_.plan.orderer_admin_port),
+                                  .listen_address = world_.plan.Listening(node.port),
+                                  .admin_listen_address = world_.plan.Listening(world_.plan.orderer_admin_port),
                                   .data_folder = world_.layout.Node(node.name) + "/data",
                                   .block_time = options_.block_time,
                                   .is_hurried = [this] { return is_hurried_; },
@@ -161,6 +163,7 @@ Result<void> DevNodes::StartPeer(std::size_t index) {
       return IsInMaintenance(channel) ? 0 : height(channel);
     };
   };
+  DialNodesLocally(world_.plan, world_.keys, hooks);
   hooks.configuration = [this, index](const std::string&, node::AppliedConfiguration& applied) {
     DropLaterAnchors(world_.plan, index, applied.join.anchor_peers);
   };
@@ -291,7 +294,8 @@ std::string DevNodes::FindUnmetPeer(std::size_t index, const std::vector<std::si
   if (met.size() + 1 >= peers_.size()) return {};
   for (const std::size_t other : others) {
     const DevNode& planned = world_.plan.peers[other];
-    if (other == index || std::ranges::count(met, DevAddress(planned.port), &gossip::Peer::endpoint) > 0) continue;
+    if (other == index || std::ranges::count(met, world_.plan.Announced(planned.port), &gossip::Peer::endpoint) > 0)
+      continue;
     return "has not met " + planned.name;
   }
   return {};
@@ -303,7 +307,7 @@ std::string DevNodes::FindUnknownPeer(std::size_t index, const std::vector<std::
   for (const std::size_t other : others) {
     if (other == index) continue;
     const DevNode& planned = world_.plan.peers[other];
-    const auto member = std::ranges::find(known, DevAddress(planned.port),
+    const auto member = std::ranges::find(known, world_.plan.Announced(planned.port),
                                           [](const channel::ChannelMember& one) { return one.peer.endpoint; });
     if (member == known.end()) return "does not see " + planned.name;
     for (const DevDefinition& chaincode : world_.plan.chaincodes) {

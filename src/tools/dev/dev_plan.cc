@@ -108,6 +108,9 @@ base::Result<const DevOrganization*> FindDevOrganization(const DevPlan& plan, co
 
 bool IsDevName(const std::string& text) { return project::IsPlainName(text); }
 
-std::string DevAddress(std::uint16_t port) { return fmt::format("localhost:{}", port); }
+std::string DevPlan::Page(const DevNode& peer) const {
+  return fmt::format("http://{}:{}/", is_exposed() && !hosts.empty() ? hosts.front() : "127.0.0.1",
+                     peer.operations_port);
+}
 
 }  // namespace grapevine::app

@@ -18,6 +18,7 @@ inline constexpr std::size_t kMaxDevOrganizations = 100;
 inline constexpr std::size_t kMaxDevNodes = 200;  // applies to peers and to orderers separately
 inline constexpr std::size_t kMaxDevChannels = 100;
 inline constexpr char kDevAdmin[] = "Admin";
+inline constexpr char kEveryAddress[] = "0.0.0.0";
 
 // Port 0 in these types means any free port. Folders are relative to the network's folder.
 
@@ -104,7 +105,7 @@ struct DevDefinition {
   std::string place{};  // "FILE:LINE" or the option, for messages
 
   bool is_service = false;              // It is deployed as a service, so Fabric does not build it.
-  std::vector<std::string> accepted{};  // findings of --check to accept, as KIND or KIND:FUNCTION
+  std::vector<std::string> accepted{};  // findings of --check to accept, as KIND, KIND:FUNCTION or KIND:FILE:LINE
 };
 
 struct DevCopy {
@@ -130,6 +131,21 @@ struct DevPlan {
   std::string configtx{};       // the path of the project's configtx.yaml, or empty
   std::string configtx_hash{};  // the hash of that file when the chain was created
   std::string snapshot_hash{};  // the hash of the snapshot that the chain starts from, or empty
+
+  std::string listen_address = "127.0.0.1";
+  std::vector<std::string> hosts{};  // TLS certificates have all of these, and the first one is announced.
+
+  bool is_exposed() const { return listen_address != "127.0.0.1"; }
+  std::string local_host() const {
+    return is_exposed() && listen_address != kEveryAddress ? listen_address : "localhost";
+  }
+  std::string announced_host() const { return hosts.empty() ? local_host() : hosts.front(); }
+  // These return a port's address for its server, for clients on this machine, and for discovery and profiles.
+  std::string Listening(std::uint16_t port) const { return listen_address + ":" + std::to_string(port); }
+  std::string Address(std::uint16_t port) const { return local_host() + ":" + std::to_string(port); }
+  std::string Announced(std::uint16_t port) const { return announced_host() + ":" + std::to_string(port); }
+  // Returns the URL of a peer's web UI.
+  std::string Page(const DevNode& peer) const;
 
   const DevNode& orderer() const { return orderers.front(); }
   // These three require that the plan contains the given name.
@@ -159,8 +175,5 @@ bool IsDevName(const std::string& text);
 inline constexpr char kDevNameRule[] = "up to 100 letters, digits, . - and _, with a letter or digit in front";
 inline constexpr char kChannelNameRule[] =
     "the name of a channel begins with a small letter, and has small letters, digits, . and -";
-
-// Returns "localhost:PORT", under which clients and nodes reach a port of the network.
-std::string DevAddress(std::uint16_t port);
 
 }  // namespace grapevine::app

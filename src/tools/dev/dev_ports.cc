@@ -70,7 +70,8 @@ void KeepPorts(const DevPlan& earlier, bool replaces, DevPlan& plan) {
 }
 
 Result<std::unique_ptr<PortReservation>> PortReservation::Make(DevPlan& plan) {
-  std::unique_ptr<PortReservation> reservation(new PortReservation);
+  auto reservation = std::make_unique<PortReservation>();
+  reservation->is_exposed_ = plan.is_exposed();
   std::vector<PortUse> uses;
   for (const PortKind kind : {PortKind::kRequired, PortKind::kAuthority, PortKind::kAuxiliary}) {
     for (PortUse& use : PortsOf(plan)) {
@@ -110,7 +111,7 @@ Result<void> PortReservation::Reserve(std::uint16_t& port) {
   setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_addr.s_addr = htonl(is_exposed_ ? INADDR_ANY : INADDR_LOOPBACK);
   address.sin_port = htons(port);
   socklen_t size = sizeof address;
   if (bind(descriptor, reinterpret_cast<sockaddr*>(&address), size) != 0) {

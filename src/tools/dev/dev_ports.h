@@ -26,6 +26,7 @@ class PortReservation {
   // Replaces each port 0, and each preferred one that is taken, by a free one. kUnavailable names a required port that
   // is taken, and the remedy.
   static base::Result<std::unique_ptr<PortReservation>> Make(DevPlan& plan);
+  PortReservation() = default;
   ~PortReservation();
   PortReservation(const PortReservation&) = delete;
   PortReservation& operator=(const PortReservation&) = delete;
@@ -33,10 +34,11 @@ class PortReservation {
   // Returns a sentence for each preferred port that another program has.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
- private:
-  PortReservation() = default;
+  // Reserves one more port, and replaces 0 by a free one.
   base::Result<void> Reserve(std::uint16_t& port);
 
+ private:
+  bool is_exposed_ = false;  // The ports are reserved on every address.
   std::vector<int> sockets_;
   std::set<std::uint16_t> reserved_;
   std::vector<std::string> warnings_;

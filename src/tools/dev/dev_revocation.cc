@@ -116,7 +116,7 @@ Result<void> SendAsAdministrator(const DevWorld& world, const std::string& msp_i
   const DevNode& node = world.plan.orderer();
   const auto connection = ClientConnection::Dial(
       world.waiter, world.workers,
-      {.address = DevAddress(node.port),
+      {.address = world.plan.Address(node.port),
        .root_file = world.plan.has_tls ? world.layout.TlsRoot(world.plan.organization(node.msp_id)) : ""});
   if (!connection) return std::unexpected(connection.error());
   const auto answer = (*connection)

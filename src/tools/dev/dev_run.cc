@@ -27,7 +27,7 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
     fmt::print(terminal, "  {:<12} {}\n", name, text);
   };
   const auto node_row = [&](const std::string& name, std::uint16_t port, const std::string& host) {
-    row(name, fmt::format("{:<16} {}", DevAddress(port), host));
+    row(name, fmt::format("{:<16} {}", plan.Announced(port), host));
   };
   const DevChannel& first = plan.channels.front();
   fmt::print(terminal, "{}. One node orders it, for development only.\n\n",
@@ -47,7 +47,7 @@ void PrintGreeting(const DevNetwork& network, std::ostream& terminal) {
     row("channel", fmt::format("{:<16} height {}; {}", channel.name, network.nodes().height(channel.name),
                                fmt::join(channel.members, ", ")));
   }
-  row("page", fmt::format("http://127.0.0.1:{}/", plan.PeerFor("", first).operations_port));
+  row("page", plan.Page(plan.PeerFor("", first)));
   for (const DevChaincode& chaincode : network.chaincodes()) {
     std::string name = chaincode.name();
     for (const std::string& line : chaincode.Describe()) row(std::exchange(name, ""), line);

@@ -6,6 +6,7 @@
 
 #include "crypto/hash.h"
 #include "dev/adopted_snapshot.h"
+#include "dev/dev_addresses.h"
 #include "dev/dev_channels.h"
 #include "dev/dev_files.h"
 #include "dev/plan_file.h"
@@ -182,8 +183,9 @@ Result<void> ContinueChain(const DevPlan& stored, const DevWishes& wishes, DevSe
                 "the chain in '{}' was made with other settings ({}; see '{}'): {} to go on with it, or add --fresh to "
                 "begin a new one",
                 setup.layout.root, difference, setup.layout.plan_file(),
-                setup.layout.is_project ? "take the change back, and give --port as before,"
-                                        : "leave --channel, --org, --orgs, --port, --couchdb and --state out");
+                stored.hosts != plan.hosts ? "give --host and --listen as before"
+                : setup.layout.is_project  ? "take the change back, and give --port as before,"
+                                           : "leave --channel, --org, --orgs, --port, --couchdb and --state out");
   }
   if (std::exchange(plan.configtx_hash, stored.configtx_hash) != stored.configtx_hash) {
     setup.warnings.emplace_back(
@@ -201,6 +203,7 @@ Result<void> SettlePlan(base::FileSystem& files, const DevWishes& wishes, const 
   if (!stored) return std::unexpected(stored.error());
   if (file.empty()) done = PlanByFlags(files, wishes, *stored, setup);
   setup.plan.has_couchdb_rules = setup.plan.has_couchdb_rules || wishes.wants_couchdb;
+  if (done) done = ChooseAddresses(wishes.listen_address, wishes.hosts, setup.plan);
   if (done) done = CompleteChannels(setup.configtx, setup.plan);
   if (done) done = ChooseChaincodes(wishes.chaincodes, setup.plan);
   if (done && wishes.first_port) done = AssignPorts(*wishes.first_port, setup.plan);
@@ -229,6 +232,12 @@ Result<DevSetup> SetUp(base::FileSystem& files, const DevWishes& wishes) {
   if (!ports) return std::unexpected(ports.error());
   setup.ports = std::move(*ports);
   setup.warnings.insert(setup.warnings.end(), setup.ports->warnings().begin(), setup.ports->warnings().end());
+  if (setup.plan.is_exposed()) {
+    setup.warnings.push_back(
+        fmt::format("the network listens on {}: every client that reaches it can enrol with a CA's default secret, "
+                    "call chaincodes and read private data",
+                    setup.plan.listen_address));
+  }
   auto entry = NetworkEntry::Make(setup.plan.peers.front().port);
   if (!entry) return std::unexpected(entry.error());
   setup.entry = std::move(*entry);

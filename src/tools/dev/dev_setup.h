@@ -31,6 +31,8 @@ struct DevWishes {
   std::string snapshot{};  // the folder of one; empty: none
   bool is_fresh = false;   // the folder's chain is removed
   ChaincodeArguments chaincodes{};
+  std::string listen_address{};  // empty: loopback
+  std::vector<std::string> hosts{};
 };
 
 // Holds ports and folder against other networks.

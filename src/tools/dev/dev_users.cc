@@ -19,6 +19,9 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DevUserRequest, name, organization, type, aff
 
 namespace {
 
+constexpr std::chrono::days kUserRenewalMargin{30};
+constexpr std::chrono::days kRenewedUserLifetime{365};
+
 Result<ca::NewUser> ReadNewUser(const DevUserRequest& request, const DevOrganization& organization) {
   if (!IsDevName(request.name)) return Fail(ErrorCode::kInvalid, "the name of a user has {}", kDevNameRule);
   if (std::ranges::count(organization.users, request.name) > 0) {
@@ -119,6 +122,32 @@ Result<std::string> AddDevUser(const DevWorld& world, DevAuthorities& authoritie
   return fmt::format("{} {} of {}: {}\n  identity  {}\n{}", was_registered ? "Updated" : "Added", user->id,
                      planned.msp_id, DescribeUser(*(*authority)->registry().Find(user->id)), Printable(folder),
                      was_registered || !planned.ca ? "" : "  secret    " + user->secret + "\n");
+}
+
+Result<void> RenewDevUsers(const DevWorld& world, const DevOrganization& organization) {
+  const auto now = std::chrono::floor<std::chrono::seconds>(world.waiter.loop().WallNow());
+  const testnet::Authority& root = world.keys.organizations.at(organization.msp_id).ca;
+  const auto renew = [&](const std::string& pem) {
+    const auto old = msp::Certificate::FromPem(pem);
+    if (!old || (*old)->not_after() > now + kUserRenewalMargin) return std::string();
+    const auto issuer = ca::Issuer::Load(root.certificate, root.issuer.key.PrivatePem());
+    return issuer ? issuer->Extend(**old, now + kRenewedUserLifetime).value_or("") : "";
+  };
+  std::error_code error;
+  for (std::filesystem::directory_iterator user(world.layout.Organization(organization) + "/users", error), end;
+       !error && user != end; user.increment(error)) {
+    std::map<std::string, std::string> renewed;  // Files that had the same certificate get the same one again.
+    DevFiles files;
+    for (const std::string& path :
+         runtime::ListFolder(user->path() / "msp/signcerts").value_or(std::vector<std::string>())) {
+      const auto [entry, is_new] = renewed.try_emplace(ReadPlainFile(path, "a certificate").value_or(""));
+      if (is_new) entry->second = renew(entry->first);
+      if (!entry->second.empty()) files[path] = entry->second;
+    }
+    if (auto put = PutFiles(world.layout, files); !put) return put;
+    if (!files.empty()) world.Say("Renewed the certificate of " + Printable(user->path().filename().string()));
+  }
+  return {};
 }
 
 }  // namespace grapevine::app

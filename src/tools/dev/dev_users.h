@@ -26,4 +26,8 @@ base::Result<DevUserRequest> DecodeUserRequest(const std::string& encoded);
 // that the network did not make.
 base::Result<std::string> AddDevUser(const DevWorld& world, DevAuthorities& authorities, const DevUserRequest& request);
 
+// Renews the certificates in the users' folders that the organisation's root has issued and that expire within 30 days.
+// It blocks on the disk, and reports each user on the terminal.
+base::Result<void> RenewDevUsers(const DevWorld& world, const DevOrganization& organization);
+
 }  // namespace grapevine::app

@@ -1,6 +1,6 @@
 #include "dev/stored_plan.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -14,6 +14,7 @@ using nlohmann::json;
 namespace {
 
 constexpr int kPlanFormat = 2;
+constexpr int kPlanFormatWithHosts = 3;  // Earlier releases must refuse a chain that names other hosts.
 
 json StoredNodes(const std::vector<DevNode>& nodes) {
   json list = json::array();
@@ -60,6 +61,8 @@ DevPlan ReadCurrentPlanFormat(const json& read) {
                .orderers = ReadStoredNodes(read.at("orderers")),
                .has_tls = read.at("tls"),
                .configtx_hash = read.at("configtx")};
+  plan.listen_address = read.value("listen", plan.listen_address);
+  plan.hosts = read.value("hosts", plan.hosts);
   for (const json& organization : read.at("organizations")) {
     plan.organizations.push_back({.msp_id = organization.at("mspId"),
                                   .name = organization.at("name"),
@@ -108,6 +111,7 @@ std::vector<std::string> FactsOfChain(const DevPlan& plan) {
   std::vector<std::string> facts = {plan.has_tls ? "TLS" : "plaintext connections",
                                     plan.has_couchdb_rules ? "CouchDB" : "LevelDB",
                                     plan.snapshot_hash.empty() ? "genesis block" : "snapshot " + plan.snapshot_hash};
+  if (!plan.hosts.empty()) facts.push_back(fmt::format("host {}", fmt::join(plan.hosts, ", ")));
   const auto add_node = [&](const char* kind, const DevNode& node) {
     const DevOrganization& organization = plan.organization(node.msp_id);
     facts.push_back(fmt::format("organisation {} of {}{}", node.msp_id, organization.domain(),
@@ -139,7 +143,7 @@ std::vector<std::string> FactsOfChain(const DevPlan& plan) {
 }  // namespace
 
 std::string PlanText(const DevPlan& plan) {
-  json text = {{"format", kPlanFormat},
+  json text = {{"format", plan.hosts.empty() ? kPlanFormat : kPlanFormatWithHosts},
                {"tls", plan.has_tls},
                {"couchdb", plan.has_couchdb_rules},
                {"snapshot", plan.snapshot_hash},
@@ -148,6 +152,8 @@ std::string PlanText(const DevPlan& plan) {
                {"peers", StoredNodes(plan.peers)},
                {"orderers", StoredNodes(plan.orderers)},
                {"chaincodes", json::array()}};
+  if (plan.is_exposed()) text["listen"] = plan.listen_address;
+  if (!plan.hosts.empty()) text["hosts"] = plan.hosts;
   for (const DevOrganization& organization : plan.organizations) {
     text["organizations"].push_back({{"mspId", organization.msp_id},
                                      {"name", organization.name},
@@ -176,7 +182,9 @@ std::string PlanText(const DevPlan& plan) {
 std::optional<DevPlan> ParsePlan(const std::string& text) {
   try {
     const auto read = json::parse(text);
-    if (read.at("format") != 1 && read.at("format") != kPlanFormat) return std::nullopt;
+    if (read.at("format") != 1 && read.at("format") != kPlanFormat &&
+        !(read.at("format") == kPlanFormatWithHosts && read.contains("hosts")))
+      return std::nullopt;
     DevPlan plan = read.at("format") == 1 ? ReadFirstPlanFormat(read) : ReadCurrentPlanFormat(read);
     plan.orderer_admin_port = read.at("ordererAdminPort");
     plan.has_couchdb_rules = read.at("couchdb");

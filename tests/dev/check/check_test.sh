@@ -17,5 +17,9 @@ if [ "$3" != JavaScript ]; then
   (cd test/check/go && go mod download) || { echo "Go 1.23 or later, or its modules, cannot be had"; exit 77; }
 fi
 npm ci --prefer-offline --no-audit --no-fund --loglevel=error
-if [ "$3" = page ]; then tests=(test/check/page.test.js); else tests=("--test-name-pattern=^$3" test/check/check.test.js); fi
-PATH=$work/bin:$PATH TMPDIR=$work/tmp node --test-reporter=spec "${tests[@]}"
+export PATH=$work/bin:$PATH TMPDIR=$work/tmp
+if [ "$3" = page ]; then
+  node --test-reporter=spec test/check/page.test.js
+else
+  for file in check projects; do node --test-reporter=spec "--test-name-pattern=^$3" "test/check/$file.test.js"; done
+fi

@@ -276,6 +276,23 @@ TEST(CheckFindings, ANewerKindFailsAStrictRunOnlyOnRequest) {
   EXPECT_EQ(summary.Status(findings, true, {"reads-clock"}), kStrictStatus);
 }
 
+TEST(CheckFindings, ANewerKindHasTheStatusOfItsConsequenceOnlyOnRequest) {
+  const std::vector<DevDefinition> chaincodes;
+  Findings findings(chaincodes);
+  Summary summary;
+  std::optional<Verdict> verdict;
+  summary.Settle(verdict, {});
+  findings.Add("cc", "Bid", {FindingKind::kSharedField, "", ""});
+  findings.Add("cc", "Bid", {FindingKind::kReturnedError, "", ""});
+  for (const FindingKind kind : kBuildKinds) findings.SetPackageProblems("cc", {"a problem"}, kind);
+  EXPECT_EQ(summary.Status(findings, true), 0);
+  EXPECT_EQ(summary.Status(findings, true, {"shared-field"}), kNotDeterministicStatus);
+  EXPECT_EQ(summary.Status(findings, true, {"returned-error"}), kStrictStatus);
+  findings.SetPackageProblems("cc", {}, FindingKind::kJarName);
+  EXPECT_EQ(summary.Status(findings, true, {"jar-name"}), 0);
+  EXPECT_EQ(summary.Status(findings, true, {"outdated-lock"}), kRefusedStatus);
+}
+
 TEST(CheckFindings, EachIsToldOnceForAFunctionAndCountsUnlessThePlanAcceptsIt) {
   const DevPlan plan = PlanAccepting(R"([package, "hot-key:Mint"])").value();
   Findings findings(plan.chaincodes);
@@ -491,14 +508,19 @@ TEST_F(CheckPackage, AClockThatIsReadOnlyForALogIsNoUse) {
   };
   for (const char* text :
        {"\nconsole.log(new Date());", "this.logger.info(\n  Date.now(), id);",
-        "\n\tstart := time.Now()\n\n\ttook := time.Since(start)\n\tdefer log.Print(took)\n}\nstart++"}) {
+        "\n\tstart := time.Now()\n\n\ttook := time.Since(start)\n\tdefer log.Print(took)\n}\nstart++",
+        "\n\tdefer note(stub, time.Now(), &r)\n}\nfunc note(s S, t time.Time, r *R) {\n\tlog.Print(time.Since(t))\n}",
+        "\n  const t = Date.now();\n  note(t);\n}\nfunction note(since) {\n  console.log(since);\n}"}) {
     EXPECT_FALSE(is_found(text)) << text;
   }
   for (const char* text :
        {"", "\nasset.log.push(new Date());", "\nthis.log(ctx, Date.now());", "\nconsole.log(1); put(Date.now());",
         "\nconst now = Date.now();\nconsole.log(now);\nif (now > end) return;",
         "\nlast = Date.now();\nconsole.log(last);", "\nnow, id := time.Now(), 1\nlog.Print(id)",
-        "\nnow := time.Now()\nday := now.Day()\nlog.Print(now)\nput(day)"}) {
+        "\nnow := time.Now()\nday := now.Day()\nlog.Print(now)\nput(day)", "\n\tdefer logTx(time.Now())",
+        "\n\tlogTx(id, time.Now())\n}\nfunc logTx(id string, t time.Time) {\n\tlog.Print(id, t)\n\tput(t)\n}",
+        "\n\tnote(put(time.Now()))\n}\nfunc note(e error) {\n\tlog.Print(e)\n}",
+        "func again(t time.Time) {\n\tagain(time.Now())\n\tagain(t)\n}"}) {
     EXPECT_TRUE(is_found(text)) << text;
   }
 }
@@ -522,6 +544,16 @@ TEST_F(CheckPackage, AUseCountsAtTheChaincodesOwnLineUnlessALibraryHasItsOwnPurp
   EXPECT_EQ(find("file\t../rates.json", "node", true, true), "0");
   for (const std::string& file : {Path("cc/rates.json"), Path("tmp/note"), Path("absent")})
     EXPECT_EQ(find("file\t" + file, "node"), "0") << file;
+}
+
+TEST_F(CheckPackage, AnAcceptedLineHidesNoOtherLine) {
+  std::string list;
+  for (const char* line : {"7", "7", "70", "8"}) list += fmt::format("clock\t\t{}:{}\n", Path("cc/lib/a.js"), line);
+  const auto uses = FindUses(list, 0, {"", Path("cc"), "", "node", false, {"reads-clock:lib/a.js:7"}}, Path("tmp"));
+  ASSERT_THAT(uses, SizeIs(2));
+  EXPECT_EQ(uses[0].finding.brief, "read the clock at lib/a.js:70");
+  EXPECT_EQ(uses[0].muted_place, "");
+  EXPECT_EQ(uses[1].muted_place, "lib/a.js:7");
 }
 
 TEST_F(CheckPackage, EachFileThatFabricRefusesIsNamed) {

@@ -24,6 +24,7 @@
 #include "msp/certificate.h"
 #include "orderer/configuration.pb.h"
 #include "ordering/channel_rules.h"
+#include "project/starter.h"
 #include "support/paths.h"
 #include "testnet/transactions.h"
 #include "wire/field_writer.h"
@@ -120,9 +121,10 @@ class DevNetworkTest : public ::testing::Test {
       signature.set_signature(admin->key.Sign(signature.signature_header() + envelope.config_update()));
     }
     const DevNode& node = world.plan.orderer();
-    const auto orderer = ClientConnection::Dial(
-        waiter_, world.workers,
-        {.address = DevAddress(node.port), .root_file = world.layout.TlsRoot(world.plan.organization(node.msp_id))});
+    const auto orderer =
+        ClientConnection::Dial(waiter_, world.workers,
+                               {.address = world.plan.Address(node.port),
+                                .root_file = world.layout.TlsRoot(world.plan.organization(node.msp_id))});
     ASSERT_TRUE(orderer.value()->Call(
         "/orderer.AtomicBroadcast/Broadcast",
         testnet::MakeEnvelope(testnet::MakeChannelHeader(common::CONFIG_UPDATE, "mychannel", loop_.WallNow()), header,
@@ -297,6 +299,76 @@ TEST_F(DevNetworkTest, ItGetsReadyWithoutAnOrganisationThatWasRemoved) {
   ASSERT_EQ(Start({.chaincodes = {.chaincodes = {"store=" + store_}}}), "");
   EXPECT_THAT(terminal_.str(), ::testing::HasSubstr("Org2MSP is no longer a member; --fresh"));
   EXPECT_EQ(Submit("Org1", {"mychannel", "store", {"put", "a", "b"}}), "code 0");
+}
+
+// No name server knows the announced host, so the nodes must reach each other without it.
+TEST_F(DevNetworkTest, ItListensAndAnnouncesWhereItIsTold) {
+  using ::testing::HasSubstr;
+  Put(kPlanFileName, "organizations: [{msp_id: A, peers: [a0, a1]}, {msp_id: B, peers: [b0]}]");
+  for (const char* bad : {"0.0.0.0:7051", "::", "eth0", "192.0.2.1"})
+    EXPECT_THAT(Start({.listen_address = bad}), HasSubstr("--listen"));
+  for (const char* bad : {"", "a:1", "0.0.0.0", "a\nb", "*.test"})
+    EXPECT_THAT(Start({.hosts = {bad}}), HasSubstr("--host"));
+  const DevWishes wishes{
+      .chaincodes = {.chaincodes = {"store=" + store_}}, .listen_address = "127.0.0.2", .hosts = {"Net.invalid"}};
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_EQ(Start(wishes), "");
+    EXPECT_THAT(terminal_.str(), HasSubstr("Warning: the network listens on 127.0.0.2"));
+    ASSERT_TRUE(network_->Save("state"));
+    EXPECT_EQ(Submit("B", {"mychannel", "store", {"put", "a", "b"}}), "code 0");
+  }
+  const DevWorld& world = network_->world();
+  for (const std::string& file :
+       {world.layout.ConnectionProfile(world.plan.organizations[0]) + ".json", world.layout.FirstBlock("mychannel")}) {
+    EXPECT_THAT(ReadPlainFile(file, "a file").value(), HasSubstr("net.invalid:"));
+  }
+  EXPECT_THAT(Start(), HasSubstr("give --host and --listen as before"));
+}
+
+TEST_F(DevNetworkTest, AStartRenewsExpiredUsersButUndoesNoRevocation) {
+  ASSERT_EQ(Start({.organizations = 1}), "");
+  const DevWorld& world = network_->world();
+  std::map<std::string, std::string> files;
+  for (const std::string user : {"alice", "revoked", "foreign"}) {
+    ASSERT_TRUE(network_->AddUser(
+        {.name = user, .organization = user == "foreign" ? "OrdererMSP" : "", .attributes = {"role=baker"}}));
+    const DevOrganization& home = world.plan.organizations[user == "foreign" ? 1 : 0];
+    const testnet::Authority& root = world.keys.organizations.at(home.msp_id).ca;
+    const auto issuer = ca::Issuer::Load(root.certificate, root.issuer.key.PrivatePem()).value();
+    const std::string pem = ReadPlainFile(world.layout.UserMsp(home, user) + "/signcerts/cert.pem", "").value();
+    const auto yesterday = std::chrono::floor<std::chrono::seconds>(loop_.WallNow()) - std::chrono::days(1);
+    const std::string folder = world.layout.UserMsp(world.plan.organizations[0], user) + "/signcerts";
+    std::filesystem::remove_all(folder);
+    ASSERT_TRUE(PutFile(files[user] = folder + "/cert.pem",
+                        issuer.Extend(*msp::Certificate::FromPem(pem).value(), yesterday).value()));
+  }
+  const auto is_served = [&](const std::string& user) {
+    const auto client = network_->Connect("", user);
+    return client && (*client)->Evaluate({"mychannel", "qscc", {"GetChainInfo", "mychannel"}});
+  };
+  const auto certificate = [&](const std::string& user) {
+    return msp::Certificate::FromPem(ReadPlainFile(files[user], "").value()).value();
+  };
+  EXPECT_FALSE(is_served("alice"));
+  ASSERT_TRUE(network_->RevokeUser({.name = "revoked"}));
+  ASSERT_EQ(Start(), "");
+  EXPECT_TRUE(is_served("alice"));
+  EXPECT_THAT(certificate("alice")->der(), ::testing::HasSubstr(R"("role":"baker")"));
+  EXPECT_FALSE(is_served("revoked"));
+  EXPECT_LT(certificate("foreign")->not_after(), loop_.WallNow());
+}
+
+TEST_F(DevNetworkTest, ANewProjectOverwritesNothing) {
+  Put("taken/main.go", "mine");
+  Put("linked/notes", "mine");
+  const std::filesystem::path root = folder_->path();
+  std::filesystem::create_symlink("nowhere", root / "linked/third_party");
+  for (const char* name : {"taken", "linked", "taken/main.go"}) {
+    EXPECT_FALSE(project::WriteStarter(root / name, "go")) << name;
+    EXPECT_FALSE(std::filesystem::exists(root / name / "go.mod")) << name;
+  }
+  EXPECT_TRUE(project::WriteStarter(root / "taken", "javascript"));
+  EXPECT_EQ(ReadPlainFile(root / "taken/main.go", "a file"), "mine");
 }
 
 TEST_F(DevNetworkTest, UsersHaveTheirIdentitiesCanBeRevokedAndKeepTheirKeys) {

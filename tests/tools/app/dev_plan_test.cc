@@ -73,7 +73,7 @@ TEST_F(DevPlanTest, WhatTheFileLeavesOutHasDefaults) {
   EXPECT_THAT(shop.users, ::testing::ElementsAre("Admin", "User1"));
   EXPECT_FALSE(shop.ca);
   EXPECT_THAT(plan.organization("MillMSP").ca->affiliations, ::testing::ElementsAre("mill", "mill.sales"));
-  EXPECT_EQ(DevAddress(plan.orderer().port), "localhost:7050");
+  EXPECT_EQ(plan.Address(plan.orderer().port), "localhost:7050");
   EXPECT_EQ(plan.channels.at(0).name, "mychannel");
 }
 
@@ -169,7 +169,7 @@ TEST_F(DevPlanTest, KeysHaveTheNamesOfCryptogenAndWithACaThoseOfItsClient) {
   EXPECT_THAT(List(msp + "/keystore"), ::testing::ElementsAre("key.pem"));
   EXPECT_EQ(Get(msp + "/keystore/key.pem"), key);
   EXPECT_EQ(nlohmann::json::parse(Get("all.yaml"))["orderers"]["orderer.example.com"]["url"],
-            "grpc://" + DevAddress(plan_.orderer().port));
+            "grpc://" + plan_.Address(plan_.orderer().port));
 }
 
 TEST_F(DevPlanTest, KeysOfOthersStayUntouched) {

@@ -271,7 +271,9 @@ void Checker::Report(const Job& job, const Result<CheckResult>& result) {
     summary_.Settle(transaction.verdict, {.detail = Printable(result->same_date_reason)});
     if (++transaction.reproduced > 1)
       return ReportDifference(transaction, "the peers' results differ", {.cause = kPeersCause});
-    if (result->replaced_event.empty() || IsEditedSince(transaction.call.chaincode, transaction.began)) return;
+    if (IsEditedSince(transaction.call.chaincode, transaction.began)) return;
+    if (!transaction.has_late_request) reporter_.Report(transaction.call, result->shared_field);
+    if (result->replaced_event.empty()) return;
     return reporter_.Report(transaction.call, DescribeReplacedEvent(result->replaced_event));
   }
   if (IsEditedSince(result->chaincode, transaction.began)) {
@@ -297,7 +299,9 @@ void Checker::ReportUses(const Transaction& transaction, const CheckResult& resu
   for (const auto& use : result.uses) {
     const bool is_cause = cause != causes_.end() && cause->second == use.cause;
     if (use.finding.kind != FindingKind::kMissingFile && (may_differ || is_cause)) continue;
-    reporter_.Report({call.id, call.chaincode, use.is_at_start ? "(start)" : call.function}, use.finding);
+    const std::string function = use.is_at_start ? "(start)" : call.function;
+    const CallName name{call.id, call.chaincode, use.muted_place.empty() ? function : use.muted_place};
+    if (use.muted_place.empty() || IsAccepted(use.finding.kind, name)) reporter_.Report(name, use.finding);
   }
 }
 
@@ -356,13 +360,15 @@ void Checker::AwaitChecks() {
 int Checker::Summarize(bool is_strict, const std::vector<std::string>& more_kinds) {
   std::vector<std::string> kinds = StrictKinds(BehavesAsRelease02());
   kinds.insert(kinds.end(), more_kinds.begin(), more_kinds.end());
+  if (std::ranges::count(more_kinds, std::string(kAllKinds)) > 0) kinds = WarningKinds();
   const Findings& findings = reporter_.findings();
   world_.terminal << summary_.Lines() << findings.Lines() << std::flush;
   const int status = summary_.Status(findings, is_strict, kinds);
   if (status != kStrictStatus) return status;
-  world_.Say(findings.HasAnyOf(kinds) ? "--strict fails on these warnings: correct them, or list KIND:FUNCTION under "
-                                        "the chaincode's `accept` in grapevine-dev.yaml"
-                                      : "--strict fails because nothing was checked");
+  world_.Say(findings.HasAnyOf(kinds)
+                 ? "--strict fails on these warnings: correct them, or list KIND:FUNCTION or KIND:FILE:LINE under "
+                   "the chaincode's `accept` in grapevine-dev.yaml"
+                 : "--strict fails because nothing was checked");
   return status;
 }
 

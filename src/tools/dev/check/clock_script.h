@@ -6,5 +6,6 @@ namespace grapevine::app::check {
 extern const char* const kClockScript;
 extern const char* const kConditionsScript;
 extern const char* const kImportsScript;
+extern const char* const kErrorsScript;
 
 }  // namespace grapevine::app::check

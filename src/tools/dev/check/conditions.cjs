@@ -8,7 +8,7 @@ const { GRAPEVINE_CHECK_SHIFT: shift, GRAPEVINE_CHECK_STOPPED: stopped, GRAPEVIN
 const list = fs.openSync(process.env.GRAPEVINE_CHECK_USES ?? os.devNull, 'a');
 const listed = new Set();
 // Taking a stack is slow, so only so many uses of each kind are looked at.
-const budgets = { clock: 20_000, random: 20_000, connection: 20_000, file: 20_000 };
+const budgets = { clock: 20_000, random: 20_000, key: 20_000, connection: 20_000, file: 20_000 };
 
 /** @type {(site: NodeJS.CallSite) => string} */
 function describeFrame(site) {
@@ -21,6 +21,12 @@ function describeFrame(site) {
   return original?.originalSource ? `${pathOf(original.originalSource)}:${original.originalLine + 1}` : `${pathOf(file)}:${line}`;
 }
 
+/**
+ * Luxon reads the clock whenever it builds a date from fields, to fill in missing ones. If it uses that time, the result differs.
+ * @type {(site: NodeJS.CallSite) => boolean}
+ */
+const buildsDate = (site) => /\/node_modules\/luxon\/.* (fromObject|guessOffsetForZone)$/.test(`${site.getFileName()} ${site.getFunctionName()}`);
+
 /** @type {(kind: keyof budgets, file?: string) => void} Writes a line as uses.h describes it. */
 function noteUse(kind, file = '') {
   if (file.includes('/node_modules/') || budgets[kind]-- <= 0) return;
@@ -28,6 +34,7 @@ function noteUse(kind, file = '') {
   Object.assign(Error, { prepareStackTrace: (/** @type {Error} */ _, /** @type {NodeJS.CallSite[]} */ sites) => sites, stackTraceLimit: 50 });
   const { stack } = new Error();
   Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  if (kind === 'clock' && Array.isArray(stack) && stack.some(buildsDate)) return;
   const line = [kind, file, ...(Array.isArray(stack) ? stack.map(describeFrame) : [])].join('\t');
   if (!listed.has(line)) fs.writeSync(list, `${line}\n`);
   listed.add(line);
@@ -83,6 +90,7 @@ for (const owner of [Math, require('node:crypto'), require('node:crypto').webcry
   observe('random', owner, 'random', 'randomBytes', 'randomInt', 'randomUUID', 'randomFill', 'randomFillSync');
 }
 observe('random', require('node:crypto').webcrypto, 'getRandomValues');
+observe('key', require('node:crypto'), 'generateKey', 'generateKeySync', 'generateKeyPair', 'generateKeyPairSync');
 for (const owner of [require('node:net').Socket.prototype, globalThis]) observe('connection', owner, 'connect', 'fetch');
 for (const owner of [fs, fs.promises]) observe('file', owner, 'readFile', 'readFileSync', 'open', 'openSync', 'createReadStream');
 if (host) os.hostname = () => host;

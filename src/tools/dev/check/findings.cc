@@ -16,8 +16,8 @@ namespace {
 constexpr std::array kFindingNames = {
     "package", "sort-without-index", "read-after-write", "private-data-in-block", "dropped-write", "dropped-event",
     "late-request", "ignored-limit", "cut-query", "query-from-memory", "reads-clock", "reads-random",
-    "opens-connection", "missing-file", "ignored-error", "fails-at-one-peer", "stuck", "hot-key", "phantom-read",
-    "unrepeated-query", "not-deterministic"};
+    "opens-connection", "missing-file", "ignored-error", "fails-at-one-peer", "returned-error", "shared-field", "stuck",
+    "hot-key", "phantom-read", "unrepeated-query", "outdated-lock", "jar-name", "not-deterministic"};
 // clang-format on
 static_assert(kFindingNames.size() == std::to_underlying(FindingKind::kNotDeterministic) + 1);
 
@@ -26,13 +26,13 @@ static_assert(kFindingNames.size() == std::to_underlying(FindingKind::kNotDeterm
 const char* NameOfFinding(FindingKind kind) { return kFindingNames.at(std::to_underlying(kind)); }
 
 base::Result<void> CheckAcceptance(const std::string& entry) {
-  if (entry.starts_with("package:")) {
-    return base::Fail(base::ErrorCode::kInvalid, "a package belongs to no function: write only 'package'");
-  }
   const std::string kind = entry.substr(0, entry.find(':'));
+  if (kind != entry && (kind == "package" || std::ranges::count(kBuildKinds, kind, NameOfFinding) > 0)) {
+    return base::Fail(base::ErrorCode::kInvalid, "a package belongs to no function: write only '{}'", kind);
+  }
   if (std::ranges::count(kFindingNames, kind) > 0 && !entry.ends_with(':') && !entry.contains(": ")) return {};
-  return base::Fail(base::ErrorCode::kInvalid, "'{}' is not KIND or KIND:FUNCTION; the kinds are {}", Printable(entry),
-                    fmt::join(kFindingNames, ", "));
+  return base::Fail(base::ErrorCode::kInvalid, "'{}' is not KIND, KIND:FUNCTION or KIND:FILE:LINE; the kinds are {}",
+                    Printable(entry), fmt::join(kFindingNames, ", "));
 }
 
 std::vector<std::string> WarningKinds() {
@@ -73,19 +73,21 @@ void Findings::NoteEdit(const std::string& chaincode) {
   for (auto& [key, entry] : entries_) entry.is_told = entry.is_told && std::get<1>(key) != chaincode;
 }
 
-std::vector<std::string> Findings::SetPackageProblems(const std::string& chaincode, std::vector<std::string> problems) {
-  const std::vector<std::string> known = std::exchange(package_problems_[chaincode], problems);
-  if (IsAccepted(FindingKind::kPackage, chaincode, "")) return {};
+std::vector<std::string> Findings::SetPackageProblems(const std::string& chaincode, std::vector<std::string> problems,
+                                                      FindingKind kind) {
+  const std::vector<std::string> known = std::exchange(package_problems_[{chaincode, kind}], problems);
+  if (IsAccepted(kind, chaincode, "")) return {};
   std::erase_if(problems, [&](const std::string& problem) { return std::ranges::count(known, problem) > 0; });
   return problems;
 }
 
 std::vector<std::string> Findings::PackageLines() const {
   std::vector<std::string> lines;
-  for (const auto& [chaincode, problems] : package_problems_) {
-    if (IsAccepted(FindingKind::kPackage, chaincode, "")) continue;
+  for (const auto& [key, problems] : package_problems_) {
+    const auto& [chaincode, kind] = key;
+    if (IsAccepted(kind, chaincode, "")) continue;
     for (const std::string& problem : problems)
-      lines.push_back(fmt::format("chaincode {}: {} [package]", chaincode, problem));
+      lines.push_back(fmt::format("chaincode {}: {} [{}]", chaincode, problem, NameOfFinding(kind)));
   }
   return lines;
 }
@@ -100,15 +102,16 @@ std::string Findings::LinesOf(FindingKind first, FindingKind last) const {
   return lines;
 }
 
-bool Findings::has_refusals() const {
-  return !PackageLines().empty() || !LinesOf(FindingKind::kPackage, FindingKind::kSortWithoutIndex).empty();
-}
+bool Findings::has_refusals() const { return HasAnyOf({"package", "sort-without-index"}); }
 
 bool Findings::HasAnyOf(const std::vector<std::string>& kinds) const {
-  return std::ranges::any_of(entries_, [&](const auto& entry) {
-    const auto& [kind, chaincode, function] = entry.first;
+  const auto counts = [&](FindingKind kind, const std::string& chaincode, const std::string& function) {
     return std::ranges::count(kinds, std::string(NameOfFinding(kind))) > 0 && !IsAccepted(kind, chaincode, function);
-  });
+  };
+  for (const auto& [key, problems] : package_problems_) {
+    if (!problems.empty() && counts(key.second, key.first, "")) return true;
+  }
+  return std::ranges::any_of(entries_, [&](const auto& entry) { return std::apply(counts, entry.first); });
 }
 
 std::string Findings::Lines() const {
@@ -119,8 +122,8 @@ std::string Findings::Lines() const {
   std::string packages;
   for (const std::string& line : PackageLines()) packages += "  " + line + "\n";
   std::size_t accepted = 0;
-  for (const auto& [chaincode, problems] : package_problems_)
-    accepted += IsAccepted(kPackage, chaincode, "") ? problems.size() : 0;
+  for (const auto& [key, problems] : package_problems_)
+    accepted += IsAccepted(key.second, key.first, "") ? problems.size() : 0;
   for (const auto& [key, unused] : entries_)
     accepted += IsAccepted(std::get<0>(key), std::get<1>(key), std::get<2>(key)) ? 1 : 0;
   return section("Fabric would refuse:\n", packages + LinesOf(kPackage, kSortWithoutIndex)) +

@@ -35,12 +35,19 @@ enum class FindingKind : std::uint8_t {
   kMissingFile,
   kIgnoredError,
   kFailsAtOnePeer,
+  kReturnedError,
+  kSharedField,
   kStuck,
   kHotKey,
   kPhantomRead,
   kUnrepeatedQuery,
+  kOutdatedLock,
+  kJarName,
   kNotDeterministic,
 };
+// The builder finds these problems of a package. They fail a run only on request, because releases did not find them.
+inline constexpr FindingKind kBuildKinds[] = {FindingKind::kOutdatedLock, FindingKind::kJarName};
+inline constexpr char kAllKinds[] = "all";  // a value of --fail-on
 
 // The texts are printable.
 struct Finding {
@@ -53,7 +60,7 @@ struct Finding {
 
 // Returns the name under which a kind is shown and accepted.
 const char* NameOfFinding(FindingKind kind);
-// Checks an entry of `accept`, which is KIND or KIND:FUNCTION. The error lists the kinds.
+// Checks an entry of `accept`, which is KIND, KIND:FUNCTION or KIND:FILE:LINE. The error lists the kinds.
 base::Result<void> CheckAcceptance(const std::string& entry);
 // Returns the names of the kinds that are warnings.
 std::vector<std::string> WarningKinds();
@@ -70,7 +77,8 @@ class Findings {
   bool Add(const std::string& chaincode, const std::string& function, const Finding& finding);
   void NoteEdit(const std::string& chaincode);
   // Replaces what is known about a chaincode's package. Returns the problems that are new and not accepted.
-  std::vector<std::string> SetPackageProblems(const std::string& chaincode, std::vector<std::string> problems);
+  std::vector<std::string> SetPackageProblems(const std::string& chaincode, std::vector<std::string> problems,
+                                              FindingKind kind = FindingKind::kPackage);
   // Returns a line for each problem of a package that is not accepted.
   std::vector<std::string> PackageLines() const;
 
@@ -91,7 +99,7 @@ class Findings {
 
   const std::vector<DevDefinition>& chaincodes_;
   std::map<std::tuple<FindingKind, std::string, std::string>, Entry> entries_;  // by kind, chaincode and function
-  std::map<std::string, std::vector<std::string>> package_problems_;            // by chaincode
+  std::map<std::pair<std::string, FindingKind>, std::vector<std::string>> package_problems_;  // by chaincode and kind
 };
 
 }  // namespace grapevine::app::check

@@ -197,8 +197,11 @@ base::Result<void> TraceImports(const std::string& source, const std::string& ou
   const std::string script = output + "/imports.cjs";
   base::Result<void> done = PutFile(script, kImportsScript);
   if (done) done = PutFile(output + "/imports-root", WithoutLinks(source));
+  const std::string errors = output + "/errors.cjs";
+  if (done) done = PutFile(errors, kErrorsScript);
   const std::string options = output + "/node-options";
-  return done ? PutFile(options, TextOrNothing(options) + " --require " + CompactJson(script)) : done;
+  const std::string preloads = fmt::format(" --require {} --require {}", CompactJson(script), CompactJson(errors));
+  return done ? PutFile(options, TextOrNothing(options) + preloads) : done;
 }
 
 void ForgetImports(const std::string& output) {
@@ -211,6 +214,14 @@ std::vector<std::string> FindPackageProblems(const BuiltChaincode& chaincode, co
   std::vector<std::string> problems = PackageInspection(chaincode, network_folder).Run();
   problems.resize(std::min(problems.size(), kMaxPackageProblems));
   for (std::string& problem : problems) problem = Printable(problem);
+  return problems;
+}
+
+std::vector<std::string> ReadBuildProblems(const BuiltChaincode& chaincode, const std::string& kind) {
+  std::vector<std::string> problems;
+  for (const std::string& text : ListedAs(chaincode.output + "/findings", kind + " ")) {
+    if (!chaincode.is_service && problems.size() < kMaxPackageProblems) problems.push_back(Printable(text));
+  }
   return problems;
 }
 

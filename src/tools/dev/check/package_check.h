@@ -20,17 +20,21 @@ struct BuiltChaincode {
   std::string output;
   std::string language{};   // as builder.sh names it
   bool is_service = false;  // Fabric neither builds nor starts it.
+  std::vector<std::string> accepted{};
 };
 
 // Returns the language that the builder has found, or nothing.
 std::string ReadBuiltLanguage(const std::string& output);
 
-// Lets the processes of a chaincode in Node.js list what they load. Call it after each build that succeeds.
+// Lets the processes of a chaincode in Node.js list what they load, and print stacks. Call it after each build that
+// succeeds.
 base::Result<void> TraceImports(const std::string& source, const std::string& output);
 // Empties that list, before new processes start.
 void ForgetImports(const std::string& output);
 
 // Returns printable texts with the remedy. `network_folder` is left out, since it may lie in the chaincode's folder.
 std::vector<std::string> FindPackageProblems(const BuiltChaincode& chaincode, const std::string& network_folder);
+// Returns the printable texts of the builder's findings of one kind.
+std::vector<std::string> ReadBuildProblems(const BuiltChaincode& chaincode, const std::string& kind);
 
 }  // namespace grapevine::app::check

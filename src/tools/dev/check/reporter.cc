@@ -30,10 +30,13 @@ void Reporter::Report(const CallName& call, const std::optional<Finding>& findin
 }
 
 void Reporter::CheckPackage(const std::string& name, const BuiltChaincode& chaincode) {
-  for (const std::string& problem :
-       findings_.SetPackageProblems(name, FindPackageProblems(chaincode, world_.layout.own()))) {
-    world_.Say(fmt::format("Warning: Fabric would refuse chaincode {}: {} [package]", name, problem));
-  }
+  const auto report = [&](FindingKind kind, std::vector<std::string> problems) {
+    for (const std::string& problem : findings_.SetPackageProblems(name, std::move(problems), kind)) {
+      world_.Say(fmt::format("Warning: Fabric would refuse chaincode {}: {} [{}]", name, problem, NameOfFinding(kind)));
+    }
+  };
+  report(FindingKind::kPackage, FindPackageProblems(chaincode, world_.layout.own()));
+  for (const FindingKind kind : kBuildKinds) report(kind, ReadBuildProblems(chaincode, NameOfFinding(kind)));
   calls_.SetRefusals(findings_.PackageLines());
 }
 

@@ -86,6 +86,7 @@ void Rerun::BeginStep() {
   if (next_step_ == 0) start_bytes_ = ReadPlainFile(uses_file(), "a list").value_or("").size();
   error_line_.clear();
   const TrialStep& step = task_.trial.steps[next_step_++];
+  if (step.other != nullptr && !own_uses_) own_uses_ = ReadPlainFile(uses_file(), "a list").value_or("");
   if (step.executes_part) Invoke(task_.part, own_);
   if (step.other != nullptr) Invoke(*step.other, other_);
 }
@@ -152,7 +153,7 @@ void Rerun::Exited(const std::string& how) {
 // An error counts only if the part has not been executed at all.
 void Rerun::Finish(Result<void> outcome) {
   if (std::exchange(is_finished_, true)) return;
-  const std::string uses = ReadPlainFile(uses_file(), "a list").value_or("");
+  const std::string uses = own_uses_ ? *own_uses_ : ReadPlainFile(uses_file(), "a list").value_or("");
   result_.uses = FindUses(uses, start_bytes_, task_.chaincode, task_.empty_folder);
   timer_ = environment_.executor.After({}, [this, outcome = std::move(outcome)] {
     auto done = std::move(done_);

@@ -61,8 +61,9 @@ class Rerun {
   TrialDone done_;
   TrialResult result_;
   std::size_t next_step_ = 0;
-  std::size_t start_bytes_ = 0;  // of the list of uses, when the process had connected
-  std::size_t unfinished_ = 0;   // executions of the current step
+  std::size_t start_bytes_ = 0;          // of the list of uses, when the process had connected
+  std::optional<std::string> own_uses_;  // that list before the first call of another transaction
+  std::size_t unfinished_ = 0;           // executions of the current step
   bool is_finished_ = false;
   std::string error_line_;  // the last line of the process that names an error
   std::unique_ptr<rpc::GrpcServer> server_;

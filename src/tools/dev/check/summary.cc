@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace grapevine::app::check {
@@ -38,9 +39,14 @@ std::string Summary::Lines() const {
 }
 
 int Summary::Status(const Findings& findings, bool is_strict, const std::vector<std::string>& failing_kinds) const {
-  if (Count(Verdict::Kind::kNotDeterministic) > 0) return kNotDeterministicStatus;
+  const auto fails_on = [&](FindingKind kind) {
+    const std::string name = NameOfFinding(kind);
+    return is_strict && std::ranges::count(failing_kinds, name) > 0 && findings.HasAnyOf({name});
+  };
+  if (Count(Verdict::Kind::kNotDeterministic) > 0 || fails_on(FindingKind::kSharedField))
+    return kNotDeterministicStatus;
   if (Count(Verdict::Kind::kNotChecked) > 0) return kNotCheckedStatus;
-  if (findings.has_refusals()) return kRefusedStatus;
+  if (findings.has_refusals() || std::ranges::any_of(kBuildKinds, fails_on)) return kRefusedStatus;
   return is_strict && (counts_.empty() || findings.HasAnyOf(failing_kinds)) ? kStrictStatus : 0;
 }
 

@@ -97,9 +97,10 @@ void TransactionCheck::BeginPart(bool has_other_peer) {
   const std::vector<const Part*> earlier = EarlierParts();
   const auto other =
       std::ranges::find(earlier, FunctionOfPart(part()), [](const Part* one) { return FunctionOfPart(*one); });
-  const bool has_overlaps = other != earlier.end() && trial.steps.size() >= 2 * kOverlaps;
+  overlaps_other_function_ = other == earlier.end();
+  const bool has_overlaps = !earlier.empty() && trial.steps.size() >= 2 * kOverlaps;
   for (std::size_t i = 0; has_overlaps && i < 2 * kOverlaps; ++i)
-    trial.steps.push_back({.other = i % 2 == 0 ? *other : nullptr});
+    trial.steps.push_back({.other = i % 2 != 0 ? nullptr : overlaps_other_function_ ? earlier.back() : *other});
   Run(std::move(trial), std::bind_front(&TransactionCheck::RanFirst, this));
 }
 
@@ -110,6 +111,14 @@ void TransactionCheck::RanFirst(Result<TrialResult> result) {
              : result.error().code == base::ErrorCode::kUnavailable;
   if (has_other_peer_ && may_need_own_peer) return BeginPart(false);
   if (!result) return Finish(std::unexpected(result.error()));
+  // Releases overlapped only calls of one function, so the other overlaps give a warning and leave the verdict alone.
+  if (overlaps_other_function_) {
+    if (FindDeviation(result->replays, effort_.repetitions).value_or(Deviation()).is_by_overlap) {
+      result_.shared_field = {FindingKind::kSharedField, "changed beside a call of another function",
+                              std::string("it depends on ") + kOverlapCause};
+    }
+    while (result->replays.size() > effort_.repetitions) result->replays.pop_back();
+  }
   const TrialResult& first = *result;
   result_.uses.insert(result_.uses.end(), first.uses.begin(), first.uses.end());
   if (!first.same_date_reason.empty()) result_.same_date_reason = first.same_date_reason;

@@ -20,6 +20,7 @@ struct CheckResult {
   std::string same_date_reason;  // why a chaincode ran without another date, or nothing
   std::string replaced_event;    // of the invoked chaincode, or nothing
   std::vector<Use> uses;
+  std::optional<Finding> shared_field;  // The result changes only beside a call of another function.
 };
 
 // One executor, the waiter's loop. Destroying it gives the check up.
@@ -58,6 +59,7 @@ class TransactionCheck {
   Done done_;
   std::size_t left_;             // parts; the last of them is running
   bool has_other_peer_ = false;  // The processes of this part may have another MSP id.
+  bool overlaps_other_function_ = false;
   TrialEffort effort_;
   CheckResult result_;
   std::vector<TrialResult> results_;  // of the part that is running

@@ -19,8 +19,52 @@ using TextViews = std::span<const std::string_view>;
 
 constexpr int kMaxLoggedVariables = 3;  // through which a time may pass on its way to a log
 
-// Tells whether a line belongs to a call such as console.log, or declares a variable that only such calls use.
-bool IsOnlyLogged(TextViews lines, std::size_t at, int variables = kMaxLoggedVariables) {
+// Tells whether a line belongs to a call such as console.log, or passes a time to a variable or function that only such
+// calls use. `holder` is the variable that has the time, or empty if the line reads the clock.
+bool IsOnlyLogged(TextViews lines, std::size_t at, const std::string& holder = {}, int variables = kMaxLoggedVariables);
+
+std::size_t IndentationOf(std::string_view line) { return line.find_first_not_of(" \t\r"); }
+
+bool MentionsVariable(std::string_view code, const std::string& name) {
+  const auto is_name = [&](const std::string& word) { return (word + ".").starts_with(name + "."); };
+  return std::ranges::any_of(project::SplitAt(code, " \t\r()[]{},;:+-*/%<>=!&|?"), is_name);
+}
+
+// The variable's scope is the lines from `from` on that are indented by at least `depth`.
+bool IsVariableOnlyLogged(TextViews lines, std::size_t from, std::size_t depth, const std::string& name,
+                          int variables) {
+  bool is_logged = false;
+  for (std::size_t i = from; i < lines.size() && IndentationOf(lines[i]) >= depth; ++i) {
+    if (!MentionsVariable(lines[i], name)) continue;
+    if (is_logged = IsOnlyLogged(lines, i, name, variables - 1); !is_logged) break;
+  }
+  return is_logged;
+}
+
+// Follows a time into a function of the same file. An argument that is more than the time may have other effects.
+bool IsArgumentOnlyLogged(TextViews lines, std::string_view call, const std::string& holder, int variables) {
+  const std::string start(call.substr(0, call.find('(') + 1));
+  const auto head = std::ranges::find_if(lines, [&](std::string_view line) {
+    return line.starts_with("func " + start) || line.starts_with("function " + start);
+  });
+  if (head == lines.end()) return false;
+  const auto arguments = project::FieldsOf(call.substr(0, call.rfind(')')).substr(start.size()), ',');
+  const auto parameters = project::FieldsOf(head->substr(head->find('(') + 1), ',');
+  const auto body = static_cast<std::size_t>(head - lines.begin()) + 1;
+  bool is_logged = false;
+  for (std::size_t i = 0; i < arguments.size() && arguments.size() == parameters.size(); ++i) {
+    const std::string_view argument = base::Trim(arguments[i]);
+    if (holder.empty() ? !ContainsAny(argument, {"time.", "Date"}) : !MentionsVariable(argument, holder)) continue;
+    const bool is_time = argument == holder || argument.starts_with("time.") || argument.starts_with("Date.") ||
+                         argument.starts_with("new Date");
+    const std::vector<std::string> words = project::SplitAt(parameters[i], " :)");
+    is_logged = is_time && !words.empty() && IsVariableOnlyLogged(lines, body, 1, words.front(), variables);
+    if (!is_logged) break;
+  }
+  return is_logged;
+}
+
+bool IsOnlyLogged(TextViews lines, std::size_t at, const std::string& holder, int variables) {
   if (at >= lines.size() || variables < 0 || ContainsAny(lines[at], {"; ", "await "})) return false;
   std::size_t first = at;
   while (first > 0 && (lines[first - 1].ends_with(',') || lines[first - 1].ends_with('('))) --first;
@@ -33,16 +77,12 @@ bool IsOnlyLogged(TextViews lines, std::size_t at, int variables = kMaxLoggedVar
            ContainsAny(base::ToLower(name.substr(name.rfind('.'))),
                        {".log", ".print", ".info", ".debug", ".warn", ".error"});
   }
+  if (first == at && line.starts_with(name + "(") && std::ranges::all_of(name, project::IsWordLetter) &&
+      IsArgumentOnlyLogged(lines, line, holder, variables))
+    return true;
   const bool declares = line != base::Trim(lines[first]) || line.starts_with(name + " :=");
   if (!declares || !std::ranges::all_of(name, project::IsWordLetter) || line.contains("tub.")) return false;
-  const auto is_name = [&](const std::string& word) { return (word + ".").starts_with(name + "."); };
-  const auto indentation = [&](std::size_t i) { return lines[i].find_first_not_of(" \t\r"); };
-  bool is_logged = false;
-  for (std::size_t i = at + 1; i < lines.size() && indentation(i) >= indentation(first); ++i) {
-    if (std::ranges::none_of(project::SplitAt(lines[i], " \t\r()[]{},;:+-*/%<>=!&|?"), is_name)) continue;
-    if (is_logged = IsOnlyLogged(lines, i, variables - 1); !is_logged) break;
-  }
-  return is_logged;
+  return IsVariableOnlyLogged(lines, at + 1, IndentationOf(lines[first]), name, variables);
 }
 
 // Returns the innermost frame of the chaincode's own code, or nothing if the use serves a log or only a library.
@@ -73,15 +113,30 @@ std::vector<Use> FindUses(std::string_view list, std::size_t start_bytes, const 
     const std::vector<std::string_view> fields = project::FieldsOf(line, '\t');
     if (fields.size() < 3) continue;
     const auto add = [&](FindingKind kind, const char* cause, const std::string& deed, const char* remedy) {
-      if (std::ranges::any_of(uses, [&](const Use& one) { return one.finding.kind == kind; })) return;
+      const auto is_known = [&](const std::string& muted) {
+        return std::ranges::any_of(
+            uses, [&](const Use& one) { return one.finding.kind == kind && one.muted_place == muted; });
+      };
+      if (is_known("")) return;
       const std::filesystem::path place = FindOwnPlace(fields[0], TextViews(fields).subspan(2));
-      if (place.empty() || (is_at_start && kind != kMissingFile)) return;
-      const std::string brief = Printable(deed + " at " + place.lexically_proximate(source).string());
+      if ((place.empty() && kind != kReturnedError) || (is_at_start && kind != kMissingFile)) return;
+      const std::string shown = place.empty() ? "an unknown line" : place.lexically_proximate(source).string();
+      // Releases did not see the generation of keys, so it only explains a difference.
+      const bool is_muted =
+          fields[0] == "key" || std::ranges::count(chaincode.accepted, NameOfFinding(kind) + (":" + shown)) > 0;
+      if (is_known(shown)) return;
+      const std::string brief = Printable(deed + " at " + shown);
       const std::string text = fmt::format("it {}. {}", brief, remedy);
-      uses.push_back({{kind, brief, text}, fmt::format("{}: {}", cause, text), is_at_start});
+      const auto first_muted = std::ranges::find_if(uses, [](const Use& one) { return !one.muted_place.empty(); });
+      uses.insert(first_muted,
+                  {{kind, brief, text}, fmt::format("{}: {}", cause, text), is_at_start, is_muted ? shown : ""});
     };
     if (fields[0] == "clock") add(kReadsClock, "the clock", "read the clock", "Use the transaction's timestamp");
     if (fields[0] == "random") add(kReadsRandom, "chance", "drew random numbers", "Let the client pass them");
+    if (fields[0] == "key") add(kReadsRandom, "chance", "generated a key", "Let the client pass it");
+    if (fields[0] == "returned")
+      add(kReturnedError, "an error", "returned an error that arose",
+          "Throw it, or the writes before it are committed");
     if (fields[0] == "connection")
       add(kOpensConnection, "a service", "opened a connection", "Let the client pass the data");
     // A file that is missing here, too, makes no difference to Fabric.

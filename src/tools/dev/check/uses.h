@@ -2,6 +2,7 @@
 //
 // A process of `grapevine dev --check` lists each use in a line: "clock", "random", "connection" or "file", the file's
 // path, and the stack from the inside out, all separated by tabs. A frame is /FILE:LINE, or a name in a library.
+// A line with "key" stands for a generated key, and one with "returned" for an error that a contract has returned.
 #pragma once
 
 #include <string>
@@ -17,10 +18,12 @@ struct Use {
   Finding finding;
   std::string cause;  // It explains a difference by this use.
   bool is_at_start = false;
+  std::string muted_place{};  // This FILE:LINE is set if the use gets no warning, as when that line is accepted.
 };
 
-// Returns the first use of each kind. The first `start_bytes` of the list are from before the first transaction, where
-// only files count. Those in `temporary_folder` never do. It blocks on the disk, to read the chaincode's source.
+// Returns the first use of each kind, and then the muted ones. The first `start_bytes` of the list are from before the
+// first transaction, where only files count. Those in `temporary_folder` never do. It blocks on the disk, to read the
+// chaincode's source.
 std::vector<Use> FindUses(std::string_view list, std::size_t start_bytes, const BuiltChaincode& chaincode,
                           const std::string& temporary_folder);
 

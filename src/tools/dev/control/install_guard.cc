@@ -86,9 +86,9 @@ base::Status InstallGuard::Check(const base::Bytes& signed_proposal, const base:
   const std::optional<uid_t> user = FindSocketOwner(client.address, address());
   if (user == geteuid()) return {};
   std::string message = fmt::format(
-      "refused to install a chaincode for {} of this machine, because it would run as the owner of the development "
+      "refused to install a chaincode for {}, because it would run as the owner of the development "
       "network: install it as that user, or with the key of the organisation's Admin",
-      user ? fmt::format("user {}", *user) : "an unknown user");
+      user ? fmt::format("user {} of this machine", *user) : "an unknown user");
   refused_(message);
   return {.code = base::StatusCode::kPermissionDenied, .message = std::move(message), .details = {}};
 }

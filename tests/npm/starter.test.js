@@ -1,0 +1,19 @@
+// Tests the default project of `grapevine dev new`. The tutorials cover the other languages.
+'use strict';
+const assert = require('node:assert/strict');
+const { spawnSync } = require('node:child_process');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
+const { test } = require('node:test');
+
+test('the npm command writes a project whose test passes, and whose errors name a line of TypeScript', () => {
+  const cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'starter '));
+  const commands = 'exec 2>&1; "$0" dev new assets; cd assets; npm test --ignore-scripts=false --omit=optional';
+  const { status, stdout } = spawnSync('bash', ['-ec', commands, path.resolve('node_modules/.bin/grapevine')], { cwd, encoding: 'utf8' });
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /pass 3/);
+  const line = fs.readFileSync(`${cwd}/assets/src/index.ts`, 'utf8').split('\n').findIndex((text) => text.includes('does not own')) + 1;
+  assert.ok(stdout.includes(`/assets/src/index.ts:${line}:`), stdout);
+  assert.ok(require(`${cwd}/assets/package-lock.json`).packages['node_modules/grapevine-fabric'].link, 'the library came from a registry');
+});
