@@ -3,9 +3,14 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+#include <deque>
+#include <map>
+#include <set>
 #include <stdexcept>
 
 #include "simulation/world.h"
+#include "support/seeds.h"
 
 namespace grapevine::comm {
 namespace {
@@ -57,6 +62,71 @@ TEST_F(DemultiplexerTest, SubscribersReceiveWhatMatchesInOrder) {
   EXPECT_EQ(odd_received, (Ints{1, 3, 5}));
   EXPECT_EQ(all_received, (Ints{1, 2, 3, 4, 5}));
   EXPECT_EQ(outcomes, "ddddd");
+}
+
+// The model of a subscriber is an unbounded queue for each lane. Messages beyond the capacity keep a publisher waiting.
+struct ModelSubscriber final : Recipient<int> {
+  bool HasRoom() const override { return room > 0; }
+  void Take(const int& message) override {
+    EXPECT_GT(room--, 0U);
+    std::deque<int>& lane = lanes[lanes[0].empty() ? 1 : 0];
+    ASSERT_FALSE(lane.empty());
+    EXPECT_EQ(message, lane.front());
+    lane.pop_front();
+  }
+  std::size_t queued() const { return std::min(lanes[0].size(), capacity) + std::min(lanes[1].size(), capacity); }
+  void AddWaiting(std::set<int>& messages) const {
+    for (const std::deque<int>& lane : lanes) {
+      for (std::size_t i = capacity; i < lane.size(); ++i) messages.insert(lane[i]);
+    }
+  }
+
+  std::size_t capacity = 0;  // It is 0 without a subscription.
+  std::size_t room = 0;
+  std::array<std::deque<int>, 2> lanes;
+  Subscription<int> subscription;
+};
+
+TEST_F(DemultiplexerTest, RandomCallsAgreeWithAModel) {
+  for (const std::uint64_t seed : testing::Seeds(50)) {
+    SCOPED_TRACE(seed);
+    base::Random random(seed);
+    std::array<ModelSubscriber, 3> subscribers;
+    std::set<int> pending;
+    std::map<int, base::Handle> handles;
+    for (int step = 0; step < 200 && !HasFailure(); ++step) {
+      ModelSubscriber& one = subscribers[random.Below(subscribers.size())];
+      const std::uint64_t choice = random.Below(20);
+      if (one.capacity == 0) {
+        one.capacity = 1 + random.Below(3);
+        one.subscription = demultiplexer->Subscribe("model", Any, one.capacity);
+        one.subscription.DeliverTo(one);
+      } else if (choice < 8) {
+        const std::uint64_t lane = choice % 2;
+        for (ModelSubscriber& each : subscribers) {
+          if (each.capacity > 0) each.lanes[lane].push_back(step);
+        }
+        const auto resumed = [&pending, step](bool is_open) { EXPECT_TRUE(is_open && pending.erase(step) == 1); };
+        const Published outcome = demultiplexer->Publish(step, static_cast<Lane>(lane), resumed, &handles[step]);
+        if (outcome == Published::kPending) pending.insert(step);
+      } else if (choice < 15) {
+        one.room += random.Below(6);
+        one.subscription.Resume();
+      } else if (choice == 15) {
+        one.subscription.Cancel();
+        one.subscription.Cancel();
+        one.lanes = {};
+        one.capacity = 0;
+      } else {
+        Settle();
+        std::set<int> waiting;
+        for (const ModelSubscriber& each : subscribers) each.AddWaiting(waiting);
+        EXPECT_EQ(pending, waiting);
+        EXPECT_TRUE(one.room == 0 || one.queued() == 0);
+      }
+      EXPECT_EQ(one.subscription.queued(), one.queued());
+    }
+  }
 }
 
 TEST_F(DemultiplexerTest, SubscribeAfterCloseIsAtItsEnd) {
