@@ -207,8 +207,8 @@ struct ServiceLimits {
   std::uint64_t endorser = 2500;
   std::uint64_t deliver = 2500;
   std::uint64_t gateway = 500;
-  std::uint64_t gateway_streams =
-      2500;  // chaincode event streams; the reader sets it to gatewayService, if that is set
+  // This limits chaincode event streams. The reader raises it to gatewayService, and makes it 0 if that is 0.
+  std::uint64_t gateway_streams = 2500;
 
   friend bool operator==(const ServiceLimits&, const ServiceLimits&) = default;
 };
